@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -82,40 +84,47 @@ func (d Diff) path() string { return fmt.Sprintf("repos/%s/pulls/%d", d.Repo, d.
 
 var errOtherDiff = &trigger.LaunchError{Message: "the pull request has a newer commit or another base", Definite: true}
 
-// filesPerPage is the size of the pages that each requests.
-const filesPerPage = 100
-
-// PullFiles returns the paths of a diff. It fails if the pull request has another diff by now. A diff that is too large
-// for GitHub to list counts as having too many paths.
-func (c *Client) PullFiles(ctx context.Context, d Diff) (*tracker.PullFiles, error) {
+// PullFiles returns the paths of a diff. It continues after the pages that were read, and adds to those. It fails if the
+// pull request has another diff by now. A diff that is too large for GitHub to list counts as having too many paths.
+func (c *Client) PullFiles(ctx context.Context, d Diff, read *provider.FilePages) (*tracker.PullFiles, error) {
 	count, err := c.countFiles(ctx, d)
-	if err != nil {
-		return nil, err
-	}
 	if count > tracker.PullFilesMax { // the list would end there without notice
 		return &tracker.PullFiles{TooMany: true}, nil
 	}
-	var paths []string
-	tooMany := false
-	err = each(ctx, c, textsMaxBytes, d.path()+"/files", url.Values{}, func(page *[filesPerPage]struct{ Filename string }) bool {
-		for _, file := range page {
-			if file.Filename != "" {
-				paths = append(paths, file.Filename)
-			}
-		}
-		tooMany = len(paths) > tracker.PullFilesMax || length(paths...) > tracker.PullFilesMaxBytes
-		return !tooMany
-	})
-	if tooMany || hasStatus(err, http.StatusUnprocessableEntity) || errors.Is(err, errTooLarge) {
+	if err == nil {
+		err = c.listFiles(ctx, d, read)
+	}
+	if exceedsLimits(read.Paths) || hasStatus(err, http.StatusUnprocessableEntity) || errors.Is(err, errTooLarge) {
 		return &tracker.PullFiles{TooMany: true}, nil
+	}
+	if err == nil {
+		_, err = c.countFiles(ctx, d) // no page says which commit it belongs to
+	}
+	if errors.Is(err, errOtherDiff) {
+		*read = provider.FilePages{}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.countFiles(ctx, d); err != nil { // no page says which commit it belongs to
-		return nil, err
-	}
-	return &tracker.PullFiles{Paths: paths}, nil
+	return &tracker.PullFiles{Paths: read.Paths}, nil
+}
+
+// listFiles adds the remaining pages, until they exceed a card's limits.
+func (c *Client) listFiles(ctx context.Context, d Diff, read *provider.FilePages) error {
+	from := url.Values{"page": {strconv.Itoa(read.Count + 1)}}
+	return each(ctx, c, textsMaxBytes, d.path()+"/files", from, func(page *[100]struct{ Filename string }) bool {
+		read.Count++
+		for _, file := range page {
+			if file.Filename != "" {
+				read.Paths = append(read.Paths, file.Filename)
+			}
+		}
+		return !exceedsLimits(read.Paths)
+	})
+}
+
+func exceedsLimits(paths []string) bool {
+	return len(paths) > tracker.PullFilesMax || length(paths...) > tracker.PullFilesMaxBytes
 }
 
 // countFiles returns the number of paths in a diff, or errOtherDiff.

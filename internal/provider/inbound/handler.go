@@ -76,7 +76,7 @@ type Handler struct {
 	lookups, signed admit.Gate
 
 	pacers      cache.Map[trigger.Key, *pace.Pacer] // by hook and revision
-	interrupted interruptedFiles
+	interrupted InterruptedFiles
 
 	arriving sync.Mutex
 	arrived  time.Time // the latest result of arrival

@@ -11,9 +11,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// interruptedFiles has the readings of changed files that have failed halfway. A long list can take more time than a
+// InterruptedFiles has the readings of changed files that have failed halfway. A long list can take more time than a
 // poll or an attempt has, so the next one continues it.
-type interruptedFiles = cache.Map[filesKey, provider.FilePages]
+type InterruptedFiles = cache.Map[filesKey, provider.FilePages]
 
 type filesKey struct{ cardID, head, base string }
 
@@ -38,17 +38,17 @@ func (o *ownPull) readFiles(ctx context.Context, card *tracker.Card) {
 
 func (o *ownPull) continueFiles(ctx context.Context, cardID string) (*tracker.PullFiles, error) {
 	x, pull := &o.report.Issue.External, o.change.OwnPull
-	if o.interrupted == nil {
+	if o.Interrupted == nil {
 		return o.reader.PullFiles(ctx, x, pull)
 	}
 	key := filesKey{cardID, pull.Feedback.Head, pull.Fields.Base}
-	pull.Pages, _ = o.interrupted.Get(key)
+	pull.Pages, _ = o.Interrupted.Get(key)
 	files, err := o.reader.PullFiles(ctx, x, pull)
 	if err != nil && pull.Pages.Count > 0 {
 		pull.Pages.Paths = slices.Clip(pull.Pages.Paths) // concurrent readings append to copies
-		o.interrupted.Put(key, pull.Pages, interruptedMax)
+		o.Interrupted.Put(key, pull.Pages, interruptedMax)
 	} else {
-		o.interrupted.Delete(key)
+		o.Interrupted.Delete(key)
 	}
 	return files, err
 }

@@ -27,8 +27,8 @@ type Feed struct {
 	Defers bool
 	// Merge, if set, replaces Cards.Apply. Embedding programs can pass one to GitHub's poller.
 	Merge func(context.Context, *mirror.Change) (tracker.Changed, error)
-
-	interrupted *interruptedFiles // may be nil
+	// Interrupted, if set, lets a reading of changed files continue an earlier one.
+	Interrupted *InterruptedFiles
 }
 
 // ErrLookUp says that a webhook needs a request to the tracker. Pass the webhook to Handler.Defer.
@@ -95,7 +95,7 @@ type applier struct {
 
 // feed returns the Feed of a hook. follow and reader may be nil.
 func (h *Handler) feed(hook *trigger.Hook, follow *trigger.HookFollow, reader provider.IssueReader) Feed {
-	return Feed{Cards: h.Cards, Hook: hook, Follow: follow, Trust: h.Trust, Reader: reader, interrupted: &h.interrupted}
+	return Feed{Cards: h.Cards, Hook: hook, Follow: follow, Trust: h.Trust, Reader: reader, Interrupted: &h.interrupted}
 }
 
 func (f Feed) applier(r *provider.Report) *applier {

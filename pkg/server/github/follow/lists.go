@@ -40,6 +40,7 @@ type lists struct {
 	quietness
 	sweep      sweep
 	comparison inbound.Progress
+	files      inbound.InterruptedFiles
 }
 
 // itemList has the items of the hook's project.

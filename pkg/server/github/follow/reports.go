@@ -18,7 +18,7 @@ import (
 
 func (t *turn) feed() inbound.Feed {
 	reader := lookup.Reader{Store: t.Store, Hook: t.Hook, Client: t.Client}
-	return inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Reader: reader}
+	return inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Reader: reader, Interrupted: &t.files}
 }
 
 // apply hands an issue to package inbound. Comments before since fire nothing, and those after until are left to

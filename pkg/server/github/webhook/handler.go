@@ -53,6 +53,8 @@ type Params struct {
 type Handler struct {
 	Params
 	*inbound.Handler
+
+	files inbound.InterruptedFiles
 }
 
 // Attach returns a Handler to which shared passes the deliveries of GitHub. Call it before the first request.

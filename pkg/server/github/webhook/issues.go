@@ -84,7 +84,7 @@ func unusable(err error) (*inbound.Answer, error) {
 
 // feed returns the feed for a delivery. follow may be nil, and so may the time of its snapshot be zero.
 func (h *Handler) feed(d *delivery, follow *trigger.HookFollow, at time.Time) inbound.Feed {
-	feed := inbound.Feed{Cards: h.Handler.Cards, Hook: d.Hook, Follow: follow, Trust: h.Trust, Defers: h.callsLater(d)}
+	feed := inbound.Feed{Cards: h.Handler.Cards, Hook: d.Hook, Follow: follow, Trust: h.Trust, Defers: h.callsLater(d), Interrupted: &h.files}
 	if now := h.Store.Now(); at.IsZero() || at.After(now) {
 		at = now
 	}

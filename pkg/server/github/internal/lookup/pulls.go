@@ -51,5 +51,5 @@ func (r Reader) PullFiles(ctx context.Context, x *tracker.External, pull *provid
 	if err != nil {
 		return nil, err
 	}
-	return client.PullFiles(ctx, githubapi.Diff{Repo: x.Repo, Number: x.Number, Head: pull.Feedback.Head, Base: pull.Fields.Base})
+	return client.PullFiles(ctx, githubapi.Diff{Repo: x.Repo, Number: x.Number, Head: pull.Feedback.Head, Base: pull.Fields.Base}, &pull.Pages)
 }
