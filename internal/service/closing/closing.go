@@ -42,6 +42,9 @@ func ByMove(hooks []trigger.Hook, card *tracker.Card, to *tracker.Column, namesP
 		return nil
 	}
 	pull := writestate.PullOf(card.Snapshot(), namesPulls)
+	if pull != nil {
+		pull.Merged = false // the card has yet to learn of the merge's close, which the look before closing finds
+	}
 	byWorkflow := pull == nil && hook.Project != "" && to.Terminal
 	if byWorkflow || writestate.Closes(hook, pull, to) {
 		return hook
