@@ -51,6 +51,11 @@ func (a *applier) applyOwnPull(ctx context.Context, changes plan) error {
 	if card, _, err = a.card(ctx); card == nil {
 		return err
 	}
+	if o.change.Yields && o.change.Contradicts(card) { // a concurrent webhook has changed the card
+		if err := o.prepare(ctx, card); err != nil {
+			return err
+		}
+	}
 	err = o.track(ctx, card, o.change.AfterIssue)
 	return cmp.Or(err, o.unread)
 }
@@ -67,6 +72,8 @@ func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 	}
 	if o.needsReading(card) {
 		o.readWhole(ctx, card)
+	} else {
+		o.change.Yields = o.reader != nil && o.news == nil && issue.Pull != nil
 	}
 	failure, failed := errors.AsType[*trigger.LaunchError](o.unread)
 	if card == nil && failed && !failure.Permanent {

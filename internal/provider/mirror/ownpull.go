@@ -24,6 +24,8 @@ type PullChange struct {
 	Author tracker.Actor
 	// Asked is as in Change. Since is when the news begins for a card that has had no report yet.
 	Asked, Since time.Time
+	// Yields is set for a webhook that a reading replaces if its order is unknown.
+	Yields bool
 	// Files is set if the paths were read. With AwaitsFiles, no push is emitted without them.
 	Files       *tracker.PullFiles
 	AwaitsFiles bool
@@ -81,6 +83,9 @@ func (p *PullChange) isOutdated(card *tracker.Card) bool {
 	if card.PullRequest.Merged && !p.Fields.Merged {
 		return true
 	}
+	if p.Yields && p.Contradicts(card) {
+		return true
+	}
 	if p.UpdatedAt.Equal(mark.UpdatedAt) {
 		return !p.Asked.IsZero() && p.Asked.Before(mark.AskedAt)
 	}
@@ -94,6 +99,13 @@ func (p *PullChange) differs(card *tracker.Card) bool {
 // IsUnordered reports whether a webhook contradicts the card within the same second. A merge is final.
 func (p *PullChange) IsUnordered(card *tracker.Card) bool {
 	return !p.Fields.Merged && p.UpdatedAt.Equal(card.OwnPull.UpdatedAt) && p.differs(card)
+}
+
+// Contradicts is IsUnordered for a card to which a part of the change may have been applied.
+func (p *PullChange) Contradicts(card *tracker.Card) bool {
+	applied := *card
+	applied.PullRequest.Merged = p.Fields.Merged
+	return card.OwnPull.Head != "" && p.IsUnordered(&applied)
 }
 
 // push returns the result of the push that the report shows; "" if it shows none.
