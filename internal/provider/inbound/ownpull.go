@@ -64,7 +64,7 @@ func (a *applier) applyOwnPull(ctx context.Context, changes plan) error {
 func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 	issue := &o.report.Issue
 	o.change = mirror.PullChange{
-		OwnPull: issue.Pull, HookID: o.Hook.ID, Links: o.Hook.LinkPullRequests, Author: issue.Author.Actor(o.Hook.ID),
+		OwnPull: issue.Pull, Mapping: o.m, Links: o.Hook.LinkPullRequests, Author: issue.Author.Actor(o.Hook.ID),
 		Asked: o.asked, Since: issue.UpdatedAt.Add(-window.Skew),
 	}
 	if o.news != nil {

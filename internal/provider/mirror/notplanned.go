@@ -76,6 +76,8 @@ func (g *merge) columnAfterState(c *tracker.Card, from, to string) string {
 	switch {
 	case !g.StatusIsLabel && !hasReason && g.statusColumn(status) != "":
 		return c.ColumnID
+	case g.StatusIsLabel && to != "" && c.PullRequest.Merged:
+		return g.ClosedColumn // whatever status is left over from an earlier closing
 	case wasNotPlanned && closedAgain && !labelTells:
 		return c.ColumnID // Gitea without status labels can't show the column
 	case wasNotPlanned && to == "" && (column == g.ClosedColumn || g.isNotPlanned(column)):

@@ -17,7 +17,7 @@ import (
 // separately, are no activity, and exist only while they are wanted.
 type PullChange struct {
 	*provider.OwnPull
-	HookID string
+	Mapping
 	// Links is set if the hook links pull requests.
 	Links bool
 	// Author has opened the pull request.
@@ -241,8 +241,23 @@ func (p *PullChange) trackMerged(card *tracker.Card) *tracker.BoardEvent {
 	if card.PullRequest.Merged || !p.Fields.Merged {
 		return nil
 	}
+	if p.StatusIsLabel && p.BoardID == card.BoardID && p.isNotPlanned(card.ColumnID) {
+		return p.completeReopened(card)
+	}
 	card.PullRequest.Merged = true
 	return p.event(tracker.KindPlanningChanged, p.MergedBy, string(tracker.PullMerged))
+}
+
+// completeReopened is trackMerged for a pull request whose reopening went unseen. Its issue is closed as before, and
+// still has the status label of that closing.
+func (p *PullChange) completeReopened(card *tracker.Card) *tracker.BoardEvent {
+	before := card.Clone()
+	card.PullRequest.Merged = true
+	card.ColumnID = p.ClosedColumn
+	event := tracker.EventOfChange(tracker.KindMoved, before, card)
+	event.Actor = p.MergedBy
+	event.OccurredAt = p.MergedAt
+	return event
 }
 
 // ownLink returns the card's link to itself, if the hook gives that the pull request's events.
