@@ -275,22 +275,24 @@ func TestWhatHappensAroundAPullRequest(t *testing.T) {
 	require.Equal(t, "triggerd created this check", check(map[string]any{"check_run.app.id": 7}).Reason)
 	require.Equal(t, "the delivery's action is not used", b.deliver(t, exampleOf(t, "check_run", "created", nil)).hook(t).Reason)
 	require.Equal(t, http.StatusBadRequest, b.deliver(t, exampleOf(t, "check_run", "completed", map[string]any{"check_run.html_url": "javascript:alert(1)"})).Status)
+	require.Equal(t, was, card())
 	for i, by := range []string{"COLLABORATOR", "CONTRIBUTOR"} {
 		bot := map[string]any{"review.id": i + 1, "review.state": "APPROVED", "review.author_association": by, "sender.type": "Bot", "sender.login": "reviewer[bot]"}
 		require.Equal(t, "github.review", b.deliver(t, exampleOf(t, "pull_request_review", "submitted", bot)).hook(t).Event)
 	}
 
 	events := b.Events(t)
-	require.Equal(t, []tracker.Kind{tracker.KindCreated, tracker.KindCheckRun, tracker.KindReview, tracker.KindReview}, b.Kinds(t))
+	require.Equal(t, []tracker.Kind{tracker.KindCreated, tracker.KindCheckRun, tracker.KindReview, tracker.KindPlanningChanged, tracker.KindReview}, b.Kinds(t))
 	require.Equal(t, []string{trigger.FeatureGitHub}, events[1].Requires, "older replicas would not know what it is")
 	require.Equal(t, "Octocoders-linter", events[1].Notice.Name)
 	require.Contains(t, []string{"failure", "success"}, events[1].Notice.Result)
 	require.Equal(t, "approved", events[2].Notice.Result)
-	require.Equal(t, "commented", events[3].Notice.Result, "strangers can't approve")
+	require.Equal(t, "commented", events[4].Notice.Result, "strangers can't approve")
 	require.Equal(t, tracker.ActorBot, events[2].Actor.Kind)
-	require.Equal(t, was, card())
+	require.True(t, events[3].IsActivity(), "the review's author is a trusted person")
 
 	t.Log("many at the same time")
+	was = card()
 	for i := range 2 * tracker.PendingMax {
 		require.Equal(t, "accepted", check(map[string]any{"check_run.id": i + 1}).Status)
 	}

@@ -10,7 +10,7 @@ const listedFilesMax = 3000
 
 func init() { operations["pulls/list-files"] = (*call).listFiles }
 
-// PushFiles adds a commit that changes some files. Each file of a pull request has one added and one deleted line.
+// PushFiles adds a commit that changes some files. Each file of a pull request has one added line.
 func (i *Issue) PushFiles(by string, paths ...string) {
 	i.locked(by, func(by *account) {
 		i.pull.setFiles(slices.Concat(i.pull.files, paths))
@@ -30,16 +30,30 @@ func (p *pull) setFiles(paths []string) {
 	p.files = slices.Compact(slices.Sorted(slices.Values(paths)))
 }
 
+// baseFile is the only file of a base branch. Changing it deletes one line.
+const baseFile = "app.txt"
+
+func deletions(paths ...string) int {
+	if slices.Contains(paths, baseFile) {
+		return 1
+	}
+	return 0
+}
+
 func (c *call) listFiles() Answer {
 	i := c.pull()
 	files := i.pull.files
 	list := []object{}
 	for _, path := range paged(c, files[:min(len(files), listedFilesMax)]) {
 		at := i.pull.head + "/" + url.PathEscape(path)
+		status := "added"
+		if path == baseFile {
+			status = "modified"
+		}
 		list = append(list, object{
-			"sha": sha(i.ID), "filename": path, "status": "modified", "additions": 1, "deletions": 1, "changes": 2,
+			"sha": sha(i.ID), "filename": path, "status": status, "additions": 1, "deletions": deletions(path), "changes": 1 + deletions(path),
 			"blob_url": i.Repo.web("blob/" + at), "raw_url": i.Repo.web("raw/" + at),
-			"contents_url": i.Repo.api("contents/" + url.PathEscape(path) + "?ref=" + i.pull.head), "patch": "@@ -1 +1 @@\n-old\n+new",
+			"contents_url": i.Repo.api("contents/" + url.PathEscape(path) + "?ref=" + i.pull.head),
 		})
 	}
 	return ok(list)

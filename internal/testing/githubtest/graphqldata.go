@@ -347,7 +347,7 @@ func (c *call) issueNode(v *Issue) node {
 	if v.pull != nil {
 		o["headRefOid"], o["merged"], o["mergedAt"], o["isDraft"] = v.pull.head, !v.pull.mergedAt.IsZero(), orNull(v.pull.mergedAt), v.pull.draft
 		o["additions"] = len(v.pull.files)
-		o["deletions"] = len(v.pull.files)
+		o["deletions"] = deletions(v.pull.files...)
 		o["baseRefName"] = v.pull.base
 		o["baseRefOid"] = sha(v.Repo.ID)
 		o["headRefName"] = v.pull.branch

@@ -45,7 +45,7 @@ type Check struct {
 }
 
 func newPull(gh *GitHub, spec *IssueSpec) *pull {
-	p := &pull{head: cmp.Or(spec.Head, sha(gh.newID())), branch: cmp.Or(spec.Branch, "mend"), base: "main", draft: spec.Draft, files: []string{"app.txt"}}
+	p := &pull{head: cmp.Or(spec.Head, sha(gh.newID())), branch: cmp.Or(spec.Branch, "mend"), base: "main", draft: spec.Draft, files: []string{baseFile}}
 	if spec.Files != nil {
 		p.setFiles(spec.Files)
 	}
@@ -92,13 +92,9 @@ func (i *Issue) SetDraft(by string, draft bool) {
 // URL returns the address of the page of the issue or pull request.
 func (i *Issue) URL() string { return get(i, i.webURL) }
 
-// Retarget changes the branch that the pull request is merged into. The default branch is main. paths, if there are
-// any, are the files that differ from the new branch.
-func (i *Issue) Retarget(by, branch string, paths ...string) {
+// Retarget changes the branch that the pull request is merged into. The default branch is main.
+func (i *Issue) Retarget(by, branch string) {
 	i.locked(by, func(by *account) {
-		if paths != nil {
-			i.pull.setFiles(paths)
-		}
 		from := object{"ref": object{"from": i.pull.base}, "sha": object{"from": sha(i.Repo.ID)}}
 		i.pull.base = branch
 		i.touch()
@@ -178,7 +174,7 @@ func (i *Issue) pullObject() object {
 		"head": i.headObject(), "base": i.Repo.branchObject(p.base, sha(i.Repo.ID)), "requested_reviewers": []any{}, "requested_teams": []any{},
 		"auto_merge": nil, "merged": !p.mergedAt.IsZero(), "merged_at": orNull(p.mergedAt), "merged_by": nil,
 		"merge_commit_sha": nil, "mergeable": nil, "rebaseable": nil, "mergeable_state": "unknown", "maintainer_can_modify": false,
-		"review_comments": 0, "commits": 1, "additions": len(p.files), "deletions": len(p.files), "changed_files": len(p.files),
+		"review_comments": 0, "commits": 1, "additions": len(p.files), "deletions": deletions(p.files...), "changed_files": len(p.files),
 	}) {
 		o[name] = v
 	}

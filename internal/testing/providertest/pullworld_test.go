@@ -86,7 +86,7 @@ type pullWorld struct {
 }
 
 // pullForges names the stand-ins that have propose.
-var pullForges = []string{"gitea"}
+var pullForges = []string{"gitea", "github"}
 
 // onEachForge runs a test on each of those. By default it uses both feeds.
 func onEachForge(t *testing.T, test func(*pullWorld), feeds ...feed) {
@@ -106,7 +106,11 @@ func onEachForge(t *testing.T, test func(*pullWorld), feeds ...feed) {
 
 func newPullWorld(t *testing.T, forge string, f feed) *pullWorld {
 	t.Helper()
-	w := &pullWorld{virtualWorld: newVirtualWorld(t, standIns[forge], f), pause: soon}
+	return pullWorldOf(newVirtualWorld(t, standIns[forge], f))
+}
+
+func pullWorldOf(v *virtualWorld) *pullWorld {
+	w := &pullWorld{virtualWorld: v, pause: soon}
 	w.Spec.PullRequests = true
 	w.begin = w.connect
 	w.transport = w.counting(w.transport)

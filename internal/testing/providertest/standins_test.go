@@ -121,6 +121,7 @@ func gitHubStandIn(t *testing.T, c *courier) standIn {
 		token:      githubtest.Token,
 		transport:  gh,
 		addWebhook: func() { gh.Hook("octo", webhookURL, Secret) },
+		propose:    gitHubProposer(gh, repo),
 		openPull: func(body string) *standInIssue {
 			i := repo.OpenPull(writer, githubtest.IssueSpec{Body: body})
 			return &standInIssue{

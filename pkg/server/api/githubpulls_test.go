@@ -54,3 +54,48 @@ func TestAnAppWithoutStatusesStillWorks(t *testing.T) {
 	require.Contains(t, fmt.Sprint(steps), "without the permission Commit statuses: read")
 	require.Contains(t, fmt.Sprint(steps), "The App does not send Pull request review threads, Statuses, so polling finds those")
 }
+
+func TestConnectNamesWhatCardsOfPullRequestsNeed(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	gh := githubtest.New(t)
+	gh.Repo("octo/hello").MakePrivate()
+	in := ConnectBody{Follow: []string{gh.URL + "/octo/hello"}, PullRequests: true, Token: gh.NewToken(githubtest.Me, "issues:write")}
+	steps := fmt.Sprint(b.connectTo(t, b.role(t, trigger.RoleEditor, "acme", "e"), in).Steps)
+	require.Contains(t, steps, "Locking an issue needs Issues: write")
+	require.Contains(t, steps, "Pull requests: write for labels, comments and locks")
+	require.Contains(t, steps, "Pull requests get no cards without the permission Pull requests: read")
+}
+
+func TestTheCheckNamesWhatAnAppLacksForLocksAndCloses(t *testing.T) {
+	t.Parallel()
+	off := trigger.HookWrites{Moves: trigger.Off, Labels: trigger.Off, Comments: trigger.Off}
+	for _, c := range []struct {
+		writes trigger.HookWrites
+		locks  trigger.Cards
+		want   string
+	}{
+		{off, "", "The App has the permissions"},
+		{off, trigger.CardsIssues, "The App lacks Issues: write Add"},
+		{off, trigger.CardsPullRequests, "The App lacks Pull requests: write Add"},
+		{trigger.HookWrites{ClosePullRequests: trigger.On}, "", "Pull requests: write for labels, comments, locks and writes.close_pull_requests"},
+	} {
+		b := setup(t)
+		gh := githubtest.New(t)
+		gh.Repo("octo/hello")
+		app := gh.App("triggerd", b.URL+"/v1/tenants/acme/hooks/github", "secret")
+		app.Events = []string{"issues", "pull_request", "pull_request_review", "check_run", "workflow_run"}
+		app.Permissions["issues"] = "read"
+		app.Permissions["pull_requests"] = "read"
+		app.Install("octo")
+		key, err := b.Sealer.Seal(trigger.HookOwner("acme", "github"), app.Key)
+		require.NoError(t, err)
+		lock := trigger.SubscriptionSpec{On: trigger.EventFilter{Cards: c.locks}, Do: &trigger.CardAction{Lock: new(true)}, Disabled: c.locks == ""}
+		require.NoError(t, b.api.Store.Subscriptions().Save(t.Context(), &trigger.Subscription{TenantID: "acme", ID: "lock", Revision: 1, SubscriptionSpec: lock}))
+		steps, err := b.api.GitHub.Check(t.Context(), &trigger.Hook{TenantID: "acme", ID: "github", Revision: 1, Token: key, HookSpec: trigger.HookSpec{
+			Provider: "github", BoardID: "issues", Server: gh.URL, AppID: app.ID, Repositories: []string{"octo/hello"}, PullRequests: true, Writes: c.writes,
+		}})
+		require.NoError(t, err)
+		require.Contains(t, fmt.Sprint(steps), c.want)
+	}
+}
