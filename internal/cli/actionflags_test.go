@@ -58,8 +58,14 @@ func TestActionsOnTheCommandLine(t *testing.T) {
 	do("triggers", "edit", "back", "--do", "lock=false", "--do", "lock-reason=")
 	require.Contains(t, do("triggers", "show", "back"), "unlock the conversation and comment")
 	require.Contains(t, do("export"), "lock: false")
+	require.Contains(t, o.run(t, "apply", "-f", file, "--dry-run").out, `do.lock: false → ""`)
+}
 
-	do("connections", "create", "hub", "--board", "work", "--open", "Ready", "--closed", "Review", "--close-pull-requests", "--no-attribution")
+func TestOptionsForActionsOnTheCommandLine(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t)
+	do := func(args ...string) string { return s.ok(t, args...) }
+	do("connections", "create", "hub", "--board", "work", "--open", "ready", "--closed", "ready", "--close-pull-requests", "--no-attribution")
 	require.Regexp(t, `(?s)close_pull_requests: "?on.*attribution: false`, do("export"))
 	do("connections", "edit", "hub", "--no-close-pull-requests", "--attribution")
 	require.NotRegexp(t, "close_pull_requests|attribution", do("export"))

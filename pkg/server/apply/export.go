@@ -165,8 +165,11 @@ func writeYAML(w io.Writer, v any) error {
 // inline are the fields that are written on one line.
 var inline = []string{"on", "if", "secret", "token", "columns", "columns[]", "consume"}
 
+// keepsFalse are the fields for which false differs from leaving them out.
+var keepsFalse = []string{"lock", "attribution"}
+
 // shorten puts the inline fields on one line, and removes what is false, which is the default of
-// all fields. It leaves the body of a bot's requests alone. key is the node's field.
+// all other fields. It leaves the body of a bot's requests alone. key is the node's field.
 func shorten(n *yaml.Node, key string) {
 	if key == "body" || n.Kind == yaml.ScalarNode {
 		return
@@ -182,7 +185,10 @@ func shorten(n *yaml.Node, key string) {
 	}
 	var kept []*yaml.Node
 	for field := range slices.Chunk(n.Content, 2) {
-		if name, value := field[0], field[1]; (value.Value != "false" || value.Tag == "!!str") && !unset(key+"."+name.Value, value) {
+		name := field[0]
+		value := field[1]
+		isDefault := value.Value == "false" && value.Tag != "!!str" && !slices.Contains(keepsFalse, name.Value)
+		if !isDefault && !unset(key+"."+name.Value, value) {
 			shorten(value, name.Value)
 			kept = append(kept, field...)
 		}
