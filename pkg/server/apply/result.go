@@ -237,6 +237,8 @@ func showValue(v reflect.Value, tag reflect.StructTag) string {
 	switch {
 	case v.IsZero() && tag.Get("zero") != "":
 		return tag.Get("zero")
+	case v.Kind() == reflect.Pointer && v.IsNil():
+		return show("")
 	case v.Kind() == reflect.Slice:
 		shown := make([]string, v.Len())
 		for i := range shown {
