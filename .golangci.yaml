@@ -147,6 +147,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/loop
             - github.com/google/uuid
             - github.com/rs/zerolog
@@ -170,6 +171,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/maintenance
@@ -239,6 +241,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/service/bsondoc
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/service/storeformat
