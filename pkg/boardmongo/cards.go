@@ -117,14 +117,19 @@ func (s *Store) updateCard(ctx context.Context, w tracker.CardWrite) error {
 	if err != nil {
 		return err
 	}
-	applied, err := s.updateShared(ctx, write{
-		tenantID: w.Next.TenantID, coll: collCards, keys: []string{docKey(w.Next.TenantID, w.Next.ID)},
-		conditions: conditions, proof: bson.D{{Key: "last_write", Value: w.Next.LastWrite}},
-	}, update)
+	applied, err := s.updateShared(ctx, cardWrite(w, conditions), update)
 	if onlyDuplicates(err) || err == nil && !applied {
 		return tracker.ErrConflict
 	}
 	return err
+}
+
+// cardWrite returns the write of an existing card, without its update.
+func cardWrite(w tracker.CardWrite, conditions bson.D) write {
+	return write{
+		tenantID: w.Next.TenantID, coll: collCards, keys: []string{docKey(w.Next.TenantID, w.Next.ID)},
+		conditions: conditions, proof: bson.D{{Key: "last_write", Value: w.Next.LastWrite}},
+	}
 }
 
 // errNotLatest says that a card was not written, or written over since.

@@ -4,12 +4,19 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // MatchConfigGet implements trigger.CombinedReader.
 func (s *Store) MatchConfigGet(ctx context.Context, q trigger.MatchConfigQuery) (trigger.MatchConfig, error) {
+	config, _, err := s.readConfig(ctx, q, nil)
+	return config, err
+}
+
+// readConfig reads a tenant's configuration, and the tenant too if tenantKeys has its key.
+func (s *Store) readConfig(ctx context.Context, q trigger.MatchConfigQuery, tenantKeys []string) (trigger.MatchConfig, *trigger.Tenant, error) {
 	all := func(coll string, wanted bool) query {
 		if !wanted {
 			return query{lookup{coll: coll, field: keyPrefix}, nil}
@@ -20,9 +27,10 @@ func (s *Store) MatchConfigGet(ctx context.Context, q trigger.MatchConfigQuery) 
 	for _, id := range q.BotIDs {
 		bots.values = append(bots.values, docKey(q.TenantID, tracker.NameOf(id))) // a repeated name is harmless
 	}
-	docs, err := s.findTogether(ctx, q.TenantID, enabledSubscriptions(q.TenantID), all(collProjections, q.Projections), all(collHooks, q.Hooks), bots)
+	tenants := query{lookup{coll: collTenants, field: "_id"}, tenantKeys}
+	docs, err := s.findTogether(ctx, q.TenantID, enabledSubscriptions(q.TenantID), all(collProjections, q.Projections), all(collHooks, q.Hooks), bots, tenants)
 	if err != nil {
-		return trigger.MatchConfig{}, err
+		return trigger.MatchConfig{}, nil, err
 	}
 	out := trigger.MatchConfig{Bots: make(map[string]*trigger.Bot)}
 	var errs [3]error
@@ -34,18 +42,27 @@ func (s *Store) MatchConfigGet(ctx context.Context, q trigger.MatchConfigQuery) 
 			out.Bots[bot.ID] = bot
 		}
 	}
-	return out, errors.Join(errs[:]...)
+	tenant, _ := decodeOne[trigger.Tenant](collTenants, docs[4], nil)
+	return out, tenant, errors.Join(errs[:]...)
 }
 
 // CardAndBoardGet implements trigger.CombinedReader.
 func (s *Store) CardAndBoardGet(ctx context.Context, tenantID, cardID, boardID string) (*tracker.Card, *tracker.Board, error) {
+	state, err := s.readMove(ctx, tenantID, cardID, boardID, nil)
+	return state.Card, state.Board, err
+}
+
+// readMove reads a card and a board, and the head too if headKeys has its key.
+func (s *Store) readMove(ctx context.Context, tenantID, cardID, boardID string, headKeys []string) (chain.MoveState, error) {
 	docs, err := s.findTogether(ctx, tenantID,
 		query{lookup{coll: collCards, field: "_id", projection: withoutComments}, []string{docKey(tenantID, cardID)}},
-		query{lookup{coll: collBoards, field: "_id"}, []string{docKey(tenantID, tracker.NameOf(boardID))}})
+		query{lookup{coll: collBoards, field: "_id"}, []string{docKey(tenantID, tracker.NameOf(boardID))}},
+		query{lookup{coll: collHeads, field: "_id"}, headKeys})
 	if err != nil {
-		return nil, nil, err
+		return chain.MoveState{}, err
 	}
 	card, _ := decodeOne[tracker.Card](collCards, docs[0], nil)
 	board, _ := decodeOne[tracker.Board](collBoards, docs[1], nil)
-	return card, board, nil
+	head, _ := decodeOne[trigger.Head](collHeads, docs[2], nil)
+	return chain.MoveState{Card: card, Board: board, Head: head}, nil
 }

@@ -43,12 +43,10 @@ func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []t
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	docs := make([]doc[trigger.Effect], len(rows))
-	for i := range rows {
-		docs[i] = doc[trigger.Effect]{rows[i].ID, rows[i]}
-		docs[i].V.ID = "" // decodeRow reads it from the key
+	insert, err := rowsInsert(tenantID, rows)
+	if err == nil {
+		_, err = s.write(ctx, insert)
 	}
-	err := insertShared(ctx, s, write{tenantID: tenantID, coll: collEffects, unordered: true}, docs...)
 	switch {
 	case err == nil:
 		return refsOf(rows), nil
@@ -63,6 +61,15 @@ func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []t
 		return refs, err
 	}
 	return nil, fmt.Errorf("insert %d rows of %s: %w", len(rows), tenantID, err)
+}
+
+func rowsInsert(tenantID string, rows []trigger.Effect) (write, error) {
+	docs := make([]doc[trigger.Effect], len(rows))
+	for i := range rows {
+		docs[i] = doc[trigger.Effect]{rows[i].ID, rows[i]}
+		docs[i].V.ID = "" // decodeRow reads it from the key
+	}
+	return insertOf(write{tenantID: tenantID, coll: collEffects, unordered: true}, docs...)
 }
 
 func (s *Store) effectRefs(ctx context.Context, tenantID string, ids []string) ([]trigger.EffectRef, error) {

@@ -25,11 +25,7 @@ func (s *Store) SeqAllocate(ctx context.Context, tenantID string, n int, lost bo
 
 // SeqReserve implements trigger.SeqReserver.
 func (s *Store) SeqReserve(ctx context.Context, tenantID string, n int, lost bool, hold time.Duration) (first, cursor int64, err error) {
-	set := bson.D{
-		{Key: "seq", Value: bson.D{{Key: "$add", Value: bson.A{"$seq", int64(n)}}}},
-		{Key: "dirty", Value: true},
-		{Key: "drain_after", Value: bson.D{{Key: "$cond", Value: bson.A{"$dirty", "$drain_after", fromNow(hold)}}}},
-	}
+	set := allocation(n, hold)
 	if lost {
 		doubled := bson.D{{Key: "$multiply", Value: bson.A{
 			bson.D{{Key: "$max", Value: bson.A{bson.D{{Key: "$ifNull", Value: bson.A{"$patience_ms", int64(0)}}}, trigger.HoleWaitDefault.Milliseconds()}}}, int64(2),
@@ -41,6 +37,15 @@ func (s *Store) SeqReserve(ctx context.Context, tenantID string, n int, lost boo
 		return 0, 0, fmt.Errorf("allocate %d seqs of %s: %w", n, tenantID, err)
 	}
 	return seq - int64(n) + 1, cursor, nil
+}
+
+// allocation returns the fields of a head after n seqs were allocated.
+func allocation(n int, hold time.Duration) bson.D {
+	return bson.D{
+		{Key: "seq", Value: bson.D{{Key: "$add", Value: bson.A{"$seq", int64(n)}}}},
+		{Key: "dirty", Value: true},
+		{Key: "drain_after", Value: bson.D{{Key: "$cond", Value: bson.A{"$dirty", "$drain_after", fromNow(hold)}}}},
+	}
 }
 
 // HeadLift implements trigger.Heads (T4, restored heads). It reads the head last: events

@@ -69,6 +69,11 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 	if next.Cursor < have.Cursor {
 		return false, nil
 	}
+	return s.write(ctx, cursorWrite(have, next, wait))
+}
+
+// cursorWrite returns the write of HeadUpdate.
+func cursorWrite(have, next *trigger.Head, wait time.Duration) write {
 	conditions := []bson.D{
 		numberIs("cursor", have.Cursor),
 		{{Key: "$gte", Value: bson.A{"$seq", next.Cursor}}},
@@ -86,5 +91,5 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 		conditions = append(conditions, numberIs("poison.seq", have.Poison.Seq), numberIs("poison.tries", int64(have.Poison.Tries)))
 		set = append(set, bson.E{Key: "poison", Value: literal(next.Poison)})
 	}
-	return s.updateHead(ctx, have.TenantID, set, conditions...)
+	return headWrite(have.TenantID, newProof(), set, conditions...)
 }

@@ -11,7 +11,7 @@ func (s *Store) pace() {
 	delay := func(p batch.Pace) func() time.Duration {
 		return func() time.Duration { return s.delayAt(p) }
 	}
-	// Five writes precede a launch, one after the other.
+	// Without chains, five writes precede a launch, one after the other.
 	s.writes.Delay = delay(batch.Pace{PerCall: 0.6, Share: 0.5, Max: 2 * time.Millisecond})
 	// The callers that one write has served read at almost the same time.
 	s.reads.Delay = delay(batch.Pace{PerCall: 0.4, Spare: 2, Share: 0.5, Max: 1200 * time.Microsecond})

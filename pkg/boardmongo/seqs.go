@@ -72,6 +72,14 @@ func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool,
 	}
 }
 
+// taken reports whether this store has allocated a seq, or is about to.
+func (g *seqGuesses) taken(tenantID string, seq int64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	guess, ok := g.byTenant.Get(tenantID)
+	return ok && (guess.seq >= seq || guess.inFlight > 0)
+}
+
 // advanceSeq applies set, which adds n to a head's seq, and returns the new seq, and the cursor if known.
 // findAndModify can't share a command, so it comes last. A compare-and-swap can, while no other replica
 // allocates. Otherwise a busy store writes the head and reads it back, both in shared commands.
@@ -80,7 +88,7 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 	defer func() { end(seq) }()
 	applied := false
 	if likely && s.hasBulkWrite.Load() {
-		applied, err = s.updateHead(ctx, tenantID, set, numberIs("seq", before))
+		applied, err = s.write(ctx, headWrite(tenantID, newProof(), set, numberIs("seq", before)))
 	}
 	if !applied && err == nil && s.hasBulkWrite.Load() && s.writes.Delay() > 0 {
 		before, cursor, err = s.updateAndReadHead(ctx, tenantID, set)
@@ -122,9 +130,9 @@ func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson
 	return head.LastWrites[at+1], head.Cursor, nil
 }
 
-// updateHead sets fields of a head to expressions, if it meets the conditions.
-func (s *Store) updateHead(ctx context.Context, tenantID string, set bson.D, conditions ...bson.D) (bool, error) {
-	return s.write(ctx, headWrite(tenantID, bson.A{rand.Int64()}, set, conditions...)) //nolint:gosec // no secret
+// newProof returns the numbers of a headWrite that needs only its proof.
+func newProof() bson.A {
+	return bson.A{rand.Int64()} //nolint:gosec // no secret
 }
 
 var lastWrites = bson.D{{Key: "$ifNull", Value: bson.A{"$last_writes", bson.A{}}}}
@@ -132,10 +140,15 @@ var lastWrites = bson.D{{Key: "$ifNull", Value: bson.A{"$last_writes", bson.A{}}
 // headWrite returns a conditional update of a head, which adds numbers to its last_writes. The first is a
 // random one, as the proof of the write.
 func headWrite(tenantID string, numbers bson.A, set bson.D, conditions ...bson.D) write {
-	all := bson.D{{Key: "$concatArrays", Value: bson.A{numbers, lastWrites}}}
-	set = append(slices.Clip(set), bson.E{Key: "last_writes", Value: bson.D{{Key: "$slice", Value: bson.A{all, headWritesKept}}}})
 	return write{
 		tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: bson.D{{Key: "last_writes", Value: numbers[0]}},
-		update: replaceIf(bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", set}}}, conditions...),
+		update: replaceIf(nextHead(numbers, set), conditions...),
 	}
+}
+
+// nextHead returns the expression for a head after a headWrite.
+func nextHead(numbers bson.A, set bson.D) bson.D {
+	all := bson.D{{Key: "$concatArrays", Value: bson.A{numbers, lastWrites}}}
+	set = append(slices.Clip(set), bson.E{Key: "last_writes", Value: bson.D{{Key: "$slice", Value: bson.A{all, headWritesKept}}}})
+	return bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", set}}}
 }

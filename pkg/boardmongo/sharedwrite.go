@@ -27,6 +27,10 @@ type write struct {
 	conditions     bson.D     // of the update, apart from the key and those in replaceIf
 	update         any        // a document or a pipeline, which refers to none of the caller's memory
 	proof          bson.D     // matches a document only if this write was applied to it
+	// orFail replaces update in a chain's command. It is sent as an upsert, and raises an error unless it is applied
+	// to an existing document.
+	orFail any
+	chain  *writeChain // if set, it has the writes
 }
 
 var (
@@ -38,17 +42,26 @@ var (
 
 // insertShared inserts documents, in a command that other calls may share.
 func insertShared[T any](ctx context.Context, s *Store, w write, docs ...T) error {
+	w, err := insertOf(w, docs...)
+	if err != nil {
+		return err
+	}
+	_, err = s.write(ctx, w)
+	return err
+}
+
+// insertOf returns w as the insert of some documents.
+func insertOf[T any](w write, docs ...T) (write, error) {
 	for i := range docs {
 		raw, err := bsondoc.Marshal(&docs[i])
 		if err != nil {
-			return err
+			return w, err
 		}
 		w.docs = append(w.docs, raw)
 		w.keys = append(w.keys, textOf(raw, "_id"))
 	}
 	w.proof = bson.D{{Key: "$expr", Value: bson.D{{Key: "$in", Value: bson.A{"$$ROOT", literal(w.docs)}}}}}
-	_, err := s.write(ctx, w)
-	return err
+	return w, nil
 }
 
 // updateShared is updateOne in a command that other calls may share.
@@ -91,6 +104,8 @@ func (s *Store) sendWrites(ctx context.Context, calls []*batch.Call[write, bool]
 	switch c := calls[0]; {
 	case len(calls) > 1:
 		return s.writeTogether(ctx, calls)
+	case c.In.chain != nil:
+		return s.sendChain(ctx, c)
 	case c.Resent && !c.In.many:
 		c.Out, err = s.writeAgain(ctx, c.In)
 	default:
@@ -140,9 +155,9 @@ const sharedAttempts = 4
 func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bool]) error {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	// The server inserts adjacent documents of a collection in one step.
+	// The server inserts adjacent documents of a collection in one step. Chains are the likeliest to stop, and come last.
 	slices.SortStableFunc(calls, func(a, b *batch.Call[write, bool]) int {
-		return cmp.Or(cmp.Compare(a.In.coll, b.In.coll), cmp.Compare(len(a.In.docs), len(b.In.docs)))
+		return cmp.Or(cmp.Compare(len(a.In.links()), len(b.In.links())), cmp.Compare(a.In.coll, b.In.coll), cmp.Compare(len(a.In.docs), len(b.In.docs)))
 	})
 	for range sharedAttempts {
 		complete, err := s.writeOrdered(ctx, calls)
@@ -166,8 +181,10 @@ func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bo
 func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, bool]) (int, error) {
 	var statements []mongo.ClientBulkWrite
 	for _, c := range calls {
-		for _, model := range s.modelsOf(c.In) {
-			statements = append(statements, mongo.ClientBulkWrite{Database: s.db.Name(), Collection: c.In.coll, Model: model})
+		for _, w := range c.In.links() {
+			for _, model := range s.modelsOf(w) {
+				statements = append(statements, mongo.ClientBulkWrite{Database: s.db.Name(), Collection: w.coll, Model: model})
+			}
 		}
 	}
 	res, err := s.client.BulkWrite(ctx, statements, options.ClientBulkWrite().SetVerboseResults(true))
@@ -179,11 +196,16 @@ func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, boo
 	}
 	end := 0
 	for i, c := range calls {
-		end += c.In.statements()
-		if end > stop {
-			return i, nil
+		for _, w := range c.In.links() {
+			end += w.statements()
+			if end > stop {
+				return i, nil
+			}
+			c.Out = w.update == nil || res.UpdateResults[end-1].ModifiedCount > 0
+			if c.Out && c.In.chain != nil {
+				c.In.chain.applied.Add(1)
+			}
 		}
-		c.Out = c.In.update == nil || res.UpdateResults[end-1].ModifiedCount > 0
 	}
 	return len(calls), nil
 }
@@ -221,6 +243,8 @@ func (s *Store) modelsOf(w write) []mongo.ClientWriteModel {
 			models[i] = &mongo.ClientInsertOneModel{Document: raw}
 		}
 		return models
+	case w.orFail != nil:
+		return []mongo.ClientWriteModel{&mongo.ClientUpdateManyModel{Filter: s.filterOf(w), Update: w.orFail, Hint: w.hint(), Upsert: new(true)}}
 	case s.router.Load() && !w.many:
 		return []mongo.ClientWriteModel{&mongo.ClientUpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/event"
 
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -31,6 +32,12 @@ type commandLog struct {
 
 func (l *commandLog) started(_ context.Context, e *event.CommandStartedEvent) {
 	collection, _ := e.Command.Lookup(e.CommandName).StringValueOK()
+	namespaces, _ := e.Command.Lookup("nsInfo").ArrayOK() // of a bulkWrite
+	values, _ := namespaces.Values()
+	for _, value := range values {
+		_, name, _ := strings.Cut(value.Document().Lookup("ns").StringValue(), ".")
+		collection = strings.TrimSpace(collection + " " + name)
+	}
 	if collection == "api_tokens" || bytes.Contains(e.Command, []byte("counted")) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -52,61 +59,66 @@ func (l *commandLog) take() []string {
 // wake-up, so the test repeats the change until it sees the least.
 func TestCommandsOfOneChange(t *testing.T) {
 	t.Parallel()
-	request := []string{"find api_tokens", "insert audit", "update cards", "update audit"}
+	request := []string{"find api_tokens", "update audit"}
 	relay := []string{"update tenant_heads", "insert board_events"}
-	tail := []string{"aggregate trigger_subscriptions", "update tenant_heads"}
-	launch := []string{"insert trigger_effects", "update trigger_effects"}
+	launch := []string{"aggregate trigger_subscriptions", batchChain, "update trigger_effects"}
 	cleanup := []string{"update cards"}
+	move := slices.Concat(request, []string{"aggregate cards", moveChain}, launch, cleanup)
+	onMove := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}}
 	for _, c := range []struct {
 		name, path, body string
 		spec             trigger.SubscriptionSpec
 		want             []string
 		count            int
+		// twoReplicas makes another replica write the tenant's previous event.
+		twoReplicas bool
 		// ofIssue makes the card that of an issue.
 		ofIssue bool
 	}{
-		{
-			name: "move", path: "/move", body: `{"column":"ready"}`,
-			spec:  trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}},
-			want:  slices.Concat(request, []string{"aggregate cards"}, relay, tail, launch, cleanup),
-			count: 12,
-		},
-		{
-			name: "move of an issue", path: "/move", body: `{"column":"ready"}`, ofIssue: true,
-			spec:  trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}},
-			want:  slices.Concat(request, []string{"aggregate cards"}, relay, tail, launch, cleanup),
-			count: 12,
-		},
+		{name: "move", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8},
+		{name: "move on two replicas", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8, twoReplicas: true},
+		{name: "move of an issue", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8, ofIssue: true},
 		{
 			name: "one-shot label", path: "/labels", body: `{"add":["go"]}`,
 			spec: trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, Consume: []string{"go"}},
 			// The plan, the label's removal and the mark, and the removal's event.
-			want: slices.Concat(request, []string{"find cards"}, relay, tail, launch, []string{"update trigger_effects", "update cards", "update trigger_effects"},
+			want: slices.Concat(request, []string{"insert audit", "find cards", "update cards"}, relay, launch,
+				[]string{"update trigger_effects", "update cards", "update trigger_effects"},
 				relay, []string{"find trigger_subscriptions", "update tenant_heads"}, cleanup),
-			count: 19,
+			count: 18,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			require.Len(t, c.want, c.count)
-			slices.Sort(c.want)
 			log := &commandLog{}
 			b, store, token := startCounted(t, log, c.spec)
+			creator := b
+			if c.twoReplicas {
+				creator = startObserved(t, log, store, func(_ *bundle, p *Params) {
+					p.Name = "replica-2"
+					p.Sealer = b.Sealer
+				})
+			}
+			chains := chain.Of(store) != nil
+			if !chains {
+				c.want = unchained(c.want)
+			}
+			c.want = slices.Sorted(slices.Values(c.want))
 			var fewest []string
 			for began := time.Now(); !slices.Equal(fewest, c.want) && time.Since(began) < servertest.Wait; {
-				card := as[api.Card](t, http.StatusCreated, b.send(t, token, "POST", "/v1/tenants/counted/cards", "", `{"board":"work","column":"todo","title":"A"}`))
+				card := as[api.Card](t, http.StatusCreated, creator.send(t, token, "POST", "/v1/tenants/counted/cards", "", `{"board":"work","column":"todo","title":"A"}`))
 				awaitQuiet(t, store, card.ID)
 				if c.ofIssue {
 					linkToIssue(t, store, card.ID)
 				}
 				log.take()
 				as[api.Card](t, http.StatusOK, b.send(t, token, "POST", "/v1/tenants/counted/cards/"+card.ID+c.path, "", c.body))
-				servertest.Recv(t, b.Launched)
-				require.Equal(t, trigger.OutcomeLaunched, servertest.Recv(t, b.Settled).Outcome)
+				awaitLaunch(t, b, creator)
 				awaitQuiet(t, store, card.ID)
-				// The tenant's daily limit is read at most once in two seconds, whatever the load.
-				got := slices.DeleteFunc(log.take(), func(name string) bool { return name == "find tenants" })
-				if slices.Contains(got, "bulkWrite ") { // two writes met by chance, and the command hides which they were
+				// Without chains, the tenant's daily limit is read separately, at most once in two seconds.
+				got := slices.DeleteFunc(log.take(), func(name string) bool { return !chains && name == "find tenants" })
+				if slices.ContainsFunc(got, sharedByChance) {
 					continue
 				}
 				if fewest == nil || len(got) <= len(fewest) {
@@ -116,6 +128,44 @@ func TestCommandsOfOneChange(t *testing.T) {
 			require.Equal(t, c.want, fewest)
 		})
 	}
+}
+
+// These are the chained commands, with their collections.
+const (
+	moveChain  = "bulkWrite audit cards tenant_heads board_events"
+	batchChain = "bulkWrite trigger_effects tenant_heads"
+)
+
+// unchained returns the commands for a server without bulkWrite.
+func unchained(names []string) (out []string) {
+	for _, name := range names {
+		switch name {
+		case moveChain:
+			out = append(out, "insert audit", "update cards", "update tenant_heads", "insert board_events")
+		case batchChain:
+			out = append(out, "insert trigger_effects", "update tenant_heads")
+		default:
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+func sharedByChance(name string) bool {
+	return strings.HasPrefix(name, "bulkWrite") && name != moveChain && name != batchChain
+}
+
+// awaitLaunch waits until one of two replicas has settled a launch.
+func awaitLaunch(t *testing.T, b, other *bundle) {
+	t.Helper()
+	select {
+	case <-b.Launched:
+	case <-other.Launched:
+		b = other
+	case <-time.After(servertest.Wait):
+		t.Fatal("nothing was launched")
+	}
+	require.Equal(t, trigger.OutcomeLaunched, servertest.Recv(t, b.Settled).Outcome)
 }
 
 // linkToIssue gives a card an issue, without an event.
@@ -133,9 +183,6 @@ func linkToIssue(t *testing.T, store *boardmongo.Store, cardID string) {
 func startCounted(t *testing.T, log *commandLog, spec trigger.SubscriptionSpec) (*bundle, *boardmongo.Store, string) {
 	t.Helper()
 	ctx, store := t.Context(), testdb.Store(t)
-	observed, err := boardmongo.Connect(ctx, boardmongo.Params{URI: testdb.URI(t), Database: store.Database().Name(), Monitor: &event.CommandMonitor{Started: log.started}})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, observed.Close(context.WithoutCancel(ctx))) })
 	spec.BotID = "bot"
 	require.NoError(t, store.Tenants().Save(ctx, &trigger.Tenant{ID: "counted", Revision: 1}))
 	require.NoError(t, store.Boards().Save(ctx, &tracker.Board{
@@ -145,7 +192,17 @@ func startCounted(t *testing.T, log *commandLog, spec trigger.SubscriptionSpec) 
 	require.NoError(t, store.Subscriptions().Save(ctx, &trigger.Subscription{TenantID: "counted", ID: "rule", Revision: 1, SubscriptionSpec: spec}))
 	_, token, err := api.TokenCreate(ctx, store, api.TokenParams{Name: "test", Role: trigger.RoleEditor, TenantID: "counted"})
 	require.NoError(t, err)
-	return start(t, func(_ *bundle, p *Params) { p.Store = observed }), store, token
+	return startObserved(t, log, store), store, token
+}
+
+// startObserved starts a replica on the database of a store, and records its commands.
+func startObserved(t *testing.T, log *commandLog, store *boardmongo.Store, opts ...option) *bundle {
+	t.Helper()
+	ctx := t.Context()
+	observed, err := boardmongo.Connect(ctx, boardmongo.Params{URI: testdb.URI(t), Database: store.Database().Name(), Monitor: &event.CommandMonitor{Started: log.started}})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, observed.Close(context.WithoutCancel(ctx))) })
+	return start(t, append(opts, func(_ *bundle, p *Params) { p.Store = observed })...)
 }
 
 // awaitQuiet waits until the card's events are matched and removed from it.

@@ -349,6 +349,16 @@ func (l *Load) Recent() time.Duration {
 	return l.took
 }
 
+// Calls returns how many calls a command usually serves, or 0 if none has ended lately.
+func (l *Load) Calls() float64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.paused() {
+		return 0
+	}
+	return 1 + l.extra
+}
+
 func (l *Load) paused() bool { return time.Since(l.at) > max(loadMaxAge, loadCommands*l.took) }
 
 func (l *Load) usual() time.Duration {

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -25,7 +26,7 @@ const (
 	auditMaxChanges = 1000
 )
 
-// audited records each call that may change something in the audit log: before it runs,
+// audited records each call that may change something in the audit log: before it writes,
 // and again with its outcome. If the first write fails, the call is refused, so that no
 // change is missing from the log.
 func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
@@ -37,7 +38,11 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 			return
 		}
 		e := a.auditEntry(ctx)
-		if err := loop.Safely(func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {
+		var move *chain.Move
+		if op.Metadata["chained"] == true && chain.Of(a.Store) != nil {
+			move = &chain.Move{Audit: a.Store.Audit(), Entry: new(e)}
+			ctx = huma.WithValue(ctx, chain.MoveKey{}, move)
+		} else if err := loop.Safely(func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {
 			a.Logger.Warn().Err(err).Msg("audit: a call could not be recorded and was rejected")
 			ctx.SetHeader("Retry-After", retryAfter)
 			_ = huma.WriteErr(api, ctx, http.StatusServiceUnavailable, unavailable)
@@ -52,10 +57,23 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 		// entry remains "begun".
 		ectx, cancel := context.WithTimeout(context.WithoutCancel(ctx.Context()), cleanupTimeout)
 		defer cancel()
-		if err := a.Store.Audit().Save(ectx, &e); err != nil {
+		if err := a.saveOutcome(ectx, &e, move); err != nil {
 			a.Logger.Warn().Err(err).Str("operation", e.Operation).Str("tenant", e.TenantID).Str("entry", e.ID).Msg("audit: the result of a call could not be recorded")
 		}
 	}
+}
+
+// chained marks an operation that may run as a chain.Move.
+func chained(o *huma.Operation) { mark(o, "chained", true) }
+
+// saveOutcome saves an entry's second revision. A move that has written no card still lacks the first. move may be nil.
+func (a *API) saveOutcome(ctx context.Context, e *trigger.AuditEntry, move *chain.Move) error {
+	if move != nil {
+		if err := move.SaveEntry(ctx); err != nil {
+			return err
+		}
+	}
+	return a.Store.Audit().Save(ctx, e)
 }
 
 func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {

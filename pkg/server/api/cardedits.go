@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -150,6 +151,12 @@ func (a *API) cardAndBoard(ctx context.Context, in *CardInput) (*tracker.Card, *
 	if !ok || !moved {
 		return nil, nil, nil
 	}
+	move := chain.MoveOf(ctx)
+	if chains := chain.Of(a.Store); chains != nil && move != nil {
+		state, err := chains.MoveRead(ctx, in.Tenant, in.Card, boardID)
+		move.Head = state.Head
+		return state.Card, state.Board, err
+	}
 	return store.CardAndBoardGet(ctx, in.Tenant, in.Card, boardID)
 }
 
@@ -232,7 +239,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 			}
 			return a.moveTo(ctx, card, columnID, place, now)
 		})
-	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody, reportsBoardOnly)
+	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody, reportsBoardOnly, chained)
 
 	onPost(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
 		CardInput

@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -163,8 +164,11 @@ func (b *Board) write(
 			lastErr = tracker.ErrPendingFull
 			continue
 		}
-		if lastErr = b.Cards.CardsWrite(ctx, *w)[0]; lastErr == nil {
+		if lastErr = b.writeCard(ctx, w); lastErr == nil {
 			return w, changedBy(w), nil
+		}
+		if errors.Is(lastErr, chain.ErrUnaudited) {
+			return nil, tracker.Changed{}, wrap(lastErr)
 		}
 		if !errors.Is(lastErr, tracker.ErrConflict) {
 			inDoubt = append(inDoubt, w) // the answer was lost

@@ -114,14 +114,9 @@ func (r *Relay) insertAll(ctx context.Context, tenantID string, calls []*insertC
 	if len(events) == 0 {
 		return nil
 	}
-	if r.Wake != nil {
-		defer r.Wake(tenantID)
-	}
 	var inserted []trigger.Event
-	if r.Inserting != nil {
-		done := r.Inserting(tenantID)
-		defer func() { done(inserted, cards) }()
-	}
+	end := r.beginInsert(tenantID)
+	defer func() { end(inserted, cards) }()
 	first, err := r.allocate(ctx, tenantID, len(events), lost)
 	if err != nil {
 		return err
@@ -139,13 +134,31 @@ func (r *Relay) insertAll(ctx context.Context, tenantID string, calls []*insertC
 	if err := r.Log.EventInsertMany(ctx, tenantID, events); err != nil {
 		return r.fill(ctx, tenantID, events, err)
 	}
+	r.rememberLogged(events)
+	inserted = events
+	return nil
+}
+
+// beginInsert calls Inserting. end calls its result, and then Wake.
+func (r *Relay) beginInsert(tenantID string) (end func([]trigger.Event, []*tracker.Card)) {
+	done := func([]trigger.Event, []*tracker.Card) {}
+	if r.Inserting != nil {
+		done = r.Inserting(tenantID)
+	}
+	return func(inserted []trigger.Event, cards []*tracker.Card) {
+		done(inserted, cards)
+		if r.Wake != nil {
+			r.Wake(tenantID)
+		}
+	}
+}
+
+func (r *Relay) rememberLogged(events []trigger.Event) {
 	for i := range events {
 		if e := &events[i]; e.Source == trigger.SourceBoard { // other eids are reused after their retention
 			r.logged.Put(e.EID, e.Seq, 2*rememberedMax) // more than a cleanup leaves on cards
 		}
 	}
-	inserted = events
-	return nil
 }
 
 // fill fills the seqs of a failed insert with voids, and returns the insert's error. Events that were
@@ -174,11 +187,7 @@ func (r *Relay) fill(ctx context.Context, tenantID string, events []trigger.Even
 func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt time.Time) error {
 	p := newProgress(readAt)
 	last := len(card.Pending) - 1
-	unknown := func(e tracker.BoardEvent) bool {
-		_, ok := r.logged.Get(e.EID)
-		return !ok
-	}
-	if !card.Deleted && !slices.ContainsFunc(card.Pending[:last], unknown) {
+	if r.canLogLatest(card) {
 		event, cards := logEvent(card.TenantID, &card.Pending[last]), []*tracker.Card{card}
 		events := []trigger.Event{event}
 		if err := r.requireNotPlanned(ctx, events); err != nil {
@@ -198,6 +207,16 @@ func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt tim
 	}
 	_, err := r.cards(ctx, card.TenantID, []string{card.ID}, p)
 	return err
+}
+
+// canLogLatest reports whether a card's latest event can be logged by itself: the card stays, and its earlier events
+// are known to be in the log (E2, once in the log).
+func (r *Relay) canLogLatest(card *tracker.Card) bool {
+	unknown := func(e tracker.BoardEvent) bool {
+		_, ok := r.logged.Get(e.EID)
+		return !ok
+	}
+	return !card.Deleted && !slices.ContainsFunc(card.Pending[:len(card.Pending)-1], unknown)
 }
 
 func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {

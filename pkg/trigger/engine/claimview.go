@@ -220,8 +220,18 @@ func (r *recent[K, T]) get(key K, maxAge time.Duration, read func() (*T, error))
 	if err != nil {
 		return nil, err
 	}
-	r.all.Put(key, remembered[T]{value, time.Now().Add(maxAge)}, recentMax)
+	r.put(key, value, maxAge)
 	return value, nil
+}
+
+func (r *recent[K, T]) put(key K, value *T, maxAge time.Duration) {
+	r.all.Put(key, remembered[T]{value, time.Now().Add(maxAge)}, recentMax)
+}
+
+// lasts reports whether the value of a key is remembered for longer than d.
+func (r *recent[K, T]) lasts(key K, d time.Duration) bool {
+	have, _ := r.all.Get(key)
+	return time.Until(have.until) > d
 }
 
 // botWatch remembers the bots whose rows a worker claims. It is a hint for the claim: the

@@ -109,19 +109,22 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		return Drained{}, wrap(err)
 	}
 	k := newKnown(&batch, matchedAt, own.cards, t.Clock.Now())
-	if err := t.write(ctx, tenantID, batch.rows, k); err != nil {
+	ending := &batchEnd{head: head, events: events[:batch.n], batch: &batch, full: int64(batch.n) == size}
+	if err := t.write(ctx, tenantID, batch.rows, k, ending); err != nil {
 		return Drained{}, wrap(t.writeFailed(ctx, head, events[:batch.n], single, err))
 	}
 	if err := t.review(ctx, tenantID, events[:batch.n], &batch); err != nil {
 		return Drained{}, wrap(err)
 	}
 	to := head.Cursor + int64(batch.n)
-	hold := t.nextTurn(head, int64(batch.n) == size)
+	hold := t.nextTurn(head, ending.full)
 	// If another replica has moved the cursor, it did the same work. It also continues
 	// with the rest: otherwise both would do everything twice. But it may have given this one the turn.
-	moved, err := t.advance(ctx, head, to, hold)
-	if err != nil {
-		return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
+	moved := ending.moved
+	if !moved {
+		if moved, err = t.advance(ctx, head, to, hold); err != nil {
+			return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
+		}
 	}
 	t.single.Delete(tenantID)
 	t.storm.commit(tenantID, batch.storm, to, batch.subs)
@@ -158,8 +161,8 @@ func contiguous(events []trigger.Event, cursor int64) []trigger.Event {
 // write inserts the rows that are absent, and marks the lanes of all of them. Rows that
 // were there already may have no mark: the replica that inserted them may have died
 // first. The lane of such a row is the stored one, because its subscription may have been
-// given another bot since. k may be nil.
-func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effect, k *known) error {
+// given another bot since. k and end may be nil.
+func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effect, k *known, end *batchEnd) error {
 	if len(fresh) == 0 {
 		return nil
 	}
@@ -173,7 +176,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 	}
 	var refs []trigger.EffectRef
 	for len(fresh) > 0 {
-		got, n, err := t.insert(ctx, tenantID, fresh[:min(len(fresh), rowsPerInsert)], k)
+		got, n, err := t.insert(ctx, tenantID, fresh[:min(len(fresh), rowsPerInsert)], k, end)
 		if err != nil {
 			return fmt.Errorf("write %d rows: %w", n, err)
 		}
@@ -204,7 +207,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 
 // insert inserts the first n rows, except those that are there already. The worker
 // preclaims as many of them as it has room for. It returns the rows whose lanes may need a mark.
-func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effect, k *known) (refs []trigger.EffectRef, n int, err error) {
+func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effect, k *known, end *batchEnd) (refs []trigger.EffectRef, n int, err error) {
 	var claimed *preclaim
 	if t.Worker != nil {
 		claimed, n = t.Worker.preclaim(ctx, rows, k)
@@ -213,7 +216,7 @@ func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effec
 	if claimed != nil {
 		defer claimed.cancel() // does nothing after begin
 	}
-	refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
+	refs, err = t.materialize(ctx, tenantID, rows, end)
 	if err != nil && claimed != nil {
 		// The rows may have been inserted although the response was lost. The second call
 		// then finds them, and they need not wait for the end of their lease.

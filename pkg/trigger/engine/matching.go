@@ -108,7 +108,7 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 			return targets, fmt.Errorf("replicas: %w", err)
 		}
 	}
-	targets.MatchConfig, err = readConfig(ctx, t.Config, trigger.MatchConfigQuery{
+	targets.MatchConfig, err = t.readConfigAndTenant(ctx, trigger.MatchConfigQuery{
 		TenantID:    tenantID,
 		Projections: slices.ContainsFunc(events, func(e trigger.Event) bool { return entersColumn(&e) }),
 		Hooks:       slices.ContainsFunc(events, comesFromOutside),

@@ -87,7 +87,7 @@ func (t *Tail) writeFailed(ctx context.Context, head *trigger.Head, events []tri
 	}
 	out := matchedBatch{n: 1}
 	t.poison(&out, &events[0], cause)
-	if err := t.write(ctx, head.TenantID, out.rows, nil); err != nil {
+	if err := t.write(ctx, head.TenantID, out.rows, nil, nil); err != nil {
 		return errors.Join(cause, err)
 	}
 	if _, err := t.advance(ctx, head, events[0].Seq, 0); err != nil {
@@ -198,7 +198,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	}
 	// If the event is still poison, out has its poison row again. The stored one stays as
 	// it is (R3, no overwrite).
-	if err := t.write(ctx, row.TenantID, out.rows, nil); err != nil {
+	if err := t.write(ctx, row.TenantID, out.rows, nil, nil); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if t.waits != nil {

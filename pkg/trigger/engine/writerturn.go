@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -36,25 +37,38 @@ type reservingLog struct {
 
 // SeqAllocate implements trigger.EventLog. While the tail runs, it reserves the seqs for that.
 func (l reservingLog) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
-	h := l.handover
 	reserver, ok := l.EventLog.(trigger.SeqReserver)
-	h.mu.Lock()
-	t, _ := h.tenants.Get(tenantID)
-	h.mu.Unlock()
-	if !ok || t == nil {
+	hold, allocated := l.Reserve(tenantID)
+	if !ok || allocated == nil {
 		return l.EventLog.SeqAllocate(ctx, tenantID, n, lost)
 	}
-	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, turnHold.On(l.EventLog))
+	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, hold)
 	if err != nil {
 		return 0, err
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if cursor > 0 {
-		t.cursor = cursor
-	}
-	t.own = append(t.own[max(0, len(t.own)-ownMax):], seqRange{first, first + int64(n) - 1})
+	allocated(first, first+int64(n)-1, cursor)
 	return first, nil
+}
+
+var _ chain.Reserver = reservingLog{}
+
+// Reserve implements chain.Reserver.
+func (l reservingLog) Reserve(tenantID string) (hold time.Duration, allocated func(first, last, cursor int64)) {
+	h := l.handover
+	h.mu.Lock()
+	t, _ := h.tenants.Get(tenantID)
+	h.mu.Unlock()
+	if t == nil {
+		return 0, nil
+	}
+	return turnHold.On(l.EventLog), func(first, last, cursor int64) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if cursor > 0 {
+			t.cursor = cursor
+		}
+		t.own = append(t.own[max(0, len(t.own)-ownMax):], seqRange{first, last})
+	}
 }
 
 // turn reports whether this replica has allocated any seq after the head's cursor, and the very next one.

@@ -1,0 +1,61 @@
+package chain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// ErrUnaudited says that a move must not write, because its audit entry could not be saved.
+var ErrUnaudited = errors.New("the call could not be recorded in the audit log")
+
+// Move is a request whose audit entry is saved with its first write of a card, instead of before it runs. The
+// request must change nothing else, and must not write concurrently.
+type Move struct {
+	Audit trigger.Table[trigger.AuditEntry]
+	Entry *trigger.AuditEntry
+	// Head is the tenant's head, if it was read with the card.
+	Head *trigger.Head
+
+	began   bool
+	audited bool
+}
+
+// MoveKey is the context's key of a *Move.
+type MoveKey struct{}
+
+// MoveOf returns the move of a request, or nil.
+func MoveOf(ctx context.Context) *Move {
+	move, _ := ctx.Value(MoveKey{}).(*Move)
+	return move
+}
+
+// Began reports whether the move has sent a write. A chain must be its first.
+func (m *Move) Began() bool { return m.began }
+
+// Write sends the audit entry and w as a chain. Only the store's timeout ends it: canceling it could leave a seq
+// without its event (T3, holes).
+func (m *Move) Write(ctx context.Context, store Store, w MoveWrite) Progress {
+	m.began = true
+	w.Entry = m.Entry
+	progress := store.MoveWrite(context.WithoutCancel(ctx), w)
+	m.audited = progress >= Audited
+	return progress
+}
+
+// SaveEntry saves the audit entry, unless it is saved already.
+func (m *Move) SaveEntry(ctx context.Context) error {
+	if m.audited {
+		return nil
+	}
+	m.began = true
+	// The id is unique, so a conflict is with an earlier attempt whose response was lost.
+	if err := m.Audit.Save(ctx, m.Entry); err != nil && !errors.Is(err, tracker.ErrConflict) {
+		return fmt.Errorf("%w: %w", ErrUnaudited, err)
+	}
+	m.audited = true
+	return nil
+}

@@ -1,0 +1,157 @@
+package boardmongo_test
+
+import (
+	"context"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+
+	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func newChaining(t *testing.T) (*sharing, chain.Store) {
+	t.Helper()
+	s := newSharing(t)
+	s.needBulkWrite()
+	return s, chain.Of(s.Store)
+}
+
+// move creates a tenant, and returns the next move of its card.
+func (s *sharing) move(tenant string) chain.MoveWrite {
+	s.tenant(tenant)
+	event := tracker.BoardEvent{EID: tracker.NewBoardEID()}
+	card := &tracker.Card{TenantID: tenant, ID: "c", Incarnation: "i", Rev: 2, LastWrite: "chained"}
+	return chain.MoveWrite{
+		Entry: &trigger.AuditEntry{TenantID: tenant, ID: "e", Revision: 1, At: s.Now(), Operation: "chained"},
+		Card:  tracker.CardWrite{PrevIncarnation: "i", PrevRev: 1, Next: card, Event: &event},
+		Event: &trigger.Event{TenantID: tenant, Seq: 4, BoardEvent: event},
+	}
+}
+
+// documents returns all documents of the collections that a move writes, in the order of its writes.
+func (s *sharing) documents() (all [4][]bson.Raw) {
+	for i, coll := range []string{"audit", "cards", "tenant_heads", "board_events"} {
+		found, err := s.Database().Collection(coll).Find(s.t.Context(), bson.M{})
+		require.NoError(s.t, err)
+		require.NoError(s.t, found.All(s.t.Context(), &all[i]))
+	}
+	return all
+}
+
+func TestE1_AChainStopsAtTheFirstWriteThatDoesNotApply(t *testing.T) {
+	t.Parallel()
+	s, chains := newChaining(t)
+	for _, c := range []struct {
+		tenant, coll, key string
+		set               bson.M // nil deletes the document
+		want              chain.Progress
+	}{
+		{"entry-exists", "audit", "/e", bson.M{"revision": 1}, 0},
+		{"card-changed", "cards", "/c", bson.M{"rev": 2}, chain.Audited},
+		{"card-recreated", "cards", "/c", bson.M{"incarnation": "j"}, chain.Audited},
+		{"card-missing", "cards", "/c", nil, chain.Audited},
+		{"seq-taken", "tenant_heads", "", bson.M{"seq": 4}, chain.CardWritten},
+		{"head-restored", "tenant_heads", "", bson.M{"seq": 2}, chain.CardWritten},
+		{"head-missing", "tenant_heads", "", nil, chain.CardWritten},
+		{"void", "board_events", "/000000000004", bson.M{"seq": 4}, chain.SeqAllocated},
+		{"undisturbed", "audit", "/other", nil, chain.Logged},
+	} {
+		move := s.move(c.tenant)
+		key := bson.M{"_id": c.tenant + c.key}
+		var disturb mongo.WriteModel = &mongo.DeleteOneModel{Filter: key}
+		if c.set != nil {
+			disturb = &mongo.UpdateOneModel{Filter: key, Update: bson.M{"$set": c.set}, Upsert: new(true)}
+		}
+		_, err := s.Database().Collection(c.coll).BulkWrite(t.Context(), []mongo.WriteModel{disturb})
+		require.NoError(t, err)
+		before := s.documents()
+
+		s.latest = nil
+		require.Equal(t, c.want, chains.MoveWrite(t.Context(), move), c.tenant)
+		require.Len(t, s.latest, 1, c.tenant)
+		for i, after := range s.documents() {
+			require.Equal(t, i < int(c.want), !assert.ObjectsAreEqual(before[i], after), "%s: write %d", c.tenant, i+1)
+		}
+	}
+}
+
+func TestT1_AChainMovesTheCursorOnlyAfterInsertingAllRows(t *testing.T) {
+	t.Parallel()
+	s, chains := newChaining(t)
+	tenant := s.tenant("acme")
+	write := func(from, wantCursor int64, seqs ...int64) int {
+		var rows []trigger.Effect
+		for _, seq := range seqs {
+			rows = append(rows, claimedRow(tenant, seq, "mine"))
+		}
+		refs, moved := chains.BatchWrite(t.Context(), rows, chain.Cursor{Have: &trigger.Head{TenantID: tenant, Cursor: from}, Next: &trigger.Head{Cursor: from + 1}})
+		head, err := s.HeadGet(t.Context(), tenant)
+		require.NoError(t, err)
+		require.Equal(t, wantCursor, head.Cursor)
+		require.Equal(t, wantCursor == from+1, moved)
+		return len(refs)
+	}
+	require.Equal(t, 2, write(0, 1, 1, 2))
+	require.Zero(t, write(1, 1, 3, 2), "a row exists")
+	require.Equal(t, 1, write(2, 1, 4), "the cursor is elsewhere")
+}
+
+func TestT6_AChainThatStopsAffectsNoOtherCall(t *testing.T) {
+	t.Parallel()
+	s, chains := newChaining(t)
+	s.untilShared(func(prefix string) bool {
+		call := func(name string, seq int64, want chain.Progress) func() {
+			move := s.move(prefix + name)
+			move.Event.Seq = seq
+			return func() { assert.Equal(t, want, chains.MoveWrite(t.Context(), move), name) }
+		}
+		s.together(s.anyWrite, call("a", 4, chain.Logged), call("b", 9, chain.CardWritten), call("c", 4, chain.Logged), s.anyWrite)()
+		return s.sent(13, "ops")
+	})
+}
+
+// The chain is applied before another tenant's locked head stalls its command.
+func TestE2_AResentChainFindsItsProofs(t *testing.T) {
+	t.Parallel()
+	s, chains := newChaining(t)
+	s.untilShared(func(tenant string) bool {
+		move, locked := s.move(tenant), s.move(tenant+"locked")
+		session, err := s.Database().Client().StartSession()
+		require.NoError(t, err)
+		defer session.EndSession(t.Context())
+		require.NoError(t, session.StartTransaction())
+		_, err = s.Database().Collection("tenant_heads").UpdateByID(mongo.NewSessionContext(t.Context(), session), tenant+"locked", bson.M{"$set": bson.M{"lock": 1}})
+		require.NoError(t, err)
+
+		ctx, cancel := context.WithCancel(t.Context())
+		var blocked sync.WaitGroup
+		s.together(s.anyWrite,
+			func() { assert.Equal(t, chain.Logged, chains.MoveWrite(t.Context(), move)) },
+			func() { blocked.Go(func() { chains.MoveWrite(ctx, locked) }) })()
+		cancel()
+		blocked.Wait()
+		state, err := chains.MoveRead(t.Context(), tenant, "c", "b")
+		require.NoError(t, err)
+		require.Len(t, state.Card.Pending, 1)
+		require.EqualValues(t, 4, state.Head.Seq)
+		return s.sent(8, "ops")
+	})
+}
+
+func TestWhenAStoreSendsNoChains(t *testing.T) {
+	t.Parallel()
+	s, chains := newChaining(t)
+	require.NotNil(t, chains)
+	require.Nil(t, chain.Of(s), "another type embeds the store")
+	s.Overload()
+	require.Nil(t, chain.Of(s.Store), "under overload")
+	s = newSharing(t)
+	s.BehindRouter()
+	require.Nil(t, chain.Of(s.Store), "behind a router")
+}
