@@ -19,6 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -196,7 +197,7 @@ func tell(t *testing.T, p *place, s *story, c cut) (commands map[string]int, hit
 	// Once it is cut off, its stop lasts as long as its store timeout.
 	l := p.line(c)
 	l.proxy.begin(c)
-	first := newReplica(l, "first", link{w.bots, l.proxy.isDead}, engine.Timing{Poll: time.Hour, StoreTimeout: 2 * time.Second})
+	first := newReplica(l.Store, "first", link{w.bots, l.proxy.isDead}, engine.Timing{Poll: time.Hour, StoreTimeout: 2 * time.Second})
 	stopped := make(chan struct{})
 	stop := first.start(t, first.Tail, first.Worker, first.Announcer, first.Scheduler)
 	l.proxy.await("find pauses", "find tenant_heads", "find trigger_effects", "find trigger_subscriptions")
@@ -320,6 +321,9 @@ func TestCuts(t *testing.T) {
 				p := <-places
 				defer func() { places <- p }()
 				counts[i], _ = tell(t, p, &stories[i], cut{})
+				if stories[i].name == moveStory.name && chain.Of(p.store) != nil {
+					require.Contains(t, counts[i], statement+"insert board_events", "the move was not chained")
+				}
 			})
 		}
 	})
@@ -330,7 +334,7 @@ func TestCuts(t *testing.T) {
 		for _, command := range slices.Sorted(maps.Keys(counts[i])) {
 			n += counts[i][command]
 			for number := range counts[i][command] {
-				for _, k := range kinds {
+				for _, k := range kindsOf(command) {
 					jobs = append(jobs, job{&stories[i], cut{command, number + 1, k}})
 				}
 			}

@@ -167,26 +167,33 @@ func (p *proxy) quiet(d time.Duration) {
 // uncounted are commands that the driver sends by itself, or that only free memory.
 var uncounted = []string{"hello", "ismaster", "isMaster", "ping", "endSessions", "killCursors"}
 
-// next says what becomes of a command, and whether it counts.
-func (p *proxy) next(commands []string, name string) (k kind, counts bool) {
+// next says what becomes of a command, at which of its statements, and whether it counts.
+func (p *proxy) next(commands []string, name string) (k kind, at int, counts bool) {
 	if slices.Contains(uncounted, name) {
-		return "", false
+		return "", 0, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.dead {
-		return refused, false
+		return refused, 0, false
 	}
 	p.inFlight++
-	for _, command := range commands {
+	count := func(i int, command string) {
 		p.seen[command]++
 		if p.cut.command == command && p.cut.number == p.seen[command] {
 			p.hit = true
-			p.dead = p.cut.kind == diesBefore || p.cut.kind == diesAfter
+			p.dead = p.cut.kind == diesBefore || p.cut.kind == diesAfter || p.cut.kind == diesWithin
 			k = p.cut.kind
+			at = i
 		}
 	}
-	return k, true
+	for i, command := range commands {
+		count(i, command)
+		if name == "bulkWrite" {
+			count(i, statement+command)
+		}
+	}
+	return k, at, true
 }
 
 func (p *proxy) ended() {
@@ -241,7 +248,7 @@ func (p *proxy) serve(client net.Conn) {
 
 // command forwards a command and its answer. It returns false if the connection is to be closed.
 func (p *proxy) command(client, server net.Conn, request []byte) bool {
-	k, counts := p.next(commandsOf(request))
+	k, at, counts := p.next(commandsOf(request))
 	if counts {
 		p.stir()
 		defer p.ended()
@@ -250,6 +257,8 @@ func (p *proxy) command(client, server net.Conn, request []byte) bool {
 	case refused, diesBefore:
 		_, err := client.Write(refusal(request))
 		return err == nil
+	case rejected, interrupted, diesWithin:
+		request = failingAt(request, at)
 	case unsent:
 		return false
 	}
@@ -260,7 +269,7 @@ func (p *proxy) command(client, server net.Conn, request []byte) bool {
 	if err != nil || k == unanswered || k == repeated {
 		return false
 	}
-	if k == diesAfter {
+	if k == diesAfter || k == interrupted || k == diesWithin {
 		answer = refusal(request)
 	}
 	_, err = client.Write(answer)

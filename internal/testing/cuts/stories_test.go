@@ -38,6 +38,7 @@ type story struct {
 var errNotYet = errors.New("not yet")
 
 var stories = []story{
+	moveStory,
 	{
 		name:  "launch",
 		setup: func(w *world) { w.bot("bot"); w.subscribe("s1", "bot") },

@@ -29,6 +29,8 @@ type gate struct {
 	injected atomic.Int64
 	// saved is when each subscription was last changed.
 	saved map[string]time.Time
+	// chains is nil unless the store chains writes.
+	chains *chainCuts
 }
 
 // gated is a call that waits at the gate.

@@ -35,7 +35,7 @@ func (s *simulation) configure(ctx context.Context) error {
 		if id == "unsafe" {
 			bot.Replay = trigger.ReplayUnsafe
 		}
-		sub := &trigger.Subscription{TenantID: Tenant, ID: id, SubscriptionSpec: simSubs[id]}
+		sub := &trigger.Subscription{TenantID: Tenant, ID: id, SubscriptionSpec: s.subs[id]}
 		sub.BotID, sub.MaxPerCard = id, &none
 		if bot.Reports = id == "flow"; sub.Do != nil {
 			sub.BotID = ""
@@ -167,7 +167,7 @@ var simActions = map[string]simAction{
 	},
 	"drags": func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
 		columns := WorkBoard().Columns
-		changed, err := p.Board.Change(ctx, Tenant, a.card, EditBy(Mona, tracker.Edit{Column: columns[a.row%uint64(len(columns))].ID}))
+		changed, err := p.change(ctx, a.card, EditBy(Mona, tracker.Edit{Column: columns[a.row%uint64(len(columns))].ID}))
 		return s.changed(ctx, p, a.card, changed, err)
 	},
 	"pauses": func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
@@ -214,7 +214,7 @@ func actionOf(name string) simAction {
 		return act
 	}
 	return func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
-		changed, err := p.Board.Change(ctx, Tenant, a.card, changers[name])
+		changed, err := p.change(ctx, a.card, changers[name])
 		return s.changed(ctx, p, a.card, changed, err)
 	}
 }

@@ -35,6 +35,7 @@ type simulation struct {
 	store    *stepped
 	replicas [simReplicas]*simReplica
 	bots     simBots
+	subs     map[string]trigger.SubscriptionSpec
 	people   int // who have begun something
 	acting   sync.WaitGroup
 	ended    sync.WaitGroup // of processes
@@ -59,6 +60,7 @@ type simReplica struct {
 
 func newSimulation(ctx context.Context, h simHistory) *simulation {
 	s := &simulation{gate: &gate{saved: make(map[string]time.Time)}, simHistory: h, disabled: make(map[string]bool), discarded: make(map[string]bool)}
+	s.subs = simSubs
 	s.store = &stepped{Store: boardmem.New(), schedule: &schedule{ctx: ctx}, tenant: Tenant, ledger: newLedger()}
 	s.bots = simBots{s: s, mode: make(map[string]string), sent: make(map[string]*simLaunch), inDoubt: make(map[string]bool)}
 	return s
@@ -74,6 +76,9 @@ func (s *simulation) spawn(i int) {
 	if s.preclaims {
 		// The rows of one claim share what they read, under a lock. So there may be only one.
 		timing.TailBatch = 1
+	}
+	if s.chains != nil {
+		timing.Lease = engine.LeaseDefault // a row with a short lease needs a lane mark, and so is never chained
 	}
 	r := &simReplica{view: v}
 	r.ctx, r.cancel = context.WithCancel(s.store.ctx)
