@@ -2,8 +2,9 @@ package boardmongo_test
 
 import (
 	"context"
-	"sync"
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -13,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func newChaining(t *testing.T) (*sharing, chain.Store) {
@@ -116,32 +118,19 @@ func TestT6_AChainThatStopsAffectsNoOtherCall(t *testing.T) {
 	})
 }
 
-// The chain is applied before another tenant's locked head stalls its command.
 func TestE2_AResentChainFindsItsProofs(t *testing.T) {
 	t.Parallel()
 	s, chains := newChaining(t)
-	s.untilShared(func(tenant string) bool {
-		move, locked := s.move(tenant), s.move(tenant+"locked")
-		session, err := s.Database().Client().StartSession()
+	for after := chain.Audited; after <= chain.Logged; after++ {
+		tenant := fmt.Sprint("after", after)
+		progress, err := s.ResendMove(t.Context(), s.move(tenant), after)
 		require.NoError(t, err)
-		defer session.EndSession(t.Context())
-		require.NoError(t, session.StartTransaction())
-		_, err = s.Database().Collection("tenant_heads").UpdateByID(mongo.NewSessionContext(t.Context(), session), tenant+"locked", bson.M{"$set": bson.M{"lock": 1}})
-		require.NoError(t, err)
-
-		ctx, cancel := context.WithCancel(t.Context())
-		var blocked sync.WaitGroup
-		s.together(s.anyWrite,
-			func() { assert.Equal(t, chain.Logged, chains.MoveWrite(t.Context(), move)) },
-			func() { blocked.Go(func() { chains.MoveWrite(ctx, locked) }) })()
-		cancel()
-		blocked.Wait()
+		require.Equal(t, chain.Logged, progress)
 		state, err := chains.MoveRead(t.Context(), tenant, "c", "b")
 		require.NoError(t, err)
 		require.Len(t, state.Card.Pending, 1)
 		require.EqualValues(t, 4, state.Head.Seq)
-		return s.sent(8, "ops")
-	})
+	}
 }
 
 func TestWhenAStoreSendsNoChains(t *testing.T) {
@@ -154,4 +143,45 @@ func TestWhenAStoreSendsNoChains(t *testing.T) {
 	s = newSharing(t)
 	s.BehindRouter()
 	require.Nil(t, chain.Of(s.Store), "behind a router")
+}
+
+// retitle returns a change that creates a card, or sets its title.
+func retitle(title string) tracker.Changer {
+	return func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		event := &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}}
+		return &tracker.Card{BoardID: "work", ColumnID: "todo", Position: "V", Title: title}, event, nil
+	}
+}
+
+// editIdle creates or changes the card "c" as a chain.Move in an idle tenant, and returns the seq of the event.
+func (s *sharing) editIdle(cards *engine.Board, title string) int64 {
+	ctx := s.t.Context()
+	move := &chain.Move{Audit: s.Audit(), Entry: &trigger.AuditEntry{TenantID: "acme", ID: title, Revision: 1, At: s.Now()}}
+	if head, err := s.HeadGet(ctx, "acme"); err == nil {
+		move.Head = &trigger.Head{Seq: head.Seq, Cursor: head.Seq}
+	}
+	changed, err := cards.Edit(context.WithValue(ctx, chain.MoveKey{}, move), "acme", "c", retitle(title))
+	require.NoError(s.t, err)
+	seqs, err := s.EventSeqsByEID(ctx, "acme", []string{changed.Event.EID})
+	require.NoError(s.t, err)
+	return seqs[changed.Event.EID]
+}
+
+func TestE2_AChainedEventOvertakesNoEarlierEventOfItsCard(t *testing.T) {
+	t.Parallel()
+	s, _ := newChaining(t)
+	cards := engine.New(engine.Params{Store: s.Store}).Board
+	s.editIdle(cards, "first")
+	_, err := cards.Change(t.Context(), "acme", "c", retitle("not relayed"))
+	require.NoError(t, err)
+	require.EqualValues(t, 3, s.editIdle(cards, "third"))
+}
+
+func TestT4_AReplicaChainsNoEventBeforeItHasLiftedTheHead(t *testing.T) {
+	t.Parallel()
+	s, _ := newChaining(t)
+	s.editIdle(engine.New(engine.Params{Store: s.Store}).Board, "first")
+	_, err := s.EffectMaterialize(t.Context(), "acme", []trigger.Effect{claimedRow("acme", 9, "old")})
+	require.NoError(t, err)
+	require.EqualValues(t, 10, s.editIdle(engine.New(engine.Params{Store: s.Store}).Board, "second"))
 }

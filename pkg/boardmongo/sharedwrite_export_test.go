@@ -7,6 +7,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/service/chain"
 )
 
 // InsertTogether inserts a document for each key, as calls that share a command. It returns the keys that
@@ -30,4 +31,16 @@ func (s *Store) InsertTogether(ctx context.Context, coll string, keys []string) 
 		}
 	}
 	return inserted, left, err
+}
+
+// ResendMove sends a move's chain as if its shared command had failed after some of its writes.
+func (s *Store) ResendMove(ctx context.Context, w chain.MoveWrite, after chain.Progress) (chain.Progress, error) {
+	links, err := chainStore{s}.moveLinks(w)
+	if err != nil {
+		return 0, err
+	}
+	s.writeChained(ctx, links[:after]...)
+	resent := &writeChain{links: links}
+	err = s.sendChain(ctx, &batch.Call[write, bool]{In: write{chain: resent}, Resent: true})
+	return chain.Progress(resent.applied.Load()), err
 }

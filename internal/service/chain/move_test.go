@@ -31,11 +31,42 @@ func TestAMoveWithoutItsAuditEntryWritesNothing(t *testing.T) {
 	cards := board.New(boardmem.New(), zerolog.Nop())
 	audit := &failingAudit{}
 	ctx := context.WithValue(t.Context(), chain.MoveKey{}, &chain.Move{Audit: audit, Entry: &trigger.AuditEntry{}})
-	_, err := cards.Edit(ctx, "acme", "c", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		return &tracker.Card{BoardID: "work", ColumnID: "todo", Title: "A"}, nil, nil
-	})
+	_, err := cards.Edit(ctx, "acme", "c", overwrite)
 	require.ErrorIs(t, err, chain.ErrUnaudited)
 	require.Equal(t, 1, audit.saves)
 	_, err = cards.CardGet(ctx, "acme", "c")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
+}
+
+// unconfirming is a store whose chains write the card, but don't confirm that.
+type unconfirming struct {
+	tracker.CardStore
+	chain.Store
+	chains int
+}
+
+func (s *unconfirming) Chained(chain.Provider) chain.Store { return s }
+
+func (s *unconfirming) MoveWrite(ctx context.Context, w chain.MoveWrite) chain.Progress {
+	s.chains++
+	s.CardsWrite(ctx, w.Card)
+	return chain.Audited
+}
+
+func TestE1_AnUnconfirmedChainIsNotAppliedTwice(t *testing.T) {
+	t.Parallel()
+	cards := board.New(boardmem.New(), zerolog.Nop())
+	store := &unconfirming{CardStore: cards.Cards}
+	cards.Cards = store
+	_, err := cards.Edit(t.Context(), "acme", "c", overwrite)
+	require.NoError(t, err)
+
+	changed, err := cards.Edit(context.WithValue(t.Context(), chain.MoveKey{}, &chain.Move{}), "acme", "c", overwrite)
+	require.NoError(t, err)
+	require.Equal(t, 1, store.chains)
+	require.EqualValues(t, 2, changed.Card.Rev)
+}
+
+func overwrite(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	return &tracker.Card{BoardID: "work", ColumnID: "todo", Position: "V", Title: "A"}, nil, nil
 }
