@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/instant"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -48,13 +49,8 @@ func parsePeriod(field, text string, now time.Time) (first, last time.Time, err 
 	case "yesterday":
 		text = now.UTC().Add(-duration.Day).Format(time.DateOnly)
 	}
-	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		return day, day.Add(duration.Day - time.Nanosecond), nil
-	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
-			return at, at, nil
-		}
+	if first, last, ok := instant.Parse(text, now.UTC()); ok {
+		return first, last, nil
 	}
 	if age, err := duration.Parse(strings.TrimSuffix(text, "ago")); err == nil && age >= 0 {
 		return now.Add(-age), now.Add(-age), nil
