@@ -213,6 +213,8 @@ type BoardEvent struct {
 	WrittenFor string `json:"-" bson:"written_for,omitempty"`
 	// FormerSetters is Card.Setters before a change that an undo may revert. Versions up to 0.6.0 don't set it.
 	FormerSetters *[]Setter `json:"-" bson:"former_setters,omitempty"`
+	// Reverts lists the card's changes that the event of an undo has reverted. Versions up to 0.7.0 don't set it.
+	Reverts []Reverted `json:"-" bson:"reverts,omitempty"`
 	// Bulk identifies the call that made this change, if it changed several cards. The
 	// storm guard counts all changes of one call as one, and likewise what triggers do in response.
 	Bulk string `json:"bulk,omitempty"`

@@ -10,6 +10,14 @@ const (
 	undoDepth = 8
 )
 
+// Reverted is a change of a card that an undo has reverted.
+type Reverted struct {
+	// Rev is the CardRev of the change's event.
+	Rev int64 `json:"rev"`
+	// Partly is set if the undo has left some of the change's values.
+	Partly bool `json:"partly,omitempty"`
+}
+
 // MarkUndo makes the event a change by an undo. Set Cause first.
 func (e *BoardEvent) MarkUndo(undo ActionRef) {
 	undo.Launch = undoLaunch

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
@@ -33,6 +34,10 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		}
 		if e.Changed != "" {
 			deed.Link = c.to("cards", e.CardID)
+		}
+		if e.Undone != "" {
+			deed.state = state{wording.Skipped.Class, wording.Capital(e.Undone)}
+			deed.What = wording.Capital(strings.TrimPrefix(e.Changed, e.Undone+": "))
 		}
 		if e.Write != nil {
 			deed.What += "; " + e.Write.Text

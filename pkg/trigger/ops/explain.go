@@ -347,6 +347,7 @@ type LogEntry struct {
 	Title    string          `json:"title,omitempty" doc:"the card's title at the event"`
 	Changed  string          `json:"changed,omitempty" doc:"in a trigger's log: what its action has changed, while the event is kept"`
 	Write    *WriteResult    `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
+	Undone   string          `json:"undone,omitempty" enum:"undone,partly undone" doc:"set if an undo has reverted the change. changed then begins with these words"`
 	Answer   Answer          `json:"answer"`
 	Sentence string          `json:"sentence"`
 	Short    string          `json:"short,omitempty" doc:"the answer in a few words"`
