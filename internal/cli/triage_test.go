@@ -240,7 +240,7 @@ func (r *triageReader) enter(start string) string {
 }
 
 // varying matches what differs between runs: times, and the order in which a sweep takes the issues.
-var varying = regexp.MustCompile(`\d+ m?s ago|T[\d:.]+Z|#\d+ +remove`)
+var varying = regexp.MustCompile(`\d+ m?s ago|T[\d:.]+Z|\d\d:\d\d:\d\d UTC|#\d+ +remove`)
 
 // shortenedPattern matches the whole output that a page shows. … stands for lines, or for the end of a line.
 func shortenedPattern(shown string) string {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
@@ -37,6 +38,13 @@ func TestUndo(t *testing.T) {
 	require.Regexp(t, `was not undone: confirm with --since 2\S+Z --yes`, asked.err)
 	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", "soon").err, "--since")
 	require.Contains(t, o.run(t, "triggers", "undo", "swep", "--since", "2h").err, "there is no trigger swep")
+
+	usual := o.run(t, "triggers", "undo", "sweep", "--reactions", "--comment", "It's open.")
+	require.Regexp(t, plan, usual.out)
+	require.Contains(t, usual.err, `Z --reactions --comment='It'\''s open.' --yes`)
+	printed := regexp.MustCompile(`Changes since (.* UTC) \(24 h ago\)`).FindStringSubmatch(usual.err)
+	require.NotEmpty(t, printed, usual.err)
+	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", printed[1], "--dry-run").err, printed[0])
 
 	done := o.run(t, "triggers", "undo", "sweep", "--since", "2h", "--yes")
 	require.Regexp(t, `(?s)work-2 .*Restored 1 card.*sweep is paused`, done.out)

@@ -14,6 +14,8 @@ import (
 func Action(ctx context.Context, log trigger.EventLog, on *tracker.Board, action *trigger.Event) tracker.Changer {
 	u := new(Undo)
 	u.Trigger = action.Actor.Name
+	u.ID = action.EID
+	u.By = action.Actor
 	u.Since = action.At
 	return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
@@ -24,15 +26,8 @@ func Action(ctx context.Context, log trigger.EventLog, on *tracker.Board, action
 			return nil, nil, err
 		}
 		_, later := changes.Split(action.CardRev) // the log may no longer have the action's own event
-		next, result := u.reverted(card, newLedger(withArchiving(*action, later, on)), on)
-		if result.Cards == 0 {
-			return nil, nil, nil
-		}
-		event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
-		event.Actor = action.Actor
-		event.NamesPulls = action.NamesPulls
-		event.MarkUndo(tracker.ActionRef{Effect: "undo:" + action.EID, Undoes: u.Trigger, Since: u.Since})
-		return next, event, nil
+		undone := newEdit(card, newLedger(withArchiving(*action, later, on)), on, u.isOwn)
+		return undone.write(card, u)
 	}
 }
 

@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -13,75 +14,56 @@ import (
 	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
-// revertCards reverts each card with one write. That is computed again after a conflict, so a concurrent change wins too.
-func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) error {
+// revertCards ends what the changes of some cards have caused, and then reverts each card with one write. It returns
+// false if it has to be repeated, because the engine is still working on such a change.
+func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) (bool, error) {
 	if len(cardIDs) == 0 {
-		return nil
+		return true, nil
 	}
-	boards, err := u.Store.Boards().List(ctx, u.TenantID)
-	if err != nil {
-		return err
+	p, err := u.readPage(ctx, cardIDs)
+	if err != nil || len(p.traces) == 0 {
+		return true, err
 	}
-	cards, err := board.ReadCards(ctx, u.Store, u.TenantID, cardIDs)
-	if err != nil {
-		return err
+	if settled, err := p.endCaused(ctx, out); !settled || err != nil {
+		return false, err
 	}
-	histories, err := history.ReadAhead(ctx, u.Store, u.TenantID, cards, u.From)
-	if err != nil {
-		return err
+	p.traces, err = p.changeEach(ctx, func(t *trace) (*tracker.Card, *tracker.BoardEvent, error) { return t.edit.write(t.card, u) })
+	if err != nil || len(p.traces) == 0 {
+		return true, err
 	}
-	results := make(map[string]Summary)
-	err = u.changeEach(ctx, cardIDs, cards, func(id string) tracker.Changer {
-		return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			delete(results, id)
+	for _, t := range p.traces {
+		t.count(out)
+	}
+	return true, errors.Join(p.countReleased(ctx, out), p.restartMessages(ctx), p.correct(ctx, out))
+}
+
+// changeEach applies a change to each card of the page, unless this is a dry run. It returns the traces that the changes
+// were computed from. That is repeated after a conflict, so a concurrent change wins too.
+func (p *page) changeEach(ctx context.Context, change func(*trace) (*tracker.Card, *tracker.BoardEvent, error)) ([]*trace, error) {
+	if p.DryRun {
+		return p.traces, nil
+	}
+	ids := p.cardIDs()
+	traces := make([]*trace, len(ids))
+	changed, err := p.Dead.Board.ChangeEach(ctx, p.TenantID, ids, func(id string) tracker.Changer {
+		i := slices.Index(ids, id)
+		return func(card *tracker.Card, _ time.Time) (_ *tracker.Card, _ *tracker.BoardEvent, err error) {
+			traces[i] = nil
 			if card == nil {
 				return nil, nil, nil
 			}
-			events, err := histories.Of(ctx, card)
-			if err != nil || slices.ContainsFunc(events, u.isHandled) {
+			if traces[i], err = p.traceOf(ctx, card); err != nil {
 				return nil, nil, err
 			}
-			next, result := u.reverted(card, newLedger(events), boardOf(boards, card))
-			results[id] = result
-			if result.Cards == 0 {
-				return nil, nil, nil
-			}
-			event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
-			event.Actor = u.By
-			event.NamesPulls = undoesPullMove(events)
-			event.MarkUndo(tracker.ActionRef{Effect: "undo:" + u.ID, Undoes: u.Trigger, Since: u.Since})
-			return next, event, nil
+			return change(traces[i])
 		}
 	})
-	for _, id := range cardIDs {
-		out.addCards(new(results[id]))
-	}
-	return err
-}
-
-// isHandled reports whether the event is a change by the trigger on an earlier page, which has reverted the whole card.
-func (u *Undo) isHandled(e trigger.Event) bool {
-	return u.From < e.Seq && e.Seq <= u.Seq && byDo(&e, u.Trigger, u.Since)
-}
-
-// changeEach applies a change to each card. A dry run only computes the changes, from the cards that were read.
-func (u *Undo) changeEach(ctx context.Context, cardIDs []string, read []*tracker.Card, of func(cardID string) tracker.Changer) error {
-	if u.DryRun {
-		for _, card := range read {
-			if _, _, err := of(card.ID)(card, u.Store.Now()); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	changed, err := u.Dead.Board.ChangeEach(ctx, u.TenantID, cardIDs, of)
 	for i := range changed {
 		err = cmp.Or(err, changed[i].Err)
 	}
-	return err
+	return slices.DeleteFunc(traces, func(t *trace) bool { return t == nil }), err
 }
 
 func boardOf(boards []tracker.Board, card *tracker.Card) *tracker.Board {
@@ -91,14 +73,19 @@ func boardOf(boards []tracker.Board, card *tracker.Card) *tracker.Board {
 	return &tracker.Board{}
 }
 
-// reverted returns a card without the trigger's changes, and lists the values that it has restored or left.
-func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tracker.Card, result Summary) {
+// reverted returns a card without the selected changes, and lists the values that it has restored or left.
+func reverted(card *tracker.Card, l ledger, on *tracker.Board, selected selection) (_ *tracker.Card, result Summary) {
 	current := valuesOf(card.Snapshot())
 	for _, k := range l.keys() {
-		rest, own := splitLatest(l[k], u.Trigger, u.Since)
+		rest, own := splitLatest(l[k], selected)
 		if len(own) == 0 {
-			if i := slices.IndexFunc(rest, func(c change) bool { return byDo(c.origin, u.Trigger, u.Since) }); i >= 0 {
-				result.leave(cardValue(card, on, k, rest[i]), nameOf(rest[len(rest)-1].origin.Actor)+" has changed it since")
+			if i := slices.IndexFunc(rest, func(c change) bool { return selected(c.origin) }); i >= 0 {
+				value := cardValue(card, on, k, rest[i])
+				latest := rest[len(rest)-1].origin
+				if latest.Action != nil && !latest.IsUndo() {
+					value.Trigger = tracker.NameOf(latest.Actor.ID)
+				}
+				result.leave(value, ChangedSince(nameOf(latest.Actor)))
 			}
 			continue
 		}
@@ -114,7 +101,7 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 			result.leave(value, "it has changed since")
 		case k.Field == history.Column && on.Column(whole.was) == nil:
 			result.leave(value, "the column no longer exists")
-		case k.Field == history.Assignee && whole.was != "" && u.isReassigned(card, l, whole):
+		case k.Field == history.Assignee && whole.was != "" && isReassigned(card, l, whole, selected):
 			result.leave(value, "the issue has got another assignee since")
 		case err != nil:
 			result.leave(value, "the card can't take it: "+err.Error())
@@ -130,7 +117,7 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 
 // isReassigned reports whether the card's issue can have only one assignee, and somebody else has set one since a
 // removal. That includes an assignee whom the trigger has removed too, and whom the undo restores.
-func (u *Undo) isReassigned(card *tracker.Card, l ledger, removal change) bool {
+func isReassigned(card *tracker.Card, l ledger, removal change, selected selection) bool {
 	if card.External == nil {
 		return false
 	}
@@ -139,12 +126,12 @@ func (u *Undo) isReassigned(card *tracker.Card, l ledger, removal change) bool {
 		return false
 	}
 	for k := range valuesOf(card.Snapshot()) {
-		if _, own := splitLatest(l[k], u.Trigger, u.Since); k.Field == history.Assignee && len(own) == 0 {
+		if _, own := splitLatest(l[k], selected); k.Field == history.Assignee && len(own) == 0 {
 			return true
 		}
 	}
 	for k, changes := range l {
-		_, own := splitLatest(changes, u.Trigger, u.Since)
+		_, own := splitLatest(changes, selected)
 		restored := k.Field == history.Assignee && len(own) > 0 && own[0].was != ""
 		if restored && own[0].event.At.After(removal.event.At) {
 			return true

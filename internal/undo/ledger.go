@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -80,9 +79,13 @@ func (l ledger) cancel(e *trigger.Event, before, after map[key]string) map[key]b
 	if !e.IsUndo() || e.ProjectedSeq != 0 {
 		return nil
 	}
+	undone := func(earlier *trigger.Event) bool {
+		listed := slices.ContainsFunc(e.Reverts, func(r tracker.Reverted) bool { return r.Rev == earlier.CardRev })
+		return listed || byDo(earlier, e.Action.Undoes, e.Action.Since)
+	}
 	cancelled := make(map[key]bool)
 	for k, changes := range l {
-		rest, own := splitLatest(changes, e.Action.Undoes, e.Action.Since)
+		rest, own := splitLatest(changes, undone)
 		if len(own) > 0 && (!k.same(before[k], after[k]) || k.same(own[0].was, after[k])) {
 			l[k] = rest
 			cancelled[k] = true
@@ -95,10 +98,10 @@ func (l ledger) keys() []key {
 	return slices.SortedFunc(maps.Keys(l), func(a, b key) int { return cmp.Or(a.rank()-b.rank(), cmp.Compare(a.Name, b.Name)) })
 }
 
-// splitLatest splits off a trigger's changes that nobody else's change follows.
-func splitLatest(changes []change, name string, since time.Time) (rest, own []change) {
+// splitLatest splits off the selected changes that no other change follows.
+func splitLatest(changes []change, selected selection) (rest, own []change) {
 	i := len(changes)
-	for i > 0 && byDo(changes[i-1].origin, name, since) {
+	for i > 0 && selected(changes[i-1].origin) {
 		i--
 	}
 	return changes[:i], changes[i:]

@@ -70,31 +70,22 @@ func (u *Undo) revertPage(ctx context.Context, out *Summary) error {
 	if err != nil {
 		return err
 	}
-	var cardIDs, caused []string
+	settled, err := u.revertCards(ctx, u.cardsOf(events), out)
+	if err != nil {
+		return err
+	}
+	if !settled {
+		return sleep(ctx, pageEvery)
+	}
 	for i := range events {
-		e := &events[i]
-		own := byDo(e, u.Trigger, u.Since)
-		if own || u.isConsequence(e) {
-			caused = append(caused, e.ID())
-		}
-		if !own {
+		if !u.isOwn(&events[i]) {
 			continue
 		}
 		u.Known = true
-		if e.CommentID != "" {
-			out.Comments++
-		}
-		if e.Kind == tracker.KindCreated {
+		u.Changed = true
+		if events[i].Kind == tracker.KindCreated {
 			out.Created++
-		} else if !slices.Contains(cardIDs, e.CardID) {
-			cardIDs = append(cardIDs, e.CardID)
 		}
-	}
-	if err := u.countReactions(ctx, caused, out); err != nil {
-		return err
-	}
-	if err := u.revertCards(ctx, cardIDs, out); err != nil {
-		return err
 	}
 	u.Seq = upTo
 	if upTo == u.To {
@@ -103,56 +94,50 @@ func (u *Undo) revertPage(ctx context.Context, out *Summary) error {
 	return nil
 }
 
+// cardsOf returns the cards of the trigger's consequences among some events, and the sources of those that are mirrors.
+func (u *Undo) cardsOf(events []trigger.Event) (ids []string) {
+	add := func(id string) {
+		if id != "" && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for i := range events {
+		e := &events[i]
+		if !u.isConsequence(e) {
+			continue
+		}
+		add(e.CardID)
+		if e.ProjectedSeq != 0 {
+			for _, link := range e.Cause.Chain {
+				add(link.CardID)
+			}
+		}
+	}
+	return ids
+}
+
+func isDo(e *trigger.Event) bool {
+	return e.Source == trigger.SourceBoard && e.Action != nil && e.Action.Launch == ""
+}
+
 // byDo reports whether the `do` of a trigger made the change, at a time or later.
 func byDo(e *trigger.Event, name string, since time.Time) bool {
-	isDo := e.Source == trigger.SourceBoard && e.Action != nil && e.Action.Launch == ""
-	return isDo && tracker.NameOf(e.Actor.ID) == name && !e.At.Before(since)
+	return isDo(e) && tracker.NameOf(e.Actor.ID) == name && !e.At.Before(since)
 }
 
-// isConsequence reports whether the trigger is among the causes of an event of the period.
+// isOwn reports whether the event is a change by the trigger in the period.
+func (u *Undo) isOwn(e *trigger.Event) bool { return byDo(e, u.Trigger, u.Since) }
+
+// isByUndo reports whether any undo of the trigger has made the change.
+func (u *Undo) isByUndo(e *trigger.Event) bool { return e.IsUndo() && e.Action.Undoes == u.Trigger }
+
+// isConsequence reports whether the trigger has made an event of the period, or is among its causes.
 func (u *Undo) isConsequence(e *trigger.Event) bool {
 	isTrigger := func(link tracker.CauseLink) bool { return tracker.NameOf(link.SubscriptionID) == u.Trigger }
-	return !e.At.Before(u.Since) && slices.ContainsFunc(e.Cause.Chain, isTrigger)
+	return u.isOwn(e) || (!e.At.Before(u.Since) && slices.ContainsFunc(e.Cause.Chain, isTrigger))
 }
 
-// countReactions counts what other triggers have done for some events. Their ids are sorted.
-func (u *Undo) countReactions(ctx context.Context, eventIDs []string, out *Summary) error {
-	if len(eventIDs) == 0 {
-		return nil
-	}
-	q := trigger.EffectQuery{TenantID: u.TenantID, AfterID: eventIDs[0], Limit: pageSize}.Select(trigger.ViewSummary)
-	for {
-		rows, err := u.Store.EffectList(ctx, q)
-		if err != nil {
-			return err
-		}
-		for i := range rows {
-			at, caused := slices.BinarySearch(eventIDs, trigger.EventID(u.TenantID, rows[i].EventSeq))
-			if at == len(eventIDs) {
-				return nil
-			}
-			if r := reactionOf(&rows[i]); caused && r.Trigger != u.Trigger {
-				out.addReaction(r)
-			}
-		}
-		if len(rows) < pageSize {
-			return nil
-		}
-		q.AfterID = rows[pageSize-1].ID
-	}
-}
-
-// reactionOf counts a row that has had an effect, or is about to. A timer that is not due does not count.
-func reactionOf(row *trigger.Effect) Reaction {
-	r := Reaction{Trigger: tracker.NameOf(row.SubscriptionID)}
-	underWay := !row.State.Over() && row.Reason != trigger.ReasonNotDue
-	applied := row.Outcome == trigger.OutcomeApplied || row.Outcome == trigger.OutcomeMoveSkipped
-	launched := row.Outcome.Launched() || row.Outcome == trigger.OutcomePromoted
-	switch {
-	case row.Job() == trigger.JobDo && (underWay || applied):
-		r.Actions = 1
-	case row.Job().ForBot() && (underWay || launched):
-		r.Launches = 1
-	}
-	return r
+// isHandled reports whether the event is a consequence on an earlier page, which has handled the whole card.
+func (u *Undo) isHandled(e trigger.Event) bool {
+	return u.From < e.Seq && e.Seq <= u.Seq && u.isConsequence(&e)
 }

@@ -16,6 +16,8 @@ const (
 	note = "undo"
 	// claimedEvery is how often awaitClaimed reads the rows.
 	claimedEvery = 100 * time.Millisecond
+	// pageEvery is how often a page is read while the engine works on its cards.
+	pageEvery = 500 * time.Millisecond
 	// inFlightMax limits a read of claimed rows, or of cards with pending events.
 	inFlightMax = 10_000
 )
@@ -96,6 +98,44 @@ func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) e
 	return nil
 }
 
+// reviewDiscarded reads the next page of the trigger's discarded rows. It counts those that the engine has discarded for
+// this undo, and restarts the timers.
+func (u *Undo) reviewDiscarded(ctx context.Context, out *Summary) error {
+	sub, err := u.subscription(ctx)
+	if err != nil {
+		return err
+	}
+	if sub == nil || sub.Do == nil {
+		u.passRows(nil)
+		return nil
+	}
+	head, err := u.Store.HeadGet(ctx, u.TenantID)
+	if err != nil {
+		return err
+	}
+	switch waits, err := u.waitsForTail(ctx, head.Cursor >= sub.Guard.DiscardTo); {
+	case err != nil:
+		return err
+	case waits:
+		return sleep(ctx, claimedEvery)
+	}
+	rows, err := u.nextRows(ctx, sub, trigger.StateDiscarded)
+	if err != nil {
+		return err
+	}
+	for i := range rows {
+		decided := slices.ContainsFunc(rows[i].History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionDiscard })
+		if !decided && !rows[i].UpdatedAt.Before(sub.Guard.DiscardedAt) {
+			out.Discarded++
+		}
+	}
+	if err := u.restartTimers(ctx, sub, rows); err != nil {
+		return err
+	}
+	u.passRows(rows)
+	return nil
+}
+
 // nextRows returns the next page of the trigger's rows in a state.
 func (u *Undo) nextRows(ctx context.Context, sub *trigger.Subscription, state trigger.State) ([]trigger.Effect, error) {
 	filter := trigger.EffectFilter{State: state, SubscriptionID: sub.ID}
@@ -121,15 +161,23 @@ func (u *Undo) awaitClaimed(ctx context.Context) error {
 		return err
 	}
 	inFlight := func(row trigger.Effect) bool {
-		leased := row.NotBefore.After(u.Store.Now())
-		return leased && row.Job() == trigger.JobDo && tracker.NameOf(row.SubscriptionID) == u.Trigger
+		return u.inFlight(&row) && row.Job() == trigger.JobDo && tracker.NameOf(row.SubscriptionID) == u.Trigger
 	}
 	if !slices.ContainsFunc(rows, inFlight) {
 		u.Phase++
 		return nil
 	}
+	return sleep(ctx, claimedEvery)
+}
+
+// inFlight reports whether a worker has the row, and its lease has not ended.
+func (u *Undo) inFlight(row *trigger.Effect) bool {
+	return row.State == trigger.StateClaimed && row.NotBefore.After(u.Store.Now())
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
-	case <-time.After(claimedEvery):
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

@@ -9,36 +9,80 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Summary is what one step of an undo has done, or would do. Add sums up the steps.
 type Summary struct {
-	Since     time.Time `json:"since" doc:"the beginning of the period. Use it to repeat the undo"`
-	LogBegins time.Time `json:"log_begins,omitempty,omitzero" doc:"set if the events before this time have expired"`
-	Next      string    `json:"next,omitempty" doc:"repeat the call with this in the parameter continue, until it is absent. Each response counts and lists only its own step"`
-	Percent   int       `json:"percent" doc:"how much of the period is handled"`
+	Since        time.Time `json:"since" doc:"the beginning of the period. Use it to repeat the undo"`
+	LogBegins    time.Time `json:"log_begins,omitempty,omitzero" doc:"set if the events before this time have expired"`
+	LatestChange time.Time `json:"latest_change,omitempty,omitzero" doc:"if the trigger has changed nothing in the period: the time of its latest change"`
+	Next         string    `json:"next,omitempty" doc:"repeat the call with this in the parameter continue, until it is absent. Each response counts and lists only its own step"`
+	Percent      int       `json:"percent" doc:"how much of the period is handled"`
 
-	Paused    bool `json:"paused,omitempty" doc:"the undo pauses the trigger"`
-	Discarded int  `json:"discarded" doc:"unsent actions, without those that a worker discarded first. A dry run counts none"`
+	Paused    bool  `json:"paused,omitempty" doc:"the undo pauses the trigger"`
+	Discarded int   `json:"discarded" doc:"the trigger's unsent actions. A dry run counts none"`
+	Ended     Ended `json:"ended,omitempty,omitzero" doc:"the unsent work that the undone changes have caused"`
+	Unmatched int   `json:"unmatched,omitempty" doc:"the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"`
 
-	Cards     int         `json:"cards" doc:"the number of restored cards"`
-	Restored  []CardValue `json:"restored,omitempty"`
-	CardsLeft int         `json:"cards_left" doc:"the number of cards with a value that is left"`
-	Left      []CardValue `json:"left,omitempty"`
+	Cards       int               `json:"cards" doc:"the number of restored cards"`
+	Restored    []CardValue       `json:"restored,omitempty"`
+	CardsLeft   int               `json:"cards_left" doc:"the number of cards with a value that is left"`
+	Left        []CardValue       `json:"left,omitempty"`
+	Titles      map[string]string `json:"titles,omitempty" doc:"the titles of the cards in restored and left"`
+	Corrections int               `json:"corrections,omitempty" doc:"the cards that get the comment"`
 
-	Comments  int        `json:"comments" doc:"the trigger's comments, which stay"`
+	Comments  int        `json:"comments" doc:"the trigger's posted comments, which stay"`
 	Created   int        `json:"created" doc:"the cards that the trigger created, which stay"`
 	Launches  int        `json:"launches" doc:"the launches that its changes caused, which stay"`
 	Reactions []Reaction `json:"reactions,omitempty" doc:"the other triggers that its changes fired"`
+	Canceled  []string   `json:"canceled,omitempty" doc:"the launches that the undone changes have canceled or stopped. They can be rerun"`
+	Released  []string   `json:"released,omitempty" doc:"the launches that began because its changes finished a blocker. Several steps may list the same one"`
+}
+
+// Ended counts the unsent work that an undo ends.
+type Ended struct {
+	Actions      int `json:"actions,omitempty"`
+	Launches     int `json:"launches,omitempty"`
+	Comments     int `json:"comments,omitempty" doc:"comments that are on their cards, and are not posted to the tracker"`
+	FailedWrites int `json:"failed_writes,omitempty"`
+	Held         int `json:"held,omitempty" doc:"launches that have consumed a label, and are held for an operator instead"`
+}
+
+func (e *Ended) count(row *trigger.Effect, how ending) {
+	switch {
+	case how == holdRow:
+		e.Held++
+	case row.Job() == trigger.JobDo:
+		e.Actions++
+	case row.Job().ForBot():
+		e.Launches++
+	default:
+		if hasUnpostedComment(row) {
+			e.Comments++
+		}
+		if how == discardRow && row.State == trigger.StateFailed {
+			e.FailedWrites++
+		}
+	}
+}
+
+func (e *Ended) add(more Ended) {
+	e.Actions += more.Actions
+	e.Launches += more.Launches
+	e.Comments += more.Comments
+	e.FailedWrites += more.FailedWrites
+	e.Held += more.Held
 }
 
 // CardValue is a value of a card that the trigger has changed.
 type CardValue struct {
-	Card   string `json:"card"`
-	Field  string `json:"field" enum:"column,label,assignee,due,lock"`
-	Before string `json:"before,omitempty" doc:"the value before the trigger's change, if there was one"`
-	After  string `json:"after,omitempty" doc:"the value after the trigger's change, if there was one"`
-	Why    string `json:"why,omitempty" doc:"why the value is left"`
+	Card    string `json:"card"`
+	Field   string `json:"field" enum:"column,label,assignee,due,lock"`
+	Before  string `json:"before,omitempty" doc:"the value before the trigger's change, if there was one"`
+	After   string `json:"after,omitempty" doc:"the value after the trigger's change, if there was one"`
+	Why     string `json:"why,omitempty" doc:"why the value is left"`
+	Trigger string `json:"trigger,omitempty" doc:"the trigger that has changed the value since, if that is why"`
 }
 
 // Reaction is what another trigger has done because of the changes.
@@ -46,7 +90,10 @@ type Reaction struct {
 	Trigger  string `json:"trigger"`
 	Actions  int    `json:"actions,omitempty"`
 	Launches int    `json:"launches,omitempty"`
-	Command  string `json:"command,omitempty" doc:"the command that undoes its actions"`
+	Command  string `json:"command,omitempty" doc:"the command that undoes all its actions of the period, also those with another cause"`
+	Reverted int    `json:"reverted,omitempty" doc:"those of the actions that this undo reverts"`
+	Comments int    `json:"comments,omitempty" doc:"the posted comments of its actions, which stay"`
+	Queued   int    `json:"queued,omitempty" doc:"those of the launches that can still start, because their cause stays"`
 }
 
 // Add adds the next step.
@@ -59,7 +106,18 @@ func (s *Summary) Add(step *Summary) {
 	s.Discarded += step.Discarded
 	s.Comments += step.Comments
 	s.Created += step.Created
+	s.LatestChange = step.LatestChange
+	s.Unmatched += step.Unmatched
+	s.Corrections += step.Corrections
+	s.Canceled = append(s.Canceled, step.Canceled...)
+	s.Ended.add(step.Ended)
 	s.addCards(step)
+	for card, title := range step.Titles {
+		s.setTitle(card, title)
+	}
+	for _, id := range step.Released {
+		s.addReleased(id)
+	}
 	for _, r := range step.Reactions {
 		s.addReaction(r)
 	}
@@ -70,6 +128,19 @@ func (s *Summary) addCards(more *Summary) {
 	s.CardsLeft += more.CardsLeft
 	s.Restored = append(s.Restored, more.Restored...)
 	s.Left = append(s.Left, more.Left...)
+}
+
+func (s *Summary) setTitle(card, title string) {
+	if s.Titles == nil {
+		s.Titles = make(map[string]string)
+	}
+	s.Titles[card] = title
+}
+
+func (s *Summary) addReleased(id string) {
+	if i, found := slices.BinarySearch(s.Released, id); !found {
+		s.Released = slices.Insert(s.Released, i, id)
+	}
 }
 
 // leave lists a value in the summary of one card.
@@ -90,6 +161,9 @@ func (s *Summary) addReaction(r Reaction) {
 	s.Launches += r.Launches
 	s.Reactions[i].Launches += r.Launches
 	s.Reactions[i].Actions += r.Actions
+	s.Reactions[i].Reverted += r.Reverted
+	s.Reactions[i].Comments += r.Comments
+	s.Reactions[i].Queued += r.Queued
 	if r.Actions > 0 {
 		s.Reactions[i].Command = s.Command(r.Trigger)
 	}
@@ -149,11 +223,14 @@ func some(n int, noun string) []string {
 	return []string{wording.Plural(n, noun)}
 }
 
-// Sentence says what the trigger did.
-func (r Reaction) Sentence() string {
+// Sentence says what the trigger did, and calls it by a name or a title.
+func (r Reaction) Sentence(name string) string {
 	did := slices.Concat(some(r.Actions, "action"), some(r.Launches, "launch"))
-	return "The trigger " + r.Trigger + " reacted with " + strings.Join(did, " and ") + "."
+	return "The trigger " + name + " reacted with " + strings.Join(did, " and ") + "."
 }
+
+// ChangedSince returns why a value is left that somebody has changed.
+func ChangedSince(by string) string { return by + " has changed it since" }
 
 // Reversal says how the value is restored: "remove the label stale".
 func (v CardValue) Reversal() string {

@@ -5,27 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// restartTimers starts the timers in the next page of the trigger's discarded rows again. Otherwise the corrected
+// restartTimers starts the timers among the trigger's discarded rows again. Otherwise the corrected
 // trigger would never act on the cards that the wrong one had yet to reach.
-func (u *Undo) restartTimers(ctx context.Context) error {
-	sub, err := u.subscription(ctx)
-	if err != nil {
-		return err
-	}
-	if sub == nil || sub.Do == nil || sub.Timer.ID == "" {
-		u.passRows(nil)
+func (u *Undo) restartTimers(ctx context.Context, sub *trigger.Subscription, rows []trigger.Effect) error {
+	if sub.Timer.ID == "" {
 		return nil
-	}
-	rows, err := u.nextRows(ctx, sub, trigger.StateDiscarded)
-	if err != nil {
-		return err
 	}
 	seqs := make(map[string]int64) // of the rows' events, by card
 	for i := range rows {
@@ -33,11 +27,52 @@ func (u *Undo) restartTimers(ctx context.Context) error {
 			seqs[row.CardID] = row.EventSeq
 		}
 	}
-	if err := u.startTimers(ctx, sub, seqs); err != nil {
+	return u.startTimers(ctx, sub, seqs)
+}
+
+// restartMessages starts the timers of Slack messages whose conditions hold again after an edit by the undo. The edit
+// itself starts no timer of a bot.
+func (p *page) restartMessages(ctx context.Context) error {
+	if p.DryRun {
+		return nil
+	}
+	timers, err := p.messageTimers(ctx)
+	if err != nil || len(timers) == 0 {
 		return err
 	}
-	u.passRows(rows)
+	byCard, err := history.ByCard(ctx, p.Store, p.TenantID, p.cardIDs(), p.From, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	for _, m := range timers {
+		seqs := make(map[string]int64)
+		for cardID, events := range byCard {
+			latest := slices.IndexFunc(events, func(e trigger.Event) bool { return m.Breaks(&e) })
+			if latest < 0 || !p.isByUndo(&events[latest]) {
+				continue
+			}
+			if holds, _ := m.HoldsFor(&events[latest], events[latest].After); holds {
+				seqs[cardID] = events[latest].Seq
+			}
+		}
+		if err := p.startTimers(ctx, m.Subscription(), seqs); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// messageTimers returns the enabled triggers that send a Slack message after a wait.
+func (p *page) messageTimers(ctx context.Context) (timers []*match.Matcher, _ error) {
+	bots, err := p.Store.Bots().List(ctx, p.TenantID)
+	for i := range p.subs {
+		sub := &p.subs[i]
+		isSlack := func(b trigger.Bot) bool { return b.ID == sub.BotID && b.Kind == trigger.BotSlack }
+		if sub.Timed() && !sub.Disabled && slices.ContainsFunc(bots, isSlack) {
+			timers = append(timers, p.matcher(sub.ID))
+		}
+	}
+	return timers, err
 }
 
 func discardedByPerson(row *trigger.Effect) bool {

@@ -1,5 +1,5 @@
-// Package undo reverts what a trigger's `do` has changed (A5, undo). It works in short steps, and stores no progress: a
-// card's events show what is left to revert, so any step can be repeated.
+// Package undo reverts what a trigger's `do` has changed, and ends what those changes have caused (A5, undo). It works
+// in short steps, and stores no progress: a card's events show what is left to revert, so any step can be repeated.
 package undo
 
 import (
@@ -25,7 +25,20 @@ type Undo struct {
 	Trigger string
 	By      tracker.Actor
 	DryRun  bool
+	Options
 	Place
+}
+
+// Options are the choices of an undo, apart from its period.
+type Options struct {
+	Reactions bool   `json:"reactions,omitempty" doc:"also revert what the do of other triggers has changed in reaction"`
+	Comment   string `json:"comment,omitempty" maxLength:"2000" doc:"a correction to post once wherever the trigger's comment was posted, and the undo leaves no value"`
+}
+
+// Request is the body of the API's calls.
+type Request struct {
+	Since string `json:"since,omitempty"`
+	Options
 }
 
 // Place is how far an undo has come. A new undo has only ID and Since.
@@ -41,6 +54,10 @@ type Place struct {
 	To   int64 `json:"to"`
 	// Known is set if the trigger exists, or the log has one of its changes.
 	Known bool `json:"known"`
+	// Changed is set once a change by the trigger was found in the period.
+	Changed bool `json:"changed,omitempty"`
+	// WaitsSince is when the undo began to wait for the tail.
+	WaitsSince time.Time `json:"waits,omitzero"`
 }
 
 type phase int
@@ -52,7 +69,7 @@ const (
 	discardingPending
 	awaitingClaimed
 	discardingHeld
-	restartingTimers
+	reviewingDiscarded
 	locating
 	reverting
 	finished
@@ -85,6 +102,15 @@ func (u *Undo) Step(ctx context.Context, budget time.Duration) (*Summary, error)
 	case u.To > u.From:
 		out.Percent = int(100 * (u.Seq - u.From) / (u.To - u.From))
 	}
+	if u.Finished() && !u.Changed {
+		latest, err := u.latestChange(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("undo trigger %s: %w", u.Trigger, err)
+		}
+		if latest.Before(u.Since) {
+			out.LatestChange = latest
+		}
+	}
 	return out, nil
 }
 
@@ -103,8 +129,8 @@ func (u *Undo) advance(ctx context.Context, out *Summary) error {
 		return u.awaitClaimed(ctx)
 	case discardingHeld:
 		return u.discard(ctx, trigger.StateHeld, out)
-	case restartingTimers:
-		return u.restartTimers(ctx)
+	case reviewingDiscarded:
+		return u.reviewDiscarded(ctx, out)
 	case locating:
 		return u.locate(ctx, out)
 	default:

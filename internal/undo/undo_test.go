@@ -84,9 +84,9 @@ func TestA5_PeopleWin(t *testing.T) {
 		})
 		done := complete(t, newUndo(enginetest.NewReplica(faults, "r2", nil), "sweep", w.since))
 		require.ElementsMatch(t, []CardValue{
-			{"b1-1", "column", "open", "done", "mona has changed it since"},
-			{"b1-1", "label", "", "stale", "mona has changed it since"},
-			{"b1-3", "column", "open", "done", "mona has changed it since"},
+			{"b1-1", "column", "open", "done", "mona has changed it since", ""},
+			{"b1-1", "label", "", "stale", "mona has changed it since", ""},
+			{"b1-3", "column", "open", "done", "mona has changed it since", ""},
 		}, done.Left)
 		require.Zero(t, w.undo("sweep").Cards)
 		require.Equal(t, "done [bug mine stale] []", w.state("c1"))
@@ -355,7 +355,7 @@ func TestWhatCannotBeRestored(t *testing.T) {
 		board.Columns = board.Columns[1:]
 		board.Revision++
 		require.NoError(t, w.Store.Boards().Save(t.Context(), board))
-		require.Equal(t, []CardValue{{"b1-1", "column", "open", "done", "the column no longer exists"}}, w.undo("sweep").Left)
+		require.Equal(t, []CardValue{{"b1-1", "column", "open", "done", "the column no longer exists", ""}}, w.undo("sweep").Left)
 		require.Equal(t, "done [bug] []", w.state("c1"))
 		require.Equal(t, "open [stale] []", w.state("c2"))
 	})
@@ -406,14 +406,27 @@ func TestA5_ARestoredValueKeepsItsSetter(t *testing.T) {
 	})
 }
 
-// BenchmarkUndo shows that the cost grows with the number of cards, and no faster.
+// BenchmarkUndo shows that the cost grows with the number of cards, and no faster. Each card has a queued reaction.
 func BenchmarkUndo(b *testing.B) {
 	growth.Benchmark(b, func(b *testing.B, store trigger.Store, cards int) func() {
 		b.Helper()
 		r := enginetest.NewReplica(store, "r1", nil)
 		require.NoError(b, r.Store.Boards().Save(b.Context(), enginetest.WorkBoard()))
+		reaction := &trigger.Subscription{TenantID: tenant, ID: "thanks", SubscriptionSpec: thanks}
+		reaction.Edited(store.Now())
+		require.NoError(b, store.Subscriptions().Save(b.Context(), reaction))
 		u := newUndo(r, "sweep", r.Store.Now().Add(-time.Hour))
+		u.Reactions = true
 		seed(b, r, cards, tracker.Edit{Column: "done", AddLabels: []string{"stale"}})
-		return func() { require.Equal(b, cards, complete(b, u).Cards) }
+		for more := true; more; {
+			drained, err := r.Tail.Drain(b.Context(), tenant)
+			require.NoError(b, err)
+			more = drained.More
+		}
+		return func() {
+			done := complete(b, u)
+			require.Equal(b, cards, done.Cards)
+			require.Equal(b, cards, done.Ended.Actions)
+		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
@@ -12,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/text/instant"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/internal/wording"
 )
@@ -21,9 +23,11 @@ const undoShown = 50
 
 type subsUndoCmd struct {
 	resource.NamedFlags
-	Since  string `env:"-" required:"" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z." placeholder:"TIME"`
-	Yes    bool   `env:"-" help:"Don't ask before undoing."`
-	DryRun bool   `env:"-" help:"List all changes that it would undo, and change nothing."`
+	Since     string `env:"-" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. A time without a zone is in UTC. Default: a schedule's latest sweep that changed a card, or else a day." placeholder:"TIME"`
+	Reactions bool   `env:"-" help:"Also revert what other triggers' actions have changed in reaction. Those triggers keep running."`
+	Comment   string `env:"-" help:"Post this correction wherever the trigger's comment was posted, and the undo leaves no value." placeholder:"TEXT"`
+	Yes       bool   `env:"-" help:"Don't ask before undoing."`
+	DryRun    bool   `env:"-" help:"List all changes that it would undo, and change nothing."`
 	call.OutputFlag
 	call.APIFlags
 }
@@ -35,22 +39,36 @@ func (c *subsUndoCmd) Run(ctx context.Context, std output.Streams) error {
 	})
 }
 
+func (c *subsUndoCmd) options() undo.Options {
+	return undo.Options{Reactions: c.Reactions, Comment: c.Comment}
+}
+
+// since returns --since for the server, which does not know the abbreviation of the local zone.
+func (c *subsUndoCmd) since() string {
+	if at, _, ok := instant.Parse(c.Since, time.Now()); ok {
+		return at.Format(time.RFC3339Nano)
+	}
+	return c.Since
+}
+
 func (c *subsUndoCmd) undo(ctx context.Context, a *call.APIClient, path string) error {
-	plan, err := undoSteps(ctx, a, client.Request{Path: path + "/undo/dry-run", Reads: true}, c.Since, func(s *undo.Summary) {
+	plan, err := c.steps(ctx, a, client.Request{Path: path + "/undo/dry-run", Reads: true}, c.since(), func(s *undo.Summary) {
 		a.Note("reading the log: %d%%, %s to restore", s.Percent, wording.Plural(s.Cards, "card"))
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	c.note(a, plan.Period())
+	switch {
 	case c.DryRun:
-		return c.report(a, plan, len(plan.Restored), plan.Plan(c.Name))
+		return c.report(a, plan, len(plan.Restored), false)
 	case !c.Yes:
 		if err := c.confirm(a, plan); err != nil {
 			return err
 		}
 	}
-	a.Note("If this is interrupted, `%s --tenant %s` completes it.", plan.Command(c.Name), c.Tenant)
-	done, err := undoSteps(ctx, a, client.Request{Path: path + "/undo"}, plan.Absolute(), func(s *undo.Summary) {
+	a.Note("If this is interrupted, `%s --tenant %s` completes it.", plan.Command(c.Name)+c.options().Flags(), c.Tenant)
+	done, err := c.steps(ctx, a, client.Request{Path: path + "/undo"}, plan.Absolute(), func(s *undo.Summary) {
 		if s.Percent == 0 && s.Cards == 0 {
 			a.Note("stopping the trigger: %s discarded", wording.Plural(s.Discarded, "action"))
 		} else {
@@ -60,23 +78,23 @@ func (c *subsUndoCmd) undo(ctx context.Context, a *call.APIClient, path string) 
 	if err != nil {
 		return err
 	}
-	return c.report(a, done, 0, done.Result(c.Name))
+	return c.report(a, done, 0, true)
 }
 
 func (c *subsUndoCmd) confirm(a *call.APIClient, plan *undo.Summary) error {
-	if err := c.report(a, plan, undoShown, plan.Plan(c.Name)); err != nil {
+	if err := c.report(a, plan, undoShown, false); err != nil {
 		return err
 	}
 	if !c.ForPeople() || consent.Of(input.Prompt(a.Streams, "Undo "+c.Name+"? [y/N]")) == consent.None {
-		return fmt.Errorf("trigger %s was not undone: confirm with --since %s --yes", c.Name, plan.Absolute())
+		return fmt.Errorf("trigger %s was not undone: confirm with --since %s --yes", c.Name, plan.Absolute()+c.options().Flags())
 	}
 	return nil
 }
 
-// undoSteps repeats a request until no step is left, and sums up the responses. It calls progress between the steps.
-func undoSteps(ctx context.Context, a *call.APIClient, r client.Request, since string, progress func(*undo.Summary)) (*undo.Summary, error) {
+// steps repeats a request until no step is left, and sums up the responses. It calls progress between the steps.
+func (c *subsUndoCmd) steps(ctx context.Context, a *call.APIClient, r client.Request, since string, progress func(*undo.Summary)) (*undo.Summary, error) {
 	r.Method = http.MethodPost
-	r.Body = map[string]string{"since": since}
+	r.Body = undo.Request{Since: since, Options: c.options()}
 	var sum undo.Summary
 	for {
 		var step undo.Summary
@@ -92,8 +110,8 @@ func undoSteps(ctx context.Context, a *call.APIClient, r client.Request, since s
 	}
 }
 
-// report prints some of the restored values, all that are left, and the sentences.
-func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, sentences []string) error {
+// report prints some of the restored values, all that are left, and the sentences. done is false for a dry run.
+func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, done bool) error {
 	if !c.ForPeople() {
 		return c.Print(a.Out, s)
 	}
@@ -116,19 +134,41 @@ func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, sent
 			return err
 		}
 	}
-	for _, r := range s.Reactions {
-		sentences = append(sentences, r.Sentence())
-		if r.Command != "" {
-			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --tenant %s", r.Command, c.Tenant))
-		}
-		if r.Launches > 0 {
-			sentences = append(sentences, fmt.Sprintf("  Its queued launches can still start. To hold them: triggerd triggers pause %s --tenant %s", r.Trigger, c.Tenant))
-		}
-	}
-	for _, sentence := range sentences {
+	for _, sentence := range c.sentences(s, done) {
 		if err := a.Say("%s", sentence); err != nil {
 			return err
 		}
 	}
+	c.note(a, s.Consequences(done))
+	if command := s.RerunCommand(); done && command != "" {
+		a.Note("  To rerun: %s --tenant %s", command, c.Tenant)
+	}
 	return nil
+}
+
+func (c *subsUndoCmd) sentences(s *undo.Summary, done bool) []string {
+	sentences := s.Plan(c.Name)
+	if done {
+		sentences = s.Result(c.Name)
+	}
+	for _, r := range s.Reactions {
+		sentences = append(sentences, r.Sentence(r.Trigger))
+		if r.Actions > 0 && !c.Reactions {
+			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --reactions --tenant %s", s.Command(c.Name), c.Tenant))
+		}
+		if r.Queued > 0 {
+			sentences = append(sentences, fmt.Sprintf("  Its queued launches can still start. To hold them: triggerd triggers pause %s --tenant %s", r.Trigger, c.Tenant))
+		}
+	}
+	return sentences
+}
+
+// note prints sentences for people to standard error.
+func (c *subsUndoCmd) note(a *call.APIClient, sentences []string) {
+	if !c.ForPeople() {
+		return
+	}
+	for _, sentence := range sentences {
+		a.Note("%s", sentence)
+	}
 }

@@ -15,7 +15,9 @@ import (
 func (a *Attempt) withBoardOnly(outcome trigger.Outcome) trigger.Outcome {
 	change := writestate.ChangeOf(&a.Row.Event.BoardEvent)
 	moveLeft := a.columnNotShown && slices.Contains(change.Parts, writestate.Move)
-	if !moveLeft && !a.lockNotShown && !writestate.Disables(a.Hook, &change) {
+	commentWithdrawn := a.Row.Event.CommentID != "" && a.Row.Event.Comment == nil // by an undo
+	somethingLeft := moveLeft || a.lockNotShown || commentWithdrawn
+	if !somethingLeft && !writestate.Disables(a.Hook, &change) {
 		return outcome
 	}
 	switch outcome {

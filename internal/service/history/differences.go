@@ -69,6 +69,18 @@ func lockOf(s *tracker.Snapshot) string {
 	return lockstate.Text(true, s.LockReason)
 }
 
+// Only returns the state after a change, had that changed only the selected values.
+func Only(before, after *tracker.Snapshot, selected func(Key) bool) *tracker.Snapshot {
+	partial := new(*after)
+	partial.LabelRevs = nil
+	for _, d := range Differences(before, after) {
+		if !selected(d.Key) {
+			d.revert(partial)
+		}
+	}
+	return partial
+}
+
 // With returns a list of labels or assignees that has a name, or lacks it. The given list stays as it is.
 func With(list []string, name string, present bool) []string {
 	switch {

@@ -88,6 +88,9 @@ func ReadAhead(ctx context.Context, log trigger.EventLog, tenantID string, cards
 	return p, err
 }
 
+// Logged returns all events of a card that ReadAhead has read, also those that are no changes. The newest comes first.
+func (p *Period) Logged(cardID string) []trigger.Event { return p.logged[cardID] }
+
 // Of returns the changes that have led to a card. If the card has changed since ReadAhead, it reads them again.
 func (p *Period) Of(ctx context.Context, card *tracker.Card) (Changes, error) {
 	// The earlier copy has the pending events that were logged after the read.

@@ -112,6 +112,52 @@ triggers:
 	require.Len(t, slices.DeleteFunc(g.repo.Labels(t), func(l giteatest.Label) bool { return l.Name != "stale" }), 1)
 }
 
+// TestSoakGiteaUndoWithReactions lets a wrong sweep close and comment on 200 issues of a real Gitea. A second rule
+// reacts, also to the issue that a person has rightly finished.
+func TestSoakGiteaUndoWithReactions(t *testing.T) {
+	t.Parallel()
+	const total, correction = 200, "This was closed by mistake."
+	gitea := giteatest.StartGitea(t)
+	g := startOnGitea(t, gitea, true, gitea.Token(t, giteatest.Owner, giteatest.Scopes...))
+	g.flags = append(g.flags, "--lease", "45s", "--attempt-deadline", "40s", "--http-timeout", "30s") // Gitea has one writer
+	g.pollEvery(t, "1m")
+	s := g.story
+	s.Patience = 15 * time.Minute
+	var issues []*giteatest.Issue
+	for i := range total {
+		issues = append(issues, g.repo.Open(t, giteatest.Writer, fmt.Sprint("Issue ", i)))
+	}
+	finished := g.repo.Open(t, giteatest.Writer, "Finished")
+	g.awaitEvents(t, total+1, func(e *trigger.Event) bool { return e.Kind == tracker.KindCreated })
+	s.Run(t, "apply", "-f", rulesFile(t, `
+triggers:
+  - {name: sweep, on: {board: work, schedule: "0 0 29 2 *"}, when: card.title.startsWith("Issue "), do: {move: done, comment: Closing.}}
+  - {name: thanks, on: {board: work, to: done}, do: {add_labels: [fixed]}}`))
+	s.Run(t, "triggers", "run", "sweep", "--yes")
+	finished.Edit(t, giteatest.Writer, giteatest.Object{"state": "closed"})
+	g.awaitEvents(t, 2*total+1, func(e *trigger.Event) bool { return e.Action != nil })
+	g.awaitWrites(t)
+	require.Equal(t, "closed [fixed]", stateOf(t, issues[0]))
+
+	for _, want := range []string{"Restored 200 cards.", "Restored 0 cards."} {
+		result := s.Run(t, "triggers", "undo", "sweep", "--reactions", "--comment", correction, "--yes")
+		require.Contains(t, result, want)
+		require.Contains(t, result, "These stay: 200 comments.")
+		g.awaitWrites(t)
+	}
+	for _, issue := range issues {
+		require.Equal(t, "open []", stateOf(t, issue), issue.Name())
+		comments := issue.Comments(t)
+		require.Len(t, comments, 2, issue.Name())
+		require.Contains(t, comments[1], correction, issue.Name())
+	}
+	require.Equal(t, "closed [fixed]", stateOf(t, finished))
+	require.Empty(t, finished.Comments(t))
+	thanks, err := g.store.Subscriptions().Get(t.Context(), story.Tenant, "thanks")
+	require.NoError(t, err)
+	require.False(t, thanks.Paused)
+}
+
 func stateOf(t *testing.T, issue *giteatest.Issue) string {
 	t.Helper()
 	state := issue.State(t)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -23,12 +24,13 @@ const (
 )
 
 type undoBody struct {
-	Since string `json:"since" minLength:"1" maxLength:"63" doc:"undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"`
+	Since string `json:"since,omitempty" minLength:"1" maxLength:"63" doc:"undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC. Without it, the undo starts at a schedule's latest sweep that changed a card, or else a day ago"`
+	undo.Options
 }
 
 type undoInput struct {
 	ResourceInput
-	Continue string `query:"continue" maxLength:"1000" doc:"the next of the previous response. The period stays that of the first call"`
+	Continue string `query:"continue" maxLength:"1000" doc:"the next of the previous response. The period stays that of the first call, and reactions and comment must be the same"`
 	Body     undoBody
 }
 
@@ -52,6 +54,11 @@ func (a *API) registerUndo(api *routeTable) {
 
 func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summary, error) {
 	u := &undo.Undo{Store: a.Store, Dead: a.Dead, TenantID: in.Tenant, Trigger: in.Name, By: actor(ctx), DryRun: dryRun}
+	u.Options = in.Body.Options
+	u.Comment = strings.TrimSpace(u.Comment)
+	if u.Comment == "" && in.Body.Comment != "" {
+		return nil, tracker.Fieldf("body.comment", "must not be blank")
+	}
 	prepare := a.beginUndo
 	if in.Continue != "" {
 		prepare = a.continueUndo
@@ -73,6 +80,9 @@ func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summa
 func (a *API) beginUndo(ctx context.Context, u *undo.Undo, in *undoInput) error {
 	now := a.Store.Now()
 	since, _, err := parsePeriod("body.since", in.Body.Since, now)
+	if in.Body.Since == "" {
+		since, err = u.DefaultSince(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -122,5 +132,9 @@ func (a *API) continueUndo(ctx context.Context, u *undo.Undo, in *undoInput) err
 }
 
 func undoChange(u *undo.Undo) trigger.Change {
-	return trigger.Change{Kind: "subscription", ID: u.Trigger, After: asJSON(map[string]time.Time{"undo_since": u.Since})}
+	audited := struct {
+		Since time.Time `json:"undo_since"`
+		undo.Options
+	}{u.Since, u.Options}
+	return trigger.Change{Kind: "subscription", ID: u.Trigger, After: asJSON(audited)}
 }

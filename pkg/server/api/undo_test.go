@@ -14,7 +14,7 @@ import (
 
 func TestUndoContinuesUnderOneAuditEntry(t *testing.T) {
 	t.Parallel()
-	const path, body = "/v1/tenants/acme/subscriptions/greet/undo", `{"since":"2h"}`
+	const path, body = "/v1/tenants/acme/subscriptions/greet/undo", `{"since":"2h","comment":"<Sorry> & thanks"}`
 	b := setup(t)
 	b.Subscribe(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
@@ -38,6 +38,8 @@ func TestUndoContinuesUnderOneAuditEntry(t *testing.T) {
 		"another editor":  b.post(t, b.role(t, trigger.RoleEditor, "acme", "other"), path+"?continue="+first.Next, body),
 		"another trigger": b.post(t, editor, "/v1/tenants/acme/subscriptions/other/undo?continue="+first.Next, body),
 		"another period":  b.post(t, editor, path+"?continue="+newCursor("undo", asJSON(undo.Place{ID: entry.ID})), body),
+		"another comment": b.post(t, editor, path+"?continue="+first.Next, `{"comment":"Hello"}`),
+		"with reactions":  b.post(t, editor, path+"?continue="+first.Next, `{"reactions":true,`+body[1:]),
 		"a dry run's":     b.post(t, editor, path+"?continue="+newCursor("undo", asJSON(undo.Place{Since: first.Since})), body),
 		"no place":        b.post(t, editor, path+"/dry-run?continue="+newCursor("undo", asJSON(undo.Place{Seq: 5})), body),
 		"no cursor":       b.post(t, editor, path+"?continue=x", body),
@@ -55,6 +57,7 @@ func TestUndoContinuesUnderOneAuditEntry(t *testing.T) {
 	}
 	b.entries(t, "acme", 1)
 
+	require.Contains(t, b.post(t, editor, path, `{"comment":" "}`).Body, "body.comment")
 	for _, since := range []string{"", " ", "soon", "-2h", "2999-01-01"} {
 		a := b.post(t, editor, path, `{"since":"`+since+`"}`)
 		require.Equal(t, http.StatusUnprocessableEntity, a.Status, since)

@@ -94,8 +94,8 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		"connect-tracker":      {http.MethodPost, "/v1/tenants/acme/connect", `{"provider":"gitea","board":"gitea","server":"https://git.example.com"}`, 200, "", "HookList"},
 		"start-practice":       {http.MethodPost, "/v1/tenants/acme/practice", "", 200, "", "SubscriptionGet"},
 		"test-bot":             {http.MethodPost, "/v1/tenants/acme/bots/" + servertest.BotID + "/test", "", 200, "", "BotGet"},
-		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"since":"2h"}`, 200, "", "SubscriptionGet"},
-		"dry-run-undo":         {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo/dry-run", `{"since":"2h"}`, 200, "", "SubscriptionGet"},
+		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
+		"dry-run-undo":         {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo/dry-run", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
 		"resume-subscription":  {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/resume", "", 200, "", "SubscriptionGet"},
 	}
 	gh := githubtest.New(t)

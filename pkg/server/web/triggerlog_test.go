@@ -60,6 +60,6 @@ func TestTrigger_PagesOfAPolicy(t *testing.T) {
 	assert.NotContains(t, sweep.Body, "Last times", "a card is not a time")
 	assert.Contains(t, sweep.Body, "Added old, assigned")
 	assert.Contains(t, undo.Body, "<h2>What it restores</h2>", "a phone hides the table's head")
-	assert.Contains(t, undo.Body, `runs?trigger=review">still queued`)
+	assert.NotContains(t, undo.Body, `runs?trigger=review">still queued`, "it has begun")
 	assert.Contains(t, v.get(t, at+"quiet/run-all").Body, "activity within 60d")
 }

@@ -6,13 +6,14 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// undoShown is how many values each list of the page has.
+// undoShown is how many cards each list of the page has.
 const undoShown = 100
 
 // undoPage is the data of the page that previews an undo, shows its progress, and then its result. Each request makes
@@ -22,11 +23,42 @@ type undoPage struct {
 	// Cut is set if a list is incomplete.
 	Cut bool `json:"cut"`
 
-	Name      string `json:"-"`
-	Title     string `json:"-"`
-	Typed     string `json:"-"`
-	Refusal   string `json:"-"`
-	Confirmed bool   `json:"-"`
+	Name      string       `json:"-"`
+	Tenant    string       `json:"-"`
+	Typed     string       `json:"-"`
+	Refusal   string       `json:"-"`
+	Confirmed bool         `json:"-"`
+	Options   undo.Options `json:"-"`
+	triggers  titles
+}
+
+// undoRow is a card in a list of the page.
+type undoRow struct {
+	Card, Title string
+	Values      []undo.CardValue
+}
+
+// TitleOf returns what the page calls a trigger.
+func (d *undoPage) TitleOf(name string) string { return d.triggers.of(name) }
+
+// Rows groups values by their cards.
+func (d *undoPage) Rows(values []undo.CardValue) (rows []undoRow) {
+	for i, v := range values {
+		if i == 0 || values[i-1].Card != v.Card {
+			rows = append(rows, undoRow{Card: v.Card, Title: d.Titles[v.Card]})
+		}
+		if v.Trigger != "" {
+			v.Why = undo.ChangedSince(d.TitleOf(v.Trigger))
+		}
+		last := &rows[len(rows)-1]
+		last.Values = append(last.Values, v)
+	}
+	return rows
+}
+
+// HasWork reports whether the previewed undo can change anything.
+func (d *undoPage) HasWork() bool {
+	return d.Paused || d.Cards+d.Comments > 0 || d.Ended != undo.Ended{}
 }
 
 // Carried returns the sum so far, for the form.
@@ -40,20 +72,34 @@ func (d *undoPage) add(step *undo.Summary) {
 	if d.Confirmed {
 		d.Restored = nil
 	}
-	d.Cut = d.Cut || len(d.Restored) > undoShown || len(d.Left) > undoShown
-	d.Restored = d.Restored[:min(len(d.Restored), undoShown)]
-	d.Left = d.Left[:min(len(d.Left), undoShown)]
+	shown := make(map[string]string)
+	for _, list := range []*[]undo.CardValue{&d.Restored, &d.Left} {
+		rows := d.Rows(*list)
+		d.Cut = d.Cut || len(rows) > undoShown
+		*list = nil
+		for _, row := range rows[:min(len(rows), undoShown)] {
+			*list = append(*list, row.Values...)
+			shown[row.Card] = row.Title
+		}
+	}
+	d.Titles = shown
 }
 
 func (p *Pages) undoStep(c *call) (*page, error) {
 	if !c.canEdit() {
 		return readOnly(), nil
 	}
-	d := &undoPage{Name: c.PathValue("name"), Typed: cmp.Or(c.FormValue("since"), "2h"), Confirmed: c.PostFormValue("confirmed") != ""}
+	d := &undoPage{Name: c.PathValue("name"), Typed: strings.TrimSpace(c.FormValue("since")), Confirmed: c.PostFormValue("confirmed") != ""}
+	d.Options.Reactions = c.FormValue("reactions") != ""
+	d.Options.Comment = strings.TrimSpace(strings.ReplaceAll(c.PostFormValue("comment"), "\r\n", "\n"))
+	since := d.Typed
+	if previewed := c.PostFormValue("previewed"); d.Confirmed && previewed != "" {
+		since = previewed
+	}
 	if intact := json.Unmarshal([]byte(cmp.Or(c.PostFormValue("carried"), "{}")), d) == nil; !intact {
 		return errorPage(http.StatusBadRequest, "the form is damaged: start the undo again"), nil
 	}
-	request := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", d.Name, "undo"), Body: map[string]string{"since": d.Typed}}
+	request := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", d.Name, "undo"), Body: undo.Request{Since: since, Options: d.Options}}
 	if !d.Confirmed {
 		request.Path += "/dry-run"
 		request.Reads = true
@@ -61,8 +107,9 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 	if d.Next != "" {
 		request.Query = url.Values{"continue": {d.Next}}
 	}
-	d.Title = c.titleOf(d.Name)
-	out := &page{Template: "undo", Title: "Undo " + d.Title, Tab: "triggers", Main: "page narrow", Scripts: []string{"undo.js"}, Data: d}
+	d.Tenant = c.Tenant
+	d.triggers = c.titles()
+	out := &page{Template: "undo", Title: "Undo " + d.TitleOf(d.Name), Tab: "triggers", Main: "page narrow", Scripts: []string{"undo.js"}, Data: d}
 	var step undo.Summary
 	_, err := c.api.Do(c.Context(), request, &step)
 	switch refused, _ := errors.AsType[*client.Error](err); {

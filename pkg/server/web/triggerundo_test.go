@@ -4,6 +4,7 @@ import (
 	"html"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,9 +39,41 @@ func TestUndoOnTheTriggersPage(t *testing.T) {
 	got := v.post(t, at, "confirmed", "1")
 	got.shows(t, "Restored 0 cards so far")
 	require.NoError(t, s.Mem.EffectUpdate(t.Context(), row.Fence(), trigger.SetField("state", trigger.StateDone, trigger.StateClaimed)))
-	for carried := regexp.MustCompile(`name="carried" value="([^"]*)"`); carried.MatchString(got.Body); {
-		got = v.post(t, at, "confirmed", "1", "carried", html.UnescapeString(carried.FindStringSubmatch(got.Body)[1]))
-	}
-	got.shows(t, "Restored 1 card.", "The trigger bill is paused.")
+	v.finishUndo(t, at, got, "confirmed", "1").shows(t, "Restored 1 card.", "The trigger bill is paused.")
 	v.get(t, card).shows(t, "undid bill", "unassigned")
+}
+
+func TestUndoWithReactionsAndACorrection(t *testing.T) {
+	t.Parallel()
+	const at, card = "/w/acme/triggers/bill/undo", "/w/acme/cards/issues-1"
+	s := setup(t)
+	s.run(t)
+	v := s.as(t, trigger.RoleEditor)
+	token := s.token(t, trigger.RoleEditor)
+	for _, body := range []string{
+		`{"name":"bill","title":"Send bills","on":{"kinds":["card.created"]},"do":{"add_labels":["due","new"],"assign":["bo"],"comment":"Pay."}}`,
+		`{"name":"chase","title":"Chase debts","if":{"labels_all":["due"]},"do":{"add_labels":["late"],"remove_labels":["new"]}}`,
+	} {
+		s.do(t, token, http.MethodPost, "/subscriptions", body, nil)
+	}
+	s.cardIn(t, token, "Invoice", "todo")
+	v.until(t, at, "The trigger Chase debts reacted with 1 action.").shows(t, "Chase debts has changed it since", "It first pauses Send bills", "(24 h ago)")
+	preview := v.post(t, at, "reactions", "on", "comment", "Ignore that.")
+	preview.shows(t, "remove the label late", "Undo would add the correction to 1 card.")
+	require.Equal(t, 1, strings.Count(preview.Body, "Invoice"), "a card has one row")
+
+	form := []string{"confirmed", "1", "reactions", "on", "comment", "Ignore that."}
+	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).post(t, at, form...).Status)
+	v.finishUndo(t, at, v.post(t, at, form...), form...).shows(t, "Reverted 1 reaction", "Added the correction to 1 card.")
+	v.get(t, card).shows(t, "Ignore that.")
+	v.until(t, "/w/acme/triggers/chase", "Undone")
+}
+
+// finishUndo continues an undo until its page shows the result.
+func (v *visitor) finishUndo(t *testing.T, at string, got seen, form ...string) seen {
+	t.Helper()
+	for carried := regexp.MustCompile(`name="carried" value="([^"]*)"`); carried.MatchString(got.Body); {
+		got = v.post(t, at, append([]string{"carried", html.UnescapeString(carried.FindStringSubmatch(got.Body)[1])}, form...)...)
+	}
+	return got
 }

@@ -1,0 +1,68 @@
+package undo
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/wording"
+)
+
+// Period names the period of a preview. If the trigger has changed nothing in it, it also names the latest change.
+func (s *Summary) Period() []string {
+	const layout = "2006-01-02 15:04:05 MST"
+	lines := []string{"Changes since " + s.Since.UTC().Format(layout) + " (" + wording.Ago(s.Since) + ")."}
+	if at := s.LatestChange; !at.IsZero() {
+		lines = append(lines, "The trigger changed nothing in this period. Its latest change was at "+at.UTC().Format(layout)+" ("+wording.Ago(at)+").")
+	}
+	return lines
+}
+
+// Consequences describes what becomes of the work that the changes have caused. done is false for a dry run.
+func (s *Summary) Consequences(done bool) (lines []string) {
+	say := func(before string, counts []string, after string) {
+		if len(counts) > 0 {
+			lines = append(lines, before+strings.Join(counts, ", ")+after)
+		}
+	}
+	verb := func(would, did string) string {
+		if done {
+			return did
+		}
+		return "Undo would " + would
+	}
+	var all Reaction
+	for _, r := range s.Reactions {
+		all.Reverted += r.Reverted
+		all.Comments += r.Comments
+	}
+	e := s.Ended
+	ended := slices.Concat(some(e.Actions, "unsent action"), some(e.Launches, "unsent launch"), some(e.Comments, "unposted comment"), some(e.FailedWrites, "failed write"))
+	say(verb("revert ", "Reverted "), some(all.Reverted, "reaction"), " of other triggers.")
+	say(verb("end", "Ended")+" what the changes caused: ", ended, ".")
+	say(verb("hold ", "Held "), some(e.Held, "launch"), " that consumed a label, for you to release or discard.")
+	say(verb("add", "Added")+" the correction to ", some(s.Corrections, "card"), ".")
+	say("Other triggers posted ", some(all.Comments, "comment"), " in reaction, which undo can't remove.")
+	say("By finishing blockers, the changes released ", some(len(s.Released), "launch"), ", which undo can't take back: "+strings.Join(s.Released, ", ")+".")
+	say("No server has processed the changes of ", some(s.Unmatched, "card"), " yet, so triggers can still react. Repeat the undo when one has.")
+	say("The changes canceled ", some(len(s.Canceled), "launch"), ", which undo does not rerun.")
+	return lines
+}
+
+// RerunCommand returns the command that reruns the canceled launches; "" if there are none.
+func (s *Summary) RerunCommand() string {
+	if len(s.Canceled) == 0 {
+		return ""
+	}
+	return "triggerd launches rerun " + strings.Join(s.Canceled, " ")
+}
+
+// Flags returns the options as the flags of a command, each after a space.
+func (o Options) Flags() (flags string) {
+	if o.Reactions {
+		flags += " --reactions"
+	}
+	if o.Comment != "" {
+		flags += " --comment='" + strings.ReplaceAll(o.Comment, "'", `'\''`) + "'"
+	}
+	return flags
+}
