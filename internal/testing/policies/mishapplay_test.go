@@ -65,6 +65,11 @@ func playDrill(t *testing.T, d drill) (harms []harm, injected map[incidentKind]i
 
 // prepare opens and imports the issues, and saves the policy.
 func (r *drillRun) prepare() {
+	r.importIssues()
+	r.apply(r.drill.policyFile(r.times))
+}
+
+func (r *drillRun) importIssues() {
 	r.site.transport = trackerProxy{r, r.site.transport}
 	for n, p := range r.drill.plots {
 		w := &watchedIssue{plot: p, title: fmt.Sprint("issue ", n)}
@@ -82,7 +87,6 @@ func (r *drillRun) prepare() {
 	r.apply(board + archiveColumn)
 	r.connect()
 	r.began = time.Now()
-	r.apply(r.drill.policyFile(r.times))
 }
 
 func (r *drillRun) startServer() {

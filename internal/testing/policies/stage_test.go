@@ -1,6 +1,7 @@
 package policies
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -53,6 +54,8 @@ type stage struct {
 	busy chan struct{}
 	// working has a place for each story that may make requests at the same time.
 	working chan struct{}
+	// replicaStore, if set, is the next replica's view of the store.
+	replicaStore trigger.Store
 	// edits counts the edits of the rules.
 	edits int
 }
@@ -136,7 +139,7 @@ func (s *stage) startReplica(ctx context.Context) *server.Server {
 		timing.UnmeteredPoll = poll.UnmeteredDefault
 	}
 	replica, err := server.New(server.Params{
-		Store: s.Mem, Sealer: s.Sealer, Launcher: servertest.LaunchFunc(s.bots.accept), Trackers: s.site.transport,
+		Store: cmp.Or[trigger.Store](s.replicaStore, s.Mem), Sealer: s.Sealer, Launcher: servertest.LaunchFunc(s.bots.accept), Trackers: s.site.transport,
 		Logger: zerolog.New(s.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", PublicURL: s.URL, Name: "replica", Timing: timing,
 	})
 	require.NoError(s.t, err)
