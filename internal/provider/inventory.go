@@ -23,6 +23,12 @@ type Inventory interface {
 	PolledUntil(cursor string) time.Time
 }
 
+// LabelGrouper is an Inventory whose tracker allows an issue only one label of a group.
+type LabelGrouper interface {
+	// LabelsByGroup returns the result of Labels by group. The key "" has the labels without one.
+	LabelsByGroup(ctx context.Context, repo string) (map[string][]string, error)
+}
+
 var (
 	// ErrIssueGone says that the tracker confirms an issue's deletion or transfer, and that the token can read the
 	// repository's other issues.

@@ -203,6 +203,8 @@ type HookComparison struct {
 	Retired []HookNote `json:"retired,omitempty"`
 	// Locks is nil until the tracker has been asked. Only Gitea and Forgejo are.
 	Locks *HookLocks `json:"locks,omitempty"`
+	// LabelGroups has the labels that replace each other on an issue.
+	LabelGroups []HookLabelGroup `json:"label_groups,omitempty"`
 }
 
 // HookLocks says where a hook's token can't lock conversations.
@@ -211,6 +213,12 @@ type HookLocks struct {
 	Unsupported bool `json:"unsupported,omitempty"`
 	// Denied has the repositories in which the token's account is no admin.
 	Denied []string `json:"denied,omitempty"`
+}
+
+// HookLabelGroup has labels of a repository, of which an issue can have only one.
+type HookLabelGroup struct {
+	Repository string   `json:"repository"`
+	Labels     []string `json:"labels"`
 }
 
 // HookQuotaID returns the id of the state that has the HookQuota of a hook's token. Each installation of

@@ -65,6 +65,8 @@ type Comparison struct {
 	Progress *Progress
 	// Locks is nil if the tracker needs no such check.
 	Locks provider.LockChecker
+	// Grouper is set if the tracker has groups of labels.
+	Grouper provider.LabelGrouper
 	// ImportBegan is when the latest import began.
 	ImportBegan time.Time
 	// Began is when the turn began. Interval and Note are as in Turn.
@@ -268,6 +270,7 @@ func (c *Comparison) save(ctx context.Context, p *pass) error {
 		state.Comparison.At = last.At
 	}
 	state.Comparison.Labels, state.Comparison.Vanished = p.labels.result(last)
+	state.Comparison.LabelGroups = p.labels.groups(last)
 	state.Comparison.Retired = p.retiredNotes()
 	state.Comparison.Locks = cmp.Or(p.locks, last.Locks)
 	if err := c.pauseForUnused(ctx, p, state.Comparison.Vanished); err != nil {

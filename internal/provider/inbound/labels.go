@@ -24,6 +24,8 @@ type labelCensus struct {
 	present, mirrored labelSet
 	// unread counts the repositories whose labels have not been listed. Without any, it stays 1.
 	unread int
+	// byGroup has the labels of each listed repository, as in provider.LabelGrouper.
+	byGroup map[string]map[string][]string
 }
 
 // labelSet has up to censusLabelsMax folded names.
@@ -39,17 +41,20 @@ func (s labelSet) add(names ...string) {
 
 // begin returns the tasks that list the labels.
 func (l *labelCensus) begin(repos []string) (tasks []*task) {
-	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: max(1, len(repos))}
+	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: max(1, len(repos)), byGroup: make(map[string]map[string][]string)}
 	if len(repos) > censusRepositoriesMax {
 		return nil
 	}
 	for _, repo := range repos {
 		tasks = append(tasks, &task{name: "the labels of " + repo, repo: repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
-			names, err := c.Source.Labels(ctx, repo)
+			byGroup, err := c.listLabels(ctx, repo)
 			if err != nil {
 				return false, err
 			}
-			l.present.add(names...)
+			for _, names := range byGroup {
+				l.present.add(names...)
+			}
+			l.byGroup[repo] = byGroup
 			l.unread--
 			return true, nil
 		}})
@@ -79,4 +84,37 @@ func (l *labelCensus) result(last *trigger.HookComparison) (labels, vanished []s
 	absent.add(last.Vanished...)
 	maps.DeleteFunc(absent, func(name string, _ bool) bool { return l.present[name] })
 	return slices.Sorted(maps.Keys(present)), slices.Sorted(maps.Keys(absent))
+}
+
+// listLabels returns a repository's labels as a provider.LabelGrouper does.
+func (c *Comparison) listLabels(ctx context.Context, repo string) (map[string][]string, error) {
+	if c.Grouper != nil {
+		return c.Grouper.LabelsByGroup(ctx, repo)
+	}
+	names, err := c.Source.Labels(ctx, repo)
+	return map[string][]string{"": names}, err
+}
+
+// groups returns the next LabelGroups. A repository whose list has failed keeps its groups.
+func (l *labelCensus) groups(last *trigger.HookComparison) (groups []trigger.HookLabelGroup) {
+	room := censusLabelsMax
+	add := func(group trigger.HookLabelGroup) {
+		if len(group.Labels) <= room {
+			room -= len(group.Labels)
+			groups = append(groups, group)
+		}
+	}
+	for _, repo := range slices.Sorted(maps.Keys(l.byGroup)) {
+		for _, id := range slices.Sorted(maps.Keys(l.byGroup[repo])) {
+			if id != "" {
+				add(trigger.HookLabelGroup{Repository: repo, Labels: l.byGroup[repo][id]})
+			}
+		}
+	}
+	for _, group := range last.LabelGroups {
+		if l.unread > 0 && l.byGroup[group.Repository] == nil {
+			add(group)
+		}
+	}
+	return groups
 }

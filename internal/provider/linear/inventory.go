@@ -3,6 +3,8 @@ package linear
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -45,22 +47,29 @@ func (c *client) Locate(ctx context.Context, card *tracker.Card) (*provider.Repo
 }
 
 // Labels implements provider.Inventory.
-func (c *client) Labels(ctx context.Context, team string) (names []string, _ error) {
+func (c *client) Labels(ctx context.Context, team string) ([]string, error) {
+	byGroup, err := c.LabelsByGroup(ctx, team)
+	return slices.Concat(slices.Collect(maps.Values(byGroup))...), err
+}
+
+// LabelsByGroup implements provider.LabelGrouper.
+func (c *client) LabelsByGroup(ctx context.Context, team string) (map[string][]string, error) {
 	if _, err := c.team(ctx, team); err != nil { // the list would only omit the labels of a hidden team
 		return nil, err
 	}
 	v := vars{"team": team}
+	byGroup := make(map[string][]string)
 	for range labelPagesMax {
 		r, err := c.call(ctx, queryLabels, v)
 		for _, l := range r.IssueLabels.Nodes {
-			names = append(names, l.Name)
+			byGroup[l.Parent.ID] = append(byGroup[l.Parent.ID], l.Name)
 		}
 		if !r.IssueLabels.PageInfo.HasNextPage {
-			return names, err
+			return byGroup, err
 		}
 		v["after"] = r.IssueLabels.PageInfo.EndCursor
 	}
-	return names, nil
+	return byGroup, nil
 }
 
 // PolledUntil implements provider.Inventory.

@@ -77,7 +77,7 @@ const (
 
 	queryLabels = `query Labels($team: String!, $after: String) {
   issueLabels(first: 250, after: $after, filter: {or: [{team: {key: {eq: $team}}}, {team: {null: true}}]}) {
-    nodes { name } pageInfo { hasNextPage endCursor }
+    nodes { name parent { id } } pageInfo { hasNextPage endCursor }
   }
 }`
 

@@ -70,7 +70,7 @@ type state struct {
 
 type label struct {
 	provider.Named
-	// Parent is the label's group. It is read only for a write.
+	// Parent is the label's group. It is read only for a write, and with a team's labels.
 	Parent node
 }
 
