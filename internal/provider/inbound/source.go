@@ -21,6 +21,7 @@ func (h *Handler) compare(ctx context.Context, t *Turn) error {
 		ImportBegan: t.Follow.Import.BeganAt,
 	}
 	c.Locks, _ = t.client.(provider.LockChecker)
+	c.Grouper, _ = t.client.(provider.LabelGrouper)
 	again, err := c.Run(ctx)
 	t.Again = Sooner(again, t.Again)
 	return err
