@@ -14,8 +14,8 @@ import (
 // Store is created by New, Open or Read. Without a file, all documents are in memory. With one, only the
 // indexes, the configuration and a cache are. It is safe for concurrent use.
 //
-// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.ConnectedHooks],
-// [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
+// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.ChangeIndex],
+// [trigger.ConnectedHooks], [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
 // [trigger.RunOutputs], [trigger.SuspectIndex] and [trigger.UsageSummer]. It has two more:
 //
 //	Close() error
@@ -36,6 +36,7 @@ type ports interface {
 
 	trigger.AlertIndex
 	trigger.BlockerIndex
+	trigger.ChangeIndex
 	trigger.ConnectedHooks
 	trigger.LaunchCounter
 	trigger.LinkIndex

@@ -151,6 +151,7 @@ func calls(now time.Time) map[string][][]any {
 		"RunOutputGet":       {{tenant, card}},
 		"RunOutputPut":       {{&trigger.RunOutput{TenantID: tenant, EffectID: card}}},
 		"LaunchesCount":      {{tenant, "b", time.Time{}.Add(-time.Hour), now}},
+		"ChangesList":        {{tenant, "s", time.Time{}, 3}},
 		"UsageSum":           {{tenant, time.Time{}, 3}},
 		"ClockSync":          {{}},
 	}

@@ -12,6 +12,7 @@ const (
 	countLaunches = "l"
 	countFailed   = "f"
 	countUsage    = "u" // of UsageSum
+	countChanges  = "c" // of ChangesList
 )
 
 // countedTerms returns a row's terms in counted: one for its bot and one for all bots, in each count.
@@ -27,6 +28,9 @@ func countedTerms(e *trigger.Effect) (terms []string) {
 	add(countFailed, counts.Failed)
 	if e.LatestRun().Usage != nil {
 		terms = append(terms, term(e.TenantID, countUsage, instant(e.CreatedAt)))
+	}
+	if e.Outcome.Changed() {
+		terms = append(terms, term(e.TenantID, countChanges, e.SubscriptionID, instant(e.DoneAt)))
 	}
 	return terms
 }
@@ -51,4 +55,15 @@ func (s *store) UsageSum(_ context.Context, tenantID string, after time.Time, li
 		sum = sum.With(s.effects.readFields(k, s.effects.indexed).LatestRun().Usage)
 	}
 	return sum, nil
+}
+
+// ChangesList implements trigger.ChangeIndex.
+func (s *store) ChangesList(_ context.Context, tenantID, subscriptionID string, after time.Time, limit int) (rows []trigger.Effect, _ error) {
+	fields := projectionOf(new(trigger.EffectQuery{}.Select(trigger.ViewStatus)))
+	period := span{upTo(after, tenantID, countChanges, subscriptionID).to, prefixed(tenantID, countChanges, subscriptionID).to}
+	defer s.lock()()
+	for _, k := range take(s.effects.counted.keys(period, true), limit) {
+		rows = append(rows, listed(s.effects.readFields(k, fields.read), fields.returned))
+	}
+	return rows, nil
 }

@@ -110,11 +110,17 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 		opts.SetHint(indexOver)
 	case q.State == trigger.StateWaiting:
 		opts.SetHint(indexWaiting)
+	case q.State == trigger.StatePending:
+		filter = append(filter, forLists)
+		opts.SetHint(indexPending)
 	case !q.State.Live():
 		opts.SetHint(indexParked)
 	}
 	return append(filter, idBetween(after, before)...), opts
 }
+
+// forLists is true of every row. As a part of an index's filter, it keeps claims from using that index.
+var forLists = bson.E{Key: "created_at", Value: exists}
 
 func idBetween(after, before string) bson.D {
 	return bson.D{{Key: "_id", Value: bson.D{{Key: "$gt", Value: after}, {Key: "$lt", Value: before}}}}

@@ -342,6 +342,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			return err
 		}},
 		{"RunsList", "trigger_effects", []string{"runs"}, func() error { _, err := store.RunsList(ctx, tenant, "b2", "", 10); return err }},
+		{"ChangesList", "trigger_effects", []string{"changes"}, func() error { _, err := store.ChangesList(ctx, tenant, "s1", now, 10); return err }},
 		{"RunsWithUsage", "trigger_effects", []string{"runs_with_usage"}, func() error { _, err := store.RunsWithUsage(ctx, tenant, "b2", now); return err }},
 		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
 		{"OutboxWaiting", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxWaiting(ctx, nil, nil); return err }},

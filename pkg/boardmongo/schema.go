@@ -69,6 +69,7 @@ const (
 	indexHeld         = "held_for"
 	indexSlot         = "slot"
 	indexSchedule     = "schedule_due_at"
+	indexPending      = "pending_tenant"
 	indexWaiting      = "waiting"
 	indexBlockers     = "tenant_blocked_by"
 	indexLinks        = "tenant_links"
@@ -148,6 +149,8 @@ func indexes() []index {
 			partial: bson.D{{Key: "state", Value: in([]trigger.State{trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld, trigger.StateDiscarded})}},
 		},
 		{coll: collEffects, name: indexHeld, keys: asc("tenant_id", "subscription_id", "reason"), partial: bson.D{{Key: "state", Value: trigger.StateHeld}}},
+		// Without it, a list of pending rows also reads the finished rows of a sweep.
+		{coll: collEffects, name: indexPending, keys: asc("state", "tenant_id", "_id"), partial: bson.D{{Key: "state", Value: trigger.StatePending}, forLists}},
 		{coll: collEffects, name: indexWaiting, keys: asc("tenant_id", "_id", "reason"), partial: bson.D{{Key: "state", Value: trigger.StateWaiting}}},
 		{
 			coll: collEffects, name: indexLine, keys: asc("tenant_id", "order_key", "_id", "reason"),
@@ -159,6 +162,7 @@ func indexes() []index {
 		{coll: collEffects, name: indexSlot, keys: asc("slot"), unique: true, partial: bson.D{{Key: "slot", Value: exists}}},
 		{coll: collEffects, name: indexRuns, keys: asc("tenant_id", "_id", "bot_id"), partial: bson.D{{Key: "run", Value: exists}}},
 		{coll: collEffects, name: indexUsage, keys: asc("tenant_id", "bot_id", "updated_at"), partial: bson.D{{Key: "run.usage", Value: exists}}},
+		{coll: collEffects, name: indexChanges, keys: asc("tenant_id", "subscription_id", "done_at"), partial: bson.D{changedCard}},
 		{coll: collEffects, name: "announce_at", keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
 		// Building it creates the collection, which a transaction across shards can't do.
 		{coll: collOutbox, name: indexOutbox, keys: asc(fieldRejected, "tenant_id", "_id")},
