@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -114,8 +115,8 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		return w, nil
 	}
 	w.Fired, w.Far = dry.Fired, dry.Cards-dry.Fired-dry.Near
-	if dry.From.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
-		w.Since = dry.From
+	if from := duration.Later(dry.From, dry.LogFrom); from.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
+		w.Since = from
 	}
 	for i := range dry.Verdicts {
 		v := &dry.Verdicts[i]

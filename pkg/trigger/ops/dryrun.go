@@ -48,6 +48,8 @@ type DryRun struct {
 	Cards int `json:"cards,omitempty" doc:"with since: how many cards changed"`
 	// From is later than asked for if the log has no older events, or too many.
 	From time.Time `json:"from,omitempty,omitzero" doc:"with since: the events after this time were considered"`
+	// LogFrom is later than From if the tenant is younger than the period.
+	LogFrom time.Time `json:"log_from,omitempty,omitzero" doc:"with since: the time of the oldest event in the log"`
 	// Next is the BeforeSeq of the next page; 0 on the last. A page can be short if
 	// the log has gaps.
 	Next  int64    `json:"next,omitempty"`
@@ -134,23 +136,29 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	out := &DryRun{Verdicts: []DryRunVerdict{}, Notes: []string{
 		"The dry run ignores whether the trigger is disabled or paused.",
 	}}
-	if out.CanFire, err = x.canFire(ctx, &draft, sim.boards); err != nil {
+	var fires []string
+	if out.CanFire, fires, err = x.canFire(ctx, &draft, sim.boards); err != nil {
 		return nil, wrap(err)
 	}
 	if out.Forecast, err = writestate.NewReader(x.store, tenantID).Forecast(ctx, &draft); err != nil {
 		return nil, wrap(err)
 	}
-	out.Forecast = append(out.Forecast, canFireLine(out.CanFire)...)
-	leadWith := func(line string) {
-		if line != "" && head.Seq > 0 && p.CardID == "" { // a new tenant has nothing to count
-			out.Forecast = slices.Insert(out.Forecast, 0, line)
-		}
-	}
-	line, err := x.matchCards(ctx, newChangeCount(x.store, sim.m, sim.boards), p.CardID, out)
+	out.Forecast = append(out.Forecast, fires...)
+	count, err := newChangeCount(ctx, x.store, sim.m, sim.boards)
 	if err != nil {
 		return nil, wrap(err)
 	}
-	leadWith(line)
+	leadWith := func(lines []string) {
+		expectsCards := head.Seq > 0 || len(count.hooks) > 0
+		if expectsCards && p.CardID == "" {
+			out.Forecast = slices.Insert(out.Forecast, 0, lines...)
+		}
+	}
+	lines, err := x.matchCards(ctx, count, p.CardID, out)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	leadWith(lines)
 	until := time.Now().Add(x.Time)
 	if draft.Sweeps() {
 		out.Fired = out.Matching.Total
@@ -180,7 +188,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	if p.Since > 0 && !draft.Timed() && !draft.Type().Scheduled() {
-		leadWith(pastLine(out, p.Since, x.store.Now()))
+		leadWith(pastLines(out, p.Since, x.store.Now(), count.hooks))
 	}
 	if err := x.foreseeURLs(ctx, sim.m, bot, out.Verdicts); err != nil {
 		return nil, wrap(err)
@@ -191,27 +199,35 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	return out, nil
 }
 
-// matchCards sets out.Matching for a sweep or for idle. It returns the forecast's line about the cards as they are
-// now; "" for a trigger that only events fire.
-func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID string, out *DryRun) (line string, err error) {
+// matchCards sets out.Matching for a sweep or for idle. It returns the forecast's lines about the cards as they are
+// now; nil for a trigger that only events fire.
+func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID string, out *DryRun) (_ []string, err error) {
+	var found *Matching
+	var line string
 	switch s := t.m.Subscription(); {
 	case s.Sweeps():
 		now := x.store.Now()
-		if out.Matching, err = matchingCards(ctx, x.store, t, nextSweep(s, now), cardID); err != nil {
-			return "", err
+		if found, err = matchingCards(ctx, x.store, t, nextSweep(s, now), cardID); err != nil {
+			return nil, err
 		}
-		return x.sweepLine(ctx, "next sweep ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", out.Matching, t)
+		out.Matching = found
+		line, err = x.sweepLine(ctx, "next sweep ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", found, t)
 	case s.Timed():
-		found, err := timerCards(ctx, x.store, t, cardID)
-		if err != nil {
-			return "", err
+		if found, err = timerCards(ctx, x.store, t, cardID); err != nil {
+			return nil, err
 		}
 		if s.IdleTimed() {
 			out.Matching = found
 		}
-		return x.timerLine(ctx, found, t)
+		line, err = x.timerLine(ctx, found, t)
+	default:
+		return nil, nil
 	}
-	return "", nil
+	if err != nil || cardID != "" {
+		return nil, err
+	}
+	runAll, err := x.runAllLine(ctx, t.m, found)
+	return slices.Concat([]string{line}, t.hooks.importLines(), runAll), err
 }
 
 // dryRunEvents returns up to dryRunPage events before a seq, newest first, and the seq

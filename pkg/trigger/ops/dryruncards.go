@@ -33,6 +33,9 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 		return err
 	}
 	out.From = since
+	if len(oldest) > 0 {
+		out.LogFrom = oldest[0].LoggedAt
+	}
 	if len(oldest) > 0 && oldest[0].Seq > 1 && oldest[0].LoggedAt.After(since) {
 		out.From = oldest[0].LoggedAt
 		out.Notes = append(out.Notes, "Older events have expired.")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // This file words the forecast that apply, the editor and a run for all cards show.
@@ -31,31 +33,57 @@ func (x *Explainer) sweepLine(ctx context.Context, lead string, found *Matching,
 	return x.withChanges(ctx, fmt.Sprintf("%s: %d of %s", lead, found.Total, scope), t)
 }
 
-// timerLine says how many cards wait, when the first are due, and what happens to them.
+// timerLine says how many cards wait, when they are due, and what happens to them.
 func (x *Explainer) timerLine(ctx context.Context, found *Matching, t *changeCount) (string, error) {
-	if found.Total == 0 {
+	var lead string
+	switch later := found.Total - found.DueNow; {
+	case found.Total == 0:
 		return "timers: no card waits", nil
+	case found.Total == 1 && later == 0:
+		lead = "1 card waits, and is due now"
+	case found.Total == 1:
+		lead = "1 card waits, and is due " + forecastTime(found.Cards[0].DueAt)
+	case found.DueNow == 0:
+		lead = fmt.Sprintf("%d cards wait, the first are due %s", found.Total, forecastTime(found.Cards[0].DueAt))
+	default:
+		lead = fmt.Sprintf("%d cards wait, %d due now and %d later", found.Total, found.DueNow, later)
 	}
-	lead := fmt.Sprintf("timers: %d cards wait, the first are due ", found.Total)
-	if found.Total == 1 {
-		lead = "timers: 1 card waits, and is due "
-	}
-	if first := found.Cards[0].DueAt; first.After(found.At) {
-		lead += first.UTC().Format("Mon 2006-01-02 15:04 MST")
-	} else {
-		lead += "now"
-	}
-	return x.withChanges(ctx, lead, t)
+	return x.withChanges(ctx, "timers: "+lead, t)
 }
 
-// pastLine says for how many cards the past events of a period would have fired the trigger.
-func pastLine(dry *DryRun, period time.Duration, now time.Time) string {
-	lead := "last " + wording.Span(period)
-	if dry.From.After(now.Add(-period)) {
-		lead = "since " + dry.From.UTC().Format("Mon 2006-01-02 15:04 MST")
+// runAllLine says how many cards a run for all cards would take; nil if found already says that, or no run is possible.
+func (x *Explainer) runAllLine(ctx context.Context, m *match.Matcher, found *Matching) ([]string, error) {
+	s := m.Subscription()
+	dependsOnTime := s.Timed() || s.Idle != "" || s.When != ""
+	if !dependsOnTime || m.EventField() != "" {
+		return nil, nil
 	}
-	return lead + ": would have fired for " + wording.Plural(dry.Fired, "card")
+	today, err := countMatching(ctx, x.store, m, &trigger.Sweep{At: x.store.Now()})
+	repeats := today.Total == found.Total && (s.Sweeps() || found.Total == 0)
+	if err != nil || repeats {
+		return nil, err
+	}
+	return []string{"a run for all cards (run --all) would take " + wording.Plural(today.Total, "card") + " today"}, nil
 }
+
+// pastLines say for how many cards the past events of a period would have fired the trigger, and what the log lacks.
+func pastLines(dry *DryRun, period time.Duration, now time.Time, hooks connections) []string {
+	line := "last " + wording.Span(period)
+	if dry.From.After(now.Add(-period)) {
+		line = "since " + forecastTime(dry.From)
+	}
+	line += ": would have fired for " + wording.Plural(dry.Fired, "card")
+	from := dry.From
+	if dry.LogFrom.IsZero() {
+		line += "; the log has no events yet"
+	} else if dry.LogFrom.After(from) {
+		from = dry.LogFrom
+		line += "; the log exists only since " + forecastTime(from)
+	}
+	return append([]string{line}, hooks.historyLines(from)...)
+}
+
+func forecastTime(at time.Time) string { return at.UTC().Format("Mon 2006-01-02 15:04 MST") }
 
 // sweepTime words the time of a sweep, in the trigger's zone.
 func sweepTime(at, now time.Time) string {
@@ -141,14 +169,14 @@ func (x *Explainer) scopeOf(ctx context.Context, t *changeCount) (string, error)
 // canFireMax is how many triggers a forecast names.
 const canFireMax = 20
 
-// canFire returns the names of the other triggers that the trigger's actions can fire.
-func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards map[string]*tracker.Board) ([]string, error) {
+// canFire returns the names of the other triggers that the trigger's actions can fire, and the line that lists them.
+func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards map[string]*tracker.Board) (names, line []string, _ error) {
 	if s.Do == nil && s.Then.IsZero() {
-		return nil, nil
+		return nil, nil, nil
 	}
 	stored, err := x.store.Subscriptions().List(ctx, s.TenantID)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var others []*trigger.Subscription
 	for i := range stored {
@@ -157,14 +185,13 @@ func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards
 		}
 	}
 	var finder chain.Finder
-	var names []string
+	mentions := make(map[string]string) // by name
 	for _, action := range s.Actions() {
 		for _, fired := range finder.FiredBy(boards, chain.Action{CardAction: action, Of: s}, others) {
-			names = append(names, fired.Name())
+			mentions[fired.Name()] = wording.Trigger(fired.Name(), fired.Title)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names), nil
+	return slices.Sorted(maps.Keys(mentions)), canFireLine(slices.Sorted(maps.Values(mentions))), nil
 }
 
 // canFireLine returns the line with those names; nil if there are none.

@@ -44,6 +44,7 @@ type changeCount struct {
 	m       *match.Matcher
 	boards  map[string]*tracker.Board
 	checker *engine.Checker
+	hooks   connections
 	counts  map[cardChange]int
 	// acting is how many cards would get a change or a launch, and issues has their issues, by board.
 	acting int
@@ -57,8 +58,12 @@ type changeCount struct {
 	err error
 }
 
-func newChangeCount(store trigger.Store, m *match.Matcher, boards map[string]*tracker.Board) *changeCount {
-	return &changeCount{m: m, boards: boards, checker: engine.NewChecker(store), counts: make(map[cardChange]int), issues: make(map[string][]*tracker.External)}
+func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, boards map[string]*tracker.Board) (*changeCount, error) {
+	hooks, err := readConnections(ctx, store, m.Subscription())
+	return &changeCount{
+		m: m, boards: boards, hooks: hooks, checker: engine.NewChecker(store),
+		counts: make(map[cardChange]int), issues: make(map[string][]*tracker.External),
+	}, err
 }
 
 // add counts a card, and reports whether the trigger's action would leave it as it is.
@@ -90,6 +95,7 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 			changes = []cardChange{leavesAlone}
 		} else {
 			t.noteMove(c.Card, action)
+			changes = append(changes, t.hooks.replaced(c.Card, action)...)
 		}
 	}
 	for _, d := range changes {

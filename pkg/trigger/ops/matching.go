@@ -22,6 +22,7 @@ const matchingMax = 50
 type Matching struct {
 	At       time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
 	Total    int            `json:"total" doc:"how many cards the trigger would fire for"`
+	DueNow   int            `json:"due_now,omitempty" doc:"for timers: how many of these cards are due now"`
 	Busy     int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
 	Errors   int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
 	Cards    []MatchingCard `json:"cards" doc:"the first 50"`
@@ -55,7 +56,10 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	t := newChangeCount(x.store, m, boards)
+	t, err := newChangeCount(ctx, x.store, m, boards)
+	if err != nil {
+		return nil, err
+	}
 	found, err := matchingCards(ctx, x.store, t, &trigger.Sweep{At: x.store.Now()}, "")
 	if err != nil {
 		return nil, err
@@ -64,12 +68,12 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	fires, err := x.canFire(ctx, sub, boards)
+	_, fires, err := x.canFire(ctx, sub, boards)
 	if err != nil {
 		return nil, err
 	}
 	boardOnly, err := writestate.NewReader(x.store, sub.TenantID).Forecast(ctx, sub)
-	found.Forecast = slices.Concat([]string{line}, boardOnly, canFireLine(fires), skippedWait(sub))
+	found.Forecast = slices.Concat([]string{line}, t.hooks.importLines(), boardOnly, fires, skippedWait(sub))
 	return found, err
 }
 
@@ -143,6 +147,9 @@ func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID
 			card.at = idleAt
 		}
 		out.count(s)
+		if s.Err == nil && !card.at.After(now) {
+			out.DueNow++
+		}
 		card.unchanged = t.add(ctx, &card)
 		first = append(first, card)
 		slices.SortStableFunc(first, func(a, b dueCard) int { return a.at.Compare(b.at) })

@@ -31,8 +31,10 @@ func TestForecast(t *testing.T) {
 			w.after(3 * time.Hour)
 			draft := w.Subscription(t, "s")
 			require.Contains(t, w.forecast(draft)[0], "timers: 2 cards wait, the first are due Sat 2000-01-01 10:01 UTC")
+			w.create("c", "b1", "ready")
+			w.after(0)
 			draft.For = "2h"
-			require.Contains(t, w.forecast(draft)[0], "timers: 2 cards wait, the first are due now")
+			require.Contains(t, w.forecast(draft)[0], "timers: 3 cards wait, 2 due now and 1 later")
 		},
 		"cards of 0.6.0 may match a condition on their milestone": func(t *testing.T, w *waitWorld) {
 			enginetest.CreateHook(t, w.Store)
