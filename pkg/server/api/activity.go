@@ -36,6 +36,7 @@ func newReplica(r *trigger.Replica, now time.Time) Replica {
 }
 
 func (a *API) registerActivity(api *routeTable) {
+	a.registerTriggerWork(api)
 	few := newCallLimit(4, false)
 	onGet(api, "/v1/tenants/{tenant}/overview", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.Overview], error) {
 		out, err := ops.ReadOverview(ctx, a.Store, in.Tenant)

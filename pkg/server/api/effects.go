@@ -65,6 +65,9 @@ type Effect struct {
 	Idle            string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
 
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
+
+	Changed string           `json:"changed,omitempty" doc:"in a list with changes: what the action has changed, while the event is kept"`
+	Write   *ops.WriteResult `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 }
 
 // newEffect returns a row as the API shows it.
@@ -313,6 +316,8 @@ func (a *API) registerEffects(api *routeTable) {
 		Card  string `query:"card" maxLength:"255" doc:"only effects of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"`
 		After string `query:"after" maxLength:"500" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
+
+		Changes bool `query:"changes" doc:"also say what each action has changed"`
 	},
 	) (*one[Page[Effect]], error) {
 		filter, err := a.effectFilter(ctx, in.Tenant, &in.FilterInput, "query")
@@ -326,6 +331,9 @@ func (a *API) registerEffects(api *routeTable) {
 		page, err := a.effectPage(ctx, q, in.After)
 		if err == nil {
 			err = a.completeEffects(ctx, in.Tenant, page.Items)
+		}
+		if err == nil && in.Changes {
+			err = a.addChanges(ctx, in.Tenant, page.Items)
 		}
 		if err != nil {
 			return nil, a.fail(err)

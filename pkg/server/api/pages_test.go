@@ -162,6 +162,7 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 		"list-card-events":  {path: acme + "/cards/" + servertest.IssueCard() + "/events", key: "seq", row: edited(servertest.IssueCard())},
 		"get-card-timeline": {path: acme + "/cards/" + servertest.IssueCard() + "/timeline", key: "seq", row: edited(servertest.IssueCard())},
 		"list-effects":      {path: acme + "/effects", key: "id", row: effect, touch: replayed},
+		"log-subscriptions": {path: acme + "/subscription-log", key: "id", row: effect, touch: replayed},
 		"list-card-effects": {path: acme + "/cards/of-effects/effects", key: "id", row: effect, touch: replayed},
 		"list-comments": {path: acme + "/cards/" + servertest.IssueCard() + "/comments", key: "id", row: func(i int) string {
 			_, err := b.engine.Board.Comment(ctx, "acme", servertest.IssueCard(), tracker.Comment{ID: name(i)}, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {

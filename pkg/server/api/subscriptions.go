@@ -2,10 +2,11 @@ package api
 
 import (
 	"context"
-	"slices"
+	"errors"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -65,20 +66,34 @@ func newSubscription(refs *config.References, s *trigger.Subscription) Subscript
 func (a *API) registerStats(api *routeTable) {
 	onGet(api, "/v1/tenants/{tenant}/stats/subscriptions", func(ctx context.Context, in *struct {
 		ListInput
-		Name string `query:"name" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"leave out the page's other triggers"`
+		Name string `query:"name" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"only this trigger, on a single page"`
 	},
 	) (*one[Page[ops.SubscriptionStats]], error) {
-		subs, err := pageOf(ctx, a, config.Subscriptions.Path, a.Store.Subscriptions(), in.Tenant, in.After, in.Limit, func(s *trigger.Subscription) trigger.Subscription { return *s })
+		subs, err := a.askedSubscriptions(ctx, &in.ListInput, in.Name)
 		if err != nil {
 			return nil, err
 		}
-		asked := slices.DeleteFunc(subs.Body.Items, func(s trigger.Subscription) bool { return in.Name != "" && s.Name() != in.Name })
-		stats, err := a.explainer.Stats(ctx, in.Tenant, asked)
+		stats, err := a.explainer.Stats(ctx, in.Tenant, subs.Body.Items)
 		if err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[Page[ops.SubscriptionStats]]{Page[ops.SubscriptionStats]{Items: stats, Next: subs.Body.Next}}, nil
 	}, named("list-subscription-stats", "List how often each trigger fired recently, and how many of its launches need attention. Paginated like the list of triggers."), newCallLimit(4, false).apply)
+}
+
+// askedSubscriptions returns a page of triggers. With a name, the page has only that trigger, if it exists.
+func (a *API) askedSubscriptions(ctx context.Context, in *ListInput, name string) (*one[Page[trigger.Subscription]], error) {
+	if name == "" {
+		return pageOf(ctx, a, config.Subscriptions.Path, a.Store.Subscriptions(), in.Tenant, in.After, in.Limit, func(s *trigger.Subscription) trigger.Subscription { return *s })
+	}
+	page := &one[Page[trigger.Subscription]]{}
+	switch sub, err := a.Store.Subscriptions().Get(ctx, in.Tenant, name); {
+	case err == nil:
+		page.Body.Items = []trigger.Subscription{*sub}
+	case !errors.Is(err, tracker.ErrNotFound):
+		return nil, a.fail(err)
+	}
+	return page, nil
 }
 
 func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] {

@@ -33,6 +33,8 @@ func calls() map[string]string {
 		"get-me":        "/v1/me",
 		"get-bot-stats": "/v1/tenants/acme/stats/bots",
 		"get-overview":  "/v1/tenants/acme/overview",
+		"get-day":       "/v1/tenants/acme/stats/day",
+		"get-progress":  "/v1/tenants/acme/progress",
 
 		"get-bots-health": "/v1/tenants/acme/bot-health",
 		"get-bot-health":  "/v1/tenants/acme/bots/" + servertest.BotID + "/health",
@@ -50,6 +52,7 @@ func calls() map[string]string {
 		"list-card-pull-requests": "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/pull-requests",
 
 		"get-card-timeline": "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/timeline",
+		"log-subscriptions": "/v1/tenants/acme/subscription-log",
 		"log-subscription":  "/v1/tenants/acme/subscriptions/greet/log",
 
 		"get-subscription-cards":    "/v1/tenants/acme/subscriptions/greet/cards",
@@ -227,6 +230,13 @@ func badParameters() []badParameter {
 		{"get-status", "tenant", "/v1/tenants/" + at + "/status", "path.tenant"},
 		{"get-bot-stats", "tenant", "/v1/tenants/" + at + "/stats/bots", "path.tenant"},
 		{"get-bot-stats", "since", "/v1/tenants/acme/stats/bots?since=" + in, "query.since"},
+		{"get-day", "tenant", "/v1/tenants/" + at + "/stats/day", "path.tenant"},
+		{"get-progress", "tenant", "/v1/tenants/" + at + "/progress", "path.tenant"},
+		{"log-subscriptions", "tenant", "/v1/tenants/" + at + "/subscription-log", "path.tenant"},
+		{"log-subscriptions", "after", "/v1/tenants/acme/subscription-log?after=" + in, "query.after"},
+		{"log-subscriptions", "limit", "/v1/tenants/acme/subscription-log?limit=" + in, "query.limit"},
+		{"log-subscriptions", "no_timers", "/v1/tenants/acme/subscription-log?no_timers=" + in, "query.no_timers"},
+		{"list-effects", "changes", "/v1/tenants/acme/effects?changes=" + in, "query.changes"},
 		{"get-overview", "tenant", "/v1/tenants/" + at + "/overview", "path.tenant"},
 		{"get-bots-health", "tenant", "/v1/tenants/" + at + "/bot-health", "path.tenant"},
 		{"get-bot-health", "tenant", "/v1/tenants/" + at + "/bots/x/health", "path.tenant"},

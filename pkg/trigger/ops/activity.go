@@ -3,8 +3,10 @@ package ops
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -70,8 +72,7 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 	}
 	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows}.Select(trigger.ViewStatus)
 	if a.counter, a.complete = store.(trigger.LaunchCounter); a.counter == nil {
-		a.complete, err = visitNewest(ctx, store, q, activityReads, keep)
-		return a, err
+		return a, a.readLatest(ctx, store, q, keep)
 	}
 	q.State = trigger.StateDone
 	q.Limit = activityDone
@@ -91,8 +92,49 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 			keep(&rows[i])
 		}
 	}
-	slices.SortStableFunc(a.latest, func(x, y recentRow) int { return y.createdAt.Compare(x.createdAt) })
+	slices.SortStableFunc(a.latest, newestRowFirst)
 	return a, nil
+}
+
+func newestRowFirst(x, y recentRow) int { return y.createdAt.Compare(x.createdAt) }
+
+// readLatest passes the tenant's rows to keep, until that rejects one. Behind many bulk actions and writes, it reads
+// only the rows of the triggers that have a bot.
+func (a *activity) readLatest(ctx context.Context, store trigger.Store, q trigger.EffectQuery, keep func(*trigger.Effect) bool) (err error) {
+	bulk := 0
+	lastID := ""
+	a.complete, err = visitNewest(ctx, store, q, activityReads, func(row *trigger.Effect) bool {
+		if row.Bulk && !row.Job().ForBot() {
+			bulk++
+		}
+		lastID = row.ID
+		return keep(row) && bulk < activityRows
+	})
+	if err != nil || bulk < activityRows {
+		return err
+	}
+	subs, err := store.Subscriptions().List(ctx, a.tenantID)
+	if err != nil {
+		return err
+	}
+	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return s.BotID == "" })
+	q.AfterID = lastID
+	q.Limit = activityDone
+	var countedFrom time.Time
+	for i := range subs {
+		q.SubscriptionID = subs[i].ID
+		complete, err := visitNewest(ctx, store, q, max(1, activityReads*activityRows/activityDone/len(subs)), keep)
+		if err != nil {
+			return err
+		}
+		if !complete && a.latest[len(a.latest)-1].createdAt.After(countedFrom) {
+			countedFrom = a.latest[len(a.latest)-1].createdAt
+		}
+	}
+	a.complete = countedFrom.IsZero()
+	a.latest = slices.DeleteFunc(a.latest, func(row recentRow) bool { return row.createdAt.Before(countedFrom) })
+	slices.SortStableFunc(a.latest, newestRowFirst)
+	return nil
 }
 
 // newestIn returns the tenant's newest rows in a state.
@@ -128,6 +170,19 @@ func (a *activity) countedFrom() *time.Time {
 type Count struct {
 	N       int  `json:"n"`
 	AtLeast bool `json:"at_least,omitempty" doc:"there may be more"`
+}
+
+// grouped returns a text such as "1,000+".
+func (c Count) grouped() string {
+	if c.AtLeast {
+		return wording.Grouped(c.N) + "+"
+	}
+	return wording.Grouped(c.N)
+}
+
+// of returns a text such as "1,000+ cards".
+func (c Count) of(noun string) string {
+	return c.grouped() + strings.TrimPrefix(wording.Many(c.N, noun), wording.Grouped(c.N))
 }
 
 // count counts the rows in some states that f accepts.

@@ -15,9 +15,11 @@ import (
 )
 
 const (
-	// progressPage is how many rows are read at once, and progressRows how many for one list.
-	progressPage = 5000
-	progressRows = 10 * progressPage
+	// progressRows is how many rows ReadProgress reads for one list, and progressPages in how many parts.
+	progressRows  = 50_000
+	progressPages = 10
+	// frontRows is how many of a lane's next rows show where its jobs are.
+	frontRows = 100
 	// paceSample is how many of a trigger's latest rows show its pace, and paceSampleMin how many are enough.
 	paceSample    = 40
 	paceSampleMin = 10
@@ -29,17 +31,36 @@ type Progress struct {
 	Subscription string `json:"subscription,omitempty"`
 	Title        string `json:"title,omitempty" doc:"the trigger's title, if it has one"`
 	Hook         string `json:"hook,omitempty" doc:"set instead of subscription if only writes to this connection's tracker are left"`
-	Done         int    `json:"done" doc:"how many cards are done; 0 with hook"`
-	Total        int    `json:"total" doc:"how many cards there are; 0 if there is no bulk work"`
+	Done         int    `json:"done" doc:"how many cards got their action or launch; 0 with hook"`
+	Total        int    `json:"total" doc:"how many cards there are; 0 if there is no bulk work, or a sweep has selected no card yet"`
 	SecondsLeft  int    `json:"seconds_left,omitempty" doc:"an estimate; absent if there is none yet, or during a pause"`
+
+	Board        string `json:"board,omitempty" doc:"the trigger's board, if it names one"`
+	Skipped      int    `json:"skipped,omitempty" doc:"how many of the cards were canceled, or no longer matched"`
+	Failed       int    `json:"failed,omitempty" doc:"for how many of the cards the action or launch has failed, or is unconfirmed"`
+	Stopped      bool   `json:"stopped,omitempty" doc:"the trigger is paused, disabled or deleted"`
+	DoneAtLeast  bool   `json:"done_at_least,omitempty" doc:"more cards may be done than were counted"`
+	TotalAtLeast bool   `json:"total_at_least,omitempty" doc:"there may be more cards than were counted"`
 }
 
 // String returns a text such as "340 of 2,000 cards, about 9 hours left".
 func (p *Progress) String() string {
 	if p.Hook != "" {
-		return wording.Many(p.Total, "change") + " left to write"
+		return Count{p.Total, p.TotalAtLeast}.of("change") + " left to write"
 	}
-	text := wording.Grouped(p.Done) + " of " + wording.Many(p.Total, "card")
+	if p.Total == 0 && p.TotalAtLeast {
+		return "selecting its cards"
+	}
+	text := Count{p.Done, p.DoneAtLeast}.grouped() + " of " + Count{p.Total, p.TotalAtLeast}.of("card")
+	if p.Skipped > 0 {
+		text += ", " + wording.Grouped(p.Skipped) + " skipped"
+	}
+	if p.Failed > 0 {
+		text += ", " + wording.Grouped(p.Failed) + " failed"
+	}
+	if p.Stopped {
+		text += ", stopped"
+	}
 	if p.SecondsLeft > 0 {
 		text += ", " + wording.Roughly(time.Duration(p.SecondsLeft)*time.Second) + " left"
 	}
@@ -48,108 +69,120 @@ func (p *Progress) String() string {
 
 // bulkJob is a trigger's unfinished bulk work.
 type bulkJob struct {
-	// origins has the tracker.BoardEvent.Bulk of its pending rows.
+	Progress
+	// sub has only the ids of a deleted trigger.
+	sub *trigger.Subscription
+	// origins has the tracker.BoardEvent.Bulk of its live rows.
 	origins map[string]bool
 	// lane is that of the oldest of those, and firstID its id.
 	lane, firstID string
-	done, left    int
+	left          Count
 	doneAt        []time.Time
 	work          pace.Work
-	title         string
 }
 
 // ReadProgress returns the progress of a tenant's bulk work, by name.
-func ReadProgress(ctx context.Context, store trigger.Store, tenantID string) (out []Progress, err error) {
-	jobs, writes, err := readBulkJobs(ctx, store, tenantID)
-	if err != nil || len(jobs)+len(writes) == 0 {
+func ReadProgress(ctx context.Context, store trigger.Store, tenantID string) ([]Progress, error) {
+	return readProgress(ctx, store, tenantID, progressRows)
+}
+
+// ReadBriefProgress is ReadProgress at a cost that does not grow with the cards. For each trigger, it counts up to
+// 1,000 cards that are done, and as many that are left.
+func ReadBriefProgress(ctx context.Context, store trigger.Store, tenantID string) ([]Progress, error) {
+	return readProgress(ctx, store, tenantID, activityRows)
+}
+
+func readProgress(ctx context.Context, store trigger.Store, tenantID string, limit int) (out []Progress, _ error) {
+	found, err := findBulkWork(ctx, store, tenantID, limit)
+	if err != nil || len(found.jobs)+len(found.writes) == 0 {
 		return nil, err
 	}
 	pauses, err := trigger.ReadPauses(ctx, store.Pauses(), store.Now())
 	if err != nil {
 		return nil, err
 	}
-	for id, job := range jobs {
-		if err := errors.Join(job.count(ctx, store, tenantID, id), job.readWork(ctx, store, tenantID, id)); err != nil {
+	for _, job := range found.jobs {
+		if err := errors.Join(job.count(ctx, store, limit), job.readWork(ctx, store, tenantID)); err != nil {
 			return nil, err
 		}
 	}
 	busy := make(map[string]bool) // by hook
-	for _, id := range slices.Sorted(maps.Keys(jobs)) {
-		job := jobs[id]
+	for _, id := range slices.Sorted(maps.Keys(found.jobs)) {
+		job := found.jobs[id]
 		hookID := bulkwork.ParseLane(job.lane).HookID
 		busy[hookID] = true
-		p := Progress{Tenant: tenantID, Subscription: tracker.NameOf(id), Title: job.title, Done: job.done, Total: job.done + job.left}
-		if !trigger.CoveredBy(pauses)(tenantID, job.lane) {
-			p.SecondsLeft = int(max(job.pacedTime(jobs, writes[hookID]), job.observedTime()).Seconds())
+		job.Total = job.Done + job.Skipped + job.Failed + job.left.N
+		job.TotalAtLeast = job.DoneAtLeast || job.left.AtLeast
+		if !job.Stopped && !job.left.AtLeast && !trigger.CoveredBy(pauses)(tenantID, job.lane) {
+			job.SecondsLeft = int(max(job.pacedTime(found.jobs, found.writes[hookID]), job.observedTime()).Seconds())
 		}
-		out = append(out, p)
+		out = append(out, job.Progress)
 	}
-	for _, id := range slices.Sorted(maps.Keys(writes)) {
+	for _, id := range slices.Sorted(maps.Keys(found.writes)) {
 		if !busy[id] {
-			out = append(out, Progress{Tenant: tenantID, Hook: tracker.NameOf(id), Total: writes[id]})
+			out = append(out, Progress{Tenant: tenantID, Hook: tracker.NameOf(id), Total: found.writes[id], TotalAtLeast: found.partial})
 		}
 	}
 	return out, nil
 }
 
-// readBulkJobs returns the triggers with pending bulk rows, and counts the pending bulk writes of each hook.
-func readBulkJobs(ctx context.Context, store trigger.Store, tenantID string) (jobs map[string]*bulkJob, writes map[string]int, err error) {
-	pending, err := store.EffectList(ctx, trigger.EffectQuery{
-		TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: progressRows,
-	}.Select(trigger.ViewStatus))
-	jobs = make(map[string]*bulkJob)
-	writes = make(map[string]int)
-	for i := range pending {
-		switch row := &pending[i]; {
-		case !row.Bulk:
-		case row.Job() == trigger.JobWriteBack:
-			writes[row.HookID]++
-		case row.Job() == trigger.JobDo || row.Job().ForBot():
-			if jobs[row.SubscriptionID] == nil {
-				jobs[row.SubscriptionID] = &bulkJob{origins: make(map[string]bool), lane: row.Lane, firstID: row.ID}
-			}
-			jobs[row.SubscriptionID].origins[row.Event.Bulk] = true
-		}
+// count counts the trigger's rows of the same origins: up to limit from its oldest live row on, and as many before.
+func (j *bulkJob) count(ctx context.Context, store trigger.Store, limit int) error {
+	if j.firstID == "" {
+		return nil
 	}
-	return jobs, writes, err
-}
-
-// count counts the trigger's rows of the same origins, from the newest back to their beginning.
-func (j *bulkJob) count(ctx context.Context, store trigger.Store, tenantID, subscriptionID string) error {
-	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, Limit: progressPage}
-	for range progressRows / progressPage {
-		page, err := store.EffectList(ctx, q.Select(trigger.ViewStatus))
-		before := j.done + j.left
-		for i := range page {
-			switch row := &page[i]; {
-			case !j.origins[row.Event.Bulk], row.Job() == trigger.JobThen:
-			case row.InProgress():
-				j.left++
-			case row.State.Parked():
-				j.done++
-			case row.State.Over():
-				j.done++
-				j.doneAt = append(j.doneAt, row.DoneAt)
-			}
-		}
-		if err != nil || len(page) < q.Limit {
-			return err
-		}
-		if q.AfterID = page[len(page)-1].ID; q.AfterID < j.firstID && j.done+j.left == before {
-			break
-		}
-	}
-	return nil
-}
-
-// readWork reads what paces the job, and its trigger's title.
-func (j *bulkJob) readWork(ctx context.Context, store trigger.Store, tenantID, subscriptionID string) error {
-	sub, err := store.Subscriptions().Get(ctx, tenantID, subscriptionID)
+	q := trigger.EffectQuery{
+		TenantID: j.Tenant, EffectFilter: trigger.EffectFilter{SubscriptionID: j.sub.ID},
+		AfterID: trigger.EffectEventID(j.firstID), Limit: limit / progressPages,
+	}.Select(trigger.ViewStatus)
+	more, err := j.scan(ctx, store, q)
 	if err != nil {
-		return ignoreNotFound(err)
+		return err
 	}
-	j.title = sub.Title
-	j.work = pace.Work{Action: sub.Do, Begun: true}
+	j.left.AtLeast = j.left.AtLeast || more
+	q.Newest = true
+	j.DoneAtLeast, err = j.scan(ctx, store, q)
+	return err
+}
+
+// scan counts the rows in one direction, and reports whether there may be more. Backwards, it ends at a page without any.
+func (j *bulkJob) scan(ctx context.Context, store trigger.Store, q trigger.EffectQuery) (more bool, _ error) {
+	for range progressPages {
+		page, err := store.EffectList(ctx, q)
+		beforeJob := q.Newest
+		for i := range page {
+			if row := &page[i]; j.origins[row.Event.Bulk] && row.Job() != trigger.JobThen {
+				beforeJob = false
+				j.add(row)
+			}
+		}
+		if err != nil || len(page) < q.Limit || beforeJob {
+			return false, err
+		}
+		q.AfterID = page[len(page)-1].ID
+	}
+	return true, nil
+}
+
+// add counts one of the job's rows.
+func (j *bulkJob) add(row *trigger.Effect) {
+	switch {
+	case row.InProgress(), row.State == trigger.StateHeld && j.Stopped:
+		j.left.N++
+	case row.State.Parked():
+		j.Failed++
+	case j.sub.Timed() && endedUnclaimed(row):
+	case endedUnsent(row):
+		j.Skipped++
+	case row.State.Over():
+		j.Done++
+		j.doneAt = append(j.doneAt, row.DoneAt)
+	}
+}
+
+// readWork reads what paces the job.
+func (j *bulkJob) readWork(ctx context.Context, store trigger.Store, tenantID string) (err error) {
+	j.work = pace.Work{Action: j.sub.Do, Begun: true}
 	if hookID := bulkwork.ParseLane(j.lane).HookID; hookID != "" {
 		j.work.Hook, err = store.Hooks().Get(ctx, tenantID, hookID)
 	} else if botID, ok := trigger.BotOf(j.lane); ok {
@@ -165,9 +198,9 @@ func (j *bulkJob) pacedTime(all map[string]*bulkJob, writes int) (sum time.Durat
 		work := other.work
 		switch {
 		case other == j:
-			work.Cards = j.left + writes
+			work.Cards = j.left.N + writes
 		case work.Hook != nil && j.work.Hook != nil && work.Hook.ID == j.work.Hook.ID:
-			work.Cards = min(j.left, other.left)
+			work.Cards = min(j.left.N, other.left.N)
 		}
 		sum += pace.Estimate(work)
 	}
@@ -187,5 +220,5 @@ func (j *bulkJob) observedTime() time.Duration {
 		sum += at.Sub(latest[i])
 		longest = max(longest, at.Sub(latest[i]))
 	}
-	return (sum - longest) / time.Duration(len(latest)-2) * time.Duration(j.left)
+	return (sum - longest) / time.Duration(len(latest)-2) * time.Duration(j.left.N)
 }

@@ -92,6 +92,9 @@ func endedUnsent(row *trigger.Effect) bool {
 	return row.Job().ForBot() && row.State.Over() && !started
 }
 
+// endedUnclaimed reports whether a row has ended before any attempt, as a canceled timer does.
+func endedUnclaimed(row *trigger.Effect) bool { return endedUnsent(row) && row.ClaimedAt.IsZero() }
+
 // countDays counts the subscription's newest rows. A timer counts when it fires, and not when it starts.
 func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
 	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage}.Select(trigger.ViewStatus)
@@ -105,7 +108,7 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 			case row.State == trigger.StateWaiting:
 				out.Later++
 				return true
-			case endedUnsent(row) && row.ClaimedAt.IsZero(): // the timer was cancelled
+			case endedUnclaimed(row):
 				return true
 			}
 			firedAt = cmp.Or(row.ClaimedAt, row.UpdatedAt)
@@ -134,5 +137,13 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 		return true
 	})
 	out.AtLeast = !complete
+	if err != nil || complete || !s.Timed() {
+		return err
+	}
+	// The timer that fired last can be behind any number of waiting ones.
+	rows, err := listChanges(ctx, x.store, s, now.Add(-week), 1)
+	if len(rows) > 0 && (out.Last == nil || rows[0].DoneAt.After(out.Last.At)) {
+		out.Last = &FiredBrief{rows[0].ID, rows[0].DoneAt, rows[0].CardID, rows[0].Event.Card}
+	}
 	return err
 }

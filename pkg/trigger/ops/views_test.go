@@ -16,6 +16,7 @@ func TestFields_Activity(t *testing.T) {
 		for _, store := range []trigger.Store{w.Store, uncounted} {
 			see(ReadOverview(t.Context(), store, partialrows.Tenant))
 			see(ReadBotHealth(t.Context(), store, partialrows.Tenant, w.Bots))
+			see(NewExplainer(store).Day(t.Context(), partialrows.Tenant))
 		}
 		see(NewExplainer(w.Store).Stats(t.Context(), partialrows.Tenant, w.Subs))
 	})
