@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -158,8 +159,8 @@ func (r *runReader) read(ctx context.Context, card string, state trigger.State) 
 		}
 		query.Set("limit", strconv.Itoa(size))
 		query.Set("after", r.Next)
-		var page api.Page[api.Effect]
-		if _, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page); err != nil {
+		page, err := r.readPage(ctx, query)
+		if err != nil {
 			return err
 		}
 		for i := range page.Items {
@@ -173,6 +174,30 @@ func (r *runReader) read(ctx context.Context, card string, state trigger.State) 
 		}
 	}
 	return nil
+}
+
+// readPage sends one request. It asks for the changes of actions if the list shows finished ones.
+func (r *runReader) readPage(ctx context.Context, query url.Values) (page api.Page[api.Effect], _ error) {
+	get := func(query url.Values) (api.Page[api.Effect], error) {
+		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
+		return page, err
+	}
+	if r.All || r.Trigger != "" {
+		return WithChanges(query, get)
+	}
+	return get(query)
+}
+
+// WithChanges lists effects with what their actions have changed. It does without that if the server rejects the
+// query, as 0.7.0 does.
+func WithChanges[P any](query url.Values, list func(url.Values) (P, error)) (P, error) {
+	extended := maps.Clone(query)
+	extended.Set("changes", "true")
+	page, err := list(extended)
+	if rejected, ok := errors.AsType[*client.Error](err); ok && rejected.Status == http.StatusUnprocessableEntity {
+		return list(query)
+	}
+	return page, err
 }
 
 // readsMax returns how many requests read may send.

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -88,7 +89,9 @@ func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.V
 	read := func(state, after string) (next string, err error) {
 		query.Set("state", state)
 		query.Set("after", after)
-		page, err := a.Pages(ctx, c.Path("effects"), query, c.Limit-len(ids))
+		page, err := listing.WithChanges(query, func(query url.Values) (*client.Page, error) {
+			return a.Pages(ctx, c.Path("effects"), query, c.Limit-len(ids))
+		})
 		if err != nil {
 			return "", err
 		}

@@ -1,12 +1,11 @@
 package triggers
 
 import (
-	"cmp"
 	"context"
-	"math"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/explain"
@@ -14,8 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -36,12 +33,8 @@ type TriggersCmd struct {
 
 	Explain explain.Cmd   `cmd:"" help:"Explain why a card did or did not fire."`
 	DryRun  subsDryRunCmd `cmd:"" help:"Test a trigger, or a draft, on past events. Launches nothing."`
-	Log     subsLogCmd    `cmd:"" help:"List a trigger's launches."`
+	Log     subsLogCmd    `cmd:"" help:"List what a trigger, or every trigger, has changed and launched."`
 }
-
-// subsFiredMax is how many of the tenant's latest effects subs ls reads, to say when each
-// subscription fired last.
-const subsFiredMax = 100
 
 type subsLsCmd struct {
 	call.TenantFlag
@@ -55,23 +48,15 @@ func (c *subsLsCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
-		cols := view.SubColumns
+		var stats triggerStats
 		if c.ForPeople() {
-			latest, err := a.Pages(ctx, c.Path("effects"), nil, subsFiredMax)
-			if err != nil {
-				return call.NoTenant(c.Tenant, err)
-			}
-			if cols, err = firedColumn(latest); err != nil {
-				return err
-			}
+			stats = readStats(ctx, a, c.Tenant, url.Values{"after": {c.After}}, c.Limit)
 		}
-		query := url.Values{} // List adds the cursor
-		if err := c.List(ctx, a, c.Path("subscriptions"), query, cols); err != nil {
+		cols := slices.Insert(slices.Clone(view.SubColumns), 4, output.Column{Head: "FIRED", Show: stats.fired})
+		if err := c.List(ctx, a, c.Path("subscriptions"), nil, cols); err != nil {
 			return call.NoTenant(c.Tenant, err)
 		}
-		if c.ForPeople() {
-			noteFailures(ctx, a, c.Tenant, query, c.Limit)
-		}
+		stats.noteFailures(ctx, a, c.Tenant)
 		return nil
 	})
 }
@@ -87,31 +72,10 @@ func (c *subsShowCmd) Run(ctx context.Context, std output.Streams) error {
 			return err
 		}
 		if c.ForPeople() {
-			noteFailures(ctx, a, c.Tenant, url.Values{"name": {c.Name}}, math.MaxInt)
+			readStats(ctx, a, c.Tenant, url.Values{"name": {c.Name}}, 1).noteFailures(ctx, a, c.Tenant)
 		}
 		return nil
 	})
-}
-
-// firedColumn returns view.SubColumns with one that says when each subscription fired last, by the
-// tenant's latest effects.
-func firedColumn(latest *client.Page) ([]output.Column, error) {
-	fired, unknown := map[string]string{}, ""
-	for _, text := range latest.Items {
-		i, err := output.DecodeItem(text)
-		if err != nil {
-			return nil, err
-		}
-		at := wording.Ago(i.Time("created_at"))
-		if name := i.Str("subscription"); fired[name] == "" {
-			fired[name] = at
-		}
-		if latest.After() != "" {
-			unknown = "over " + at
-		}
-	}
-	column := output.Column{Head: "FIRED", Show: func(i output.Item) string { return cmp.Or(fired[i.Str("name")], unknown) }}
-	return slices.Insert(slices.Clone(view.SubColumns), 4, column), nil
 }
 
 type subsPauseCmd struct {
@@ -196,7 +160,8 @@ func (c *subsResumeCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 type subsLogCmd struct {
-	resource.NamedFlags
+	Name string `arg:"" optional:"" help:"The trigger's name; all triggers by default."`
+	call.TenantFlag
 	All bool `env:"-" help:"Also list timers that wait, or have ended without firing, in the table."`
 	call.ListFlags
 	call.APIFlags
@@ -206,6 +171,13 @@ type subsLogCmd struct {
 func (c *subsLogCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := c.Check(); err != nil {
 		return err
+	}
+	if c.Name == "" {
+		return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
+			query := url.Values{"no_timers": {strconv.FormatBool(c.ForPeople() && !c.All)}}
+			cols := slices.Insert(slices.Clone(view.EffectColumns), 1, output.Column{Head: "TRIGGER", Path: "subscription"})
+			return call.NoTenant(c.Tenant, c.List(ctx, a, c.Path("subscription-log"), query, cols))
+		})
 	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var sub api.Subscription

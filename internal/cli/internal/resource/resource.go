@@ -189,6 +189,7 @@ func (c *CreateCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error 
 	}
 	addColumnIDs(body, nil)
 	return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
+		expected := r.forecast(ctx, a, c.Path(r.path), body)
 		var text json.RawMessage
 		err := a.Create(ctx, c.Path(r.path), body, &text)
 		if name, _ := body["name"].(string); call.IsStatus(err, http.StatusConflict) {
@@ -202,6 +203,7 @@ func (c *CreateCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error 
 		if i, err := output.DecodeItem(text); err == nil && body["secret"] == nil && i["secret"] == nil && r.hasSecret != nil && r.hasSecret(text) {
 			a.Note("The response with its secret was lost: `triggerd %s rotate %s --tenant %s` generates a new one.", r.command, i.Str("name"), c.Tenant)
 		}
+		defer expected.note(a)
 		return c.Made(a, text, r.one+" "+fmt.Sprint(body["name"])+" created")
 	})
 }
@@ -238,11 +240,13 @@ func (c *EditCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error {
 	}
 	return WithResource[K](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var before output.Item
+		var expected forecast
 		text, err := Replace(ctx, a, path, func(was output.Item) output.Item {
 			before = specOf(was)
 			delete(was, "status")
 			addColumnIDs(change, was)
 			was.Merge(change)
+			expected = k.resource().forecast(ctx, a, c.Path(k.resource().path), was)
 			return was
 		})
 		if err != nil {
@@ -256,6 +260,7 @@ func (c *EditCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error {
 			a.Note("An edit does not reorder or remove columns. To do that, save `triggerd boards show %[1]s --tenant %[2]s -o yaml` to a file, "+
 				"change its columns, and run `triggerd boards replace %[1]s --tenant %[2]s -f FILE`.", c.Name, c.Tenant)
 		}
+		defer expected.note(a)
 		return c.Made(a, text, k.resource().one+" "+c.Name+" "+specResult(before, specOf(after), change))
 	})
 }
@@ -304,6 +309,7 @@ func (c *ReplaceCmd[K]) Run(ctx context.Context, std output.Streams) error {
 		return errors.New("pass a name, or a --file with one")
 	}
 	return WithResource[K](ctx, std, &c.APIFlags, c.TenantFlag, name, func(a *call.APIClient, path string) error {
+		expected := k.resource().forecast(ctx, a, c.Path(k.resource().path), body)
 		text, err := Replace(ctx, a, path, func(was output.Item) output.Item {
 			addColumnIDs(body, was)
 			return body
@@ -311,6 +317,7 @@ func (c *ReplaceCmd[K]) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
+		defer expected.note(a)
 		return c.Made(a, text, k.resource().one+" "+name+" replaced")
 	})
 }
@@ -341,6 +348,10 @@ func (c *DisableCmd[K]) Run(ctx context.Context, std output.Streams) error {
 func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *call.APIFlags, verb string) error {
 	var k K
 	return WithResource[K](ctx, std, f, n.TenantFlag, n.Name, func(a *call.APIClient, path string) error {
+		var expected forecast
+		if verb == "enable" {
+			expected = k.resource().forecast(ctx, a, path, nil)
+		}
 		var turned output.Item
 		if err := a.Post(ctx, path+"/"+verb, nil, &turned); err != nil {
 			return err
@@ -349,6 +360,7 @@ func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *cal
 		if err := a.Say("%s %s is %sd", k.resource().one, n.Name, verb); err != nil || verb != "enable" || k.resource() != &SubscriptionResource {
 			return err
 		}
+		expected.note(a)
 		if output.ItemAs[trigger.SubscriptionSpec](turned).Timed() {
 			a.Note("Enabling a trigger starts all its timers again. To keep them, pause and resume it instead.")
 		}
