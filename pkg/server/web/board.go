@@ -22,6 +22,7 @@ func (p *Pages) boardRoutes() {
 	p.form("/w/{tenant}/boards/{board}/new-card", p.cardNew, p.cardCreate)
 	p.form("/w/{tenant}/boards/{board}/columns", p.columns, p.columnsSave)
 	p.mux.HandleFunc("GET /w/{tenant}/boards/{board}/cards/{card}", p.signedIn(p.boardCard))
+	p.mux.HandleFunc("GET /w/{tenant}/boards/{board}/sweeps", p.signedIn(p.boardSweeps))
 	p.form("/w/{tenant}/cards/{card}/move", p.moves, p.cardMove)
 	p.mux.HandleFunc("GET /w/{tenant}/cards/{card}/moves", p.signedIn(p.movesMenu))
 }
@@ -61,6 +62,10 @@ type boardPage struct {
 	Tracker string
 	// Advice is for a visitor who is asked for a name.
 	Advice nameAdvice
+	// Swept is set if the board has a schedule over cards, which Triggers lacks. It is read only if OffersWorkflow.
+	Swept bool
+	// Sweeps is nil if only some cards were read.
+	Sweeps *sweeps
 
 	// waits says what the queued launches on the board wait for.
 	waits map[route]wording.WaitCode
@@ -81,6 +86,7 @@ func (p *Pages) board(c *call) (*page, error) {
 	if b.CanEdit {
 		b.Tracker = c.trackerOf(b.Name).Title
 	}
+	b.Swept = b.OffersWorkflow() && c.hasSweep(b.Name)
 	if byLink(c.Me) {
 		b.Advice = c.nameAdvice()
 	}
@@ -132,6 +138,9 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	}
 	b.spends = tracker.InFold(spent)
 	b.waits = c.waitsOf(b.Columns)
+	if !query.Has("cards") {
+		b.Sweeps, _ = c.sweeps(b.Name) // the board has to open without this
+	}
 	var err error
 	b.Boards, err = c.boards()
 	return b, err

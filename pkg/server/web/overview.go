@@ -30,6 +30,8 @@ type overviewData struct {
 	Pauses        api.PausesPage
 	// Paused says that the launches of the workspace are paused as a whole.
 	Paused bool
+	Sweeps *sweeps
+	Day    api.TriggersDay
 	Work   *workStats
 	Sent   []sentTo
 	// Replicas are for admins.
@@ -45,6 +47,12 @@ func (p *Pages) overview(c *call) (*page, error) {
 	}
 	data := &overviewData{Work: work, TitleOf: c.titleOf}
 	if data.Sent, err = c.sentToBots(); err != nil {
+		return nil, err
+	}
+	if data.Sweeps, err = c.sweeps(""); err != nil {
+		return nil, err
+	}
+	if _, err := c.api.Get(c.Context(), c.path("stats", "day"), nil, &data.Day); err != nil {
 		return nil, err
 	}
 	if _, err := c.api.Get(c.Context(), c.path("overview"), nil, &data.Overview); err != nil {

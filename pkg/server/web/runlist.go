@@ -3,14 +3,12 @@ package web
 import (
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // runList is the data of the page Runs.
@@ -23,8 +21,6 @@ type runList struct {
 	Triggers []api.Subscription
 	// Problem says what is wrong with the filter.
 	Problem string
-	// changes says what the actions of the filter's trigger have changed, by id.
-	changes map[string]string
 }
 
 func (p *Pages) runs(c *call) (*page, error) {
@@ -52,25 +48,11 @@ func (p *Pages) runs(c *call) (*page, error) {
 	for i := range data.Rows {
 		data.Rows[i].Subscription = titles.of(data.Rows[i].Subscription) // no row links to its trigger
 	}
-	if f["trigger"] != "" && slices.ContainsFunc(data.Rows, func(e api.Effect) bool { return e.Outcome.Applied() }) {
-		data.changes = c.changesOf(f["trigger"])
-	}
 	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
 }
 
-// changesOf returns what a trigger's latest 100 actions have changed, by id. A deleted trigger has no log.
-func (c *call) changesOf(name string) map[string]string {
-	var log api.Page[ops.LogEntry]
-	_, _ = c.api.Get(c.Context(), c.path("subscriptions", name, "log"), url.Values{"recent": {"true"}, "limit": {"100"}}, &log)
-	changes := make(map[string]string)
-	for i := range log.Items {
-		changes[log.Items[i].ID] = log.Items[i].Changed
-	}
-	return changes
-}
-
-// Changed says what a row's action has changed, in the words of the card's history; "" if that is unknown.
-func (l *runList) Changed(e api.Effect) string { return wording.Capital(l.changes[e.ID]) }
+// Changed says what a row's action has changed, in the words of its trigger's log; "" if that is unknown.
+func (l *runList) Changed(e api.Effect) string { return deedText(e.Changed, e.Write) }
 
 // Cost returns what a row has cost; "" if that is unknown.
 func (l *runList) Cost(e api.Effect) string { return wording.RunCost(e.Run) }

@@ -17,8 +17,10 @@ func TestATriggersPageShowsProgress(t *testing.T) {
 	s.cardIn(t, s.token(t, trigger.RoleEditor), "Invoice", "todo", "billing")
 	v.edit(t, "new").set("name", "bill", "event", eventLabeled, "if.labels_all", "billing", "bot", noBot+"assign", "do.assign", "maria").send("")
 	require.NotContains(t, v.get(t, "/w/acme/triggers/bill").Body, `id="progress"`)
-	_, err := s.Mem.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
-		ID: trigger.EffectID(trigger.EventID("acme", 9), "bill"), TenantID: "acme", Kind: trigger.KindAction, SubscriptionID: "bill",
+	bill, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "bill")
+	require.NoError(t, err)
+	_, err = s.Mem.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
+		ID: trigger.EffectID(trigger.EventID("acme", 9), bill.ID), TenantID: "acme", Kind: trigger.KindAction, SubscriptionID: bill.ID,
 		State: trigger.StatePending, NotBefore: s.Mem.Now().Add(time.Hour), Bulk: true,
 	}})
 	require.NoError(t, err)

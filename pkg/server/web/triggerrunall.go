@@ -102,5 +102,5 @@ func (p *Pages) runAll(c *call) (string, error) {
 	if started.Cards != nil {
 		c.say("Running " + shown + " for " + wording.Plural(*started.Cards, "card") + ".")
 	}
-	return c.to("triggers"), nil
+	return c.to("overview"), nil
 }

@@ -94,7 +94,7 @@
     signedIn()
     if (!answer.ok) throw new Error(answer.status)
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
-    for (const fresh of page.querySelectorAll(only ?? '#panel, [data-live][id]')) {
+    for (const fresh of page.querySelectorAll(only ?? '#panel, #sweeps, [data-live][id]')) {
       put(fresh.id, () => byID(fresh.id), old => { if (old) guarded(() => swap(old, document.adoptNode(fresh))) })
     }
     if (only) return
@@ -126,6 +126,15 @@
   }
   const panel = often(() => read('#panel'), 1000), lists = often(() => read(), 3000)
   setInterval(() => { if (!document.hidden && document.querySelector('[data-grows]')) lists() }, 5000) // a log grows without events
+  // A board's bulk work is read by itself, because that costs much less than the board.
+  const sweeps = often(async () => {
+    if (!byID('sweeps')) return
+    const answer = await fetch(byID('sweeps').dataset.from)
+    if (!answer.ok || answer.redirected) throw new Error(answer.status)
+    const fresh = parse(await answer.text())
+    put('sweeps', () => byID('sweeps'), old => swap(old, fresh))
+  }, 2000)
+  setInterval(() => { if (!document.hidden && byID('sweeps')?.firstElementChild) sweeps() }, 5000) // a pause has no event
   document.addEventListener('decided', () => read().catch(lists))
 
   function open() {
@@ -149,6 +158,7 @@
       if (document.hidden) return missed = true
       if (cards.includes(byID('panel')?.dataset.card)) panel()
       if (document.querySelector('[data-live]')) lists()
+      sweeps()
     })
   }
   function close() { source?.close(); source = null; clearTimeout(calm) }
