@@ -33,6 +33,10 @@ func (r readOnly) Tenants() trigger.Table[trigger.Tenant] { return r.from.Tenant
 
 func (r readOnly) Usage() trigger.Table[trigger.Usage] { return r.from.Usage() }
 
+func (r readOnly) Hooks() trigger.Table[trigger.Hook] { return r.from.Hooks() }
+
+func (r readOnly) HookStates() trigger.Table[trigger.HookState] { return r.from.HookStates() }
+
 func (r readOnly) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	return r.from.EventList(ctx, tenantID, after, upTo)
 }
