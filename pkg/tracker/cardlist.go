@@ -29,7 +29,7 @@ type CardListParams struct {
 	Label    string // compared under Fold
 	// Text is a part of the title, compared under Fold.
 	Text string
-	// Search is a part of the card's title, name, labels or assignees, compared under Fold.
+	// Search has words, compared under Fold. Each must be a part of the card's title, name, labels or assignees.
 	Search string
 	// After is Next of the previous page, or nil for the first page.
 	After *CardKey
@@ -67,8 +67,7 @@ func (p *CardListParams) ReadLimit() int {
 // ReadLimit. It reads no further than it has to.
 func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err error) {
 	label, text := Fold(p.Label), Fold(p.Text)
-	search := Fold(p.Search)
-	hasSearch := func(text string) bool { return strings.Contains(Fold(text), search) }
+	words := strings.Fields(Fold(p.Search))
 	n, room := 0, PageBytes
 	var last *CardKey
 	listed := make(map[string]bool) // a card that moves meanwhile can be read twice
@@ -76,7 +75,7 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 		if err != nil {
 			return CardPage{}, err
 		}
-		found := search == "" || slices.ContainsFunc(c.searchTexts(), hasSearch)
+		found := len(words) == 0 || c.hasWords(words)
 		if found && !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
 			if len(page.Cards) == p.Limit || room <= 0 {
 				page.Next = last
@@ -93,9 +92,14 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 	return page, nil
 }
 
-// searchTexts returns the texts by which people find a card: its title, name, labels and assignees.
-func (c *Card) searchTexts() []string {
-	return slices.Concat([]string{c.Title, c.Name()}, c.Labels, c.Assignees)
+// hasWords reports whether each folded word is in the card's title, name, labels or assignees.
+func (c *Card) hasWords(words []string) bool {
+	texts := slices.Concat([]string{c.Title, c.Name()}, c.Labels, c.Assignees)
+	for i, text := range texts {
+		texts[i] = Fold(text)
+	}
+	all := strings.Join(texts, "\n")
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(all, word) })
 }
 
 // Key returns the card's place in lists.

@@ -49,7 +49,7 @@ func (a *API) registerBoardView(api *routeTable) {
 		Cards  []string `query:"cards" maxItems:"100" doc:"show only the cards with these ids; launches are then counted only with sums"`
 		Sums   bool     `query:"sums" doc:"with cards: count the board's launches too"`
 		Text   string   `query:"text" maxLength:"255" doc:"only cards with this text in the title, up to 200; case is ignored"`
-		Search string   `query:"search" maxLength:"255" doc:"only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored"`
+		Search string   `query:"search" maxLength:"255" doc:"only cards with each of these words in the title, the name, a label or an assignee, up to 200; case is ignored"`
 		Long   string   `query:"long" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"a column for which up to 1000 cards are shown instead of 100"`
 	},
 	) (*one[BoardView], error) {

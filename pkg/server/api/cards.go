@@ -169,9 +169,11 @@ func (a *API) registerCards(api *routeTable) {
 		TenantInput
 		CardFilterInput
 		Assignee string `query:"assignee" maxLength:"255" doc:"only cards with this assignee; case is ignored"`
+		Search   string `query:"search" maxLength:"255" doc:"only cards with each of these words in the title, the name, a label or an assignee; case is ignored"`
 	},
 	) (*one[Page[ListedCard]], error) {
 		p, err := in.params(in.Tenant)
+		p.Search = in.Search
 		if err == nil {
 			p.BoardID, err = idOf(ctx, a.Store.Boards(), in.Tenant, "query.board", in.Board)
 		}

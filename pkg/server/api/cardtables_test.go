@@ -133,6 +133,7 @@ func boardBadParameters() (out []badParameter) {
 		badParameter{"list-cards", "label", acme + "/cards?label=" + in + url.QueryEscape(longText), "query.label"},
 		badParameter{"list-cards", "assignee", acme + "/cards?assignee=" + in + url.QueryEscape(longText), "query.assignee"},
 		badParameter{"list-cards", "text", acme + "/cards?text=" + in + url.QueryEscape(longText), "query.text"},
+		badParameter{"list-cards", "search", acme + "/cards?search=" + in + url.QueryEscape(longText), "query.search"},
 	)
 }
 

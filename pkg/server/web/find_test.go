@@ -4,6 +4,7 @@ import (
 	"html"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,10 +38,11 @@ func TestFindCardsIsTheSameAfterEnter(t *testing.T) {
 	}
 	all := searchTexts("")
 	require.Len(t, all, 2)
-	for text, want := range map[string]int{"bug": 1, "HELLO#15": 1, "mona": 1, "paint": 2, "github": 0} {
+	for text, want := range map[string]int{"bug": 1, "HELLO#15": 1, "mona": 1, "paint": 2, "github": 0, "mona paint": 1, "more bug": 0} {
 		var typed []string
 		for _, texts := range all {
-			if strings.Contains(texts, strings.ToLower(text)) {
+			lacks := func(word string) bool { return !strings.Contains(texts, word) }
+			if !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), lacks) {
 				typed = append(typed, texts)
 			}
 		}

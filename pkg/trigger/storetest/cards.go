@@ -161,6 +161,8 @@ func (b *suite) TestCardList_Filters(t *testing.T) {
 			{Search: "SHIP-IT", BoardID: "b1"},
 			{Search: "mon"},
 			{Search: "r#1"},
+			{Search: "CAFE\u0301  fix"},
+			{Search: "mona ship-it fix"},
 			{BoardID: "b1", ColumnID: "open", BotID: "bot1", Label: "ship-it", Text: "the"},
 		},
 		"": {
@@ -172,6 +174,8 @@ func (b *suite) TestCardList_Filters(t *testing.T) {
 			{Text: "body"},
 			{Text: "mona"},
 			{Search: "body"},
+			{Search: "fix other"},
+			{Search: "1ship"},
 			{BotID: "bot2"},
 			{BotID: "bot"},
 			{BoardID: "b2", BotID: "bot1"},

@@ -106,3 +106,9 @@ func Flagged(err error, flags []*kong.Flag) error {
 	}
 	return err
 }
+
+// RejectsField reports whether err is a response of the API that rejects one of the fields.
+func RejectsField(err error, fields ...string) bool {
+	rejected, ok := errors.AsType[*client.Error](err)
+	return ok && slices.ContainsFunc(rejected.Fields, func(f client.Field) bool { return slices.Contains(fields, f.Field) })
+}

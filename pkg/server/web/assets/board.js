@@ -194,7 +194,13 @@ function keys() {
 function finding() {
   const input = document.querySelector('.bar .find input'), fold = text => text.normalize().toLowerCase()
   let timer
-  const filter = () => { for (const card of board.querySelectorAll('.card')) card.hidden = !fold(card.dataset.search).includes(fold(input.value.trim())) }
+  function filter() {
+    const words = fold(input.value).split(/\s+/)
+    for (const card of board.querySelectorAll('.card')) {
+      const text = fold(card.dataset.search)
+      card.hidden = !words.every(word => text.includes(word))
+    }
+  }
   async function more() {
     const answer = await fetch(`${board.dataset.at}?${new URLSearchParams({ text: input.value })}`)
     for (const card of new DOMParser().parseFromString(await answer.text(), 'text/html').querySelectorAll('.card')) {
