@@ -265,6 +265,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 func (w *waiting) causeTitle(cause *ops.EffectCause) string {
 	shown := *cause
 	shown.Subscription = w.titles.of(cause.Subscription)
+	shown.Triggers = strings.Join(w.titles.ofEach(strings.Split(cause.Triggers, ", ")), ", ")
 	if cause.State == trigger.StateHeld {
 		return shown.Subscription + ": " + listing.HoldText(cause.Reason)
 	}

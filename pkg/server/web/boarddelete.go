@@ -36,7 +36,7 @@ func (c *call) boardContents() (*boardContents, error) {
 	for i := range view.Columns {
 		b.cards += view.Columns[i].Count
 	}
-	triggers, err := all[api.Subscription](c, "subscriptions")
+	triggers, err := c.triggersByTitle()
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (p *Pages) boardDeleteAsk(c *call) (*page, error) {
 		ask.Effects = append(ask.Effects, "This deletes "+wording.Plural(b.cards, "card")+", with all comments. Queued launches won’t start, and runs in progress are not stopped. Issues on a tracker stay.")
 	}
 	if len(b.triggers) > 0 {
-		ask.Effects = append(ask.Effects, "This deletes the board’s "+wording.Plural(len(b.triggers), "trigger")+": "+strings.Join(b.triggers, ", ")+". Bots stay.")
+		ask.Effects = append(ask.Effects, "This deletes the board’s "+wording.Plural(len(b.triggers), "trigger")+": "+strings.Join(c.titles().ofEach(b.triggers), ", ")+". Bots stay.")
 	}
 	ask.Effects = append(ask.Effects, "Deleting the board and its columns can’t be undone.")
 	ask.Button = "Delete " + b.name

@@ -214,6 +214,10 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	shown := titlesOf(subs)
+	for i := range data.Latest {
+		data.Latest[i].Subscription = shown.of(data.Latest[i].Subscription) // no row links to its trigger
+	}
 	for i := range subs {
 		if s := &subs[i]; s.BotID == name {
 			data.Triggers = append(data.Triggers, namedTrigger{s.Name, s.Disabled, styled(words.Rule(&s.SubscriptionSpec).Sentence()).html()})

@@ -70,7 +70,9 @@ func (d *cardPage) readWhys(c *call) error {
 		}
 		d.Whys = append(d.Whys, w)
 	}
-	slices.SortStableFunc(d.Whys, func(a, b why) int { return cmp.Or(a.distance-b.distance, a.far-b.far) })
+	slices.SortStableFunc(d.Whys, func(a, b why) int {
+		return cmp.Or(a.distance-b.distance, a.far-b.far, compareShown(a.Trigger, b.Trigger))
+	})
 	folded := func(w why) bool { return w.far >= farAway && w.distance > ops.DistanceFired }
 	if near := slices.DeleteFunc(slices.Clone(d.Whys), folded); len(near) > 0 {
 		d.FarWhys = slices.DeleteFunc(d.Whys, func(w why) bool { return !folded(w) })

@@ -105,7 +105,7 @@ const usersNamed = 10
 // checkUnused returns an error for the input `do` if triggers or projections use a column. The API removes such
 // a column, and reports only afterwards what that has broken.
 func (c *call) checkUnused(board, column string) error {
-	triggers, err := all[api.Subscription](c, "subscriptions")
+	triggers, err := c.triggersByTitle()
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ func TestRemovingAUsedColumnAsksFirst(t *testing.T) {
 	s.do(t, token, http.MethodPost, "/subscriptions", `{"name":"b","on":{"board":"plan","to":"done"},"do":{"move":"review"}}`, nil)
 
 	asked := v.submit(t, v.get(t, planColumns), "add", "do", "remove:review", "name:ready", "Next up")
-	asked.shows(t, "Review is used by the trigger “Check it” and the trigger “b”.")
+	asked.shows(t, "Review is used by the trigger “b” and the trigger “Check it”.")
 	require.Contains(t, asked.Body, `name="do" value="remove-anyway:review"`)
 	require.Equal(t, "Backlog, Ready, In progress, Review, Done*", columns())
 

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -36,6 +37,14 @@ func (c *call) titleOf(name string) string {
 // of returns what pages call a trigger: its title, or its name if it has none or was deleted.
 func (t titles) of(name string) string { return cmp.Or(t[name], name) }
 
+// ofEach is of for several triggers.
+func (t titles) ofEach(names []string) (shown []string) {
+	for _, name := range names {
+		shown = append(shown, t.of(name))
+	}
+	return shown
+}
+
 // inChange returns a copy of a change for display, with titles for the triggers that it names.
 func (t titles) inChange(e *ops.TimelineEntry) *ops.TimelineEntry {
 	shown := *e
@@ -57,6 +66,16 @@ func shownName(s *api.Subscription) string {
 		return ""
 	}
 	return cmp.Or(s.Title, s.Name)
+}
+
+// compareShown orders two titles or names, ignoring case.
+func compareShown(a, b string) int { return cmp.Compare(tracker.Fold(a), tracker.Fold(b)) }
+
+// triggersByTitle reads the tenant's triggers, sorted by what pages call them.
+func (c *call) triggersByTitle() ([]api.Subscription, error) {
+	triggers, err := all[api.Subscription](c, "subscriptions")
+	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(shownName(&a), shownName(&b)) })
+	return triggers, err
 }
 
 // revertedNote returns the sentence that follows the confirmation of a change, if a file manages the trigger.

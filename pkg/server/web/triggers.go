@@ -88,11 +88,19 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &triggerList{Vocabulary: words, Filter: c.filter("board", "text"), Next: c.URL.Query().Get("after")}
-	for more := true; more; more = list.Next != "" && len(list.Rows) < triggersPerPage {
-		if err := list.readNext(c); err != nil {
-			return nil, err
-		}
+	list := &triggerList{Vocabulary: words, Filter: c.filter("board", "text")}
+	found, err := list.find(c)
+	if err != nil {
+		return nil, err
+	}
+	after := c.URL.Query().Get("after")
+	found = found[1+slices.IndexFunc(found, func(t foundTrigger) bool { return t.Name == after }):]
+	if len(found) > triggersPerPage {
+		found = found[:triggersPerPage]
+		list.Next = found[triggersPerPage-1].Name
+	}
+	if err := list.addRows(c, found); err != nil {
+		return nil, err
 	}
 	list.Offer = c.runOffer()
 	if len(list.Rows) == 0 && len(list.Filter) == 0 {
@@ -101,28 +109,62 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	return &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}, nil
 }
 
-// readNext adds the triggers that pass the filter, from the API's next page.
-func (l *triggerList) readNext(c *call) error {
-	var subs api.Page[api.Subscription]
-	var stats api.Page[ops.SubscriptionStats]
-	part := url.Values{"limit": {strconv.Itoa(triggersPerPage)}, "after": {l.Next}}
-	if _, err := c.api.Get(c.Context(), c.path("subscriptions"), part, &subs); err != nil {
+// foundTrigger is a trigger with the cursor of its page in the API. Its statistics are on the same page of their list.
+type foundTrigger struct {
+	*api.Subscription
+	cursor string
+}
+
+func triggerPageAt(cursor string) url.Values {
+	return url.Values{"limit": {strconv.Itoa(triggersPerPage)}, "after": {cursor}}
+}
+
+// find returns the triggers that pass the filter, sorted by what the list calls them.
+func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
+	cursor := ""
+	for more := true; more; more = cursor != "" {
+		var subs api.Page[api.Subscription]
+		if _, err := c.api.Get(c.Context(), c.path("subscriptions"), triggerPageAt(cursor), &subs); err != nil {
+			return nil, err
+		}
+		for i := range subs.Items {
+			if s := &subs.Items[i]; len(l.Filter) == 0 || l.passes(s) {
+				found = append(found, foundTrigger{s, cursor})
+			}
+		}
+		cursor = subs.Next
+	}
+	slices.SortStableFunc(found, func(a, b foundTrigger) int { return compareShown(shownName(a.Subscription), shownName(b.Subscription)) })
+	return found, nil
+}
+
+// triggerStats reads the statistics of the triggers, by name.
+func (c *call) triggerStats(found []foundTrigger) (map[string]ops.SubscriptionStats, error) {
+	cursors := make(map[string]bool)
+	for _, t := range found {
+		cursors[t.cursor] = true
+	}
+	byName := make(map[string]ops.SubscriptionStats)
+	for cursor := range cursors {
+		var stats api.Page[ops.SubscriptionStats]
+		if _, err := c.api.Get(c.Context(), c.path("stats", "subscriptions"), triggerPageAt(cursor), &stats); err != nil {
+			return nil, err
+		}
+		for _, s := range stats.Items {
+			byName[s.Name] = s
+		}
+	}
+	return byName, nil
+}
+
+// addRows adds a row for each of the triggers.
+func (l *triggerList) addRows(c *call, found []foundTrigger) error {
+	byName, err := c.triggerStats(found)
+	if err != nil {
 		return err
-	}
-	l.Next = subs.Next
-	found := slices.DeleteFunc(subs.Items, func(s api.Subscription) bool { return !l.passes(&s) })
-	if len(found) == 0 {
-		return nil
-	}
-	if _, err := c.api.Get(c.Context(), c.path("stats", "subscriptions"), part, &stats); err != nil {
-		return err
-	}
-	byName := make(map[string]ops.SubscriptionStats, len(stats.Items))
-	for _, s := range stats.Items {
-		byName[s.Name] = s
 	}
 	for i := range found {
-		s := &found[i]
+		s := found[i].Subscription
 		t := l.Rule(&s.SubscriptionSpec)
 		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: styled(t.Gist()).html(), Whole: t.Sentence().String(), Steps: len(t.Then()), Stats: byName[s.Name], Change: "pause"}
 		row.Title = shownName(s)

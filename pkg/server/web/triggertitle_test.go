@@ -43,6 +43,7 @@ func TestEditorChangesATitleAndKeepsTheTimers(t *testing.T) {
 	require.NotContains(t, page.Body, "can only be edited in YAML")
 	v.get(t, card).shows(t, "Ask &lt;again&gt; at ")
 	v.get(t, "/w/acme/boards/plan").shows(t, "Ask &lt;again&gt; at ")
+	v.get(t, "/w/acme/boards/plan/delete").shows(t, "1 trigger: Ask &lt;again&gt;.")
 	wait.Until(t, "the scheduler has seen the edit", func() bool {
 		stored, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "quiet")
 		return err == nil && !stored.Schedule.Refresh

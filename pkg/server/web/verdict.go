@@ -44,7 +44,7 @@ func verdict(p *ops.Preview, here bool) template.HTML {
 func endVerdict(ends []ops.Ending, separator string) string {
 	var parts []string
 	for _, e := range ends {
-		part := "cancels the launch of " + cmp.Or(e.Bot, e.Subscription)
+		part := "cancels the launch of " + cmp.Or(e.Bot, e.Title, e.Subscription)
 		if e.Stops {
 			part = "stops the run of " + e.Bot
 		}

@@ -325,6 +325,7 @@ func (f *forecast) capacity(ctx context.Context, row *trigger.Effect) (c *capaci
 type Ending struct {
 	Effect       string `json:"effect"`
 	Subscription string `json:"subscription"`
+	Title        string `json:"title,omitempty" doc:"the trigger's title"`
 	Bot          string `json:"bot,omitempty"`
 	Stops        bool   `json:"stops,omitempty" doc:"its run would be stopped; otherwise the launch would be cancelled before it is sent"`
 }
@@ -350,7 +351,7 @@ func (f *forecast) endings(e *tracker.BoardEvent) (out []Ending) {
 				continue
 			}
 			if left := engine.Departure(m.Matcher, row, []*tracker.BoardEvent{e}, boards); left != nil && (left.Stops || engine.Cancellable(row)) {
-				out = append(out, Ending{Effect: row.ID, Subscription: m.sub.Name(), Bot: tracker.NameOf(row.BotID), Stops: !engine.Cancellable(row)})
+				out = append(out, Ending{Effect: row.ID, Subscription: m.sub.Name(), Title: m.sub.Title, Bot: tracker.NameOf(row.BotID), Stops: !engine.Cancellable(row)})
 			}
 		}
 	}

@@ -344,6 +344,9 @@ func (b *Builder) name() string {
 
 // NameFrom suggests the name of a new trigger. template may be nil.
 func (b *Builder) NameFrom(template *gallery.Template) string {
+	if name := tracker.NameFor(b.Spec.Title); tracker.ValidName(name) && name != "new" { // the editor has that address
+		return name
+	}
 	if template != nil {
 		return template.Name
 	}
