@@ -30,7 +30,7 @@ func (p *Pages) runs(c *call) (*page, error) {
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
 	}
-	if data.Triggers, err = all[api.Subscription](c, "subscriptions"); err != nil {
+	if data.Triggers, err = c.triggersByTitle(); err != nil {
 		return nil, err
 	}
 	data.Runs, err = listing.ReadRuns(c.Context(), c.api, &listing.RunFilter{
