@@ -55,6 +55,10 @@ func TestARepairEndsItsWarning(t *testing.T) {
 	for _, c := range [][2]string{
 		{state + `when: 'fold(card.title).contains( "Invoice" )'`, state + `when: 'fold(card.title).contains( "invoice" )'`},
 		{whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 2]}']}`, whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 3]}']}`},
+		{
+			whenCreated + `do: {comment: '@${card.assignees.join(", ")}: ask ${card.assignees.join(", ")}'}`,
+			whenCreated + `do: {comment: '@${card.assignees}: ask ${card.assignees.join(", ")}'}`,
+		},
 		{whenCreated + `do: {unassign: ["*"]}`, whenCreated + `do: {unassign: ["${card.assignees}"]}`},
 		{whenCreated + `do: {remove_labels: ["a/*"]}`, whenCreated + `do: {remove_labels: ['${card.labels.filter(l, l.startsWith("a/"))}']}`},
 		{whenCreated + `do: {assign: [me]}`, whenCreated + `do: {assign: ["${actor.login}"]}`},

@@ -73,6 +73,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	warnOfTimes(&w, s)
 	warnOfRecurringLinks(&w, s)
 	r.warnOfTexts(&w, s)
+	warnOfJoinedMentions(&w, s)
 	warnOfPlaceholders(&w, s)
 	warnOfRemovals(&w, s)
 	warnOfFurtherAssignees(&w, s)

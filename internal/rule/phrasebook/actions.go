@@ -64,6 +64,7 @@ func placeholders(zone string) map[string]string {
 		"‹milestone›": "card.milestone", "‹type›": "card.type", "‹priority›": "card.priority",
 		"‹all labels›": "card.labels", "‹labels›": `card.labels.join(", ")`, "‹all assignees›": "card.assignees", "‹assignees›": `card.assignees.join(", ")`,
 		"‹who did it›": "actor.login", "‹comment›": "event.comment.text", "‹date›": Date("%F", zone), "‹week›": Date("%V", zone),
+		"‹month›": Date("%B", zone),
 	}
 }
 

@@ -11,6 +11,7 @@ type ID string
 const (
 	Title        ID = "title"
 	Body         ID = "body"
+	EmptyBody    ID = "empty-body"
 	Comment      ID = "comment"
 	AddedLabel   ID = "added-label"
 	RemovedLabel ID = "removed-label"
@@ -117,6 +118,10 @@ var table = []Phrase{
 	{
 		ID: Body, Topic: "text", Takes: Texts, Listed: true, needs: body, source: `fold(card.body).contains(TEXT)`,
 		Clause: Words{"its description contains {}", "its description does not contain {}"}, Attribute: Words{"that mentions {}", "that does not mention {}"},
+	},
+	{
+		ID: EmptyBody, Topic: "text", Listed: true, needs: body, source: `card.body.trim() == ""`, negation: `card.body.trim() != ""`,
+		Clause: Words{"its description is empty", "its description is not empty"}, Attribute: Words{"without a description", "with a description"},
 	},
 	{
 		// With trim, an evaluation pays for the real comment. The estimate for the longest one would reject a few words.

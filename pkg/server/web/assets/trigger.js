@@ -42,7 +42,8 @@ addEventListener('DOMContentLoaded', () => {
     if (old.nodeName !== 'TEXTAREA') patch(old, next)
     if (!old.matches('input, select, textarea') || old.form !== form) return
     const typing = old === document.activeElement && old.matches('textarea, input:not([type=radio], [type=checkbox])')
-    const wanted = typing ? typed : value
+    const onlyTrimmed = old.matches('.expression > *') && typed.trim() === value // a variable may follow the space
+    const wanted = typing || onlyTrimmed ? typed : value
     if (old.value !== wanted) old.value = wanted
     old.checked = checked
   }
@@ -119,7 +120,9 @@ addEventListener('DOMContentLoaded', () => {
       variables.hidePopover()
       input.focus()
       const code = { when: button.value, value: '${' + button.value + '}' } // the extra condition, and a bot's argument
-      input.setRangeText(code[input.name] ?? button.dataset.placeholder, input.selectionStart, input.selectionEnd, 'end')
+      const needsAt = 'mentions' in button.dataset && input.value[input.selectionStart - 1] !== '@'
+      const text = code[input.name] ?? button.dataset.placeholder
+      input.setRangeText(needsAt ? '@' + text : text, input.selectionStart, input.selectionEnd, 'end')
       input.dispatchEvent(new Event('input', { bubbles: true }))
     }
   })

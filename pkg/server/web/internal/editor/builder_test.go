@@ -200,6 +200,9 @@ func TestEditor_OffersOnlyValidVariables(t *testing.T) {
 				case inWhen:
 					sub.When = "size([" + v.Expression + "]) > 0"
 				case inText:
+					if v.Mentions() {
+						text = "@" + text
+					}
 					sub.Args = map[string]string{"text": text}
 				case inList, inThen:
 					card.Labels = []string{text}

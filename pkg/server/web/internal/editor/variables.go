@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -17,6 +18,11 @@ type variable struct {
 	About, Expression string
 	// Scopes are the kinds of inputs that may use it.
 	Scopes []scope
+}
+
+// Mentions reports whether the variable needs an @ before it. That is the only way in which a text can have a list.
+func (v variable) Mentions() bool {
+	return slices.Contains(v.Scopes, inText) && exprtext.ListsAssignees(v.Expression)
 }
 
 // scope is a kind of input that takes expressions.
@@ -55,6 +61,7 @@ func (b *Builder) cardVariables() (out []variable) {
 	offer("Name", "card.name", inText, inList)
 	offer("Number", "card.number", inText, inList, inWhen)
 	offer("Author", "card.author", inText, inList, inWhen)
+	offer("Mention the assignees", "card.assignees", inText)
 	offer("Description", "card.body", inText)
 	if b.Event == "created" || b.Event == eventSweep {
 		offer("Description", "card.body", inWhen)
@@ -106,6 +113,7 @@ func (b *Builder) eventVariables() (out []variable) {
 	}
 	offer("Date", phrasebook.Date("%F", b.Spec.On.Zone))
 	offer("Week", phrasebook.Date("%V", b.Spec.On.Zone))
+	offer("Month", phrasebook.Date("%B", b.Spec.On.Zone))
 	return append(out, variable{"The run’s result", "run.text", []scope{inThen}}, variable{"The run’s link", "run.url", []scope{inThen}})
 }
 
