@@ -86,7 +86,7 @@ func TestActionsInTheWebUI(t *testing.T) {
 	const skipped = "the move to Doing was skipped because mona moved the card to Done"
 	page := editorPage.get(t, "/w/acme/cards/issues-1").Body
 	require.Contains(t, page, "when it starts: "+skipped)
-	require.Regexp(t, `<b>greet</b> added <span class="label">new</span> and <span class="label">seen</span> and commented: “Hello &lt;b&gt;Card”`, page)
+	require.Regexp(t, `<b>greet</b> added <span class="label hue11">new</span> and <span class="label hue10 deep">seen</span> and commented: “Hello &lt;b&gt;Card”`, page)
 	require.Contains(t, api(http.MethodGet, "cards/issues-1/explain", ""), `"outcome":"move_skipped","short":"`+skipped)
 	require.Contains(t, api(http.MethodGet, "effects/2,work:started-0-0", ""), `"then":"started","skipped":{"to":"Doing","reason":"person_moved"`)
 	require.NotContains(t, api(http.MethodGet, "effects/2,work", ""), `"kind":"action"`)

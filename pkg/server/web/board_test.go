@@ -74,7 +74,7 @@ func TestBoard(t *testing.T) {
 	require.Equal(t, 200, got.Status)
 	for _, text := range []string{
 		"Fix &lt;b&gt;the&lt;/b&gt; door", `<section class="col armed" data-column="ready"`, `<section class="col" data-column="doing"`, `<span class="label armed">ship-it</span> starts <b>implementer</b>`,
-		"Not started:</span> <span>no <span class=\"label\">ship-it</span> label", `draggable="true"`, "New card", `href="/w/acme/cards/work-`,
+		"Not started:</span> <span>no <span class=\"label hue9\">ship-it</span> label", `draggable="true"`, "New card", `href="/w/acme/cards/work-`,
 	} {
 		require.Contains(t, got.Body, text)
 	}
@@ -134,7 +134,7 @@ func TestMoveByAScript(t *testing.T) {
 		first, card := s.newCard(t, "ready", "First"), s.newCard(t, "backlog", "Second")
 		v := s.as(t, trigger.RoleEditor)
 		menu := v.get(t, "/w/acme/cards/"+card.ID+"/moves").Body
-		require.Contains(t, menu, `Nothing starts: it has no <span class="label">ship-it</span>`)
+		require.Contains(t, menu, `Nothing starts: it has no <span class="label hue9">ship-it</span>`)
 		require.NotContains(t, menu, "<html")
 		require.JSONEq(t, `{"text":"Nothing starts.","next":"/w/acme/boards/work"}`, v.script(t, "/w/acme/cards/"+card.ID+"/move", "column", "ready", "before", first.ID).Body)
 		face := v.get(t, "/w/acme/boards/work/cards/"+card.ID).Body
@@ -169,7 +169,7 @@ func TestNewCardAndNewBoard(t *testing.T) {
 		got = v.post(t, "/w/acme/boards/plan/new-card", "title", "Fix it", "column", "to-do", "labels", "bug, ship-it")
 		require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
 		require.Contains(t, got.Body, "Nothing starts.")
-		require.Contains(t, got.Body, `<span class="label">ship-it</span>`)
+		require.Contains(t, got.Body, `<span class="label hue9">ship-it</span>`)
 	})
 }
 

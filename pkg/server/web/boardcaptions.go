@@ -49,16 +49,31 @@ func (b *boardPage) Everywhere() template.HTML {
 	return phrase{"these triggers apply: ", join(names, "and")}.html()
 }
 
+// everywhereMax is how many triggers fit into the sentence of Everywhere.
+const everywhereMax = 2
+
+// EverywhereList has a line for each trigger of Everywhere; nil if they fit into its sentence.
+func (b *boardPage) EverywhereList() (lines []template.HTML) {
+	triggers := slices.DeleteFunc(b.listening(), func(t *api.BoardTrigger) bool { return !t.Everywhere })
+	if len(triggers) <= everywhereMax {
+		return nil
+	}
+	slices.SortStableFunc(triggers, func(x, y *api.BoardTrigger) int {
+		return compareShown(cmp.Or(x.Title, x.Name), cmp.Or(y.Title, y.Name))
+	})
+	for _, t := range triggers {
+		lines = append(lines, b.linkTo(t, b.captionOrName(t)).html())
+	}
+	return lines
+}
+
 // Listens says what each trigger of a column starts.
 func (b *boardPage) Listens(column *api.BoardColumn) (out []template.HTML) {
 	for _, t := range b.listening() {
 		if !slices.Contains(column.Triggers, t.Name) || !rule.Of(&t.SubscriptionSpec).AppliesIn(column.ID) {
 			continue
 		}
-		caption := b.caption(t)
-		if caption == nil {
-			caption = phrase{"The trigger ", strong(cmp.Or(t.Title, t.Name)), " applies"}
-		}
+		caption := b.captionOrName(t)
 		out = append(out, b.linkTo(t, caption).html())
 	}
 	return out
@@ -85,6 +100,14 @@ func (b *boardPage) caption(t *api.BoardTrigger) phrase {
 		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(t.BotID, t.Title, t.Name), " is paused", template.HTML(`</span>`)}
 	}
 	return styled(b.words.Rule(&t.SubscriptionSpec).Caption(cmp.Or(t.Title, t.Name)))
+}
+
+// captionOrName is caption for a line of its own.
+func (b *boardPage) captionOrName(t *api.BoardTrigger) phrase {
+	if caption := b.caption(t); caption != nil {
+		return caption
+	}
+	return phrase{"The trigger ", strong(cmp.Or(t.Title, t.Name)), " applies"}
 }
 
 // linkTo links a text to a trigger. The link's title is the trigger's sentence.

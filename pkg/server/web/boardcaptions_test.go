@@ -34,7 +34,7 @@ func TestTheBoardPromisesOnlyWhatItsRulesDo(t *testing.T) {
 		require.Contains(t, board.Body, html)
 	}
 	require.Contains(t, v.get(t, "/w/acme/triggers").Body,
-		`When a card on <b>work</b> has <span class="label">a</span> and <code>card.title == &#34;&lt;b&gt;&#34;</code> is true`)
+		`When a card on <b>work</b> has <span class="label hue10 deep">a</span> and <code>card.title == &#34;&lt;b&gt;&#34;</code> is true`)
 
 	s.do(t, token, http.MethodPost, "/subscriptions", `{"name":"fix","bot":"implementer","on":{"board":"work","command":"fix"}}`, nil)
 	v.get(t, "/w/acme/boards/work").shows(t, "In every column, /fix starts implementer. Other triggers: odd")

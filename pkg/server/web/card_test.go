@@ -221,7 +221,7 @@ func TestCardWithManyLabelsAndTriggers(t *testing.T) {
 	id := s.cardIn(t, editorPage, "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
 	v := s.as(t, trigger.RoleViewer)
 	board := v.get(t, "/w/acme/boards/issues").Body
-	require.Contains(t, board, `armed">l9</span><span class="label">l1<`)
+	require.Contains(t, board, `armed">l9</span><span class="label hue4">l1<`)
 	require.Contains(t, board, ">l7</span><span>+1<")
 	require.NotContains(t, board, ">l8<")
 	card := v.get(t, "/w/acme/cards/"+id).Body

@@ -26,7 +26,7 @@ var funcs = template.FuncMap{
 	"awaitsbase": func(e api.Effect) bool { return e.Row().AwaitsBase() },
 	"unchanged":  unchanged, "readfirst": readFirst,
 	"resultname": resultName, "cardlinks": cardLinks, "linked": func(text string) template.HTML { return linked(text).html() },
-	"asset": asset, "page": pageURL, "icon": icon, "avatar": avatar, "robot": robot, "slots": slots, "days": days,
+	"asset": asset, "page": pageURL, "icon": icon, "avatar": avatar, "label": labelTag, "robot": robot, "slots": slots, "days": days,
 	"at": at, "since": since, "took": wording.Span, "state": stateOf,
 	"dict": dict, "list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b },
 	"count": wording.Plural, "action": func(a trigger.Action) string { return wording.Actions[a].Label }, "field": field, "join": strings.Join,
@@ -81,13 +81,8 @@ func icon(name string) template.HTML {
 	return template.HTML(`<svg class="i" aria-hidden="true"><use href="#i-` + template.HTMLEscapeString(name) + `"/></svg>`) //nolint:gosec // escaped
 }
 
-// avatar draws a person, and robot a bot: five by five squares, mirrored, made of the name. So
-// no picture is loaded from elsewhere.
-func avatar(name string) template.HTML { return drawn(name, "who") }
-
-func robot(name string) template.HTML { return drawn(name, "who bot") }
-
-func drawn(name, class string) template.HTML {
+// robot draws a bot: five by five squares, mirrored, made of the name. So no picture is loaded from elsewhere.
+func robot(name string) template.HTML {
 	h := sha256.Sum256([]byte("t:" + name))
 	var d strings.Builder
 	for y := range 5 {
@@ -102,7 +97,7 @@ func drawn(name, class string) template.HTML {
 		}
 	}
 	text := template.HTMLEscapeString(name)
-	return template.HTML(`<svg class="` + class + `" viewBox="0 0 7 7" role="img" aria-label="` + text + `"><title>` + text + `</title><path d="` + d.String() + `"/></svg>`) //nolint:gosec // escaped
+	return template.HTML(`<svg class="who bot" viewBox="0 0 7 7" role="img" aria-label="` + text + `"><title>` + text + `</title><path d="` + d.String() + `"/></svg>`) //nolint:gosec // escaped
 }
 
 // at writes a time of the past or future as people say it. The script puts it into the reader's

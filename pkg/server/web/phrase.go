@@ -37,11 +37,7 @@ func (p phrase) html() template.HTML {
 		case code:
 			b.WriteString("<code>" + esc(tracker.Clip(string(part), 100)) + "</code>")
 		case label:
-			class := "label"
-			if part.armed {
-				class += " armed"
-			}
-			b.WriteString(`<span class="` + class + `">` + esc(part.text) + "</span>")
+			b.WriteString(string(labelTag(part.text, part.armed)))
 		default:
 			b.WriteString(isolateQuoted(esc(fmt.Sprint(part))))
 		}

@@ -20,7 +20,7 @@ func TestTriggersOfOneBotAreNamed(t *testing.T) {
 	}
 	s.do(t, token, http.MethodPost, "/subscriptions", `{"name":"back","bot":"implementer","mode":"promote","on":{"board":"issues","kinds":["run.succeeded"]}}`, nil)
 	v := s.as(t, trigger.RoleEditor)
-	v.get(t, "/w/acme/boards/issues").shows(t, "one starts implementer, three starts implementer and two starts implementer")
+	v.get(t, "/w/acme/boards/issues").shows(t, "3 triggers apply in every column one starts implementer three starts implementer two starts implementer")
 	v.get(t, "/w/acme/triggers").shows(t, "two When a card on issues is edited")
 	card := v.get(t, "/w/acme/cards/"+s.cardIn(t, token, "One", "todo")).Body
 	for _, name := range []string{"one", "two", "three"} {
