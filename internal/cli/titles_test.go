@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 )
 
 func TestTriggerTitleAndFile(t *testing.T) {
@@ -28,4 +30,19 @@ func TestTriggerTitleAndFile(t *testing.T) {
 	require.Contains(t, run("apply", "-f", file), "nothing to change")
 	require.Contains(t, run("triggers", "edit", "bill", "--title", "Bills"), reverted)
 	require.Contains(t, run("triggers", "disable", "bill"), reverted)
+}
+
+func TestATitleLeadsToTheName(t *testing.T) {
+	t.Parallel()
+	s := newPullServer(t)
+	s.expect(t, "triggers create --title 'Assign bugs' --label bug --do assign=mona", 0, "trigger assign-bugs created")
+	s.ok(t, "triggers", "edit", "fix", "--title", "Sent back")
+	s.ok(t, "cards", "create", "Slow")
+	for _, line := range []string{
+		"triggers pause 'Sent back'", "triggers show sent-back", "triggers undo 'sent back' --since 1h --yes", "triggers dry-run 'Sent back'",
+		"triggers log 'Sent back'", "triggers explain work-1 --trigger 'Sent back'", "launches ls --trigger 'Sent back'",
+	} {
+		s.expect(t, line, exit.Missing, `Did you mean fix\?`)
+	}
+	s.expect(t, "triggers pause 'No such rule'", exit.Missing, "lists names and titles\n$")
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // disabledFlag is for what is made but not enabled.
@@ -76,6 +77,12 @@ type newSubscriptionFlags struct {
 }
 
 func (f *newSubscriptionFlags) Set(body output.Item) error {
+	title := body.Str("title")
+	if f.Title != nil {
+		title = *f.Title
+	}
+	name := tracker.NameFor(title)
+	output.Given(body, "name", name, body["name"] == nil && name != "")
 	f.disabledFlag.Set(body)
 	return f.subscriptionFlags.Set(body)
 }

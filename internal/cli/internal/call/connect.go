@@ -90,8 +90,8 @@ func (c *APIFlags) With(ctx context.Context, std output.Streams, f func(*APIClie
 	return c.runRefusal(err)
 }
 
-// closest returns the name of what is there that is most like a name that is not; "" if none
-// is.
+// closest returns the name of what is there whose name or title is most like a name that is
+// not; "" if none is.
 func (a *APIClient) closest(ctx context.Context, gone *MissingError) (name string) {
 	page, err := a.Pages(ctx, gone.List, nil, 1000)
 	if err != nil {
@@ -103,7 +103,11 @@ func (a *APIClient) closest(ctx context.Context, gone *MissingError) (name strin
 		if err != nil {
 			return ""
 		}
-		if d := spelling.Distance(gone.Name, i.Str("name")); d <= best {
+		d := spelling.Distance(gone.Name, i.Str("name"))
+		if title := i.Str("title"); title != "" {
+			d = min(d, spelling.Distance(tracker.Fold(gone.Name), tracker.Fold(title)))
+		}
+		if d <= best {
 			name, best = i.Str("name"), d-1
 		}
 	}

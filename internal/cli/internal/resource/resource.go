@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -37,11 +38,23 @@ type Kind interface{ resource() *Resource }
 
 // Missing explains a "not found" and says how to list what exists.
 func (r *Resource) Missing(err error, tenant, id string) error {
+	if r.mayBeTitle(err, id) {
+		what := fmt.Sprintf("%q is not a trigger's name: `triggerd triggers ls --tenant %s` lists names and titles", id, tenant)
+		err = &call.MissingError{What: what}
+	}
 	err = call.Missing(err, "there is no %s %s of tenant %s: `triggerd %s ls --tenant %s` lists them", r.one, id, tenant, r.command, tenant)
 	if gone, ok := errors.AsType[*call.MissingError](err); ok {
 		gone.Name, gone.List = id, call.TenantPath(tenant, r.path)
 	}
 	return err
+}
+
+// mayBeTitle reports whether the API has rejected the form of what was given as a trigger's name.
+func (r *Resource) mayBeTitle(err error, given string) bool {
+	if r != &SubscriptionResource || tracker.ValidName(tracker.NameOf(given)) {
+		return false
+	}
+	return call.RejectsField(err, "path.name", "query.subscription", "body.filter.subscription")
 }
 
 // UnknownName says of a refused filter which of its names does not exist. Other errors stay.
@@ -52,6 +65,9 @@ func UnknownName(ctx context.Context, a *call.APIClient, err error, tenant strin
 	for r, name := range names {
 		if name == "" {
 			continue
+		}
+		if r.mayBeTitle(err, name) {
+			return r.Missing(err, tenant, name)
 		}
 		if _, gone := a.Get(ctx, call.TenantPath(tenant, r.path, name), nil, nil); call.IsStatus(gone, http.StatusNotFound) {
 			return r.Missing(gone, tenant, name)
@@ -181,11 +197,11 @@ func (c *CreateCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error 
 	if c.Name != "" {
 		body["name"] = c.Name
 	}
-	if body["name"] == nil {
-		return errors.New("pass a name, or a --file with one")
-	}
 	if err := P(&c.Flags).Set(body); err != nil {
 		return err
+	}
+	if body["name"] == nil {
+		return errors.New("pass a name, or a --file with one")
 	}
 	addColumnIDs(body, nil)
 	return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
