@@ -171,6 +171,9 @@ func runContext(ctx context.Context, args []string, std output.Streams) int {
 		if command != nil { // kong's name for it includes the aliases
 			text = strings.Replace(text, command.Path(), commandNames(command), 1)
 		}
+		if guessHint(command, args) != "" { // kong's own suggestion goes by the spelling
+			text, _, _ = strings.Cut(text, ", did you mean")
+		}
 		fmt.Fprintf(std.Err, "triggerd: %s\n%s\n", text, usageHint(command, args))
 		return exit.Usage
 	}

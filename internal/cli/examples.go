@@ -50,6 +50,7 @@ launches rerun 12/ship
 launches stop work-7
 launches resolve 12/ship --confirmed
 triggers create ship --bot coder --board work --to ready --label ship-it
+triggers create --title 'Assign bugs' --label bug --do assign=mona
 triggers create standup --bot reporter --schedule '0 9 * * 1-5' --zone Europe/Berlin
 triggers explain work-7
 triggers run ship --card work-7
@@ -119,10 +120,13 @@ func examplesOf(command *kong.Node) (found []string) {
 
 // usageHint says how to use a command, after a mistake in its arguments. command is nil for the program itself.
 func usageHint(command *kong.Node, args []string) string {
-	if command == nil {
-		return "Run `triggerd --help` for usage."
+	hint := guessHint(command, args)
+	if hint != "" {
+		hint += "\n"
 	}
-	var hint string
+	if command == nil {
+		return hint + "Run `triggerd --help` for usage."
+	}
 	var names []string
 	for _, child := range command.Children {
 		if !child.Hidden {
@@ -133,9 +137,10 @@ func usageHint(command *kong.Node, args []string) string {
 	json := slices.Index(args, "--json")
 	switch {
 	case names != nil:
-		hint = "Its commands are: " + strings.Join(names, ", ") + ".\n"
+		hint += "Its commands are: " + strings.Join(names, ", ") + ".\n"
+	case hint != "":
 	case json >= 0 && json < len(args)-1 && !strings.HasPrefix(args[json+1], "-") && input.FlagNamed(command, "json") != nil:
-		hint = "--json prints all fields; to select some, pipe the output to jq.\n"
+		hint = fieldsHint + "\n"
 	case found != nil:
 		hint = "For example: " + found[0] + "\n"
 	}

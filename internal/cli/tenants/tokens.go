@@ -199,9 +199,6 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 	}
 	query := url.Values{"person": {c.Person}, "object": {c.Object}, "since": {c.Since}, "until": {c.Until}}
 	maps.DeleteFunc(query, func(_ string, v []string) bool { return v[0] == "" }) // older servers know no filters
-	if len(query) > 0 && c.Tenant == "" && !c.Fleet {
-		std.Note("(in the log of tokens, tenants and the fleet; --tenant searches a tenant's log)")
-	}
 	if len(query) > 0 && c.Tenant != "" && !c.Fleet {
 		std.Note("(in the log of %s; an admin's apply may be in that of --fleet)", c.Tenant)
 	}
@@ -209,6 +206,10 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 		query.Set("steps", "true")
 	}
 	return c.With(ctx, std, func(a *call.APIClient) error {
+		if c.Tenant == "" && !c.Fleet {
+			only, _ := a.OnlyTenant(ctx) // without one, the note has a placeholder
+			a.Note("(in the log of tokens, tenants and the fleet; for a tenant's edits, retries, undos and deletions, pass --tenant %s)", cmp.Or(only, "ID"))
+		}
 		if !c.Steps && c.ForPeople() && groupsAudit(ctx, a, path) {
 			query.Set("steps", "false")
 		}
