@@ -237,8 +237,8 @@ func TestFullFile(t *testing.T) {
 		"+ board issues\n"+
 		"+ bot implementer\n"+
 		"+ connection github  POST /v1/tenants/acme/hooks/github\n"+
-		"+ trigger implement: for events after 0\n"+
-		"+ trigger celebrate: for events after 0\n"+
+		"+ trigger implement: active from now on\n"+
+		"+ trigger celebrate: active from now on\n"+
 		"6 created, 0 updated, 0 unchanged\n", r.String())
 	var w strings.Builder
 	n, err := r.WriteTo(&w)

@@ -324,15 +324,10 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 // enable lets a subscription or a projection look at events from now on (T7, new
 // triggers).
 func (t *tenantPlan) enable(ctx context.Context, s *config.Switch, c *Change) error {
-	from := *s.ActiveFromSeq
 	if err := s.Enable(ctx, t.Store, t.spec.ID); err != nil {
 		return err
 	}
-	detail := fmt.Sprintf("for events after %d", *s.ActiveFromSeq)
-	if c.Action != Created {
-		detail = fmt.Sprintf("for events after %d → %d", from, *s.ActiveFromSeq)
-	}
-	c.Details = append(c.Details, detail)
+	c.Details = append(c.Details, "active from now on")
 	return nil
 }
 

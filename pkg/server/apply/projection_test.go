@@ -57,7 +57,7 @@ func TestProjections(t *testing.T) {
 	require.Equal(t, map[string]string{"done": "shipped", "open": "next"}, p.Columns)
 	require.False(t, p.Disabled)
 	require.False(t, b.projection(t, "plan-back").Disabled, "the default")
-	require.Equal(t, "+ projection plan: for events after 0", line(t, r, "projection", "plan").String())
+	require.Equal(t, "+ projection plan: active from now on", line(t, r, "projection", "plan").String())
 	require.False(t, b.mustApply(t, projections).Changed())
 	require.EqualValues(t, 1, b.projection(t, "plan").Revision)
 

@@ -72,6 +72,9 @@ func (c Change) then(later Change) Change {
 	return later
 }
 
+// timesShown is how many of a schedule's next times a line has. Two show the interval.
+const timesShown = 2
+
 var signs = map[string]string{Created: "+", Updated: "~", Unchanged: "="}
 
 // String is one line, without the tenant: "~ bot implementer: url: changed". A hook's ends
@@ -88,7 +91,7 @@ func (c Change) String() string {
 		b.WriteString("  POST " + c.hookPath())
 	}
 	if len(c.Next) > 0 {
-		b.WriteString("  next: " + config.ShowTimes(c.Next))
+		b.WriteString("  next: " + config.ShowTimes(c.Next[:min(len(c.Next), timesShown)]))
 	}
 	return b.String()
 }

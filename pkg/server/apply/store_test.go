@@ -144,7 +144,7 @@ func TestT7_ActiveFromSeqIsReadBeforeEnabling(t *testing.T) {
 	require.Equal(t, before, s.ActiveFromSeq, "the seq as it was before the enabling write")
 	require.Less(t, s.ActiveFromSeq, between)
 	require.Less(t, s.ActiveFromSeq, atSave)
-	require.Equal(t, []string{"for events after 1"}, line(t, r, "subscription", "sub").Details)
+	require.Equal(t, []string{"active from now on"}, line(t, r, "subscription", "sub").Details)
 	seen := slices.DeleteFunc(w.calls(""), func(c string) bool { return strings.HasPrefix(c, "TenantSave") || strings.HasPrefix(c, "BotSave") })
 	require.Equal(t, []string{"SubscriptionList", "HeadLift", "SubscriptionSave " + s.ID}, seen,
 		"one write, conditional on what was read before the head was")
@@ -170,7 +170,7 @@ func TestT7_ActiveFromSeqIsReadBeforeEnabling(t *testing.T) {
 	t.Log("enabling again moves it")
 	r = b.mustApply(t, edited)
 	require.Equal(t, latest, b.subscription(t, "sub").ActiveFromSeq)
-	require.Equal(t, []string{"disabled: true → false", "rank: 4 → 3", "for events after 1 → 4"}, line(t, r, "subscription", "sub").Details)
+	require.Equal(t, []string{"disabled: true → false", "rank: 4 → 3", "active from now on"}, line(t, r, "subscription", "sub").Details)
 
 	t.Log("what is created disabled has none")
 	b.mustApply(t, strings.ReplaceAll(off, "name: sub,", "name: sub2,"))
