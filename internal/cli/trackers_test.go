@@ -42,3 +42,11 @@ func TestGitHubConnectAsksForPayloads(t *testing.T) {
 	srv.Close()
 	require.True(t, sent.Payload, r)
 }
+
+func TestConnectExplainsADeniedAddress(t *testing.T) {
+	t.Setenv("GITEA_TOKEN", "of-a-test")
+	gitea := httptest.NewServer(http.NotFoundHandler())
+	defer gitea.Close()
+	newPullServer(t).expect(t, "connect gitea "+gitea.URL+"/octo/hello", exit.Failed,
+		"^triggerd: The server may not connect to "+gitea.URL+".*--bot-networks.* for a tracker on the same machine\n$")
+}

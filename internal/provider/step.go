@@ -84,10 +84,16 @@ func Rejected(hook *trigger.Hook, name string, err error, text, do, link string)
 	switch {
 	case !ok:
 		return Step{Name: name, State: Failed, Text: "This could not be checked: " + err.Error(), Do: "Retry"}
+	case errors.Is(err, trigger.ErrAddressDenied):
+		return Step{
+			Name: name, State: Failed, Code: CodeOf(err),
+			Text: "The server may not connect to " + hook.ServerURL() + ", because that address is private or the server's own",
+			Do:   "To allow its network, restart `triggerd serve` with --bot-networks (TRIGGERD_BOT_NETWORKS), such as 127.0.0.0/8 for a tracker on the same machine",
+		}
 	case failure.Busy:
 		return Step{Name: name, State: Waits, Text: hook.Title() + " is rate limiting this token", Do: fmt.Sprintf("Retry in %s", max(failure.RetryAfter, time.Second).Round(time.Second))}
 	case !failure.Permanent:
-		return Step{Name: name, State: Failed, Text: failure.Message, Do: "Retry. Can this server reach " + hook.ServerURL() + "?", Code: CodeOf(err)}
+		return Step{Name: name, State: Failed, Text: failure.Message, Do: "Retry. Can this server reach " + hook.ServerURL() + "?"}
 	case failure.Said != "":
 		text += ". It says: “" + failure.Said + "”"
 	}

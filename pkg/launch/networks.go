@@ -14,7 +14,7 @@ var Loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustPa
 
 // errNetwork refuses an address before connecting. So the error does not reveal whether
 // a port is open.
-var errNetwork = errors.New("the address is not public or is this host's own: `triggerd serve` needs --bot-networks (TRIGGERD_BOT_NETWORKS) for it, such as 127.0.0.0/8 for bots on the same machine")
+var errNetwork = errors.New("the address is not public or is this host's own: `triggerd serve` needs --bot-networks (TRIGGERD_BOT_NETWORKS) for it, such as 127.0.0.0/8 for an address on the same machine")
 
 // errInterfaces refuses a public address because it could be one of this host's own.
 var errInterfaces = errors.New("the bot's address can't be checked, because this host's own addresses can't be read (with systemd, RestrictAddressFamilies must allow AF_NETLINK)")

@@ -16,7 +16,9 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // ConnectCmd is `triggerd connect`.
@@ -67,6 +69,9 @@ func (c *ConnectCmd) Run(ctx context.Context, std output.Streams) error {
 			Provider: name, Follow: c.Follow, Server: c.TrackerServer, Token: token, Board: c.Board, Columns: c.Column, StatusLabels: c.StatusLabels, Address: c.Server,
 			Payload: c.Payload, PullRequests: c.PullRequests,
 		}, &made)
+		if rejected, ok := errors.AsType[*client.Error](err); ok && len(rejected.Fields) == 1 && client.HasCode(err, tracker.CodeAddressDenied) {
+			return errors.New(rejected.Fields[0].Message)
+		}
 		if err != nil {
 			return call.NoTenant(c.Tenant, err)
 		}

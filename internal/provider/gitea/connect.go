@@ -56,7 +56,9 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 		return provider.Rejected(c.Hook, "token", err, c.Hook.Title()+" does not accept the token", "Create "+Gitea.Guide().Token+", and connect again", tokens)
 	case err != nil && !hasStatus(err, http.StatusNotFound, http.StatusMovedPermanently, http.StatusTemporaryRedirect):
 		step := provider.Rejected(c.Hook, "repositories", err, "", "Check the server's URL", "")
-		step.Text = err.Error()
+		if step.Code == "" {
+			step.Text = err.Error()
+		}
 		return step
 	case err != nil:
 		if name, _ := c.Renamed(ctx, repo); name != "" {

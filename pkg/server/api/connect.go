@@ -197,7 +197,11 @@ func (a *API) tryTracker(ctx context.Context, p provider.Translator, spec *trigg
 	for _, s := range client.Connect(ctx, provider.Setup{}) {
 		field := map[string]string{"token": "token", "repositories": "follow"}[s.Name]
 		if s.State == provider.Failed && field != "" {
-			return nil, &tracker.FieldError{Field: field, Want: "does not work: " + strings.TrimSuffix(s.Text+". "+s.Do, ". "), Code: s.Code}
+			want := strings.TrimSuffix(s.Text+". "+s.Do, ". ")
+			if s.Code != tracker.CodeAddressDenied { // that is the server's setting, and no fault of the field
+				want = "does not work: " + want
+			}
+			return nil, &tracker.FieldError{Field: field, Want: want, Code: s.Code}
 		}
 	}
 	statuses, err := client.Statuses(ctx)
