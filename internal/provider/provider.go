@@ -248,6 +248,8 @@ type Page struct {
 	Cursor string
 	// More is set if the next page can be read at once.
 	More bool
+	// Remaining is about how many issues the later pages have; 0 if the tracker does not say.
+	Remaining int
 }
 
 // Writer changes issues. Each call may be repeated.

@@ -82,8 +82,10 @@ func (k *Check) addImport(now time.Time, f *trigger.HookFollow, webhooks bool) {
 		k.Add("import", provider.Waits, "The import of the issues starts soon", "", "")
 	case f.Problem != "":
 		k.Add("import", provider.Failed, f.Problem, "", "")
+	case f.Import.EndedAt.IsZero() && f.Import.Total <= f.Import.Done:
+		k.Add("import", provider.Waits, wording.Plural(f.Import.Done, "issue")+" imported so far", "", "")
 	case f.Import.EndedAt.IsZero():
-		k.Add("import", provider.Waits, fmt.Sprintf("%d of about %d issues are imported", f.Import.Done, max(f.Import.Total, f.Import.Done)), "", "")
+		k.Add("import", provider.Waits, fmt.Sprintf("%d of about %d issues are imported", f.Import.Done, f.Import.Total), "", "")
 	default:
 		text, do := "No issues to import", ""
 		if f.Import.Done > 0 {

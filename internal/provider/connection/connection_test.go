@@ -2,6 +2,7 @@ package connection
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -41,5 +42,14 @@ func TestWhichAddressesATrackerReaches(t *testing.T) {
 		{enterprise, "", false, false},
 	} {
 		require.Equal(t, c.want, Reaches(c.server, c.address, c.public), c)
+	}
+}
+
+func TestAnImportNamesOnlyAKnownTotal(t *testing.T) {
+	t.Parallel()
+	for total, want := range map[int]string{0: "20 issues imported so far", 20: "20 issues imported so far", 500: "20 of about 500 issues are imported"} {
+		var k Check
+		k.addImport(time.Now(), &trigger.HookFollow{Import: trigger.HookImport{BeganAt: time.Now(), Done: 20, Total: total}}, false)
+		require.Equal(t, want, k.steps[0].Text)
 	}
 }

@@ -89,6 +89,7 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 		}
 	}
 	at, out.More = at.next(q, resp, len(issues))
+	out.Remaining = max(0, at.Total-at.Pages*at.Size)
 	text, err := json.Marshal(at)
 	out.Cursor = string(text)
 	return out, err

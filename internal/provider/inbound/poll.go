@@ -189,6 +189,9 @@ func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.Hook
 			return err
 		}
 		cursor.Cursor = page.Cursor
+		if importsLast(t.Follow, cursor) {
+			t.Follow.Import.Total = t.Follow.Import.Done + page.Remaining
+		}
 		if !page.More {
 			cursor.Imported = true
 			cursor.ReadAt = asked
@@ -201,6 +204,12 @@ func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.Hook
 			return err
 		}
 	}
+}
+
+// importsLast reports whether only the cursor's repository is left to import. Until then, the import's size is unknown.
+func importsLast(follow *trigger.HookFollow, cursor *trigger.HookCursor) bool {
+	waits := func(c trigger.HookCursor) bool { return !c.Imported && c.Repository != cursor.Repository }
+	return !cursor.Imported && !slices.ContainsFunc(follow.Cursors, waits)
 }
 
 func (h *Handler) applyPage(ctx context.Context, t *Turn, page *provider.Page, asked time.Time, importing bool) error {
