@@ -45,9 +45,11 @@ func TestTheMenuOfVariablesMentionsEachAssignee(t *testing.T) {
 	s.card(t, "Checkout is down")
 	s.create(t, "cards/support-1/assignees", `{"add": ["coder", "dev"]}`)
 	p := s.open(t, "/w/home/triggers/new?board=support")
+	p.Look(browser.Look{Name: "laptop", Width: 1280, Height: 720})
 	whenUrgent(p, "comment")
 	for _, typed := range []string{"Hello @", "Look, "} {
 		p.Fill("Comment", typed)
+		p.Eval(`document.querySelector('[name="do.comment"]').scrollIntoView({ block: 'center' })`)
 		p.Click("button", "Insert a variable into Comment")
 		p.Eval(`const comment = document.querySelector('[name="do.comment"]')
 			comment.setAttribute('data-stale', '')
