@@ -39,7 +39,7 @@ func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
 	if retired.Is(card) {
 		return false, nil
 	}
-	if !m.MayHold(card) || !m.inImpliedState(card) || trigger.IdleAt(card, m.sub.Idle).After(e.At) {
+	if !m.MayHold(card) || !m.inImpliedState(card) || !m.isQuiet(card, e.At) {
 		return false, nil
 	}
 	holds, _, err := m.StillHolds(&trigger.Effect{Event: *e}, card)
@@ -68,8 +68,8 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	m.describeState(&v, f, m.boards)
 	m.WithFiles(card).describeWhen(&v, f)
 	if idle := m.sub.Idle; idle != "" {
-		active := "activity at " + card.LastActive().UTC().Format(time.RFC3339)
-		v.add("idle", !trigger.IdleAt(card, idle).After(e.At), "no activity for "+idle, active, "it has had activity within "+idle+" of that time")
+		active := "activity at " + m.quietSince(card).UTC().Format(time.RFC3339)
+		v.add("idle", m.isQuiet(card, e.At), "no activity for "+idle, active, "it has had activity within "+idle+" of that time")
 	}
 	v.Summary = v.summary(true)
 	return v
