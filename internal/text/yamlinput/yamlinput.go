@@ -37,12 +37,9 @@ type Error struct {
 // too deep or has a syntax error. The caller still has to validate the values.
 func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, []Error) {
 	data = fromJSON(UTF8(data))
-	docs, err := decode(data)
-	if deep, ok := errors.AsType[*nesting.LineError](err); ok {
-		return nil, []Error{{Line: deep.Line, Message: deep.Error()}}
-	}
-	if err != nil {
-		return nil, []Error{syntaxError(data, err)}
+	docs, fault := parse(data, AliasMessage)
+	if fault != nil {
+		return nil, []Error{*fault}
 	}
 	if len(docs) == 0 {
 		return nil, nil
@@ -120,7 +117,7 @@ var (
 // names the line before the beginning of the block, often far from the fault,
 // or none. The fault is on the first line that makes the error what it is: all
 // shorter beginnings of the file are read otherwise.
-func syntaxError(data []byte, err error) Error {
+func syntaxError(data []byte, err error, unknownAlias string) Error {
 	lines := bytes.SplitAfter(data, []byte("\n"))
 	at := sort.Search(len(lines)-1, func(i int) bool {
 		_, shorter := decode(bytes.Join(lines[:i+1], nil))
@@ -132,7 +129,7 @@ func syntaxError(data []byte, err error) Error {
 	case strings.Contains(msg, "unknown anchor"):
 		// The one message that repeats a value, which could be a secret that
 		// begins with an asterisk.
-		msg = AliasMessage
+		msg = unknownAlias
 	case tabIndent.Match(lines[at]):
 		msg = "not YAML: the line is indented with a tab: use spaces"
 	case bytes.HasPrefix(bytes.TrimSpace(lines[at]), []byte("```")):

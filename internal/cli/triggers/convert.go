@@ -1,0 +1,79 @@
+package triggers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"path"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/convert"
+	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// ConvertCmd is `triggerd convert`.
+type ConvertCmd struct {
+	Paths      []string `arg:"" optional:"" help:"A clone, a directory of workflows, workflow files or a labeler's configuration; by default the current clone."`
+	Board      string   `env:"-" help:"The board of the triggers; by default the repository's name." placeholder:"BOARD"`
+	Repository string   `env:"-" help:"The repository whose issues and pull requests the triggers change, such as octo/hello; by default that of origin." placeholder:"REPO"`
+	Closed     string   `env:"-" help:"The connection's column for closed issues." default:"done" placeholder:"COLUMN"`
+	NotPlanned string   `env:"-" help:"Its column for issues that are closed as not planned. Without it, stale issues close as completed." placeholder:"COLUMN"`
+}
+
+// Run prints the triggers, and reports on standard error. It fails if a file is broken, after converting the others.
+func (c *ConvertCmd) Run(ctx context.Context, std output.Streams) error {
+	clone, err := cloneOf(c.Paths)
+	if err != nil {
+		return err
+	}
+	target, err := c.target(ctx, clone)
+	if err != nil {
+		return exit.UsageError{Err: err}
+	}
+	files := clone.find(c.Paths)
+	if len(files) == 0 {
+		return errors.New("found no workflow in .github, .gitea or .forgejo: run the command in a clone, or name a directory or files")
+	}
+	result := convert.Files(target, files, clone.open)
+	text, err := result.YAML()
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(std.Out, text); err != nil {
+		return err
+	}
+	for _, line := range result.Report() {
+		std.Note("%s", line)
+	}
+	if result.Failed() {
+		return errors.New("the output lacks the triggers of the files with errors: fix those files, and convert again")
+	}
+	return nil
+}
+
+func (c *ConvertCmd) target(ctx context.Context, clone clone) (convert.Target, error) {
+	target := convert.Target{Closed: strings.TrimSpace(c.Closed), NotPlanned: strings.TrimSpace(c.NotPlanned)}
+	if c.Repository == "" {
+		origin, _ := git.Tree{Dir: clone.top}.Run(ctx, "config", "--get", "remote.origin.url")
+		target.Repository = git.ParseURL(origin).Repository
+	} else if named, err := address.Parse(c.Repository); err == nil {
+		target.Repository = named.Repository()
+	}
+	target.Board = cmp.Or(c.Board, tracker.NameFor(path.Base(target.Repository)))
+	switch {
+	case c.Repository == "" && !tracker.IsRepo(target.Repository):
+		return target, errors.New("the remote origin is missing, or names no repository: pass --repository, such as --repository octo/hello")
+	case !tracker.IsRepo(target.Repository):
+		return target, errors.New("--repository must name one repository, such as octo/hello")
+	case !tracker.ValidName(target.Board):
+		return target, errors.New("--board must be the name of a board, such as hello")
+	case target.Closed == "":
+		return target, errors.New("--closed must name a column")
+	}
+	return target, nil
+}

@@ -1,0 +1,109 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// triggersMax bounds the work of a conversion.
+const triggersMax = 1000
+
+// draft is a trigger. A translation sets spec's event and `if`, and converter.add completes the spec.
+type draft struct {
+	// name is any text until the draft is added.
+	name   string
+	origin string
+	spec   trigger.SubscriptionSpec
+	when   condition
+	idle   time.Duration
+	// do has plain texts, and no expressions.
+	do trigger.CardAction
+	// sweeps is set if the trigger runs on the workflow's schedule.
+	sweeps bool
+	// doubts say why the trigger is disabled.
+	doubts remarks
+}
+
+// neverFires reports whether the conditions of a draft contradict each other.
+func (d draft) neverFires() bool {
+	labels := d.spec.If
+	excluded := tracker.InFold(labels.LabelsNone)
+	allowed := func(label string) bool { return !excluded(label) }
+	lacksChoice := len(labels.LabelsAny) > 0 && !slices.ContainsFunc(labels.LabelsAny, allowed)
+	return d.when.isNever() || lacksChoice || slices.ContainsFunc(labels.LabelsAll, excluded)
+}
+
+// add completes drafts that depend on each other. It leaves out one that `apply` would reject, and disables the others.
+func (c *converter) add(s *step, drafts []draft) {
+	if len(c.names)+len(drafts) > triggersMax {
+		s.gaps.addf("A conversion writes at most %d triggers. The rest are left out.", triggersMax)
+		return
+	}
+	var valid []*draft
+	var missing remarks
+	for _, d := range drafts {
+		c.complete(&d)
+		if err := match.Validate(&trigger.Subscription{ID: d.name, SubscriptionSpec: d.spec}); err != nil {
+			s.gaps.addf("The trigger %s is left out, because it would be invalid: %v.", d.name, err)
+			missing.addf("The trigger %s is missing.", d.name)
+			continue
+		}
+		valid = append(valid, &d)
+	}
+	for _, d := range valid {
+		d.origin = cmp.Or(d.origin, s.origin())
+		d.doubts = slices.Concat(s.doubts, d.doubts, missing)
+		d.spec.Disabled = len(d.doubts) > 0
+	}
+	s.triggers = append(s.triggers, valid...)
+	c.triggers = append(c.triggers, valid...)
+}
+
+func (c *converter) complete(d *draft) {
+	const idleMax = 999 * duration.Day
+	d.name = c.uniqueName(d.name)
+	d.spec.On.BoardID = c.target.Board
+	d.spec.When = allOf(isOneOf("card.external.repo", c.target.Repository), d.when).String()
+	d.spec.Outsiders = trigger.OutsidersAllow
+	d.spec.Do = d.do.Clone()
+	for _, text := range d.spec.Do.Texts() {
+		*text = strings.ReplaceAll(*text, "${", "$${")
+	}
+	if d.idle > idleMax {
+		d.doubts.addf("The source waits %s, but idle is at most %s.", durationText(d.idle), durationText(idleMax))
+	}
+	if d.idle > 0 {
+		d.spec.Idle = durationText(min(d.idle, idleMax))
+	}
+}
+
+// uniqueName begins with the repository's name, so that the files of two repositories don't replace each other's triggers.
+func (c *converter) uniqueName(title string) string {
+	const baseMax = 58 // which leaves room for a number
+	base := tracker.NameFor(path.Base(c.target.Repository) + " " + title)
+	base = strings.TrimRight(base[:min(len(base), baseMax)], "-")
+	name := base
+	for n := 2; c.names[name]; n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+	c.names[name] = true
+	return name
+}
+
+func countDisabled(triggers []*draft) (n int) {
+	for _, d := range triggers {
+		if d.spec.Disabled {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,164 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+)
+
+// stepsMax limits the translated steps of one workflow.
+const stepsMax = 50
+
+// preparations are actions that only serve the other steps of their job.
+var preparations = []string{"actions/checkout", "actions/create-github-app-token", "step-security/harden-runner"}
+
+// itemEvents are the events about issues and pull requests.
+var itemEvents = []string{"issues", "issue_comment", "pull_request", "pull_request_target", "pull_request_review", "pull_request_review_comment"}
+
+// actionServer matches the server that Gitea and Forgejo allow before an action's name.
+var actionServer = lazyregexp.MustCompile(`^https?://[^/]+/`)
+
+func (c *converter) convertWorkflow(src *source) {
+	src.Err = c.findSteps(src)
+	if src.Err != nil {
+		src.steps = nil
+		return
+	}
+	for _, name := range itemEvents {
+		if event(src.root, name) != nil {
+			src.events = append(src.events, name)
+		}
+	}
+	for _, s := range src.steps {
+		s.checkSurroundings()
+		switch s.action {
+		case staleAction:
+			c.convertStale(s)
+		case lockAction:
+			c.convertLock(s)
+		case labelerAction:
+			c.convertLabeler(s)
+		}
+	}
+}
+
+func (c *converter) findSteps(src *source) error {
+	if src.root.isEmpty() {
+		return nil
+	}
+	jobs := src.root.get("jobs")
+	if !jobs.isMapping() {
+		return cmp.Or(jobs, src.root).errorf("a workflow must have a mapping of jobs")
+	}
+	for _, job := range jobs.fields() {
+		if job.get("uses") != nil {
+			src.otherSteps = append(src.otherSteps, describeStep(job))
+			continue
+		}
+		if !job.get("steps").isList() {
+			return job.errorf("the job %s must have a list of steps", quoted(job.key))
+		}
+		for _, item := range job.get("steps").items() {
+			if err := c.readStep(src, job, item); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// stepKeys are the keys of a step that uses an action. Any other is probably an input with the wrong indentation.
+var stepKeys = []string{"id", "name", "if", "uses", "with", "env", "continue-on-error", "timeout-minutes"}
+
+func (c *converter) readStep(src *source, job, item *node) error {
+	if !item.isMapping() {
+		return item.errorf("a step must be a mapping")
+	}
+	uses := item.get("uses")
+	name, ref, _ := strings.Cut(strings.ToLower(strings.TrimSpace(uses.text())), "@")
+	name = actionServer.ReplaceAllString(name, "")
+	i := slices.IndexFunc(actions, func(a *action) bool { return a.name == name })
+	switch {
+	case slices.Contains(preparations, name):
+		return nil
+	case i < 0:
+		src.otherSteps = append(src.otherSteps, describeStep(item))
+		return nil
+	case len(src.steps) == stepsMax:
+		return item.errorf("too large: at most %d steps of a workflow are converted", stepsMax)
+	}
+	for _, field := range item.fields() {
+		if !slices.Contains(stepKeys, field.key) {
+			return field.errorf("a step has no key %s: indent an input below with", quoted(field.key))
+		}
+	}
+	s := newStep(actions[i], src.Path, ref, cmp.Or(uses.comment, item.comment))
+	s.yaml = item
+	s.job = job
+	s.workflow = src.root
+	src.steps = append(src.steps, s)
+
+	known := factsOf(c.target.Repository)
+	if !job.mentions("GITHUB_ENV") { // through which a script can replace a variable
+		known = known.withEnv(src.root.get("env"), job.get("env"))
+	}
+	return s.takeInputs(known.withEnv(item.get("env")))
+}
+
+func describeStep(item *node) string {
+	name := cmp.Or(item.get("uses").text(), item.get("name").text(), "run")
+	return fmt.Sprintf("%s (line %d)", quoted(name), item.line)
+}
+
+// event returns the entry of a workflow's `on` for an event; nil if the workflow doesn't react to it.
+func event(workflow *node, name string) *node {
+	on := workflow.get("on")
+	for _, item := range on.items() {
+		if item.text() == name {
+			return item
+		}
+	}
+	return on.get(name)
+}
+
+// checkSurroundings reports what the translation assumes about the version, and how the step depends on others.
+func (s *step) checkSurroundings() {
+	switch newest := s.action.newest; {
+	case s.assumed:
+		s.notes.addf("The step names no version, so the newest is assumed: %s.", s.version)
+	case s.version[0] > newest[0]:
+		s.notes.addf("The newest known version is %s, whose behavior is assumed.", newest)
+	}
+	if !s.job.get("needs").isEmpty() {
+		s.doubts.addf("The job needs other jobs, and runs only if those succeed.")
+	}
+	if id := s.yaml.get("id").text(); id != "" && s.job.mentions("steps."+id+".outputs") {
+		s.gaps.addf("The workflow uses the step's outputs.")
+	}
+}
+
+// checkIfs disables a step's triggers unless its job's `if` and its own certainly hold for an event.
+func (c *converter) checkIfs(s *step, eventName string) {
+	known := factsOf(c.target.Repository)
+	known["github.event_name"] = eventName
+	for _, test := range []*node{s.job.get("if"), s.yaml.get("if")} {
+		switch result := known.decide(test.text()); {
+		case test.isEmpty(), result.isAlways():
+		case result.isNever():
+			s.doubts.addf("if: %s is false for the event %s in %s.", quoted(test.text()), eventName, c.target.Repository)
+		default:
+			s.doubts.addf("if: %s is not translated.", quoted(test.text()))
+		}
+	}
+}
+
+// checkPermission reports a subject that the step covers, but that the workflow's token may not change.
+func (s *step) checkPermission(about subject) {
+	permissions := cmp.Or(s.job.get("permissions"), s.workflow.get("permissions"))
+	if permissions.isMapping() && permissions.get(about.scope).text() != "write" {
+		s.notes.addf("The step covers %[1]s, but its job lacks the permission %[2]s: write. The triggers do change %[1]s.", about.plural, about.scope)
+	}
+}
