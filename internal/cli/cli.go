@@ -53,6 +53,7 @@ type cli struct {
 	Whoami      tenants.WhoamiCmd          `cmd:"" group:"start" help:"Show your name, role and server."`
 	GitHub      connections.GitHubCmd      `cmd:"" name:"github" group:"start" help:"Connect GitHub, so that issues become cards, and check the connection."`
 	Connect     connections.ConnectCmd     `cmd:"" group:"start" help:"Connect another tracker, such as Gitea."`
+	Convert     triggers.ConvertCmd        `cmd:"" group:"start" help:"Print triggers that replace the stale, labeler and lock steps of your workflows."`
 	Connections connections.ConnectionsCmd `cmd:"" group:"start" help:"Manage connections to trackers, and hooks for custom events."`
 	Boards      triggers.BoardsCmd         `cmd:"" group:"start" help:"Manage boards."`
 	Bots        bots.BotsCmd               `cmd:"" group:"start" help:"Manage bots and their secrets, or act as one."`

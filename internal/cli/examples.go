@@ -15,6 +15,8 @@ init
 apply triggers.yaml
 apply triggers.yaml --dry-run
 export > triggers.yaml
+convert --board hello > housekeeping.yaml
+convert .github/labeler.yml --repository octo/hello
 serve --listen 127.0.0.1:8080 --apply triggers.yaml
 status
 status --json
