@@ -39,6 +39,8 @@ type Server struct {
 	all    map[string]string // by login, tokens with all scopes
 	// siteAdmin creates an administrator of a real Gitea, and returns the login.
 	siteAdmin func() string
+	// database is the SQLite file of a real Gitea.
+	database string
 
 	intercept *atomic.Pointer[Interceptor] // nil for Gitea
 	handler   http.Handler                 // nil for Gitea

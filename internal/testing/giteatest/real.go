@@ -127,6 +127,7 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 		require.NoError(tb, json.Unmarshal(text, &token))
 		return token.SHA1
 	})
+	s.database = filepath.Join(home, "data", "gitea.db")
 	s.siteAdmin = sync.OnceValue(func() string {
 		require.NoError(tb, command("admin", "user", "create", "--admin", "--username", "site", "--password", password, "--email", "site@example.com", "--must-change-password=false").Run())
 		return "site"
