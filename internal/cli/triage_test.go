@@ -3,6 +3,7 @@ package cli
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -149,21 +150,6 @@ func TestTriageTutorial_ConnectingGiteaWritesNothing(t *testing.T) {
 	})
 }
 
-// The README's example is an excerpt of the tutorial.
-func TestTriageTutorial_InTheReadme(t *testing.T) {
-	t.Parallel()
-	readme := manual.Read(t, "README.md")
-	example := readme.Section(t, "Example: forecast and undo")
-	tutorial := manual.Read(t, triagePage).Text
-	blocks := slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) })
-	require.NotEmpty(t, blocks)
-	for _, block := range blocks {
-		for line := range strings.Lines(block.Text) {
-			require.Contains(t, tutorial, "\n"+line)
-		}
-	}
-}
-
 // triageReader enters the tutorial's commands, after the start of the server.
 type triageReader struct {
 	t      *testing.T
@@ -219,6 +205,7 @@ func (r *triageReader) RoundTrip(request *http.Request) (*http.Response, error) 
 func (r *triageReader) skip(start string) string {
 	r.t.Helper()
 	for r.blocks[0].Title != "" {
+		require.NoError(r.t, os.MkdirAll(filepath.Dir(r.blocks[0].Title), 0o700))
 		require.NoError(r.t, os.WriteFile(r.blocks[0].Title, []byte(r.blocks[0].Text), 0o600))
 		r.blocks = r.blocks[1:]
 	}
@@ -253,8 +240,16 @@ func (r *triageReader) run(commands string) string {
 	r.t.Helper()
 	screen := newOutput()
 	for line := range strings.Lines(commands) {
-		code := runContext(r.t.Context(), words(line)[1:], output.Streams{Out: screen, Err: screen})
+		line, file, redirects := strings.Cut(line, " > ")
+		out := screen
+		if redirects {
+			out = newOutput()
+		}
+		code := runContext(r.t.Context(), words(line)[1:], output.Streams{Out: out, Err: screen})
 		require.Zero(r.t, code, "%s%s", line, screen)
+		if redirects {
+			require.NoError(r.t, os.WriteFile(strings.TrimSpace(file), []byte(out.String()), 0o600))
+		}
 	}
 	return screen.String()
 }

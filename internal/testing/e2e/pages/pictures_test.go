@@ -27,7 +27,7 @@ func keepPicture(t *testing.T, p *browser.Page, name string) {
 func TestPicturesOfTheReadme(t *testing.T) {
 	t.Parallel()
 	s := startSupport(t)
-	file := api.ApplyBody{File: manual.Read(t, "README.md").Blocks[0].Text}
+	file := api.ApplyBody{File: manual.Example(t, "README.md", "name: urgent")}
 	require.NoError(t, s.api(t).Post(t.Context(), client.Path("tenants", "home", "apply"), file, nil))
 	s.card(t, "Refunds are sent twice", "urgent")
 	s.card(t, "Checkout is down", "urgent")
