@@ -24,6 +24,8 @@ type edit struct {
 	reverted map[int64]bool
 	// offset has the values that need no edit, because the selected changes add up to nothing.
 	offset map[int64][]key
+	// namesPulls is set if a reverted change had the right to close or reopen a pull request.
+	namesPulls bool
 }
 
 func newEdit(card *tracker.Card, l ledger, on *tracker.Board, selected selection) edit {
@@ -41,6 +43,7 @@ func newEdit(card *tracker.Card, l ledger, on *tracker.Board, selected selection
 		}
 		for _, c := range own {
 			e.reverted[c.event.CardRev] = true
+			e.namesPulls = e.namesPulls || c.event.NamesPulls
 			if k.same(own[0].was, own[len(own)-1].is) {
 				e.offset[c.event.CardRev] = append(e.offset[c.event.CardRev], k)
 			}
@@ -56,6 +59,7 @@ func (e *edit) write(before *tracker.Card, u *Undo) (*tracker.Card, *tracker.Boa
 	}
 	event := tracker.EventOfChange(tracker.KindOfChange(before, e.card), before, e.card)
 	event.Actor = u.By
+	event.NamesPulls = e.namesPulls
 	revs := slices.Sorted(maps.Keys(e.reverted))
 	for _, rev := range revs[max(0, len(revs)-revertsMax):] {
 		event.Reverts = append(event.Reverts, tracker.Reverted{Rev: rev, Partly: len(e.left[rev]) > 0})
