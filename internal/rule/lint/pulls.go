@@ -56,7 +56,7 @@ func warnOfGlobs(w *warnings, s *trigger.Subscription) {
 		}
 		switch pattern, _ := when.Literal(when.Closing(i+1) - 1); {
 		case strings.HasPrefix(pattern, "/"), strings.HasPrefix(pattern, "./"):
-			w.add("when", "the pattern %q never matches: a path begins with its first name, as in docs/guide.md", pattern)
+			w.add("when", "the pattern %q never matches: a path begins with its first name, as in src/main.go", pattern)
 		case strings.HasSuffix(pattern, "/"):
 			w.add("when", "the pattern %q names a directory: for the files in it, write %q", pattern, pattern+"**")
 		case strings.HasPrefix(pattern, "!"):

@@ -100,7 +100,7 @@ func TestASweepTestsTheCardsPaths(t *testing.T) {
 	t.Parallel()
 	m := Stored(pullRule("", changesDocs, tracker.KindPushed))
 	require.Empty(t, m.EventField())
-	for path, want := range map[string]bool{"docs/a.md": true, "main.go": false} {
+	for path, want := range map[string]bool{"docs/a.txt": true, "main.go": false} {
 		card := pullCard(path)
 		e := m.SweepEvent(&trigger.Sweep{}, card)
 		require.Nil(t, e.Files)

@@ -54,7 +54,7 @@ var typedValues = rapid.Custom(func(t *rapid.T) string {
 }).Filter(func(value string) bool { return value != "" })
 
 // pathsOf has the paths that each pattern matches.
-var pathsOf = map[string][]string{"docs/**": {"docs/a.md", "docs/.b/c.png"}, "**/*.{md,go}": {"docs/a.md", "main.go"}, "*.go": {"main.go"}}
+var pathsOf = map[string][]string{"docs/**": {"docs/a.txt", "docs/.b/c.png"}, "**/*.{txt,go}": {"docs/a.txt", "main.go"}, "*.go": {"main.go"}}
 
 // chosen is what a visitor has entered on a phrase's line.
 type chosen struct {
@@ -133,7 +133,7 @@ func someEvent(t *rapid.T, values []string) *trigger.Event {
 		Draft: rapid.Bool().Draw(t, "draft"), Merged: rapid.Bool().Draw(t, "merged"), Base: text.Draw(t, "base"),
 		Additions: rapid.Int64Range(0, 2).Draw(t, "additions"), Deletions: rapid.Int64Range(0, 2).Draw(t, "deletions"),
 	}
-	e.Files = &tracker.PullFiles{Paths: rapid.SliceOfN(rapid.SampledFrom([]string{"docs/a.md", "docs/.b/c.png", "main.go", "LICENSE"}), 1, 3).Draw(t, "paths")}
+	e.Files = &tracker.PullFiles{Paths: rapid.SliceOfN(rapid.SampledFrom([]string{"docs/a.txt", "docs/.b/c.png", "main.go", "LICENSE"}), 1, 3).Draw(t, "paths")}
 	return e
 }
 
