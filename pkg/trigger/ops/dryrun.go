@@ -200,7 +200,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 }
 
 // matchCards sets out.Matching for a sweep or for idle. It returns the forecast's lines about the cards as they are
-// now; nil for a trigger that only events fire.
+// now; nil for a trigger that only events other than pushes fire.
 func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID string, out *DryRun) (_ []string, err error) {
 	var found *Matching
 	var line string
@@ -220,14 +220,20 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 			out.Matching = found
 		}
 		line, err = x.timerLine(ctx, found, t)
+	case cardID == "":
+		return x.pushLines(ctx, t)
 	default:
 		return nil, nil
 	}
 	if err != nil || cardID != "" {
 		return nil, err
 	}
+	incomplete, err := x.incompleteLines(ctx, t)
+	if err != nil {
+		return nil, err
+	}
 	runAll, err := x.runAllLine(ctx, t.m, found)
-	return slices.Concat([]string{line}, t.hooks.importLines(), runAll), err
+	return slices.Concat([]string{line}, incomplete, runAll), err
 }
 
 // dryRunEvents returns up to dryRunPage events before a seq, newest first, and the seq

@@ -72,8 +72,12 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
+	incomplete, err := x.incompleteLines(ctx, t)
+	if err != nil {
+		return nil, err
+	}
 	boardOnly, err := writestate.NewReader(x.store, sub.TenantID).Forecast(ctx, sub)
-	found.Forecast = slices.Concat([]string{line}, t.hooks.importLines(), boardOnly, fires, skippedWait(sub))
+	found.Forecast = slices.Concat([]string{line}, incomplete, boardOnly, fires, skippedWait(sub))
 	return found, err
 }
 

@@ -54,6 +54,26 @@ func TestForecast(t *testing.T) {
 			draft.Digest = true
 			require.NotContains(t, w.forecast(draft)[0], "may not match", "a digest does not ask the tracker")
 		},
+		"paths that are not read yet": func(t *testing.T, w *waitWorld) {
+			for id, files := range map[string]*tracker.PullFiles{"unread": nil, "read": {Paths: []string{"main.go"}}} {
+				w.Change(t, enginetest.Tenant, id, func(was *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+					card, event, err := enginetest.Issue(id)(was)
+					card.External.PullRequest = true
+					card.PullRequest.Base = "main"
+					card.Files = files
+					return card, event, err
+				})
+			}
+			w.after(0)
+			w.save(func(s *trigger.Subscription) {
+				s.On = trigger.EventFilter{BoardID: "b1", Schedule: "0 0 29 2 *"}
+				s.When = `card.pull_request.files.exists(f, glob(f, "*.go"))`
+			})
+			draft := w.Subscription(t, "s")
+			require.Regexp(t, `1 of 2 open cards.*paths of 1 pull request are not known yet`, w.forecast(draft))
+			draft.On = trigger.EventFilter{BoardID: "b1", Kinds: []tracker.Kind{tracker.KindPushed}}
+			require.Regexp(t, `would take 1 card today.*paths of 1 pull request are not known yet`, w.forecast(draft))
+		},
 		"a run for all cards needs the state that the event implies": func(_ *testing.T, w *waitWorld) {
 			w.create("assigned", "b1", "ready")
 			w.create("nobody's", "b1", "ready")
