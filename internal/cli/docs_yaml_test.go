@@ -58,6 +58,20 @@ const readersPayloads = `connections:
     secret: {env: JIRA_WEBHOOK_SECRET}
 `
 
+// readersPulls gives pull requests cards on the board work.
+const readersPulls = `connections:
+  - name: github-work
+    provider: github
+    repositories: [octo/work]
+    board: work
+    columns: {open: todo, closed: done}
+    comments: true
+    pull_requests: true
+    writes: {close_pull_requests: on}
+    secret: {env: GITHUB_WEBHOOK_SECRET}
+    token: {env: GITHUB_TOKEN}
+`
+
 type exampleStore struct {
 	*boardmem.Store
 	sealer trigger.Sealer
@@ -115,6 +129,9 @@ func TestDocsYAML(t *testing.T) {
 			applyExample(t, store, readersConnection)
 			if page.Path == "docs/trackers.md" {
 				applyExample(t, store, readersPayloads)
+			}
+			if page.Path == "docs/pull-request-rules.md" {
+				applyExample(t, store, readersPulls)
 			}
 			if page.Path == "docs/automations.md" { // it asks for its board and its connection first
 				connection := slices.IndexFunc(blocks, func(block manual.Block) bool { return strings.HasPrefix(block.Text, "connections:") })

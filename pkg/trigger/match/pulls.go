@@ -6,6 +6,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -108,7 +109,7 @@ func (f *faults) checkCards(s *trigger.Subscription) {
 	case cards == "":
 	case cards != trigger.CardsIssues && !cards.NamesPulls():
 		f.add("on.cards", "must be %s, %s or %s", trigger.CardsIssues, trigger.CardsPullRequests, trigger.CardsAll)
-	case s.ScheduledOnce():
+	case s.Type() == ruletype.Schedule:
 		f.add("on.cards", "can't be combined with on.schedule without on.board, which has no card")
 	case s.Alerts():
 		f.add("on.cards", "can't be combined with the events of problems, which have no card")
