@@ -438,6 +438,12 @@ components:
           items:
             type: string
           type: array
+        lock_reason:
+          description: why it is locked, if that is known
+          type: string
+        locked:
+          description: the conversation is locked, on the tracker or by an action
+          type: boolean
         milestone:
           description: the issue's milestone; read-only
           type: string
@@ -1416,6 +1422,17 @@ components:
       required:
         - cards
       type: object
+    BulkProgress:
+      additionalProperties: false
+      properties:
+        items:
+          description: by name
+          items:
+            $ref: "#/components/schemas/Progress"
+          type: array
+      required:
+        - items
+      type: object
     Card:
       additionalProperties: false
       properties:
@@ -1475,6 +1492,12 @@ components:
           items:
             type: string
           type: array
+        lock_reason:
+          description: why it is locked, if that is known
+          type: string
+        locked:
+          description: the conversation is locked, on the tracker or by an action
+          type: boolean
         milestone:
           description: the issue's milestone; read-only
           type: string
@@ -1729,6 +1752,12 @@ components:
           items:
             type: string
           type: array
+        lock_reason:
+          description: why it is locked, if that is known
+          type: string
+        locked:
+          description: the conversation is locked, on the tracker or by an action
+          type: boolean
         milestone:
           description: the issue's milestone; read-only
           type: string
@@ -1864,6 +1893,10 @@ components:
             - label
             - assignee
             - due
+            - lock
+          type: string
+        trigger:
+          description: the trigger that has changed the value since, if that is why
           type: string
         why:
           description: why the value is left
@@ -2430,6 +2463,10 @@ components:
           description: "with since: the events after this time were considered"
           format: date-time
           type: string
+        log_from:
+          description: "with since: the time of the oldest event in the log"
+          format: date-time
+          type: string
         matching:
           $ref: "#/components/schemas/Matching"
           description: "for idle, and for a schedule with a board: the cards that it would fire for, and when"
@@ -2543,6 +2580,9 @@ components:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
         card_id:
+          type: string
+        changed:
+          description: "in a list with changes: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -2668,6 +2708,9 @@ components:
           type: string
         worker:
           type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
       required:
         - id
         - key
@@ -2792,6 +2835,9 @@ components:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
         card_id:
+          type: string
+        changed:
+          description: "in a list with changes: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -2935,6 +2981,9 @@ components:
           type: string
         worker:
           type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
       required:
         - history
         - event
@@ -2968,6 +3017,27 @@ components:
           format: date-time
           type: string
       type: object
+    Ended:
+      additionalProperties: false
+      properties:
+        actions:
+          format: int64
+          type: integer
+        comments:
+          description: comments that are on their cards, and are not posted to the tracker
+          format: int64
+          type: integer
+        failed_writes:
+          format: int64
+          type: integer
+        held:
+          description: launches that have consumed a label, and are held for an operator instead
+          format: int64
+          type: integer
+        launches:
+          format: int64
+          type: integer
+      type: object
     EndedProcess:
       additionalProperties: false
       properties:
@@ -2993,6 +3063,9 @@ components:
           description: its run would be stopped; otherwise the launch would be cancelled before it is sent
           type: boolean
         subscription:
+          type: string
+        title:
+          description: the trigger's title
           type: string
       required:
         - effect
@@ -4626,6 +4699,12 @@ components:
           items:
             type: string
           type: array
+        lock_reason:
+          description: why it is locked, if that is known
+          type: string
+        locked:
+          description: the conversation is locked, on the tracker or by an action
+          type: boolean
         milestone:
           description: the issue's milestone; read-only
           type: string
@@ -4720,6 +4799,12 @@ components:
           type: string
         title:
           description: the card's title at the event
+          type: string
+        undone:
+          description: set if an undo has reverted the change. changed then begins with these words
+          enum:
+            - undone
+            - partly undone
           type: string
         updated_at:
           format: date-time
@@ -4821,6 +4906,10 @@ components:
           items:
             $ref: "#/components/schemas/MatchingCard"
           type: array
+        due_now:
+          description: "for timers: how many of these cards are due now"
+          format: int64
+          type: integer
         errors:
           description: for how many more cards the conditions can't be evaluated
           format: int64
@@ -5456,6 +5545,18 @@ components:
       required:
         - items
       type: object
+    PageTenantLogEntry:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/TenantLogEntry"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PageTenantStatus:
       additionalProperties: false
       properties:
@@ -5752,8 +5853,18 @@ components:
     Progress:
       additionalProperties: false
       properties:
+        board:
+          description: the trigger's board, if it names one
+          type: string
         done:
-          description: how many cards are done; 0 with hook
+          description: how many cards got their action or launch; 0 with hook
+          format: int64
+          type: integer
+        done_at_least:
+          description: more cards may be done than were counted
+          type: boolean
+        failed:
+          description: for how many of the cards the action or launch has failed, or is unconfirmed
           format: int64
           type: integer
         hook:
@@ -5763,6 +5874,13 @@ components:
           description: an estimate; absent if there is none yet, or during a pause
           format: int64
           type: integer
+        skipped:
+          description: how many of the cards were canceled, or no longer matched
+          format: int64
+          type: integer
+        stopped:
+          description: the trigger is paused, disabled or deleted
+          type: boolean
         subscription:
           type: string
         tenant:
@@ -5771,9 +5889,12 @@ components:
           description: the trigger's title, if it has one
           type: string
         total:
-          description: how many cards there are; 0 if there is no bulk work
+          description: how many cards there are; 0 if there is no bulk work, or a sweep has selected no card yet
           format: int64
           type: integer
+        total_at_least:
+          description: there may be more cards than were counted
+          type: boolean
       required:
         - tenant
         - done
@@ -6575,9 +6696,21 @@ components:
           format: int64
           type: integer
         command:
-          description: the command that undoes its actions
+          description: the command that undoes all its actions of the period, also those with another cause
           type: string
+        comments:
+          description: the posted comments of its actions, which stay
+          format: int64
+          type: integer
         launches:
+          format: int64
+          type: integer
+        queued:
+          description: those of the launches that can still start, because their cause stays
+          format: int64
+          type: integer
+        reverted:
+          description: those of the actions that this undo reverts
           format: int64
           type: integer
         trigger:
@@ -7274,6 +7407,9 @@ components:
           type: string
         card_id:
           type: string
+        changed:
+          description: "in a list with changes: what the action has changed, while the event is kept"
+          type: string
         consume:
           items:
             type: string
@@ -7393,6 +7529,9 @@ components:
           type: string
         worker:
           type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
       required:
         - told
         - id
@@ -7844,6 +7983,11 @@ components:
     Summary:
       additionalProperties: false
       properties:
+        canceled:
+          description: the launches that the undone changes have canceled or stopped. They can be rerun
+          items:
+            type: string
+          type: array
         cards:
           description: the number of restored cards
           format: int64
@@ -7853,7 +7997,11 @@ components:
           format: int64
           type: integer
         comments:
-          description: the trigger's comments, which stay
+          description: the trigger's posted comments, which stay
+          format: int64
+          type: integer
+        corrections:
+          description: the cards that get the comment
           format: int64
           type: integer
         created:
@@ -7861,9 +8009,16 @@ components:
           format: int64
           type: integer
         discarded:
-          description: unsent actions, without those that a worker discarded first. A dry run counts none
+          description: the trigger's unsent actions. A dry run counts none
           format: int64
           type: integer
+        ended:
+          $ref: "#/components/schemas/Ended"
+          description: the unsent work that the undone changes have caused
+        latest_change:
+          description: "if the trigger has changed nothing in the period: the time of its latest change"
+          format: date-time
+          type: string
         launches:
           description: the launches that its changes caused, which stay
           format: int64
@@ -7891,6 +8046,11 @@ components:
           items:
             $ref: "#/components/schemas/Reaction"
           type: array
+        released:
+          description: the launches that began because its changes finished a blocker. Several steps may list the same one
+          items:
+            type: string
+          type: array
         restored:
           items:
             $ref: "#/components/schemas/CardValue"
@@ -7899,6 +8059,15 @@ components:
           description: the beginning of the period. Use it to repeat the undo
           format: date-time
           type: string
+        titles:
+          additionalProperties:
+            type: string
+          description: the titles of the cards in restored and left
+          type: object
+        unmatched:
+          description: "the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"
+          format: int64
+          type: integer
       required:
         - since
         - percent
@@ -7947,6 +8116,78 @@ components:
           type: string
       required:
         - name
+      type: object
+    TenantLogEntry:
+      additionalProperties: false
+      properties:
+        answer:
+          type: string
+        attempts:
+          format: int64
+          type: integer
+        card:
+          type: string
+        card_id:
+          type: string
+        changed:
+          description: "in a trigger's log: what its action has changed, while the event is kept"
+          type: string
+        created_at:
+          format: date-time
+          type: string
+        decided:
+          $ref: "#/components/schemas/Decided"
+        event_kind:
+          type: string
+        event_seq:
+          format: int64
+          type: integer
+        id:
+          type: string
+        last_error:
+          type: string
+        outcome:
+          type: string
+        reason:
+          type: string
+        run_id:
+          type: string
+        sentence:
+          type: string
+        short:
+          description: the answer in a few words
+          type: string
+        state:
+          type: string
+        subscription:
+          type: string
+        title:
+          description: the card's title at the event
+          type: string
+        undone:
+          description: set if an undo has reverted the change. changed then begins with these words
+          enum:
+            - undone
+            - partly undone
+          type: string
+        updated_at:
+          format: date-time
+          type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
+      required:
+        - subscription
+        - id
+        - event_seq
+        - event_kind
+        - card_id
+        - answer
+        - sentence
+        - state
+        - attempts
+        - created_at
+        - updated_at
       type: object
     TenantStatus:
       additionalProperties: false
@@ -8113,6 +8354,9 @@ components:
           type: string
         card_id:
           type: string
+        changed:
+          description: "in a list with changes: what the action has changed, while the event is kept"
+          type: string
         consume:
           items:
             type: string
@@ -8229,6 +8473,9 @@ components:
           type: string
         worker:
           type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
       required:
         - answer
         - id
@@ -8279,6 +8526,9 @@ components:
         from_column:
           type: string
         kind:
+          type: string
+        lock:
+          description: "if the change locked or unlocked the conversation: unlocked, locked, or with a reason such as locked as spam"
           type: string
         missing:
           description: nothing was launched, but each of these triggers missed by one condition
@@ -8444,6 +8694,42 @@ components:
       required:
         - provider
       type: object
+    TriggerDay:
+      additionalProperties: false
+      properties:
+        cards:
+          $ref: "#/components/schemas/Count"
+          description: how many cards its actions have changed or created
+        failed:
+          $ref: "#/components/schemas/Count"
+          description: its failures that wait for a person, also older ones, including the writes of its actions and the errors of its expressions
+        latest:
+          $ref: "#/components/schemas/LogEntry"
+          description: its latest change, or else its latest launch
+        launches:
+          $ref: "#/components/schemas/Count"
+          description: how many launches its bot has accepted
+        name:
+          type: string
+        title:
+          type: string
+      required:
+        - name
+        - cards
+        - launches
+        - failed
+      type: object
+    TriggersDay:
+      additionalProperties: false
+      properties:
+        items:
+          description: the triggers that have acted or have failures; those with failures first
+          items:
+            $ref: "#/components/schemas/TriggerDay"
+          type: array
+      required:
+        - items
+      type: object
     Trouble:
       additionalProperties: false
       properties:
@@ -8565,13 +8851,18 @@ components:
     UndoBody:
       additionalProperties: false
       properties:
+        comment:
+          description: a correction to post once wherever the trigger's comment was posted, and the undo leaves no value
+          maxLength: 2000
+          type: string
+        reactions:
+          description: also revert what the do of other triggers has changed in reaction
+          type: boolean
         since:
-          description: "undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+          description: "undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC. Without it, the undo starts at a schedule's latest sweep that changed a card, or else a day ago"
           maxLength: 63
           minLength: 1
           type: string
-      required:
-        - since
       type: object
     UsageSum:
       additionalProperties: false
@@ -9985,12 +10276,12 @@ paths:
             description: only cards with this text in the title, up to 200; case is ignored
             maxLength: 255
             type: string
-        - description: only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored
+        - description: only cards with each of these words in the title, the name, a label or an assignee, up to 200; case is ignored
           explode: false
           in: query
           name: search
           schema:
-            description: only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored
+            description: only cards with each of these words in the title, the name, a label or an assignee, up to 200; case is ignored
             maxLength: 255
             type: string
         - description: a column for which up to 1000 cards are shown instead of 100
@@ -10832,6 +11123,14 @@ paths:
           name: assignee
           schema:
             description: only cards with this assignee; case is ignored
+            maxLength: 255
+            type: string
+        - description: only cards with each of these words in the title, the name, a label or an assignee; case is ignored
+          explode: false
+          in: query
+          name: search
+          schema:
+            description: only cards with each of these words in the title, the name, a label or an assignee; case is ignored
             maxLength: 255
             type: string
       responses:
@@ -11993,6 +12292,13 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: also say what each action has changed
+          explode: false
+          in: query
+          name: changes
+          schema:
+            description: also say what each action has changed
+            type: boolean
       responses:
         "200":
           content:
@@ -13656,6 +13962,37 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/progress:
+    get:
+      operationId: get-progress
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BulkProgress"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the bulk work in progress, such as sweeps. The counts of done and remaining cards stop at 1,000.
+      tags:
+        - progress
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/projections:
     get:
       operationId: list-projections
@@ -14045,6 +14382,37 @@ paths:
         - admin
         - editor
         - viewer
+  /v1/tenants/{tenant}/stats/day:
+    get:
+      operationId: get-day
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/TriggersDay"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Count each trigger's changes and launches in the last 24 hours, and its failures. Counts stop at 1,000.
+      tags:
+        - stats
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/stats/subscriptions:
     get:
       operationId: list-subscription-stats
@@ -14074,12 +14442,12 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
-        - description: leave out the page's other triggers
+        - description: only this trigger, on a single page
           explode: false
           in: query
           name: name
           schema:
-            description: leave out the page's other triggers
+            description: only this trigger, on a single page
             maxLength: 63
             pattern: ^[a-z0-9-]*$
             type: string
@@ -14130,6 +14498,61 @@ paths:
       summary: "List what needs attention in the tenant: what has failed, is waiting or is paused, by cause."
       tags:
         - status
+      x-roles:
+        - admin
+        - editor
+        - viewer
+  /v1/tenants/{tenant}/subscription-log:
+    get:
+      operationId: log-subscriptions
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 500
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+        - description: leave out the timers that wait, or have ended without firing
+          explode: false
+          in: query
+          name: no_timers
+          schema:
+            description: leave out the timers that wait, or have ended without firing
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageTenantLogEntry"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List what all triggers did, newest event first. A page can be short or empty.
+      tags:
+        - subscription-log
       x-roles:
         - admin
         - editor
@@ -14948,12 +15371,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: the next of the previous response. The period stays that of the first call
+        - description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
           explode: false
           in: query
           name: continue
           schema:
-            description: the next of the previous response. The period stays that of the first call
+            description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
             maxLength: 1000
             type: string
       requestBody:
@@ -14999,12 +15422,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: the next of the previous response. The period stays that of the first call
+        - description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
           explode: false
           in: query
           name: continue
           schema:
-            description: the next of the previous response. The period stays that of the first call
+            description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
             maxLength: 1000
             type: string
       requestBody:
@@ -15206,10 +15629,12 @@ tags:
   - name: pauses
   - name: people
   - name: practice
+  - name: progress
   - name: projections
   - name: replicas
   - name: stats
   - name: status
+  - name: subscription-log
   - name: subscriptions
   - name: tenants
   - name: tokens
