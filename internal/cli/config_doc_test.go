@@ -25,6 +25,9 @@ const sharedBy = 4
 // ownTableFrom is the number of flags from which a set of commands gets its own table.
 const ownTableFrom = 5
 
+// formatFlags are the shared flags that are too frequent to name for each command.
+var formatFlags = []string{"`--output`", "`--json`"}
+
 // docFlag is a flag's row in the reference. Flags that compare equal are listed once.
 type docFlag struct{ name, short, variables, value, help string }
 
@@ -159,6 +162,7 @@ func (r *flagReference) group(group *kong.Node) {
 		for _, f := range docFlags(leaf) {
 			switch {
 			case slices.Contains(r.connection, f) && r.connects(leaf):
+			case slices.Contains(r.shared, f) && slices.Contains(formatFlags, f.name):
 			case slices.Contains(r.connection, f), slices.Contains(r.shared, f):
 				shared = append(shared, f.name)
 			default:
@@ -241,7 +245,8 @@ func reference(t *testing.T) string {
 	}
 	fmt.Fprintf(&r, "\n## Connection flags\n\nAll commands take these, except `%s`, which list those that they take.\n", strings.Join(local, "`, `"))
 	r.table(r.connection)
-	r.WriteString("\n## Shared flags\n\nThe sections below say which commands take these.\n")
+	r.WriteString("\n## Shared flags\n\nMost commands that print a result take `--output` and `--json`, as their `--help` shows.\n")
+	r.WriteString("The sections below say which commands take the other flags.\n")
 	r.table(r.shared)
 	for _, group := range r.groups {
 		r.group(group)

@@ -7,7 +7,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// matchingCase is one line of the table in docs/reference/matching.md.
+// matchingCase is a series of changes, and those of them that fire a subscription.
 type matchingCase struct {
 	sub string // which of matchingSubs
 	// when is what happens to the card, one event a step.
@@ -16,6 +16,8 @@ type matchingCase struct {
 	fires []int
 	// why is for people, where the rule is not plain.
 	why string
+	// surprising cases are printed in docs/reference/matching.md.
+	surprising bool
 }
 
 // step is one thing that happens to the card, and how a board user says it.
@@ -78,11 +80,11 @@ var matchingSubs = []matchingSub{
 }
 
 var matchingCases = []matchingCase{
-	{sub: "ready", when: steps(made("ready", "ship-it")), fires: []int{1}, why: "the conditions are false before a card exists"},
+	{sub: "ready", when: steps(made("ready", "ship-it")), fires: []int{1}, why: "the conditions are false before a card exists", surprising: true},
 	{sub: "ready", when: steps(made("open", "ship-it"), move("ready")), fires: []int{2}, why: "the last condition to be met fires it"},
 	{sub: "ready", when: steps(made("ready"), label("ship-it")), fires: []int{2}, why: "the last condition to be met fires it"},
 	{sub: "ready", when: steps(made("open"), atOnce("moved to *Ready* and labeled `ship-it`, in one bulk call", "ready", "ship-it")), fires: []int{2}, why: "one change, one event"},
-	{sub: "ready", when: steps(made("ready", "ship-it"), unlabel("ship-it"), label("ship-it")), fires: []int{1, 3}, why: "the conditions were false in between"},
+	{sub: "ready", when: steps(made("ready", "ship-it"), unlabel("ship-it"), label("ship-it")), fires: []int{1, 3}, why: "the conditions were false in between", surprising: true},
 	{sub: "ready", when: steps(made("ready", "ship-it"), move("open"), move("ready")), fires: []int{1, 3}, why: "the conditions were false in between"},
 	{sub: "ready", when: steps(made("ready"), label("ship-it", "urgent")), fires: []int{2}, why: ""},
 	{sub: "ready", when: steps(made("ready"), label("urgent", "ship-it")), fires: []int{2}, why: "in either order"},
@@ -90,41 +92,41 @@ var matchingCases = []matchingCase{
 	{sub: "ready", when: steps(made("ready", "ship-it"), reorder()), fires: []int{1}, why: ""},
 	{sub: "ready", when: steps(made("ready", "ship-it"), commented()), fires: []int{1}, why: ""},
 	{sub: "ready", when: steps(made("ready", "ship-it"), title("another title")), fires: []int{1}, why: "an unrelated edit changes nothing"},
-	{sub: "ready", when: steps(made("ready", "ship-it"), renameColumn(), title("another title")), fires: []int{1}, why: "columns are matched by id"},
+	{sub: "ready", when: steps(made("ready", "ship-it"), renameColumn(), title("another title")), fires: []int{1}, why: "columns are matched by id", surprising: true},
 	{sub: "ready", when: steps(made("open"), renameColumn(), atOnce("moved to the renamed column, and labeled", "ready", "ship-it")), fires: []int{3}, why: "columns are matched by id"},
 	{sub: "ready", when: steps(made("ready"), label("Ship-It")), fires: []int{2}, why: "case is ignored"},
-	{sub: "ready", when: steps(made("ready"), label(" SHIP-IT ")), fires: []int{2}, why: "surrounding spaces are ignored"},
+	{sub: "ready", when: steps(made("ready"), label(" SHIP-IT ")), fires: []int{2}, why: "surrounding spaces are ignored", surprising: true},
 	{sub: "ready", when: steps(made("ready"), label("ship-it-now")), fires: nil, why: "a different label"},
 	{sub: "ready", when: steps(made("ready", "ship-it"), deleted()), fires: []int{1}, why: "deletion changes no condition"},
 	{sub: "ready", when: steps(made("ready"), byBot(label("ship-it"))), fires: nil, why: "a bot's change fires only triggers that name the bot"},
-	{sub: "ready", when: steps(made("ready"), byBot(label("ship-it")), title("another title")), fires: nil, why: "the bot's change made the conditions true, so later edits don't fire it"},
+	{sub: "ready", when: steps(made("ready"), byBot(label("ship-it")), title("another title")), fires: nil, why: "the bot's change made the conditions true, so later edits don't fire it", surprising: true},
 	{sub: "bot-too", when: steps(made("ready"), byBot(label("ship-it"))), fires: []int{2}, why: "the bot is named"},
-	{sub: "ready", when: steps(firstSeen("ready", "ship-it"), title("another title")), fires: nil, why: "the conditions were already true"},
+	{sub: "ready", when: steps(firstSeen("ready", "ship-it"), title("another title")), fires: nil, why: "the conditions were already true", surprising: true},
 	{sub: "ready", when: steps(firstSeen("ready", "ship-it"), unlabel("ship-it"), label("ship-it")), fires: []int{3}, why: ""},
 	{sub: "ready", when: steps(firstSeen("open", "ship-it"), move("ready")), fires: []int{2}, why: ""},
 	{sub: "fix", when: steps(made("open"), title("Fix it"), title("Fix it now"), title("Done"), title("Fix it")), fires: []int{2, 5}, why: "`when` is a condition like the others"},
 	{sub: "added", when: steps(made("open"), label("ship-it"), label("urgent")), fires: []int{2, 3}, why: "each time one of them is added"},
-	{sub: "added", when: steps(made("open", "ship-it")), fires: nil, why: "a card created with the label is a `card.created`"},
-	{sub: "added", when: steps(made("open", "ship-it"), label("docs")), fires: nil, why: "the event did not add the label"},
-	{sub: "added", when: steps(made("open"), label("docs", "urgent")), fires: []int{2}, why: "two labels at once are one event"},
+	{sub: "added", when: steps(made("open", "ship-it")), fires: nil, why: "a card created with the label is a `card.created`", surprising: true},
+	{sub: "added", when: steps(made("open", "ship-it"), label("docs")), fires: nil, why: "the event did not add the label", surprising: true},
+	{sub: "added", when: steps(made("open"), label("docs", "urgent")), fires: []int{2}, why: "two labels at once are one event", surprising: true},
 	{sub: "added", when: steps(made("open"), label("urgent", "ship-it")), fires: []int{2}, why: "two labels at once are one event"},
 	{sub: "added", when: steps(made("open"), label("urgent"), unlabel("urgent"), label("urgent")), fires: []int{2, 4}, why: ""},
-	{sub: "both", when: steps(made("open"), label("ship-it"), label("urgent")), fires: []int{3}, why: "both must be present, and one must be new"},
+	{sub: "both", when: steps(made("open"), label("ship-it"), label("urgent")), fires: []int{3}, why: "both must be present, and one must be new", surprising: true},
 	{sub: "both", when: steps(made("open"), label("urgent"), label("ship-it"), label("docs")), fires: []int{3}, why: "both must be present, and one must be new"},
 	{sub: "into", when: steps(made("open", "ship-it"), move("ready"), move("open"), move("ready")), fires: []int{2, 4}, why: "every move, although the label is not new"},
 	{sub: "into", when: steps(made("open", "ship-it"), move("done"), move("ready")), fires: nil, why: "from another column"},
-	{sub: "into", when: steps(made("open"), move("ready"), label("ship-it")), fires: nil, why: "the label came too late"},
-	{sub: "into", when: steps(made("ready", "ship-it")), fires: nil, why: "a new card comes from no column"},
-	{sub: "cafe", when: steps(made("open"), label("cafe\u0301")), fires: []int{2}, why: "`\u00e9` as one code point or two is the same label"},
+	{sub: "into", when: steps(made("open"), move("ready"), label("ship-it")), fires: nil, why: "the label came too late", surprising: true},
+	{sub: "into", when: steps(made("ready", "ship-it")), fires: nil, why: "a new card comes from no column", surprising: true},
+	{sub: "cafe", when: steps(made("open"), label("cafe\u0301")), fires: []int{2}, why: "`\u00e9` as one code point or two is the same label", surprising: true},
 	{sub: "cafe", when: steps(made("open"), label("CAF\u00c9")), fires: []int{2}, why: ""},
 	{sub: "cafe", when: steps(made("open"), label("cafe")), fires: nil, why: "a different letter"},
-	{sub: "no-wip", when: steps(made("ready", "wip"), unlabel("wip")), fires: []int{2}, why: "removing a label can make the conditions true"},
+	{sub: "no-wip", when: steps(made("ready", "wip"), unlabel("wip")), fires: []int{2}, why: "removing a label can make the conditions true", surprising: true},
 	{sub: "no-wip", when: steps(made("ready", "WIP"), title("another title")), fires: nil, why: ""},
 	{sub: "mine", when: steps(made("open"), assign("Mona"), title("another title")), fires: []int{2}, why: ""},
 	{sub: "comments", when: steps(made("open", "ship-it"), commented(), commented(), title("another title")), fires: []int{2, 3}, why: "each comment"},
 	{sub: "comments", when: steps(made("open"), commented()), fires: nil, why: ""},
-	{sub: "order", when: steps(made("open"), reorder(), move("ready")), fires: []int{2}, why: "a move is not a reorder"},
-	{sub: "deleted", when: steps(made("ready", "ship-it"), deleted()), fires: []int{2}, why: "conditions see the card before its deletion"},
+	{sub: "order", when: steps(made("open"), reorder(), move("ready")), fires: []int{2}, why: "a move is not a reorder", surprising: true},
+	{sub: "deleted", when: steps(made("ready", "ship-it"), deleted()), fires: []int{2}, why: "conditions see the card before its deletion", surprising: true},
 }
 
 func steps(s ...step) []step { return s }

@@ -119,13 +119,17 @@ func texts(list []string) string {
 	return strings.Join(out, " and ")
 }
 
-// table is the table of cases in Markdown.
+// table is the table of the surprising cases in Markdown.
 func table() string {
 	var out strings.Builder
 	for _, sub := range matchingSubs {
+		printed := func(c matchingCase) bool { return c.sub == sub.name && c.surprising }
+		if !slices.ContainsFunc(matchingCases, printed) {
+			continue
+		}
 		fmt.Fprintf(&out, "\n### %s\n\n| Steps | Fires | Why |\n|---|---|---|\n", sub.says)
 		for _, c := range matchingCases {
-			if c.sub != sub.name {
+			if !printed(c) {
 				continue
 			}
 			var happens []string
