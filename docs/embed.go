@@ -5,9 +5,9 @@ package docs
 
 import "embed"
 
-// Files has the pages, and the pictures, examples and schemas that they link to.
+// Files has the pages, and the pictures, examples and schemas that they link to. It omits the pages for contributors.
 // The patterns name each kind of file, because anybody can read them: running an example may leave a key or data here.
 //
-//go:embed *.md */*.md pictures/*.webp openapi.yaml triggers.schema.json ops/alerts.yaml
+//go:embed *.md ops/*.md reference/*.md pictures/*.webp openapi.yaml triggers.schema.json ops/alerts.yaml
 //go:embed examples/bot.py examples/triggers.yaml examples/*/*.go
 var Files embed.FS

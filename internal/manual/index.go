@@ -52,7 +52,7 @@ type passage struct {
 func newIndex(files fs.FS) (*index, error) {
 	b := indexBuilder{index: &index{terms: make(map[string]term)}, stems: make(map[string]term)}
 	err := fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, err error) error {
-		if err != nil || path.Ext(name) != pageExt {
+		if err != nil || path.Ext(name) != pageExt || IsForContributors(name) {
 			return err
 		}
 		source, err := fs.ReadFile(files, name)

@@ -56,18 +56,6 @@ func address(name, anchor string) string {
 	return u.String()
 }
 
-// RepositoryURL returns the repository's copy of what a path below Root asks for. It is for programs without the files.
-func RepositoryURL(version, requested string) string {
-	name := cleanName(requested)
-	switch {
-	case name == ".":
-		name = indexName
-	case path.Ext(name) == "":
-		name += pageExt
-	}
-	return projecturl.FileURL(version, path.Join(directory, name))
-}
-
 // cleanName returns a name that stays inside the manual, or "." for its top.
 func cleanName(requested string) string { return path.Join(".", path.Clean("/"+requested)) }
 
@@ -118,14 +106,14 @@ func (m *Manual) File(requested string) (_ File, found bool) {
 	return File{ContentType: contentType, Content: content}, true
 }
 
-// resolve returns the address for a link in a page. A link that leaves docs/ goes to the repository.
+// resolve returns the address for a link in a page. A link that leaves the manual goes to the repository.
 func (m *Manual) resolve(page, link string) string {
 	u, err := url.Parse(link)
 	if err != nil || u.IsAbs() || u.Path == "" {
 		return link
 	}
 	target := path.Join(directory, path.Dir(page), u.Path)
-	if name, inside := strings.CutPrefix(target+"/", directory+"/"); inside {
+	if name, inside := strings.CutPrefix(target+"/", directory+"/"); inside && !IsForContributors(name) {
 		return address(path.Clean(name), u.Fragment)
 	}
 	anchor := url.URL{Fragment: u.Fragment}

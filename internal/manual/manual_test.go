@@ -43,6 +43,8 @@ func TestLinks(t *testing.T) {
 		"alerts.yaml":                 "/manual/ops/alerts.yaml",
 		"../../deploy/nginx.conf":     repository + "deploy/nginx.conf",
 		"../../README.md#limits":      repository + "README.md#limits",
+		"../adr/README.md":            repository + "docs/adr/README.md",
+		"../devices.md":               "/manual/devices",
 		"https://example.com/docs.md": "https://example.com/docs.md",
 	} {
 		m := manualOf("v0.7.0", map[string]string{"ops/deploy.md": "[text](" + link + ") ![picture](" + link + ")"})
@@ -131,7 +133,7 @@ func TestEveryPageIsListed(t *testing.T) {
 	var unlisted []string
 	pages := 0
 	require.NoError(t, fs.WalkDir(docs, ".", func(name string, _ fs.DirEntry, err error) error {
-		if path.Ext(name) != pageExt || name == indexName {
+		if path.Ext(name) != pageExt || name == indexName || IsForContributors(name) {
 			return err
 		}
 		pages++
@@ -144,6 +146,20 @@ func TestEveryPageIsListed(t *testing.T) {
 	}))
 	require.Greater(t, pages, 50)
 	require.Empty(t, unlisted, "add them to docs/README.md")
+}
+
+func TestEveryPageForContributorsIsListed(t *testing.T) {
+	t.Parallel()
+	for pattern, list := range map[string]string{"dev/*.md": indexName, "adr/0*.md": "adr/README.md"} {
+		text, err := fs.ReadFile(docs, list)
+		require.NoError(t, err)
+		names, err := fs.Glob(docs, pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, names)
+		for _, name := range names {
+			require.Contains(t, string(text), path.Base(name)+")", list)
+		}
+	}
 }
 
 // countingFS counts the files that are opened.

@@ -29,10 +29,10 @@ const (
 	rarityEffect = 0.7
 )
 
-// pageWeight puts guides before the reference, and both before the pages for contributors.
+// pageWeight puts guides before the reference, and both before the front page.
 func pageWeight(name string) float64 {
 	switch {
-	case path.Dir(name) == "adr", path.Dir(name) == "dev", path.Base(name) == indexName:
+	case path.Base(name) == indexName:
 		return 0.5
 	case path.Dir(name) == "reference":
 		return 0.8

@@ -50,6 +50,28 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 	}
 }
 
+func TestTheAnsweringSectionIsFirst(t *testing.T) {
+	t.Parallel()
+	m := New(docs, "dev")
+	for query, answer := range map[string]string{
+		"lost token":        "docs/boards.md#replace-a-lost-token",
+		"I forgot my token": "docs/boards.md#replace-a-lost-token",
+		"email":             "docs/recipes.md#send-email",
+		"backup":            "docs/ops/backup.md",
+		"order of rules":    "docs/triggers.md#order-of-triggers",
+	} {
+		found := addresses(t, m, query)
+		require.NotEmpty(t, found, query)
+		assert.Equal(t, Address(answer), found[0], query)
+	}
+}
+
+func TestPagesForContributorsAreNotSearched(t *testing.T) {
+	t.Parallel()
+	m := manualOf("dev", map[string]string{"adr/a.md": "lease", "dev/a.md": "lease", "devices.md": "lease"})
+	require.Equal(t, []string{"/manual/devices"}, addresses(t, m, "lease"))
+}
+
 func TestRanking(t *testing.T) {
 	t.Parallel()
 	// In each case, the first result is the last by name.
@@ -58,7 +80,7 @@ func TestRanking(t *testing.T) {
 		query, first string
 	}{
 		"a heading before text": {map[string]string{"a.md": "# A\n## Other\nRetries", "b.md": "# B\n## Retries\nOther"}, "retry", "/manual/b#retries"},
-		"a guide before an ADR": {map[string]string{"adr/a.md": "# Leases", "b.md": "# Leases"}, "lease", "/manual/b"},
+		"a guide first":         {map[string]string{"reference/a.md": "# Leases", "s.md": "# Leases"}, "lease", "/manual/s"},
 		"an identifier":         {map[string]string{"a.md": "labels, all labels", "b.md": "`if.labels_all`"}, "labels_all", "/manual/b"},
 		"a phrase":              {map[string]string{"a.md": "guard the storm", "b.md": "the storm guard"}, "storm guard", "/manual/b"},
 		"a contraction":         {map[string]string{"a.md": "It did fire, or not", "b.md": "It did not fire, or"}, "didn’t fire", "/manual/b"},

@@ -99,6 +99,8 @@ var synonyms = []string{
 	"create, add",
 	"schedule, cron, recurring",
 	"notify, notification",
+	"email, mail",
+	"lost, lose, forgot",
 	"cost, spend, budget",
 	"wait, delay",
 	"hold, held",

@@ -26,7 +26,7 @@ func TestSoakGiteaMilestone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			repo := gitea.Repo(t)
-			r, bodies := startWithBot(t, testdb.Store(t), giteaHook(gitea.URL, repo.Name)+example(t, "docs/trackers.md", "release.yaml"))
+			r, bodies := startWithBot(t, testdb.Store(t), giteaHook(gitea.URL, repo.Name)+releaseTrigger)
 			if hasToken {
 				token := gitea.Token(t, giteatest.Owner, giteatest.Scopes...)
 				r.call(http.StatusOK, "POST "+home+"/connect", fmt.Sprintf(`{"provider":"gitea","board":"work","token":%q}`, token))

@@ -42,6 +42,25 @@ const jiraHook = `hooks:
   - {name: jira, provider: jira, board: work, server: "https://jira.example", repositories: [APP], columns: {open: todo, closed: done}, secret: {env: SECRET}, payload: true}
 `
 
+// releaseTrigger reads a Gitea issue's milestone from the payload.
+const releaseTrigger = `triggers:
+  - name: release
+    on: {board: work, kinds: [card.created]}
+    when: has(event.data.issue.milestone.title) && event.data.issue.milestone.title == "v2.0"
+    bot: agent
+`
+
+// urgentTrigger reads a Jira issue's priority from the payload.
+const urgentTrigger = `triggers:
+  - name: urgent
+    on: {board: work, kinds: [card.created]}
+    when: >-   # the priority may be missing or null
+      has(event.data.issue.fields.priority) && has(event.data.issue.fields.priority.name)
+      && event.data.issue.fields.priority.name == "Highest"
+    bot: agent
+    outsiders: hold
+`
+
 // jiraCreated returns the webhook of a new issue, with what an encoder would change.
 func jiraCreated(number int, priority, more string) string {
 	return fmt.Sprintf("{\r\n\t"+`"webhookEvent" : "jira:issue_created",
@@ -159,7 +178,7 @@ func TestBotsGetAJiraPayloadByteForByte(t *testing.T) {
 	t.Parallel()
 	onBothStores(t, func(t *testing.T, store trigger.Store) {
 		const fetched = "\n  - {name: fetched, bot: runner, on: {kinds: [card.created]}, when: event.data.issue.key == \"APP-2\"}\n"
-		r, bodies := startWithBot(t, store, jiraHook+strings.TrimSpace(example(t, "docs/trackers.md", "urgent.yaml"))+fetched)
+		r, bodies := startWithBot(t, store, jiraHook+strings.TrimSpace(urgentTrigger)+fetched)
 		r.signed("jira", jiraCreated(1, "Low", ""))
 		payload := jiraCreated(2, "Highest", "")
 		r.signed("jira", payload)
@@ -183,7 +202,7 @@ func TestBotsGetAJiraPayloadByteForByte(t *testing.T) {
 // Jira sends null for a priority that is not set, and no key if the field is hidden.
 func TestAJiraIssueWithoutAPriorityDoesNotMatch(t *testing.T) {
 	t.Parallel()
-	r, _ := startWithBot(t, boardmem.New(), jiraHook+example(t, "docs/trackers.md", "urgent.yaml"))
+	r, _ := startWithBot(t, boardmem.New(), jiraHook+urgentTrigger)
 	for i, priority := range []string{`"priority": null,`, ""} {
 		r.signed("jira", strings.Replace(jiraCreated(i+1, "Highest", ""), `"priority": {"name": "Highest", "id": "1"},`, priority, 1))
 		require.Contains(t, r.why(fmt.Sprint("APP-", i+1)), "found false")
@@ -194,7 +213,7 @@ func TestAJiraIssueWithoutAPriorityDoesNotMatch(t *testing.T) {
 // A move on Jira has a payload. One in triggerd has none, so its preview promises no launch.
 func TestAPreviewHasNoPayload(t *testing.T) {
 	t.Parallel()
-	urgent := strings.Replace(example(t, "docs/trackers.md", "urgent.yaml"), "kinds: [card.created]", "to: done", 1)
+	urgent := strings.Replace(urgentTrigger, "kinds: [card.created]", "to: done", 1)
 	r, bodies := startWithBot(t, boardmem.New(), jiraHook+urgent)
 	r.signed("jira", jiraCreated(1, "Low", ""))
 	preview := decode[api.Page[ops.Preview]](r, r.call(http.StatusOK, "POST "+home+"/cards/APP-1/preview", `{"column":"done"}`)).Items[0]
@@ -216,7 +235,7 @@ func TestGiteaTriggerOnAMilestone(t *testing.T) {
 	t.Parallel()
 	captured, err := os.ReadFile("testdata/gitea-issue-opened.json")
 	require.NoError(t, err)
-	r, bodies := startWithBot(t, boardmem.New(), giteaHook("http://127.0.0.1:3000", "octo/hello")+example(t, "docs/trackers.md", "release.yaml"))
+	r, bodies := startWithBot(t, boardmem.New(), giteaHook("http://127.0.0.1:3000", "octo/hello")+releaseTrigger)
 	r.signed("gitea", string(captured), "X-Gitea-Event", "issues")
 	require.Contains(t, receive(t, bodies), `"data":`+string(captured)+",")
 }
@@ -246,7 +265,7 @@ func TestAnOmittedPayloadBlocksNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, bodies := startWithBot(t, boardmem.New(), jiraHook+example(t, "docs/trackers.md", "urgent.yaml"))
+			r, bodies := startWithBot(t, boardmem.New(), jiraHook+urgentTrigger)
 			r.signed("jira", jiraCreated(1, "Highest", c.more))
 			const later = 25 // more than the list of deliveries keeps
 			for n := range later {
@@ -268,7 +287,7 @@ func TestAnOmittedPayloadBlocksNothing(t *testing.T) {
 
 func TestAnEventWithoutAPayloadDoesNotMatch(t *testing.T) {
 	t.Parallel()
-	urgent := example(t, "docs/trackers.md", "urgent.yaml")
+	urgent := urgentTrigger
 	r, _ := startWithBot(t, boardmem.New(), strings.Replace(jiraHook, ", payload: true", "", 1)+urgent)
 	r.signed("jira", jiraCreated(1, "Highest", ""))
 	require.Contains(t, r.why("APP-1"), "polling found the change before its webhook, or the connection does not have payload: true")

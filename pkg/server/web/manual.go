@@ -45,6 +45,10 @@ func (p *Pages) redirectToRepository(w http.ResponseWriter, r *http.Request) {
 
 func (p *Pages) serveManualPage(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
+	if manual.IsForContributors(name) {
+		p.redirectToRepository(w, r)
+		return
+	}
 	if file, found := p.manual.File(name); found {
 		w.Header().Set("Content-Type", file.ContentType)
 		_, _ = w.Write(file.Content)

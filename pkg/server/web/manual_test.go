@@ -92,7 +92,7 @@ func TestManual_Crawl(t *testing.T) {
 				assert.True(t, found[unescaped], "%s links to %s", from, to)
 			}
 			require.NoError(t, fs.WalkDir(docs, ".", func(name string, _ fs.DirEntry, err error) error {
-				if path.Ext(name) == ".md" {
+				if path.Ext(name) == ".md" && !manual.IsForContributors(name) {
 					assert.True(t, found[manual.Address(name)], "no link leads to %s", name)
 				}
 				return err
@@ -157,6 +157,28 @@ func TestManual_WithoutFilesRedirectsToTheRepository(t *testing.T) {
 		got := getPage(t, Params{Version: "v0.7.0"}, target)
 		require.Equal(t, http.StatusFound, got.Code)
 		require.Equal(t, "https://github.com/triggerd/triggerd/blob/v0.7.0/docs/"+file, got.Header().Get("Location"))
+	}
+}
+
+func TestManual_PagesForContributorsRedirectToTheRepository(t *testing.T) {
+	t.Parallel()
+	for target, file := range map[string]string{
+		"/manual/adr":                     "adr/README.md",
+		"/manual/adr/":                    "adr/README.md",
+		"/manual/adr/0003-tail":           "adr/0003-tail.md",
+		"/manual/dev":                     "dev",
+		"/manual/dev/":                    "dev",
+		"/manual/dev/testing.md":          "dev/testing.md",
+		"/manual/reference/benchmarks":    "dev/benchmarks.md",
+		"/manual/reference/benchmarks.md": "dev/benchmarks.md",
+	} {
+		_, err := fs.Stat(docs, file)
+		require.NoError(t, err)
+		for _, files := range []fs.FS{docs, nil} {
+			got := getPage(t, Params{Manual: files, Version: "v0.8.0"}, target)
+			require.Equal(t, http.StatusFound, got.Code, target)
+			require.Equal(t, "https://github.com/triggerd/triggerd/blob/v0.8.0/docs/"+file, got.Header().Get("Location"))
+		}
 	}
 }
 

@@ -73,7 +73,7 @@ func TestManualKeepsThingsInView(t *testing.T) {
 		if (table.scrollWidth > table.clientWidth) throw new Error("the table is wider than the phone")`)
 }
 
-// The binary has every file of docs/, wherever it runs. Its schema is the one that an export names.
+// The binary has every file of the manual, wherever it runs. Its schema is the one that an export names.
 func TestTheBinaryHasItsManual(t *testing.T) {
 	tier.Slow(t)
 	docs := os.DirFS(filepath.Join(inputs.Root, "docs"))
@@ -95,7 +95,9 @@ func TestTheBinaryHasItsManual(t *testing.T) {
 	}
 	require.NoError(t, fs.WalkDir(docs, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
-		case err != nil, name == "embed.go", name != "." && entry.Name()[0] == '.':
+		case err != nil, name == "embed.go", name == "embed_test.go", name != "." && entry.Name()[0] == '.':
+		case name == "adr", name == "dev":
+			return fs.SkipDir
 		case entry.IsDir(), path.Ext(name) == ".md":
 			require.Contains(t, get(s.URL+path.Join("/manual", name)), "<article", name)
 		default:
