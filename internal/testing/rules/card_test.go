@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -34,8 +35,12 @@ func (w *world) report(spec githubtest.IssueSpec) *card {
 		fields := object{"board": "work", "column": "todo", "title": spec.Title, "body": spec.Body, "labels": append([]string{}, spec.Labels...)}
 		return &card{world: w, id: w.call(eve, http.MethodPost, "cards", fields)}
 	}
-	issue := w.repo.Open(eve, spec)
-	c := w.find("work", spec.Title)
+	return w.cardOf(w.repo.Open(eve, spec))
+}
+
+// cardOf waits for the card of a new issue or pull request.
+func (w *world) cardOf(issue *githubtest.Issue) *card {
+	c := w.find("work", issue.Title())
 	c.issue = issue
 	c.await(0, func(*trigger.Event) bool { return true })
 	return c
@@ -166,6 +171,35 @@ func (c *card) fix(by string, kind tracker.Kind) (pull *githubtest.Issue) {
 	return pull
 }
 
+// propose opens a pull request that adds one line to each file, and returns its own card.
+func (w *world) propose(by, title string, paths ...string) *card {
+	return w.cardOf(w.repo.OpenPull(by, githubtest.IssueSpec{Title: title, Files: paths}))
+}
+
+// draft lets eve open a draft of a pull request.
+func (w *world) draft(title string) *card {
+	return w.cardOf(w.repo.OpenPull(eve, githubtest.IssueSpec{Title: title, Draft: true}))
+}
+
+// awaitPush waits for the first pull_request.pushed, which a trigger must name.
+func (c *card) awaitPush() *card {
+	c.await(0, func(e *trigger.Event) bool { return e.Kind == tracker.KindPushed })
+	return c
+}
+
+// push lets eve replace the files of a pull request. A trigger must name pull_request.pushed.
+func (c *card) push(paths ...string) *card {
+	c.onGitHub(tracker.KindPushed, func() { c.issue.ForcePush(eve, paths...) })
+	return c
+}
+
+func manyPaths(count int) (paths []string) {
+	for n := range count {
+		paths = append(paths, fmt.Sprintf("docs/%d.md", n))
+	}
+	return paths
+}
+
 // is checks the card's column, labels and assignees, such as "doing +bug @ann". Its issue must agree.
 func (c *card) is(want string) *card {
 	c.t.Helper()
@@ -183,6 +217,31 @@ func (c *card) becomes(want string) *card {
 	c.t.Helper()
 	c.awaitAction()
 	return c.is(want)
+}
+
+// reaches is `becomes` for a card that several actions change.
+func (c *card) reaches(want string) *card {
+	c.t.Helper()
+	wait.Until(c.t, "the card to be "+want, func() bool {
+		stored := c.stored()
+		return describe(stored.ColumnID, stored.Labels, stored.Assignees) == want
+	})
+	c.settle()
+	return c.is(want)
+}
+
+// lockedAs waits until the conversation is locked on GitHub, and checks the reason.
+func (c *card) lockedAs(reason string) *card {
+	c.t.Helper()
+	wait.Until(c.t, "the lock", c.issue.Locked)
+	require.Equal(c.t, reason, c.issue.LockReason())
+	return c
+}
+
+func (c *card) isUnlocked() {
+	c.t.Helper()
+	c.settle()
+	require.False(c.t, c.issue.Locked())
 }
 
 func describe(column string, labels, assignees []string) string {

@@ -94,7 +94,8 @@ boards:
   - {name: work, columns: [{id: todo}, {id: doing}, {id: review}, {id: done, terminal: true}]}
   - {name: ops, columns: [{id: inbox}]}`
 
-func (s *site) newWorld(t *testing.T, tenant string, from source) *world {
+// newWorld creates a tenant. options are further lines for its connection to GitHub.
+func (s *site) newWorld(t *testing.T, tenant string, from source, options ...string) *world {
 	t.Helper()
 	w := &world{site: s, t: t, tenant: tenant, tokens: map[string]string{}, requests: make(chan string, 100)}
 	service := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
@@ -113,7 +114,7 @@ func (s *site) newWorld(t *testing.T, tenant string, from source) *world {
 		w.apply(fmt.Sprintf(linearConnection, w.linear.URL))
 		w.awaitImport()
 	default:
-		w.connect(w.newGitHub(), from)
+		w.connect(w.newGitHub(), from, options...)
 	}
 	return w
 }
@@ -130,6 +131,12 @@ connections:
     link_pull_requests: true
     secret: {env: SECRET}
     token: {env: GITHUB_TOKEN}`
+
+// Options of the connection to GitHub.
+const (
+	withPulls    = "\n    pull_requests: true\n    writes: {close_pull_requests: on}"
+	withPayloads = "\n    payload: true"
+)
 
 const linearConnection = `
 connections:
@@ -156,8 +163,8 @@ func (w *world) newGitHub() *githubtest.GitHub {
 }
 
 // connect lets the board work follow the repository, and waits for the import.
-func (w *world) connect(gh *githubtest.GitHub, from source) {
-	w.apply(fmt.Sprintf(connection, gh.URL))
+func (w *world) connect(gh *githubtest.GitHub, from source, options ...string) {
+	w.apply(fmt.Sprintf(connection, gh.URL) + strings.Join(options, ""))
 	if from == webhooks {
 		gh.Hook("octo", w.client.URL+w.path("hooks/tracker"), secret)
 	}
@@ -256,14 +263,26 @@ func (w *world) save(file string) {
 		}
 		final = append(final, line)
 	}
-	warnings := w.apply(strings.Join(first, "\n"))
+	warnings := w.applyRule(strings.Join(first, "\n"))
 	require.Len(w.t, warnings, len(advice))
 	for i, setting := range advice {
 		require.Contains(w.t, warnings[i].Message, setting)
 	}
 	if w.file = strings.Join(final, "\n"); len(advice) > 0 {
-		require.Empty(w.t, w.apply(w.file))
+		require.Empty(w.t, w.applyRule(w.file))
 	}
+}
+
+// applyRule is apply without the warning that each rule with a payload must get, and that suggests no change.
+func (w *world) applyRule(file string) []match.Warning {
+	w.t.Helper()
+	warnings := w.apply(file)
+	if !strings.Contains(file, "event.data") {
+		return warnings
+	}
+	require.NotEmpty(w.t, warnings)
+	require.Contains(w.t, warnings[0].Message, "a webhook's payload")
+	return warnings[1:]
 }
 
 var days = lazyregexp.MustCompile(`(for|idle): \d+d`)
@@ -284,6 +303,12 @@ func (w *world) pass(d time.Duration) {
 func (w *world) run(name string) {
 	w.t.Helper()
 	w.call(mona, http.MethodPost, "subscriptions/"+name+"/run", object{})
+}
+
+// runAll runs a trigger for all cards.
+func (w *world) runAll(name string) {
+	w.t.Helper()
+	w.call(mona, http.MethodPost, "subscriptions/"+name+"/run", object{"all": true})
 }
 
 // settle waits until the server has nothing to do for the tenant. No row may be held or have failed.

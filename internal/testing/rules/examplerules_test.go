@@ -1,0 +1,102 @@
+package rules
+
+import (
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+const pullGuide = "docs/pull-request-rules.md"
+
+// exampleRules take their files from the manual and the gallery.
+var exampleRules = []rule{
+	{67, "the guide's label follows the changed paths", pulls, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: label-docs"))
+		labelFollowsPaths(w)
+	}},
+
+	{68, "the template's label follows the changed paths", pulls, "", func(w *world) {
+		w.saveTemplate("label-paths")
+		labelFollowsPaths(w)
+	}},
+
+	{69, "an approval adds a label, and so does the size once a draft is ready", pulls, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: large"))
+		w.propose(eve, "At the limit", manyPaths(500)...).is("todo")
+		c := w.draft("Rewrite")
+		c.issue.ForcePush(eve, manyPaths(501)...)
+		c.onGitHub(tracker.KindApproved, func() { c.issue.Review(ann, "approved", "") })
+		c.is("todo +approved")
+		c.issue.SetDraft(eve, false)
+		c.reaches("todo +approved +large")
+	}},
+
+	{70, "the guide warns and closes a quiet pull request", pulls, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: warn-quiet"))
+		quietPullIsClosed(w, "No activity for 30 days.")
+	}},
+
+	{71, "the template warns and closes a quiet pull request", pulls, "", func(w *world) {
+		w.saveTemplate("stale-pulls")
+		pinned := w.propose(eve, "Pinned").label(mona, "pinned")
+		quietPullIsClosed(w, "Inactive for 30 days. Push or reply within a week to keep it open.")
+		pinned.is("todo +pinned")
+	}},
+
+	{72, "the guide locks finished issues and pull requests with a comment", pulls, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: lock-old"))
+		open := w.open("Open")
+		closed := w.open("Closed").close(eve)
+		merged := w.propose(eve, "Merged")
+		merged.onGitHub(tracker.KindMoved, func() { merged.issue.Merge(mona) })
+		closed.isUnlocked()
+		w.shorten(time.Second)
+		closed.lockedAs("resolved").wasTold("Please open a new issue.")
+		merged.lockedAs("resolved").wasTold("Please open a new issue.")
+		open.isUnlocked()
+	}},
+
+	{73, "the template locks only closed issues", pulls, "", func(w *world) {
+		w.saveTemplate("lock")
+		open := w.open("Open")
+		pull := w.propose(eve, "Withdrawn").close(eve)
+		w.shorten(time.Second)
+		w.open("Closed").close(eve).lockedAs("resolved").wasTold()
+		open.isUnlocked()
+		pull.isUnlocked()
+	}},
+
+	{74, "two labels ask one question", onlyIssues, "", func(w *world) {
+		w.save(manual.Example(w.t, "docs/actions.md", "name: ask-version") + "\n    outsiders: allow" + warnedMark)
+		c := w.open("Crash")
+		c.issue.Label(mona, "windows", "macos")
+		c.reaches("todo +asked +macos +windows").wasTold("Which version?")
+	}},
+}
+
+// saveTemplate saves a template of the gallery for the board work.
+func (w *world) saveTemplate(name string) {
+	w.t.Helper()
+	w.save(strings.NewReplacer("board: team", "board: work", "move: dropped", "move: done").Replace(gallery.Named(name).File))
+}
+
+func labelFollowsPaths(w *world) {
+	c := w.propose(eve, "Guide", "docs/api/guide.md", "main.go").awaitPush().is("todo +docs")
+	c.push("main.go", "web/docs/page.md").is("todo")
+	c.push("docs/.pages").is("todo +docs")
+}
+
+func quietPullIsClosed(w *world, warning string) {
+	issue := w.open("Crash")
+	draft := w.draft("Draft")
+	c := w.propose(eve, "Quiet").label(mona, "stale").is("todo +stale")
+	c.issue.Push(eve)
+	c.reaches("todo")
+	w.shorten(time.Second)
+	c.reaches("done +stale").wasTold(warning)
+	issue.is("todo")
+	draft.is("todo")
+}
