@@ -51,11 +51,14 @@ func globFault(arg ast.Expr) string {
 func globVariants(pattern string) uint64 {
 	variants := uint64(1)
 	var open []uint64 // the number of alternatives so far, for each open brace
+	inClass := false
 	for i := 0; i < len(pattern) && variants <= globVariantsMax; i++ {
 		innermost := len(open) - 1
 		switch c := pattern[i]; {
 		case c == '\\':
 			i++
+		case inClass, c == '[': // a class has only plain characters
+			inClass = c != ']'
 		case c == '{':
 			open = append(open, 1)
 		case c == ',' && innermost >= 0:

@@ -141,6 +141,7 @@ func TestInvalidRulesForPullRequests(t *testing.T) {
 		"must be a string in quotes":       pullRule("", `glob("*.md", card.title)`),
 		"the pattern of glob is invalid":   pullRule("", `glob(card.title, "[a")`),
 		"have more than 1000 combinations": pullRule("", `glob(card.title, "`+strings.Repeat("{a,a}", 70)+`")`),
+		"the braces in the pattern":        pullRule("", `glob(card.title, "`+strings.Repeat("{[}],a,a}", 7)+`")`),
 	} {
 		require.ErrorContains(t, Validate(s), want)
 	}
