@@ -46,7 +46,8 @@ func TestUndo(t *testing.T) {
 	require.NotEmpty(t, printed, usual.err)
 	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", printed[1], "--dry-run").err, printed[0])
 
-	done := o.run(t, "triggers", "undo", "sweep", "--since", "2h", "--yes")
+	done := o.run(t, "triggers", "undo", "sweep", "--since", "2h", "--yes", "--comment", "Sorry.\n\nIt is open.")
+	require.Contains(t, done.err, "--comment='Sorry.\n\nIt is open.'")
 	require.Regexp(t, `(?s)work-2 .*Restored 1 card.*sweep is paused`, done.out)
 	require.Regexp(t, `triggerd triggers undo sweep --since 2\S+Z`, done.err)
 	require.Contains(t, o.ok(t, "cards", "events", "work-1"), "(undo of sweep)")

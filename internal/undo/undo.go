@@ -32,7 +32,7 @@ type Undo struct {
 // Options are the choices of an undo, apart from its period.
 type Options struct {
 	Reactions bool   `json:"reactions,omitempty" doc:"also revert what the do of other triggers has changed in reaction"`
-	Comment   string `json:"comment,omitempty" maxLength:"2000" doc:"a correction to post once wherever the trigger's comment was posted, and the undo leaves no value"`
+	Comment   string `json:"comment,omitempty" maxLength:"2000" format:"multiline" doc:"a correction to post once wherever the trigger's comment was posted, and the undo leaves no value"`
 }
 
 // Request is the body of the API's calls.

@@ -67,7 +67,8 @@ func (c *subsUndoCmd) undo(ctx context.Context, a *call.APIClient, path string) 
 			return err
 		}
 	}
-	a.Note("If this is interrupted, `%s --tenant %s` completes it.", plan.Command(c.Name)+c.options().Flags(), c.Tenant)
+	again := plan.Command(c.Name) + c.options().Flags() + " --tenant " + c.Tenant
+	fmt.Fprintf(a.Err, "If this is interrupted, `%s` completes it.\n", output.PlainLines(again)) // Note would join the comment's lines
 	done, err := c.steps(ctx, a, client.Request{Path: path + "/undo"}, plan.Absolute(), func(s *undo.Summary) {
 		if s.Percent == 0 && s.Cards == 0 {
 			a.Note("stopping the trigger: %s discarded", wording.Plural(s.Discarded, "action"))
