@@ -37,6 +37,7 @@ func TestUndo(t *testing.T) {
 	require.Regexp(t, plan, asked.out)
 	require.Regexp(t, `was not undone: confirm with --since 2\S+Z --yes`, asked.err)
 	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", "soon").err, "--since")
+	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", "", "--yes").err, "--since is empty")
 	require.Contains(t, o.run(t, "triggers", "undo", "swep", "--since", "2h").err, "there is no trigger swep")
 
 	usual := o.run(t, "triggers", "undo", "sweep", "--reactions", "--comment", "It's open.")

@@ -2,6 +2,7 @@ package triggers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,17 +24,20 @@ const undoShown = 50
 
 type subsUndoCmd struct {
 	resource.NamedFlags
-	Since     string `env:"-" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. A time without a zone is in UTC. Default: a schedule's latest sweep that changed a card, or else a day." placeholder:"TIME"`
-	Reactions bool   `env:"-" help:"Also revert what other triggers' actions have changed in reaction. Those triggers keep running."`
-	Comment   string `env:"-" help:"Post this correction wherever the trigger's comment was posted, and the undo leaves no value." placeholder:"TEXT"`
-	Yes       bool   `env:"-" help:"Don't ask before undoing."`
-	DryRun    bool   `env:"-" help:"List all changes that it would undo, and change nothing."`
+	Since     *string `env:"-" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. A time without a zone is in UTC. Default: a schedule's latest sweep that changed a card, or else a day." placeholder:"TIME"`
+	Reactions bool    `env:"-" help:"Also revert what other triggers' actions have changed in reaction. Those triggers keep running."`
+	Comment   string  `env:"-" help:"Post this correction wherever the trigger's comment was posted, and the undo leaves no value." placeholder:"TEXT"`
+	Yes       bool    `env:"-" help:"Don't ask before undoing."`
+	DryRun    bool    `env:"-" help:"List all changes that it would undo, and change nothing."`
 	call.OutputFlag
 	call.APIFlags
 }
 
 // Run undoes a trigger's changes.
 func (c *subsUndoCmd) Run(ctx context.Context, std output.Streams) error {
+	if c.Since != nil && *c.Since == "" { // such as a script's unset variable
+		return errors.New("--since is empty: pass a time such as 2h, or leave the flag out")
+	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		return c.undo(ctx, a, path)
 	})
@@ -45,10 +49,13 @@ func (c *subsUndoCmd) options() undo.Options {
 
 // since returns --since for the server, which does not know the abbreviation of the local zone.
 func (c *subsUndoCmd) since() string {
-	if at, _, ok := instant.Parse(c.Since, time.Now()); ok {
+	if c.Since == nil {
+		return ""
+	}
+	if at, _, ok := instant.Parse(*c.Since, time.Now()); ok {
 		return at.Format(time.RFC3339Nano)
 	}
-	return c.Since
+	return *c.Since
 }
 
 func (c *subsUndoCmd) undo(ctx context.Context, a *call.APIClient, path string) error {

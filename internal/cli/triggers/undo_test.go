@@ -33,7 +33,7 @@ func TestUndo_ShowsProgressAfterEachStep(t *testing.T) {
 	t.Cleanup(api.Close)
 	var out, notes strings.Builder
 	a := &call.APIClient{Client: api, Streams: output.Streams{Out: &out, Err: &notes}}
-	c := &subsUndoCmd{Since: "2h", Yes: true}
+	c := &subsUndoCmd{Since: new("2h"), Yes: true}
 	require.NoError(t, c.undo(t.Context(), a, call.TenantPath("acme", "subscriptions", "sweep")))
 	require.Regexp(t, `(?s)reading the log: 40%, 800 cards to restore.*stopping the trigger: 7 actions discarded.*restored 800 of 2,?000 cards`, notes.String())
 }
