@@ -17,7 +17,7 @@ func exitCode(err error) int {
 		return exit.Differs
 	case errors.Is(err, exit.ErrTroubles):
 		return exit.Troubles
-	case errors.As(err, &gone), call.IsStatus(err, http.StatusNotFound):
+	case errors.As(err, &gone) && !gone.Malformed, call.IsStatus(err, http.StatusNotFound):
 		return exit.Missing
 	}
 	return exit.Failed

@@ -39,10 +39,11 @@ func TestATitleLeadsToTheName(t *testing.T) {
 	s.ok(t, "triggers", "edit", "fix", "--title", "Sent back")
 	s.ok(t, "cards", "create", "Slow")
 	for _, line := range []string{
-		"triggers pause 'Sent back'", "triggers show sent-back", "triggers undo 'sent back' --since 1h --yes", "triggers dry-run 'Sent back'",
+		"triggers pause 'Sent back'", "triggers undo 'sent back' --since 1h --yes", "triggers dry-run 'Sent back'",
 		"triggers log 'Sent back'", "triggers explain work-1 --trigger 'Sent back'", "launches ls --trigger 'Sent back'",
 	} {
-		s.expect(t, line, exit.Missing, `Did you mean fix\?`)
+		s.expect(t, line, exit.Failed, `Did you mean fix\?`)
 	}
-	s.expect(t, "triggers pause 'No such rule'", exit.Missing, "lists names and titles\n$")
+	s.expect(t, "triggers show sent-back", exit.Missing, `Did you mean fix\?`)
+	s.expect(t, "triggers pause 'No such rule'", exit.Failed, "lists names and titles\n$")
 }

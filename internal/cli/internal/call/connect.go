@@ -239,6 +239,8 @@ type MissingError struct {
 	What string
 	// Name is what it is called, and list the path of those that are there, if there is one.
 	Name, List string
+	// Malformed is set if nothing can have the name. The command then exits as for other invalid input.
+	Malformed bool
 }
 
 func (e *MissingError) Error() string { return e.What }

@@ -40,7 +40,7 @@ type Kind interface{ resource() *Resource }
 func (r *Resource) Missing(err error, tenant, id string) error {
 	if r.mayBeTitle(err, id) {
 		what := fmt.Sprintf("%q is not a trigger's name: `triggerd triggers ls --tenant %s` lists names and titles", id, tenant)
-		err = &call.MissingError{What: what}
+		err = &call.MissingError{What: what, Malformed: true}
 	}
 	err = call.Missing(err, "there is no %s %s of tenant %s: `triggerd %s ls --tenant %s` lists them", r.one, id, tenant, r.command, tenant)
 	if gone, ok := errors.AsType[*call.MissingError](err); ok {
