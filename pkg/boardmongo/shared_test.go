@@ -307,6 +307,9 @@ func TestE3_SharedCommandWithAnUnknownOutcome(t *testing.T) {
 		"step-down":             {mongo.ClientBulkWriteException{WriteError: &mongo.WriteError{Code: 11602}}, false, unknown},
 		"lost response":         {context.DeadlineExceeded, false, unknown},
 		"command not supported": {mongo.ClientBulkWriteException{WriteError: &mongo.WriteError{Code: 115}}, false, 0},
+		"older feature version": {mongo.CommandError{Code: 115}, false, 0},
+		"command not found":     {mongo.CommandError{Code: 59}, false, 0},
+		"command interrupted":   {mongo.CommandError{Code: 11602}, false, unknown},
 	} {
 		stop, err := boardmongo.StoppedAt(c.err, c.router)
 		if err != nil {

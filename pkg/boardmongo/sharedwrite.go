@@ -213,17 +213,16 @@ func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, boo
 // stoppedAt returns the index of the statement that the server rejected, if those before it are durable
 // and those after it were not applied. Otherwise it returns err.
 func (s *Store) stoppedAt(err error) (int, error) {
-	const commandNotFound, commandNotSupported = 59, 115
+	if lacksCommand(err) {
+		s.hasBulkWrite.Store(false) // an older feature compatibility version; ClockSync resets this
+		return 0, nil
+	}
 	bulk, ok := errors.AsType[mongo.ClientBulkWriteException](err)
 	if !ok || len(bulk.WriteConcernErrors) > 0 {
 		return 0, err
 	}
-	if e := bulk.WriteError; e != nil {
-		if e.Code != commandNotFound && e.Code != commandNotSupported {
-			return 0, err
-		}
-		s.hasBulkWrite.Store(false) // an older feature compatibility version; ClockSync resets this
-		return 0, nil
+	if bulk.WriteError != nil {
+		return 0, err
 	}
 	for i, e := range bulk.WriteErrors { // an ordered command has at most one
 		// A router also reports the lost response of a shard as the error of one statement.
@@ -232,6 +231,18 @@ func (s *Store) stoppedAt(err error) (int, error) {
 		}
 	}
 	return 0, err
+}
+
+// lacksCommand reports whether the server has rejected a bulkWrite as a command that it does not have. The driver
+// documents an exception for that, but returns a CommandError.
+func lacksCommand(err error) bool {
+	const commandNotFound = 59
+	command, _ := errors.AsType[mongo.CommandError](err)
+	code := int(command.Code)
+	if bulk, ok := errors.AsType[mongo.ClientBulkWriteException](err); ok && bulk.WriteError != nil {
+		code = bulk.WriteError.Code
+	}
+	return code == commandNotFound || code == codeCommandNotSupported
 }
 
 // modelsOf returns the statements of a write in a shared command.
