@@ -133,6 +133,19 @@ func TestE2_AResentChainFindsItsProofs(t *testing.T) {
 	}
 }
 
+func TestE1_AResentMoveLogsNoEventIfItsCardHasChanged(t *testing.T) {
+	t.Parallel()
+	s, _ := newChaining(t)
+	move := s.move("acme")
+	move.Card.PrevRev = 7
+	before := s.documents()
+	progress, err := s.ResendMove(t.Context(), move, chain.Audited)
+	require.Error(t, err)
+	require.Equal(t, chain.Audited, progress)
+	after := s.documents()
+	require.Equal(t, before[chain.Audited:], after[chain.Audited:])
+}
+
 func TestWhenAStoreSendsNoChains(t *testing.T) {
 	t.Parallel()
 	s, chains := newChaining(t)
