@@ -147,11 +147,15 @@ type EffectDetail struct {
 	Wait    string                 `json:"wait,omitempty" doc:"the code of what it waits for, as in explain, such as no_worker"`
 	Request *SentRequest           `json:"request,omitempty" doc:"the latest request to the bot, without its secrets; returned only by get-effect"`
 	Output  string                 `json:"output,omitempty" doc:"the bounded log of the launch's runs, without secrets; returned only by get-effect"`
+	Lock    string                 `json:"lock,omitempty" doc:"what the event did to the lock of the conversation, as in the timeline"`
 }
 
 // newEffectDetail returns a row with all details.
 func newEffectDetail(row *trigger.Effect) EffectDetail {
-	return EffectDetail{Effect: newEffect(row), History: append([]trigger.HistoryEntry{}, row.History...), Event: row.Event}
+	return EffectDetail{
+		Effect: newEffect(row), History: append([]trigger.HistoryEntry{}, row.History...), Event: row.Event,
+		Lock: wording.NewLock(&row.Event.BoardEvent),
+	}
 }
 
 // effectIDForm matches the ids of effects (R1, one row), and effectKeyForm their keys too.

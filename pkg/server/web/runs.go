@@ -97,7 +97,7 @@ func (p *Pages) run(c *call) (*page, error) {
 	shown := e.Effect
 	shown.Subscription = titles.of(e.Subscription)
 	data := &runPage{
-		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&shown), Trigger: shown.Subscription, Change: changeWords(&e.Event, board.Columns, titles).html(),
+		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&shown), Trigger: shown.Subscription, Change: changeWords(&e, board.Columns, titles).html(),
 	}
 	entries := runlog.Parse(e.Output)
 	ofAgent := runlog.OfAgent(entries)

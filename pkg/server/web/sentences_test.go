@@ -2,10 +2,13 @@ package web
 
 import (
 	"net/http"
+	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -33,7 +36,7 @@ func TestTheBotIsTheSubjectOfAReport(t *testing.T) {
 	t.Parallel()
 	e := &trigger.Event{Payload: `{"bot":"coder~k3f9x2"}`}
 	e.Kind = trigger.KindRunFailed
-	require.Equal(t, "coder failed", changeWords(e, nil, nil).text())
+	require.Equal(t, "coder failed", changeWords(&api.EffectDetail{Event: *e}, nil, nil).text())
 }
 
 // If no worker runs, the menu, the confirmation and the card agree.
@@ -49,4 +52,23 @@ func TestALaunchWithoutAWorkerIsQueued(t *testing.T) {
 	v.get(t, card+"/move").shows(t, "Launches script later: no runner is running for the bot")
 	require.NotContains(t, v.post(t, card+"/move", "column", "done").Body, "script starts.")
 	v.until(t, card, "<span>no runner is running for the bot</span></summary>")
+}
+
+func TestALaunchsPageNamesALockOrADraftAsItsCause(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.Subscribe(t)
+	locked := s.effect(t, 1, trigger.StateFailed, func(row *trigger.Effect) {
+		row.Event.Kind = tracker.KindPlanningChanged
+		row.Event.Before = &tracker.Snapshot{}
+		row.Event.After.Locked = true
+		row.Event.After.LockReason = "spam"
+	})
+	drafted := s.effect(t, 2, trigger.StateFailed, func(row *trigger.Effect) {
+		row.Event.Kind = tracker.KindPlanningChanged
+		row.Event.Notice = &tracker.Notice{Result: tracker.PullUpdated}
+	})
+	v := s.as(t, trigger.RoleViewer)
+	v.get(t, "/w/acme/runs/"+url.PathEscape(locked)).shows(t, "mona locked the conversation as spam")
+	v.get(t, "/w/acme/runs/"+url.PathEscape(drafted)).shows(t, "a new draft state")
 }

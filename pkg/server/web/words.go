@@ -5,13 +5,15 @@ import (
 	"encoding/json"
 
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // changeWords says what happened: "Codertocat moved it from Backlog to Ready".
-func changeWords(e *trigger.Event, columns []tracker.Column, titles titles) phrase {
+func changeWords(launch *api.EffectDetail, columns []tracker.Column, titles titles) phrase {
+	e := &launch.Event
 	if e.Kind == trigger.KindScheduleDue {
 		return phrase{"the schedule was due"}
 	}
@@ -23,7 +25,7 @@ func changeWords(e *trigger.Event, columns []tracker.Column, titles titles) phra
 	}
 	change := ops.TimelineEntry{
 		EventBrief: ops.EventBrief{Kind: e.Kind, Actor: e.Actor}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: e.Added, Removed: e.Removed,
-		Ran: tracker.NameOf(e.Fires),
+		Ran: tracker.NameOf(e.Fires), Lock: launch.Lock,
 	}
 	change.Ran = titles.of(change.Ran)
 	if e.Action != nil && e.Actor.Kind == tracker.ActorSystem {
