@@ -199,7 +199,7 @@ func shorten(n *yaml.Node, key string) {
 // unset reports whether a field is one that the API always returns, and is empty.
 func unset(field string, value *yaml.Node) bool {
 	switch field {
-	case "subscriptions[].bot", "hooks[].board":
+	case "subscriptions[].bot", "[].bot", "hooks[].board":
 		return value.Value == ""
 	case "hooks[].columns":
 		var columns trigger.HookColumns

@@ -295,7 +295,8 @@ func (b *Builder) Kept() (out []string) {
 		otherwise = append(otherwise, "do.assign")
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if !shown.Has(name) && !slices.Contains(otherwise, name) {
+		control := strings.Replace(name, ".lock_reason", ".lock", 1) // one menu sets both
+		if !shown.Has(control) && !slices.Contains(otherwise, name) {
 			out = append(out, name+": "+strings.Trim(fields[name], `"`))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -113,7 +114,7 @@ func (b *Builder) columnControls() (out []Control) {
 	}
 	for i, id := range columns {
 		c := b.column("if.columns", before(i, "in"), "Column", id, i)
-		if b.ByClock() {
+		if b.ByClock() && !exprtext.ReadsAny(b.Spec.When, "card.finished") {
 			c.Options[0].Text = "any open column"
 		}
 		out = append(out, c)
