@@ -42,3 +42,13 @@ func TestConnectingGiteaOffersItsOwnPullRequests(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, hook.PullRequests)
 }
+
+func TestEditor_SaysThatTheLogMayLackPushes(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.effect(t, 1, trigger.StateDone, nil) // an empty log has no forecast
+	editor := s.as(t, trigger.RoleEditor)
+	editor.post(t, "/w/acme/trackers/gitea", "follow", "https://git.example.com/octo/hello", "pull_requests", "on")
+	e := editor.edit(t, "new").set("on.board", "", "event", "pushed", "bot", noBot+"add_labels", "do.add_labels", "docs")
+	e.page.shows(t, "The log has only the pushes")
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -95,8 +96,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Warnings = d.Advise(dry.Warnings)
 	w.StartedBy = startedByWords(d.Mentions(d.StartedBy(d.Name, &s)))
 	w.Sample = dry.Sample
+	onPushes := slices.Contains(s.On.Kinds, tracker.KindPushed) // the log may lack those, and the forecast says so
 	switch {
-	case !s.Sweeps() && !s.Timed():
+	case !s.Sweeps() && !s.Timed() && !onPushes:
 		w.CanFire = d.Mentions(dry.CanFire)
 	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
 		w.Forecast = dry.Forecast
