@@ -58,3 +58,17 @@ func TestOverviewAndStatsFindAFailingTrigger(t *testing.T) {
 	require.Len(t, stats.Items, 1, "the trigger is beyond the first page")
 	require.Equal(t, 1, stats.Items[0].Failed)
 }
+
+func TestStatusAndOverviewCountTheWritesInFlight(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.effect(t, 1, trigger.StateClaimed, func(row *trigger.Effect) {
+		row.Kind = trigger.KindProjection
+		row.HookID = "gitea"
+		row.Bulk = true
+	})
+	s.as(t, trigger.RoleViewer).get(t, "/w/acme/overview").shows(t, "1 change left to write")
+	var report ops.HealthReport
+	s.do(t, s.token(t, trigger.RoleEditor), http.MethodGet, "/status", "", &report)
+	require.Equal(t, []ops.Progress{{Tenant: "acme", Hook: "gitea", Total: 1}}, report.Progress)
+}

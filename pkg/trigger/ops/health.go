@@ -181,7 +181,7 @@ type health struct {
 	pauses  []trigger.Pause
 	out     *HealthReport
 	fleet   trigger.FleetHealth
-	// withBulk lists the tenants that have pending bulk rows.
+	// withBulk lists the tenants that have pending or claimed bulk rows.
 	withBulk []string
 	// evidence is set for Incidents.
 	evidence *evidence

@@ -32,11 +32,14 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		return nil, err
 	}
 	more := len(rows) >= causeRows
-	if rows, err = h.withRetries(ctx, tenantID, rows); err != nil {
+	claimed, err := newestIn(ctx, h, tenantID, trigger.StateClaimed, causeRows, trigger.ViewSummary)
+	if err != nil {
 		return nil, err
 	}
+	rows = withRetries(rows, claimed)
 	h.evidence.addPending(rows)
-	if slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.Bulk }) {
+	isBulk := func(row trigger.Effect) bool { return row.Bulk }
+	if slices.ContainsFunc(rows, isBulk) || slices.ContainsFunc(claimed, isBulk) {
 		h.withBulk = append(h.withBulk, tenantID)
 	}
 	paused := trigger.CoveredBy(h.pauses)
@@ -120,15 +123,14 @@ func isLateWrite(row *trigger.Effect, now time.Time) bool {
 
 // withRetries adds to the pending rows those that are being retried at this moment. The row of a bot that hangs is
 // pending only briefly, so a check would often miss the outage (W30, alerts).
-func (h *health) withRetries(ctx context.Context, tenantID string, rows []trigger.Effect) ([]trigger.Effect, error) {
-	claimed, err := newestIn(ctx, h, tenantID, trigger.StateClaimed, causeRows, trigger.ViewSummary)
+func withRetries(rows, claimed []trigger.Effect) []trigger.Effect {
 	for i := range claimed {
 		isSame := func(row trigger.Effect) bool { return row.ID == claimed[i].ID }
 		if !claimed[i].FailingSince.IsZero() && !slices.ContainsFunc(rows, isSame) {
 			rows = append(rows, claimed[i])
 		}
 	}
-	return rows, err
+	return rows
 }
 
 // reportedAtOnce reports whether a wait is not expected to end within healthPatience.
