@@ -20,11 +20,7 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 	}
 	switch {
 	case w.Field == provider.WriteState:
-		if w.Value == provider.StateNotPlanned {
-			w.Value = stateClosed
-		}
-		resp, err := c.shortening().call(ctx, http.MethodPatch, issuePath(x), map[string]string{"state": w.Value}, nil)
-		return provider.Written{At: resp.At}, err
+		return c.setState(ctx, x, w.Value)
 	case w.Field == provider.WriteLock:
 		return c.setLock(ctx, x, w)
 	case w.Field == provider.WriteAssignee:
