@@ -47,8 +47,7 @@ func (r *Tenant) warnOfIdle(w *warnings, s *trigger.Subscription) {
 
 // addsLabelOf returns an action of a subscription, and a label that it adds and that a schedule with idle requires.
 func addsLabelOf(s, schedule *trigger.Subscription) (path, label string) {
-	sameBoard := s.On.BoardID == "" || s.On.BoardID == schedule.On.BoardID
-	if !schedule.Sweeps() || schedule.Idle == "" || !sameBoard {
+	if !schedule.Sweeps() || schedule.Idle == "" || !scopesOverlap(s, schedule) {
 		return "", ""
 	}
 	required := slices.Concat(schedule.If.LabelsAll, schedule.If.LabelsAny)

@@ -24,13 +24,18 @@ func (r *Tenant) warnOfRivals(w *warnings, s *trigger.Subscription) {
 	}
 }
 
-// mayShareCard reports whether one card can meet the conditions of both subscriptions. It does not evaluate `when`.
-func mayShareCard(a, b *trigger.Subscription) bool {
+// scopesOverlap reports whether one card can pass the on.board and on.cards of both subscriptions.
+func scopesOverlap(a, b *trigger.Subscription) bool {
 	if a.On.BoardID != "" && b.On.BoardID != "" && a.On.BoardID != b.On.BoardID {
 		return false
 	}
 	cards := []trigger.Cards{a.On.Cards, b.On.Cards}
-	if slices.Contains(cards, trigger.CardsIssues) && slices.Contains(cards, trigger.CardsPullRequests) {
+	return !slices.Contains(cards, trigger.CardsIssues) || !slices.Contains(cards, trigger.CardsPullRequests)
+}
+
+// mayShareCard reports whether one card can meet the conditions of both subscriptions. It does not evaluate `when`.
+func mayShareCard(a, b *trigger.Subscription) bool {
+	if !scopesOverlap(a, b) {
 		return false
 	}
 	if slices.ContainsFunc(a.If.LabelsAll, tracker.InFold(b.If.LabelsNone)) || slices.ContainsFunc(b.If.LabelsAll, tracker.InFold(a.If.LabelsNone)) {
