@@ -61,9 +61,6 @@ func (p pair) knownOfEdit() knowledge {
 	if a.Move != "" && !match.HasExpression(a.Move) {
 		k.varied = append(k.varied, "card.finished")
 	}
-	if a.Lock != nil {
-		k.varied = append(k.varied, "card.locked")
-	}
 	k.computed(a.AddLabels, "card.labels", "event.added")
 	k.computed(a.RemoveLabels, "event.removed")
 	k.computed(a.Assign, "card.assignees", "event.added")
