@@ -64,7 +64,7 @@ func reactionOf(row *trigger.Effect) Reaction {
 	underWay := !row.State.Over() && row.Reason != trigger.ReasonNotDue && row.Reason != trigger.ReasonChanged
 	launched := row.Outcome.Launched() || row.Outcome == trigger.OutcomePromoted
 	switch {
-	case row.Job() == trigger.JobDo && (underWay || changedCard(row)):
+	case row.Job() == trigger.JobDo && (underWay || row.Outcome.Changed()):
 		r.Actions = 1
 	case row.Job().ForBot() && (underWay || launched):
 		r.Launches = 1
@@ -73,10 +73,6 @@ func reactionOf(row *trigger.Effect) Reaction {
 		}
 	}
 	return r
-}
-
-func changedCard(row *trigger.Effect) bool {
-	return row.Outcome == trigger.OutcomeApplied || row.Outcome == trigger.OutcomeMoveSkipped
 }
 
 // isCanceled reports whether on_leave has ended a launch because of a change that is undone.

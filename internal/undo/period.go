@@ -48,7 +48,7 @@ func (u *Undo) visitChanges(ctx context.Context, sub *trigger.Subscription, visi
 	return u.visitRows(ctx, q, func(row *trigger.Effect) bool {
 		searched++
 		unsettled := row.State == trigger.StateClaimed && row.Plan != nil
-		if row.Job() == trigger.JobDo && (changedCard(row) || unsettled) && !visit(row) {
+		if row.Job() == trigger.JobDo && (row.Outcome.Changed() || unsettled) && !visit(row) {
 			return false
 		}
 		return searched < searchedMax
