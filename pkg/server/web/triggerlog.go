@@ -29,7 +29,7 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		e := &log.Items[i]
 		deed := triggerDeed{
 			state: stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason}),
-			Title: cmp.Or(e.Title, e.Card, "No card"), Card: e.Card, What: wording.Capital(cmp.Or(e.Changed, e.Short)),
+			Title: cmp.Or(e.Title, e.Card, "No card"), Card: e.Card, What: deedText(cmp.Or(e.Changed, e.Short), e.Write),
 			Link: c.to("runs", trigger.ShortID(e.ID)), At: e.UpdatedAt,
 		}
 		if e.Changed != "" {
@@ -37,13 +37,10 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		}
 		if e.Undone != "" {
 			deed.state = state{wording.Skipped.Class, wording.Capital(e.Undone)}
-			deed.What = wording.Capital(strings.TrimPrefix(e.Changed, e.Undone+": "))
+			deed.What = deedText(strings.TrimPrefix(e.Changed, e.Undone+": "), e.Write)
 		}
-		if e.Write != nil {
-			deed.What += "; " + e.Write.Text
-			if e.Write.State == ops.WriteFailed {
-				deed.state = state{wording.Failed.Class, wording.Failed.Word}
-			}
+		if e.Write != nil && e.Write.State == ops.WriteFailed {
+			deed.state = state{wording.Failed.Class, wording.Failed.Word}
 		}
 		deeds = append(deeds, deed)
 	}
