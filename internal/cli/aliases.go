@@ -56,6 +56,7 @@ var flagAliases = map[string][]string{
 	"body-file": {"F"},
 	"label":     {"l"},
 	"column":    {"columns"},
+	"text":      {"search"},
 	"limit":     {"L"},
 	"state":     {"status", "s"},
 	"title":     {"t"},

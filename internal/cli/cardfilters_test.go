@@ -1,10 +1,6 @@
 package cli
 
 import (
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,25 +25,4 @@ func TestCardsLsTakesFiltersAsPeopleTypeThem(t *testing.T) {
 		require.Contains(t, out, "Wanted", filter)
 		require.NotContains(t, out, "Elsewhere", filter)
 	}
-	require.Contains(t, i.ok(t, "cards", "ls", "--search", "ana want").out, "Wanted")
-	require.NotContains(t, i.ok(t, "cards", "ls", "--search", "bo want").out, "Wanted")
-	require.NotContains(t, i.ok(t, "cards", "ls", "--text", "ana").out, "Wanted")
-}
-
-func TestCardsLsSearchesTitlesOnAnOlderServer(t *testing.T) {
-	t.Parallel()
-	s := newPullServer(t)
-	s.ok(t, "cards", "create", "Wanted")
-	s.ok(t, "cards", "create", "Other")
-	target, err := url.Parse(s.url)
-	require.NoError(t, err)
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Has("search") {
-			r.URL.Path = "/v1/tenants/acme/boards" // which rejects the parameter as unknown
-		}
-		httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
-	}))
-	defer older.Close()
-	s.flags[1] = older.URL
-	s.expect(t, "cards ls --search want", 0, "^CARD.*\nwork-1 .*\n$")
 }

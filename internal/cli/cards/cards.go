@@ -49,7 +49,6 @@ type CardsLsCmd struct {
 	Bot      string `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
 	Label    string `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
 	Text     string `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
-	Search   string `env:"-" help:"Only cards with each of these words in the title, the name, a label or an assignee." placeholder:"WORDS"`
 	Assignee string `env:"-" help:"Only cards assigned to this person." placeholder:"ID"`
 	call.ListFlags
 	call.APIFlags
@@ -69,7 +68,6 @@ func (c *CardsLsCmd) Run(ctx context.Context, std output.Streams) error {
 		output.Given(q, "label", c.Label, c.Label != "")
 		output.Given(q, "assignee", c.Assignee, c.Assignee != "")
 		output.Given(q, "text", c.Text, c.Text != "")
-		output.Given(q, "search", c.Search, c.Search != "")
 		output.Given(q, "board", c.Board, c.Board != "")
 		output.Given(q, "bot", c.Bot, c.Bot != "")
 		query := url.Values{}
@@ -77,11 +75,6 @@ func (c *CardsLsCmd) Run(ctx context.Context, std output.Streams) error {
 			query.Set(name, q.Str(name))
 		}
 		err := c.List(ctx, a, c.Path("cards"), query, view.CardColumns)
-		if call.RejectsField(err, "query.search") && c.Text == "" { // servers up to 0.7.0 search only titles
-			query.Del("search")
-			query.Set("text", c.Search)
-			err = c.List(ctx, a, c.Path("cards"), query, view.CardColumns)
-		}
 		err = resource.UnknownName(ctx, a, err, c.Tenant, map[*resource.Resource]string{&resource.BoardResource: c.Board, &resource.BotResource: c.Bot})
 		if refused, ok := errors.AsType[*client.Error](err); ok && len(refused.Fields) == 1 && refused.Fields[0].Field == "query.column" {
 			return &call.MissingError{What: refused.Fields[0].Message}
