@@ -208,8 +208,7 @@ func (u *Undo) stepOf(ctx context.Context, row trigger.Effect, how ending) (step
 		if err != nil {
 			return step, err
 		}
-		whole.Event.Comment = nil
-		step = trigger.SetField("event", whole.Event)
+		step = trigger.WithdrawCommentStep(whole)
 	default:
 		if row.State == trigger.StateClaimed {
 			row.State = trigger.StatePending

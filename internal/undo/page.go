@@ -101,8 +101,7 @@ func (p *page) traceOf(ctx context.Context, card *tracker.Card) (*trace, error) 
 func (u *Undo) rowsOf(ctx context.Context, cardIDs []string) (map[string][]trigger.Effect, error) {
 	byCard := make(map[string][]trigger.Effect)
 	for some := range slices.Chunk(cardIDs, pageSize) {
-		q := trigger.EffectQuery{TenantID: u.TenantID, CardIDs: some}.Select(trigger.ViewTile)
-		q.Fields = append(q.Fields, "event.comment", "plan.bot_id")
+		q := trigger.EffectQuery{TenantID: u.TenantID, CardIDs: some}.Select(trigger.ViewUndo)
 		err := u.visitRows(ctx, q, func(row *trigger.Effect) bool {
 			byCard[row.CardID] = append(byCard[row.CardID], *row)
 			return true

@@ -42,8 +42,7 @@ func (u *Undo) latestChange(ctx context.Context) (latest time.Time, _ error) {
 
 // visitChanges calls visit for the rows with which a trigger's `do` has changed a card, newest event first, until it returns false.
 func (u *Undo) visitChanges(ctx context.Context, sub *trigger.Subscription, visit func(*trigger.Effect) bool) error {
-	q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Newest: true}.Select(trigger.ViewStatus)
-	q.Fields = append(q.Fields, "event.at", "event.card_id", "plan.bot_id")
+	q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Newest: true}.Select(trigger.ViewUndo)
 	searched := 0
 	return u.visitRows(ctx, q, func(row *trigger.Effect) bool {
 		searched++

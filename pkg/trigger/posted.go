@@ -37,3 +37,10 @@ type Post struct {
 	// Digest is of what it says.
 	Digest string `json:"digest,omitempty"`
 }
+
+// WithdrawCommentStep removes the comment from the row of a write, which must have been read whole.
+func WithdrawCommentStep(row *Effect) Step {
+	event := row.Event
+	event.Comment = nil
+	return SetField("event", event)
+}

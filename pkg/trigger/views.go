@@ -22,6 +22,8 @@ const (
 	ViewTile
 	// ViewRecord has what retention, statistics and budgets read of a run, without any text.
 	ViewRecord
+	// ViewUndo is ViewTile with the event's comment, and shows whether the row has a plan.
+	ViewUndo
 )
 
 // viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus and ViewRecord.
@@ -39,6 +41,7 @@ var viewFields = [...][]string{
 	},
 	ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
 	ViewTile:    withoutLarge(),
+	ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
 	ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered"),
 }
 
