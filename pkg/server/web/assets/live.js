@@ -11,7 +11,8 @@
   const waiting = new Map()
   const busy = e => document.querySelector('.dragging') || e?.matches('[aria-busy], [data-menu]') || e?.querySelector(':popover-open')
   function put(key, element, change) {
-    if (busy(element())) waiting.set(key, [element, change])
+    const pressed = element()?.querySelector('button:active') // replacing the button would swallow its click
+    if (pressed || busy(element())) waiting.set(key, [element, change])
     else { waiting.delete(key); change(element()) }
   }
   const rest = () => { for (const [key, [element, change]] of [...waiting]) put(key, element, change) }
