@@ -173,7 +173,7 @@ func runContext(ctx context.Context, args []string, std output.Streams) int {
 			text = strings.Replace(text, command.Path(), commandNames(command), 1)
 		}
 		if guessHint(command, args) != "" { // kong's own suggestion goes by the spelling
-			text, _, _ = strings.Cut(text, ", did you mean")
+			text = withoutSuggestion(text)
 		}
 		fmt.Fprintf(std.Err, "triggerd: %s\n%s\n", text, usageHint(command, args))
 		return exit.Usage

@@ -89,6 +89,9 @@ func findCommand(node *kong.Node, args []string) (*kong.Node, error) {
 		case strings.HasPrefix(arg, "-"):
 			name, _, _ := strings.Cut(arg, "=")
 			if !slices.ContainsFunc(slices.Concat(node.AllFlags(false)...), func(flag *kong.Flag) bool {
+				if flag.Tag.Negatable != "" && name == "--no-"+flag.Name {
+					return true
+				}
 				return name == "--"+flag.Name || name == "-"+string(flag.Short) || slices.Contains(flag.Aliases, strings.TrimLeft(name, "-"))
 			}) {
 				return nil, fmt.Errorf("unknown flag %s", name)

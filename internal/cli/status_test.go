@@ -76,6 +76,7 @@ func TestStatusShowsProgress(t *testing.T) {
 		}
 		if n < 20 {
 			sweep[n].State = trigger.StateDone
+			sweep[n].Outcome = trigger.OutcomeLaunched
 			sweep[n].DoneAt = at.Add(time.Duration(n) * time.Minute)
 		}
 	}

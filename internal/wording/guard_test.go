@@ -18,6 +18,8 @@ import (
 // foreignText lists the files that may match on prose, because it is not triggerd's.
 var foreignText = []string{
 	"internal/base/rest/rest.go",            // the forges' words for a rate limit
+	"internal/cli/kongerror.go",             // kong
+	"internal/text/instant/instant.go",      // typed times
 	"internal/githubapi/client.go",          // GitHub
 	"internal/githubapi/graphql.go",         // GitHub
 	"pkg/server/github/writeback/posts.go",  // GitHub

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -52,11 +53,13 @@ func TestAutomations(t *testing.T) {
 		"Report what needs attention": (*automation).reportsAttention,
 	}
 	page := manual.Read(t, "docs/automations.md")
-	require.Len(t, page.Blocks, 2+len(scenarios), "the board, the nightly chore, and one block for each scenario")
+	// TestNightlyChore plays the first, because it needs a runner. TestRules plays the others.
+	elsewhere := []string{"Run a nightly chore", "Label pull requests by path", "Close stale pull requests", "Lock old issues"}
+	require.Len(t, page.Blocks, 1+len(elsewhere)+len(scenarios), "the board, and one block for each scenario")
 	examples := make(map[string]string)
 	for i, section := range strings.Split(page.Text, "\n## ")[1:] {
 		heading, _, _ := strings.Cut(section, "\n")
-		if heading == "Run a nightly chore" { // it needs a runner: see TestNightlyChore
+		if slices.Contains(elsewhere, heading) {
 			continue
 		}
 		require.Contains(t, scenarios, heading, "an example without a scenario")

@@ -76,7 +76,7 @@ func TestOwnPullIsCompared(t *testing.T) {
 	f.poll(t) // later polls don't list the pull request
 	f.RenameLabel(t, "old", "new")
 	f.store.ahead = 2 * time.Hour
-	for range 5 { // each poll takes one step
+	for range 8 { // each poll takes one step
 		require.Empty(t, f.poll(t))
 	}
 	require.Equal(t, []string{"new"}, f.cardOf(t, pull).Labels)

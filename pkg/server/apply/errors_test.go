@@ -50,7 +50,7 @@ func TestParseErrors(t *testing.T) {
 		name, from, to string
 		want           []fault
 	}{
-		{"unknown field", "kinds:", "kindz:", []fault{{23, sub + ".on.kindz", "unknown field (allowed: actors, board, command, from, kinds, schedule, sources, to, zone)"}}},
+		{"unknown field", "kinds:", "kindz:", []fault{{23, sub + ".on.kindz", "unknown field (allowed: actors, board, cards, command, from, kinds, schedule, sources, to, zone)"}}},
 		{"unknown at the top", "tenants:", "version: 1\ntenants:", []fault{{1, "version", "unknown field (allowed: boards, bots, connections, hooks, projections, tenants, triggers)"}}},
 		{"unknown with an odd name", "rank:", `"ra\nnk":`, []fault{{27, sub + `["ra\nnk"]`, "unknown field"}}},
 		{"merge key", "rank: 10", "<<: {rank: 10}", []fault{{27, sub + `["<<"]`, "unknown field"}}},

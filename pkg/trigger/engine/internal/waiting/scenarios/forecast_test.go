@@ -56,8 +56,8 @@ func TestForecast(t *testing.T) {
 		},
 		"paths that are not read yet": func(t *testing.T, w *waitWorld) {
 			for id, files := range map[string]*tracker.PullFiles{"unread": nil, "read": {Paths: []string{"main.go"}}} {
-				w.Change(t, enginetest.Tenant, id, func(was *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
-					card, event, err := enginetest.Issue(id)(was)
+				w.Change(t, enginetest.Tenant, id, func(was *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+					card, event, err := enginetest.Issue(id)(was, now)
 					card.External.PullRequest = true
 					card.PullRequest.Base = "main"
 					card.Files = files
