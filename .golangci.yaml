@@ -134,6 +134,7 @@ linters:
             - github.com/triggerd/triggerd/internal/cron
             - github.com/triggerd/triggerd/internal/base/retired
             - cel.dev/cel-go
+            - github.com/bmatcuk/doublestar/v4
             - github.com/ncruces/go-strftime
           deny:
             - {pkg: net, desc: the engine knows no network}

@@ -2903,6 +2903,9 @@ components:
         left:
           $ref: "#/components/schemas/Departure"
           description: the change of the card for which the launch was cancelled or stopped
+        lock:
+          description: what the event did to the lock of the conversation, as in the timeline
+          type: string
         made_good_by:
           description: "failed: the launch whose later run has succeeded, so that this one needs no attention"
           type: string
@@ -8853,6 +8856,7 @@ components:
       properties:
         comment:
           description: a correction to post once wherever the trigger's comment was posted, and the undo leaves no value
+          format: multiline
           maxLength: 2000
           type: string
         reactions:

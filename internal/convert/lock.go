@@ -2,7 +2,6 @@ package convert
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +27,7 @@ func (c *converter) convertLock(s *step) {
 	var longest time.Duration
 	for _, d := range s.triggers {
 		longest = max(longest, d.idle)
-		s.lastDuty = fmt.Sprintf("%s after you connect, because triggerd never locks the items that were closed before", durationText(longest))
+		s.lastDuty = durationText(longest) + " after you connect, because triggerd never locks the items that were closed before"
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
@@ -41,11 +42,11 @@ func parseVersion(ref, comment string) (v version, ok bool) {
 func (v version) before(other version) bool { return slices.Compare(v[:], other[:]) < 0 }
 
 func (v version) String() string {
-	text := "v" + strconv.Itoa(v[0])
+	parts := []string{strconv.Itoa(v[0])}
 	for _, number := range v[1:] {
 		if number != floating {
-			text += "." + strconv.Itoa(number)
+			parts = append(parts, strconv.Itoa(number))
 		}
 	}
-	return text
+	return "v" + strings.Join(parts, ".")
 }

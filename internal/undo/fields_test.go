@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-func TestA5_EachFieldOfAnActionIsWordedForecastAndUndone(t *testing.T) {
+func TestA5_EachFieldOfAnActionIsWordedForecastAndUndone(t *testing.T) { //nolint:tparallel // onBothStores calls t.Parallel
 	t.Parallel()
 	example := reflect.ValueOf(trigger.CardAction{
 		Move: "done", AddLabels: []string{"stale"}, RemoveLabels: []string{"bug"}, Assign: []string{"bob"}, Unassign: []string{"ann"},

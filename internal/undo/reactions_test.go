@@ -243,7 +243,7 @@ func TestA5_CorrectsOnce(t *testing.T) {
 		require.Equal(t, 1, done.Corrections)
 		require.Zero(t, w.undoWith(Options{Comment: "Sorry again."}).Corrections)
 		w.settle()
-		require.EqualValues(t, 2, w.card("c1").CommentCount)
+		require.Equal(t, 2, w.card("c1").CommentCount)
 		require.Equal(t, active, w.card("c1").LastActive())
 		require.Empty(t, w.rowsOfTrigger("reply"))
 	})

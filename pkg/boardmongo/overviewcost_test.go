@@ -61,7 +61,8 @@ func requireOverview(t *testing.T, store trigger.Store, cards, done int) {
 	require.NoError(t, err)
 	require.Len(t, progress, min(1, cards-done))
 	for _, p := range progress {
-		require.Equal(t, counted, ops.Count{N: p.Done, AtLeast: p.DoneAtLeast})
+		require.Equal(t, counted.N, p.Done)
+		require.Equal(t, counted.AtLeast, p.DoneAtLeast)
 		require.Equal(t, p.Done+min(cards-done, 1000), p.Total)
 		require.True(t, p.TotalAtLeast)
 	}

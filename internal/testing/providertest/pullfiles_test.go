@@ -88,7 +88,7 @@ func TestManyPathRulesShareOneReading(t *testing.T) {
 	}, byWebhooks)
 }
 
-func TestQuietPullsCostFewRequests(t *testing.T) {
+func TestQuietPullsCostFewRequests(t *testing.T) { //nolint:tparallel // the subtests are parallel; the bubbles in them can't be
 	t.Parallel()
 	for _, forge := range pullForges {
 		for _, f := range []feed{byPolls, byWebhooks} {
