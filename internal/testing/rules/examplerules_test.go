@@ -84,7 +84,7 @@ func (w *world) saveTemplate(name string) {
 }
 
 func labelFollowsPaths(w *world) {
-	c := w.propose(eve, "Guide", "docs/api/guide.md", "main.go").awaitPush().is("todo +docs")
+	c := w.propose(eve, "Guide", "docs/api/guide.txt", "main.go").awaitPush().is("todo +docs")
 	c.push("main.go", "web/docs/page.md").is("todo")
 	c.push("docs/.pages").is("todo +docs")
 }

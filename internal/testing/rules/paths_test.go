@@ -36,7 +36,7 @@ func TestTheManualsPathRuleRunsForAllOpenPullRequests(t *testing.T) {
 	t.Parallel()
 	w := newPullWorld(t, polling)
 	defer w.disconnect()
-	docs := w.propose(eve, "Guide", "docs/guide.md")
+	docs := w.propose(eve, "Guide", "docs/guide.txt")
 	code := w.propose(eve, "Feature", "main.go")
 	issue := w.open("Crash")
 	w.save(manual.Example(t, pullGuide, "name: label-docs"))
@@ -79,7 +79,7 @@ func TestTooManyPathsNeverFlagOrPauseATrigger(t *testing.T) {
 	}
 	c.is("todo")
 
-	c.issue.ForcePush(eve, "docs/guide.md")
+	c.issue.ForcePush(eve, "docs/guide.txt")
 	wait.Until(t, "the label", func() bool {
 		sub, err := w.store.Subscriptions().Get(t.Context(), w.tenant, "label-docs")
 		require.NoError(t, err)
