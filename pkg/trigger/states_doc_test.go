@@ -210,6 +210,7 @@ var updates = map[string]trigger.Step{
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"BotLaneStep":            trigger.BotLaneStep("bot"),
+	"WithdrawCommentStep":    trigger.WithdrawCommentStep(&trigger.Effect{}),
 	"CardWriteStep":          trigger.CardWriteStep(&trigger.LaunchPlan{}, nil),
 	"ConsumeStep":            trigger.ConsumeStep(),
 	"CountStep":              trigger.CountStep("2026-01-01"),
