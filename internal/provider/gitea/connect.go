@@ -83,7 +83,11 @@ func (c *client) checkWrites(ctx context.Context, repo string) provider.Step {
 	if err != nil && !hasStatus(err, http.StatusUnprocessableEntity) {
 		return provider.Rejected(c.Hook, "permissions", err, "The token may not change the issues of "+repo, "It needs the scope write:issue, and its account needs write access", "")
 	}
-	return provider.Step{Name: "permissions", State: provider.OK, Text: "The token may change the issues of " + repo}
+	step := provider.Step{Name: "permissions", State: provider.OK, Text: "The token may change the issues of " + repo}
+	if mayLock, err := c.MayLock(ctx, repo); err == nil && !mayLock {
+		step.Do = "Optional: for triggers that lock conversations, make the token's account an admin of the repository"
+	}
+	return step
 }
 
 // ConnectStatuses implements provider.StatusCreator.

@@ -36,7 +36,7 @@ var contract = map[string]func(*testing.T, *fixture){
 	"pull requests": testPullRequests, "webhooks without a token": testWebhooks, "webhooks with a token": testWebhooksWithToken,
 	"teams": testTeams, "spellings of the scope": testScopeSpellings, "plain labels": testPlainLabels, "large bodies": testLargeBodies,
 	"a deleted issue": testDeletedIssue, "a new status label": testNewStatusLabel, "exclusive labels": testExclusiveLabels,
-	"attachments": testAttachments, "due dates": testDueDates,
+	"attachments": testAttachments, "due dates": testDueDates, "rights for rules": testRightsForRules,
 }
 
 func runContract(t *testing.T, s *giteatest.Server) {

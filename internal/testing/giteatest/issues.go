@@ -254,6 +254,9 @@ func (s *standIn) labelRoutes() {
 		return c.issue.Labels
 	})
 	s.route("DELETE", "issues/{index}/labels/{id}", "issue", writers, func(c *call) any {
+		if c.number("id") == 0 {
+			return failure(http.StatusUnprocessableEntity)
+		}
 		remove(c, func(l Label) bool { return l.ID == c.number("id") })
 		c.send("issues", "label_updated", nil)
 		return nil

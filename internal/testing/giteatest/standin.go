@@ -208,7 +208,7 @@ func (s *standIn) authorized(c *call, category string, who []string, handle func
 		return failure(http.StatusNotFound)
 	case c.postsToArchive():
 		return failure(http.StatusLocked)
-	case who != nil && !slices.Contains(who, c.by.Login):
+	case who != nil && (!slices.Contains(who, c.by.Login) || c.onlyReadsPull()):
 		return failure(http.StatusForbidden)
 	}
 	return handle(c)

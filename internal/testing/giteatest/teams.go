@@ -51,6 +51,11 @@ func (r *repository) permission(login string) string {
 	return "read"
 }
 
+// onlyReadsPull reports whether the call is about a pull request that its account may not change.
+func (c *call) onlyReadsPull() bool {
+	return c.issue != nil && c.issue.Pull != nil && c.repo.permission(c.by.Login) == "read"
+}
+
 func (r *repository) isAdmin(login string) bool {
 	return login == Owner || r.collaborators[login] == "admin"
 }
