@@ -79,6 +79,9 @@ func (t *trace) prune() bool {
 		if follows && isDo(c.event) {
 			follows = t.losesCause(c.event.Actor.ID, parent, nil)
 		}
+		if follows && c.event.Kind == tracker.KindPullClosed {
+			follows = t.movedBack(parent.event)
+		}
 		if follows || c.event == c.root {
 			kept[c.event.ID()] = c
 		} else {

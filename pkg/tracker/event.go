@@ -209,7 +209,8 @@ type BoardEvent struct {
 	Cause Cause `json:"cause,omitempty,omitzero"`
 	// Action is set if a trigger's action made the change.
 	Action *ActionRef `json:"action,omitempty"`
-	// WrittenFor is the id of the event whose write-back made the tracker remove another label, if that is the change.
+	// WrittenFor is the id of the event whose write-back has made the tracker remove another label, or close the
+	// card's pull request, if this event reports that.
 	WrittenFor string `json:"-" bson:"written_for,omitempty"`
 	// FormerSetters is Card.Setters before a change that an undo may revert. Versions up to 0.6.0 don't set it.
 	FormerSetters *[]Setter `json:"-" bson:"former_setters,omitempty"`

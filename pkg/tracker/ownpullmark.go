@@ -19,7 +19,7 @@ type OwnPullMark struct {
 	AskedAt   time.Time `json:"asked_at,omitempty,omitzero"`
 	// Since is when the news begins: earlier reviews and closes fire nothing.
 	Since time.Time `json:"since,omitempty,omitzero"`
-	// ReviewedAt is the time of the latest review that has counted as activity.
+	// ReviewedAt is the time of the latest review or reply that has counted as activity.
 	ReviewedAt time.Time `json:"reviewed_at,omitempty,omitzero"`
 	// Push is the result of the KindPushed that is still to be emitted.
 	Push string `json:"push,omitempty"`

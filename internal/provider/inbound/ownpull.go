@@ -143,6 +143,7 @@ func (o *ownPull) clean(ctx context.Context) error {
 	pull, f := *o.change.OwnPull, *o.change.Feedback
 	reviews, err := from.trustedReviews(ctx, f.Reviews)
 	slices.SortStableFunc(reviews, func(a, b tracker.Review) int { return a.At.Compare(b.At) })
+	o.change.Reply = latestReply(f.Reviews, reviews, from.actor(o.change.Author))
 	f.Reviews = reviews[max(0, len(reviews)-tracker.ReviewsMax):]
 	f.ClosedBy = from.actor(f.ClosedBy)
 	pull.Feedback = &f
@@ -150,6 +151,31 @@ func (o *ownPull) clean(ctx context.Context) error {
 	pull.MergedBy = from.actor(pull.MergedBy)
 	o.change.OwnPull = &pull
 	return err
+}
+
+// latestReply returns mirror.PullChange.Reply. An outside author who answers a review is still at work.
+func latestReply(all, trusted []tracker.Review, author tracker.Actor) (latest tracker.Remark) {
+	consider := func(r *tracker.Remark, counts bool) {
+		if counts && r.At.After(latest.At) {
+			latest = *r
+		}
+	}
+	byAuthor := func(r *tracker.Remark) bool {
+		return author.Kind == tracker.ActorHuman && r.Actor.ID == author.ID && !provider.IsOwnComment(r.Text)
+	}
+	for i := range trusted {
+		for j := range trusted[i].Comments {
+			consider(&trusted[i].Comments[j].Remark, true)
+		}
+	}
+	for i := range all {
+		consider(&all[i].Remark, byAuthor(&all[i].Remark))
+		for j := range all[i].Comments {
+			comment := &all[i].Comments[j].Remark
+			consider(comment, byAuthor(comment))
+		}
+	}
+	return latest
 }
 
 // track applies a part of the change to a card, which may be nil. It first reads the files that the card lacks.

@@ -22,6 +22,8 @@ type PullChange struct {
 	Links bool
 	// Author has opened the pull request.
 	Author tracker.Actor
+	// Reply is the latest inline comment by a trusted person, or remark in a review by the author. It may be zero.
+	Reply tracker.Remark
 	// Asked is as in Change. Since is when the news begins for a card that has had no report yet.
 	Asked, Since time.Time
 	// Yields is set for a webhook that a reading replaces if its order is unknown.
@@ -166,7 +168,7 @@ func (p *PullChange) AfterIssue() tracker.Changer {
 
 func (p *PullChange) untilEnd() []pullStep {
 	all := func(*tracker.Review) bool { return true }
-	return []pullStep{p.trackFields, p.trackReviewed, p.emitReviews(p.Feedback.Outdates), p.emitPush, p.emitReviews(all)}
+	return []pullStep{p.trackFields, p.trackReviewed, p.trackReply, p.emitReviews(p.Feedback.Outdates), p.emitPush, p.emitReviews(all)}
 }
 
 // newsSince returns when the news begins for a card's first report. An import in batches reads the fields without a
@@ -286,6 +288,19 @@ func (p *PullChange) trackReviewed(card *tracker.Card) *tracker.BoardEvent {
 		return event
 	}
 	return nil
+}
+
+// trackReply reports a reply after the latest review as activity.
+func (p *PullChange) trackReply(card *tracker.Card) *tracker.BoardEvent {
+	mark, at := &card.OwnPull, p.Reply.At.UTC().Truncate(time.Millisecond)
+	if at.Before(mark.Since) || !at.After(mark.ReviewedAt) {
+		return nil
+	}
+	mark.ReviewedAt = at
+	event := p.event(tracker.KindPlanningChanged, p.Reply.Actor, tracker.PullUpdated)
+	event.Account = p.Reply.Account
+	event.OccurredAt = at
+	return event
 }
 
 func (p *PullChange) emitPush(card *tracker.Card) *tracker.BoardEvent {

@@ -36,12 +36,18 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 	return stateClosed
 }
 
-// attributeOwnClose gives the event of a close that triggerd has written to whoever moved the card. The tracker
+// attributeOwnClose makes the event of a close that triggerd has written a consequence of the card's move. The tracker
 // names the token's account, which would look like a person. e may be nil.
 func attributeOwnClose(card *tracker.Card, e *tracker.BoardEvent, hookID string) *tracker.BoardEvent {
-	if e == nil || e.Kind != tracker.KindPullClosed || !WasSent(card, writeOf(fieldState, "", stateClosed), e.OccurredAt) {
+	if e == nil || e.Kind != tracker.KindPullClosed {
 		return e
 	}
+	sent := sentAs(&card.Upstream, writeOf(fieldState, "", stateClosed), e.OccurredAt)
+	if sent == nil {
+		return e
+	}
+	e.WrittenFor = writtenFor(sent)
+	e.Cause.Chain = card.ColumnBy.Cause.Chain
 	for _, move := range slices.Backward(card.Moves) {
 		if move.Actor.Via == "" {
 			e.Actor = move.Actor

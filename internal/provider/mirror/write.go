@@ -318,8 +318,14 @@ func (m *Mapping) dropReplaced(card *tracker.Card, by tracker.Sent, replaced []p
 	}
 	event := tracker.EventOfChange(kind, before, card)
 	event.Actor = provider.Person{Login: card.External.Provider, Bot: true}.Actor(m.HookID)
-	event.WrittenFor, _, _ = strings.Cut(by.Row, ">") // see trigger.HookEffectID
+	event.WrittenFor = writtenFor(&by)
 	return event
+}
+
+// writtenFor returns the id of the event whose row has made a write.
+func writtenFor(s *tracker.Sent) string {
+	eventID, _, _ := strings.Cut(s.Row, ">") // see trigger.HookEffectID
+	return eventID
 }
 
 // factOf returns the field of the mirror that the write changes, and its new value. The key is empty

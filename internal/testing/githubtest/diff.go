@@ -18,9 +18,14 @@ func (i *Issue) PushFiles(by string, paths ...string) {
 	})
 }
 
-// ForcePush replaces the pull request's commits with one that changes some files.
+// ForcePush replaces the pull request's commits with one that changes some files. A closed pull request keeps its
+// commits, and the API no longer reopens it.
 func (i *Issue) ForcePush(by string, paths ...string) {
 	i.locked(by, func(by *account) {
+		if i.closed {
+			i.pull.rewritten = true
+			return
+		}
 		i.pull.setFiles(paths)
 		i.push(by, "")
 	})

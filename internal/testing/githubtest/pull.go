@@ -21,6 +21,8 @@ type pull struct {
 	conflict, tried bool
 	mergedAt        time.Time
 	checks          []*Check
+	// rewritten is set if the branch was force-pushed after the close.
+	rewritten bool
 }
 
 // Check is a check run.

@@ -190,6 +190,12 @@ func (c *call) updateIssue() Answer {
 	if merged && c.text("state", "") == "open" {
 		return problem(http.StatusUnprocessableEntity, "Validation Failed")
 	}
+	if i.pull != nil && i.pull.rewritten && c.text("state", "") == "open" {
+		a := problem(http.StatusUnprocessableEntity, "Validation Failed")
+		why := "state cannot be changed. The " + i.pull.branch + " branch was force-pushed or recreated."
+		a.Body.(object)["errors"] = []object{{"resource": "PullRequest", "field": "state", "code": "custom", "message": why}}
+		return a
+	}
 	i.edit(by, c.text("title", i.title), c.text("body", i.body))
 	if labels, has := field[[]any](c, "labels"); has {
 		i.setLabels(by, names(labels, "name"))

@@ -45,6 +45,51 @@ func closesQuietPull(t *testing.T, h *housekeeping) {
 	h.untilIn("quiet", "backlog")
 }
 
+func TestA5_UndoFollowsTheCloseOfAPullRequest(t *testing.T) {
+	t.Parallel()
+	keepHouse(t, func(t *testing.T, h *housekeeping) {
+		undone, confirmed := h.pull("undone"), h.pull("confirmed")
+		h.untilIn("confirmed", "backlog")
+		h.rule(`name: closed, on: {board: conformance, cards: all, kinds: [pull_request.closed]}, do: {add_labels: [abandoned]}`)
+		h.sweep(trigger.CardsAll, "{move: done}")
+		h.until("the reaction", func() bool {
+			return h.card("undone").HasLabel("abandoned") && h.card("confirmed").HasLabel("abandoned")
+		})
+		h.move("confirmed", "dropped")
+		h.call(http.MethodPost, "subscriptions/sweep/undo", `{"since": "1h", "reactions": true}`)
+		time.Sleep(h.echoes)
+		require.False(t, undone.closed())
+		require.Empty(t, h.card("undone").Labels)
+		require.True(t, confirmed.closed())
+		require.Equal(t, []string{"abandoned"}, h.card("confirmed").Labels, "the reaction to a close that stays")
+	}, byPolls, byWebhooks)
+}
+
+func TestALoopThroughTheCloseOfAPullRequestEnds(t *testing.T) {
+	t.Parallel()
+	keepHouse(t, func(t *testing.T, h *housekeeping) {
+		h.pull("one")
+		h.untilIn("one", "backlog")
+		h.rule(`name: reopen, on: {board: conformance, cards: all, kinds: [pull_request.closed]}, do: {move: backlog}`)
+		h.rule(`name: close, on: {board: conformance, cards: all}, if: {columns: [backlog]}, for: 5s, do: {move: done}`)
+		time.Sleep(catchUp)
+		require.Equal(t, 1, h.reported(tracker.KindPullClosed))
+	}, byWebhooks)
+}
+
+func TestARefusedReopeningIsReported(t *testing.T) {
+	t.Parallel()
+	keepHouseOn(t, "github", byWebhooks, func(t *testing.T, h *housekeeping) {
+		pull := h.pull("one")
+		h.untilIn("one", "backlog")
+		h.sweep(trigger.CardsAll, "{move: done}")
+		pull.forcePush()
+		h.undo("sweep")
+		require.Regexp(t, "^failed: .*force-pushed", h.lastWrite("one"))
+		require.True(t, pull.closed())
+	})
+}
+
 func TestAMergedPullRequestIsNeverChanged(t *testing.T) {
 	t.Parallel()
 	keepHouse(t, sparesMergedPull, byPolls, byWebhooks)

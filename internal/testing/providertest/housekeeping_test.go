@@ -29,6 +29,8 @@ type thread struct {
 	closed, locked        func() bool
 	lockReason            func() string
 	comments              func() []string
+	// forcePush is set only on GitHub.
+	forcePush func()
 }
 
 // housekeeping is a world whose stories run in virtual time on a stand-in, or in real time on Gitea. Its connection
@@ -89,12 +91,13 @@ func (h *housekeeping) gitHubStandIn(t *testing.T, c *courier) standIn {
 	repo := s.transport.(*githubtest.GitHub).Repo("octo/hello")
 	threadOf := func(i *githubtest.Issue) thread {
 		return thread{
-			comment: func(text string) { i.Comment(writer, text) },
-			finish:  func() { i.Close(writer) },
-			reopen:  func() { i.Reopen(writer) },
-			merge:   func() { i.Merge(writer) },
-			setLock: func(locked bool) { i.SetLock(writer, locked) },
-			closed:  i.Closed, locked: i.Locked, lockReason: i.LockReason,
+			comment:   func(text string) { i.Comment(writer, text) },
+			finish:    func() { i.Close(writer) },
+			reopen:    func() { i.Reopen(writer) },
+			merge:     func() { i.Merge(writer) },
+			forcePush: func() { i.ForcePush(writer, "other") },
+			setLock:   func(locked bool) { i.SetLock(writer, locked) },
+			closed:    i.Closed, locked: i.Locked, lockReason: i.LockReason,
 			comments: func() (texts []string) {
 				for _, comment := range i.Comments() {
 					texts = append(texts, comment.Text)

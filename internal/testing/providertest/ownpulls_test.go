@@ -162,6 +162,7 @@ func neverGoesStale(w *pullWorld) {
 	for _, activity := range []func(){
 		func() { p.push("fix", "b") }, // which changes no field
 		func() { p.review(tracker.VerdictApproved) },
+		p.reply,
 		func() { p.setDraft(true) },
 		func() {},
 	} {
@@ -171,6 +172,22 @@ func neverGoesStale(w *pullWorld) {
 	}
 	time.Sleep(2 * w.pause)
 	w.reaches(p.labels, "seen")
+}
+
+func TestOnlyTheAuthorAmongOutsidersIsActiveInAReview(t *testing.T) {
+	t.Parallel()
+	onEachForge(t, func(w *pullWorld) {
+		w.begin()
+		inside := w.propose(proposal{branch: "inside", paths: []string{"a"}})
+		outside := w.propose(proposal{branch: "outside", paths: []string{"b"}, outsider: true})
+		w.rest()
+		w.on("active", "", tracker.KindActivity)
+		w.on("own", "", ownPullKinds...)
+		w.fires(inside.outsiderApproves)
+		w.fires(outside.reply, "active")
+		events := w.Events(w.t)
+		require.False(w.t, events[len(events)-1].Account.IsZero(), "it stays an outsider's event")
+	})
 }
 
 // The launches are those of 0.7.0, where only linked cards have the events of pull requests.
