@@ -38,5 +38,16 @@ type PullFiles struct {
 	TooMany bool `json:"too_many,omitempty"`
 }
 
+// size returns the bytes of all paths. f may be nil.
+func (f *PullFiles) size() (bytes int) {
+	if f == nil {
+		return 0
+	}
+	for _, path := range f.Paths {
+		bytes += len(path)
+	}
+	return bytes
+}
+
 // IsPullRequest reports whether the card mirrors a pull request. x is nil for a local card.
 func (x *External) IsPullRequest() bool { return x != nil && x.PullRequest }

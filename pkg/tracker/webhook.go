@@ -96,6 +96,7 @@ func (c *Card) PendingFull() bool {
 		if w := c.Pending[i].Webhook; w != nil {
 			size += len(w.Payload)
 		}
+		size += c.Pending[i].Files.size()
 	}
 	return len(c.Pending) >= PendingMax || size >= PendingPayloadsMaxBytes
 }

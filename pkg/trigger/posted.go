@@ -42,5 +42,7 @@ type Post struct {
 func WithdrawCommentStep(row *Effect) Step {
 	event := row.Event
 	event.Comment = nil
-	return SetField("event", event)
+	step := SetField("event", event)
+	step.From = []State{row.State}
+	return step
 }

@@ -210,7 +210,7 @@ var updates = map[string]trigger.Step{
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"BotLaneStep":            trigger.BotLaneStep("bot"),
-	"WithdrawCommentStep":    withdrawal(),
+	"WithdrawCommentStep":    trigger.WithdrawCommentStep(&trigger.Effect{State: trigger.StatePending, Event: trigger.Event{Seq: 1}}),
 	"CardWriteStep":          trigger.CardWriteStep(&trigger.LaunchPlan{}, nil),
 	"ConsumeStep":            trigger.ConsumeStep(),
 	"CountStep":              trigger.CountStep("2026-01-01"),
@@ -344,13 +344,6 @@ func TestStatesDoc_HasEveryConstructor(t *testing.T) {
 }
 
 // Apply panics if a step sets an unknown field, or a value of another type.
-// withdrawal completes the step as its caller does, with the state in which the row was read.
-func withdrawal() trigger.Step {
-	step := trigger.WithdrawCommentStep(&trigger.Effect{Event: trigger.Event{Seq: 1}})
-	step.From = []trigger.State{trigger.StatePending}
-	return step
-}
-
 func TestUpdatesKeepTheState(t *testing.T) {
 	t.Parallel()
 	for name, step := range updates {

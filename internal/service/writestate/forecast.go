@@ -25,7 +25,11 @@ func (r *Reader) Forecast(ctx context.Context, s *trigger.Subscription) (lines [
 			if err != nil {
 				return nil, err
 			}
-			lines = append(lines, n.forecast(change)...)
+			if s.On.Cards == trigger.CardsPullRequests {
+				lines = append(lines, n.Notes(&change)...)
+			} else {
+				lines = append(lines, n.forecast(change)...)
+			}
 		}
 	}
 	return tracker.UniqueFold(lines), nil

@@ -377,7 +377,7 @@ func cardOf(row *trigger.Effect) *tracker.Card {
 		TenantID: row.TenantID, ID: row.CardID, Incarnation: s.Incarnation, Rev: s.Rev, BoardID: s.BoardID, ColumnID: s.ColumnID,
 		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due, External: s.External, Deleted: true,
 		OpenedBy: s.Author, Planning: s.Planning, OpenedAt: s.CreatedAt,
-		Locked: s.Locked, LockReason: s.LockReason,
+		PullRequest: s.PullRequest, Locked: s.Locked, LockReason: s.LockReason,
 	}
 }
 
