@@ -61,6 +61,13 @@ linters:
             - {pkg: github.com/triggerd/triggerd/pkg/server/api, desc: the API builds on providers}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on providers}
+        convert:
+          files: ["**/internal/convert/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: os, desc: the converter does no I/O}
+            - {pkg: net, desc: the converter does no I/O}
+            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the converter needs no server}
         runner:
           files: ["**/internal/runner/**", "!$test"]
           list-mode: lax

@@ -246,9 +246,9 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 		{{Key: "$set", Value: bson.D{{Key: "pending", Value: left}}}},
 		{{Key: "$set", Value: bson.D{{Key: "pending_at", Value: bson.D{{Key: "$cond", Value: bson.A{settled, "$$REMOVE", "$pending_at"}}}}}}},
 	}
-	// Below saturation, the removal would only delay the writes that precede a launch. Behind a router, an update
-	// of many documents would keep the driver from retrying those writes.
-	shared := s.SharingDelay() > 0 && !s.router.Load()
+	// Behind a router, an update of many documents would keep the driver from retrying the other writes. Between a light
+	// load and saturation, the removal would only delay the writes that precede a launch.
+	shared := s.Chained(s) != nil || (s.SharingDelay() > 0 && !s.router.Load())
 	if _, err := s.write(ctx, write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !shared, update: remove}); err != nil {
 		return fmt.Errorf("remove pending events from %d cards of %s: %w", len(keys), tenantID, err)
 	}

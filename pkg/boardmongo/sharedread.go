@@ -25,6 +25,7 @@ type lookup struct {
 	coll, field string
 	and         bson.D // further conditions
 	projection  bson.D
+	unique      bool // no two documents have the same value
 }
 
 // keyPrefix is the field of a lookup whose values are tenants. It finds all their documents, ordered by key.
@@ -118,19 +119,36 @@ func rawOf(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Curren
 func (s *Store) filterFor(q query, tenantID string) bson.D {
 	switch q.field {
 	case "_id":
-		return append(s.byID(q.coll, tenantID, in(q.values)), q.and...)
+		return append(s.byID(q.coll, tenantID, oneOf(q.values)), q.and...)
 	case keyPrefix:
+		if len(q.values) == 1 {
+			return append(idsAfter(q.values[0], ""), q.and...)
+		}
 		ranges := make(bson.A, len(q.values))
 		for i, id := range q.values {
 			ranges[i] = idsAfter(id, "")
 		}
 		return append(bson.D{{Key: "$or", Value: ranges}}, q.and...)
 	}
-	return append(bson.D{{Key: q.field, Value: in(q.values)}}, q.and...)
+	return append(bson.D{{Key: q.field, Value: oneOf(q.values)}}, q.and...)
 }
 
+// oneOf is in, but an equality for a single value. On a unique index, the server then plans no query.
+func oneOf(values []string) bson.D {
+	if len(values) == 1 {
+		return bson.D{{Key: "$eq", Value: values[0]}}
+	}
+	return in(values)
+}
+
+// findsOne reports whether the query names one value of a unique index.
+func (q query) findsOne() bool { return len(q.values) == 1 && (q.unique || q.field == "_id") }
+
 func (q query) findOptions() *options.FindOptionsBuilder {
-	opts := options.Find().SetBatchSize(findBatch)
+	opts := options.Find()
+	if !q.findsOne() { // a batch size would make the server plan the query
+		opts.SetBatchSize(findBatch)
+	}
 	if q.projection != nil {
 		opts.SetProjection(q.projection)
 	}

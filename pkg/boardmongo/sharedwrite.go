@@ -274,14 +274,14 @@ func (w write) statements() int {
 
 // hint returns the index for an update. A filter with only the key needs none, and is slower with one.
 func (w write) hint() any {
-	if len(w.conditions) == 0 && !w.many {
+	if len(w.conditions) == 0 && len(w.keys) == 1 {
 		return nil
 	}
 	return indexID
 }
 
 func (s *Store) filterOf(w write) bson.D {
-	if w.many {
+	if len(w.keys) > 1 {
 		return append(s.byID(w.coll, w.tenantID, in(w.keys)), w.conditions...)
 	}
 	return append(s.byID(w.coll, w.tenantID, w.keys[0]), w.conditions...)

@@ -222,7 +222,7 @@ func enabledSubscriptions(tenantID string) query {
 
 // TokenByHash implements trigger.Tables.
 func (s *Store) TokenByHash(ctx context.Context, hash string) (*trigger.Token, error) {
-	docs, err := s.findShared(ctx, lookup{coll: collTokens, field: "hash"}, "", hash)
+	docs, err := s.findShared(ctx, lookup{coll: collTokens, field: "hash", unique: true}, "", hash)
 	return decodeOne[trigger.Token](collTokens, docs, err)
 }
 

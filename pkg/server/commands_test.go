@@ -118,6 +118,7 @@ func TestCommandsOfOneChange(t *testing.T) {
 				awaitQuiet(t, store, card.ID)
 				// Without chains, the tenant's daily limit is read separately, at most once in two seconds.
 				got := slices.DeleteFunc(log.take(), func(name string) bool { return !chains && name == "find tenants" })
+				got = withOutcomeApart(got)
 				if slices.ContainsFunc(got, sharedByChance) {
 					continue
 				}
@@ -149,6 +150,15 @@ func unchained(names []string) (out []string) {
 		}
 	}
 	return out
+}
+
+// withOutcomeApart counts the audit entry's outcome as a command of its own, which it is if the tail is slow.
+func withOutcomeApart(names []string) []string {
+	at := slices.Index(names, "bulkWrite audit trigger_effects tenant_heads")
+	if at < 0 {
+		return names
+	}
+	return slices.Sorted(slices.Values(slices.Replace(names, at, at+1, "update audit", batchChain)))
 }
 
 func sharedByChance(name string) bool {

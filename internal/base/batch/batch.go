@@ -42,9 +42,10 @@ type Call[In, Out any] struct {
 	// have been applied, or may still be.
 	Resent bool
 
-	ctx    context.Context
-	done   chan struct{}
-	failed bool // its shared command has failed
+	ctx     context.Context
+	done    chan struct{}
+	failed  bool // its shared command has failed
+	patient bool // it has waited in an idle queue
 }
 
 // Send sends one command for the calls. It returns an error if the command as a whole has failed. If
@@ -78,6 +79,8 @@ type flight[In, Out any] struct {
 	// overtakes counts the commands in a row, up to this one, that began before the previous one had ended.
 	overtakes int
 	tenant    string // of the latest call
+	// patientUntil is set if the flight has no command, but began with a patient call. It is when the timer ends.
+	patientUntil time.Time
 }
 
 func (f *flight[In, Out]) stopTimer() {
@@ -127,10 +130,17 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 		f = &flight[In, Out]{began: time.Now(), send: send, tenant: tenant}
 		g.flights[q] = f
 		delay := g.delay()
+		if patience := g.patienceOf(c); patience > delay {
+			c.patient = true
+			f.patientUntil = f.began.Add(patience)
+			delay = patience
+		}
 		if delay == 0 {
 			return q, f
 		}
 		f.timer = time.AfterFunc(delay, func() { g.next(q, f, 0) })
+	} else if !f.patientUntil.IsZero() {
+		g.hasten(f, c)
 	}
 	c.done = make(chan struct{})
 	f.waiting = append(f.waiting, c)
@@ -217,7 +227,7 @@ func (g *Group[In, Out]) measure(ctx context.Context, calls []*Call[In, Out], se
 		return err
 	}
 	g.successes.Add(1)
-	g.Load.Record(len(calls), min(time.Since(began), g.stallLimit()/4)) // one long wait for a lock must not raise the limit much
+	g.Load.Record(loadOf(calls), min(time.Since(began), g.stallLimit()/4)) // one long wait for a lock must not raise the limit much
 	return nil
 }
 

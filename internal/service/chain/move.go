@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,6 +24,7 @@ type Move struct {
 
 	began   bool
 	audited bool
+	logged  bool
 }
 
 // MoveKey is the context's key of a *Move.
@@ -43,6 +46,7 @@ func (m *Move) Write(ctx context.Context, store Store, w MoveWrite) Progress {
 	w.Entry = m.Entry
 	progress := store.MoveWrite(context.WithoutCancel(ctx), w)
 	m.audited = progress >= Audited
+	m.logged = progress == Logged
 	return progress
 }
 
@@ -58,4 +62,19 @@ func (m *Move) SaveEntry(ctx context.Context) error {
 	}
 	m.audited = true
 	return nil
+}
+
+// outcomePatience is how long the outcome of a move, and so its response, waits for the tail's write.
+const outcomePatience = 20 * time.Millisecond
+
+// SaveOutcome saves the audit entry's second revision, after the first if the move has written no card. If the chain
+// has logged the event, the tail is about to move the cursor, and the outcome shares that command.
+func (m *Move) SaveOutcome(ctx context.Context, ended *trigger.AuditEntry) error {
+	if err := m.SaveEntry(ctx); err != nil {
+		return err
+	}
+	if m.logged {
+		ctx = batch.WithPatience(ctx, outcomePatience)
+	}
+	return m.Audit.Save(ctx, ended)
 }

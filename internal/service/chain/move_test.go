@@ -3,12 +3,15 @@ package chain_test
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -69,4 +72,45 @@ func TestE1_AnUnconfirmedChainIsNotAppliedTwice(t *testing.T) {
 
 func overwrite(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 	return &tracker.Card{BoardID: "work", ColumnID: "todo", Position: "V", Title: "A"}, nil, nil
+}
+
+// sharing is a store whose writes share commands, and whose chains get to a given point.
+type sharing struct {
+	chain.Store
+	trigger.Table[trigger.AuditEntry]
+	reaches  chain.Progress
+	writes   batch.Group[bool, bool]
+	commands atomic.Int32
+}
+
+func (s *sharing) Save(ctx context.Context, _ *trigger.AuditEntry) error {
+	_, err := s.writes.Do(ctx, "", "acme", true, func(context.Context, []*batch.Call[bool, bool]) error {
+		s.commands.Add(1)
+		return nil
+	})
+	return err
+}
+
+func (s *sharing) MoveWrite(ctx context.Context, w chain.MoveWrite) chain.Progress {
+	if s.Save(ctx, w.Entry) != nil {
+		return 0
+	}
+	return s.reaches
+}
+
+func TestTheOutcomeWaitsForTheTailOnlyAfterALoggedEvent(t *testing.T) {
+	t.Parallel()
+	for reaches, want := range map[chain.Progress]int32{chain.Logged: 2, chain.CardWritten: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			store := &sharing{reaches: reaches}
+			move := &chain.Move{Audit: store}
+			move.Write(t.Context(), store, chain.MoveWrite{})
+			saved := make(chan error)
+			go func() { saved <- move.SaveOutcome(t.Context(), nil) }()
+			synctest.Wait()
+			require.NoError(t, store.Save(t.Context(), nil), "in place of the tail's write")
+			require.NoError(t, <-saved)
+			require.Equal(t, want, store.commands.Load())
+		})
+	}
 }

@@ -3,6 +3,7 @@ package cuts
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"strings"
 	"time"
 
@@ -93,12 +94,15 @@ func moveCard(ctx context.Context, w *world, r *replica) error {
 		return err
 	}
 	entry := &trigger.AuditEntry{TenantID: tenant, ID: trigger.AuditID(r.store.Now()), Revision: 1, At: r.store.Now()}
-	ctx = context.WithValue(ctx, chain.MoveKey{}, &chain.Move{Audit: r.store.Audit(), Entry: entry, Head: head})
+	move := &chain.Move{Audit: r.store.Audit(), Entry: entry, Head: head}
+	ctx = context.WithValue(ctx, chain.MoveKey{}, move)
 	// The change is not idempotent, so that a second application would show.
 	_, err = r.Board.EditFrom(ctx, from, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		card.ColumnID = "ready"
 		card.Body = entry.ID
 		return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, FromColumn: "open", ToColumn: "ready"}, nil
 	})
-	return err
+	ended := *entry
+	ended.Revision++
+	return errors.Join(err, move.SaveOutcome(ctx, &ended))
 }

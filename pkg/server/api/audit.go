@@ -66,12 +66,10 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 // chained marks an operation that may run as a chain.Move.
 func chained(o *huma.Operation) { mark(o, "chained", true) }
 
-// saveOutcome saves an entry's second revision. A move that has written no card still lacks the first. move may be nil.
+// saveOutcome saves an entry's second revision. move may be nil.
 func (a *API) saveOutcome(ctx context.Context, e *trigger.AuditEntry, move *chain.Move) error {
 	if move != nil {
-		if err := move.SaveEntry(ctx); err != nil {
-			return err
-		}
+		return move.SaveOutcome(ctx, e)
 	}
 	return a.Store.Audit().Save(ctx, e)
 }

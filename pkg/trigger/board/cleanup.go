@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -16,6 +17,8 @@ const (
 	// cleanupDelay is about how long relayed events stay on their cards. It is well below SweepAfterDefault. Jitter
 	// keeps the commands of tenants that became busy together from arriving in bursts.
 	cleanupDelay = 1600 * time.Millisecond
+	// cleanupPatience is how long the removal then waits for a command that it can share.
+	cleanupPatience = 200 * time.Millisecond
 	// rememberedMax bounds each of the maps with which a board saves commands.
 	rememberedMax = 10_000
 )
@@ -95,6 +98,9 @@ func (c *cleanup) remove(store tracker.CardStore, tenantID string) {
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(store))
 	defer cancel()
+	if chain.Of(store) != nil {
+		ctx = batch.WithPatience(ctx, cleanupPatience)
+	}
 	for cards := range batches(slices.Collect(maps.Values(t.cards))) {
 		if store.CardPendingRemove(ctx, tenantID, cards) != nil {
 			return // a sweeper removes the rest, and logs if it fails too

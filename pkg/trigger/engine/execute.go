@@ -99,7 +99,9 @@ func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release 
 	lease := cmp.Or(w.Lease, LeaseDefault)
 	leaseEnd := a.claimedAt.Add(lease)
 	loop.Lag(run.attempts)
-	applied, err := w.settler.Settle(&rows.SettleRequest{Settle: s, Lane: row.Lane, Deadline: leaseEnd.Add(lease), Hurry: run.attempts.Done()})
+	applied, err := w.settler.Settle(&rows.SettleRequest{
+		Settle: s, Lane: row.Lane, Deadline: leaseEnd.Add(lease), Hurry: run.attempts.Done(), Patient: rows.CanWait(row, &s),
+	})
 	switch {
 	case err != nil:
 		log.Error().Err(err).Msg("worker: the result of an attempt could not be saved; the effect is reclaimed when its lease expires")

@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -27,6 +28,15 @@ type SettleRequest struct {
 	Lane     string
 	Deadline time.Time       // no retry begins later
 	Hurry    <-chan struct{} // when closed, don't pause between retries, and stop soon
+	// Patient is set if the settle may wait for others (CanWait).
+	Patient bool
+}
+
+// CanWait reports whether a settle ends a launch that holds up no other, and that needs no person if the settle is lost.
+func CanWait(row *trigger.Effect, s *trigger.Settle) bool {
+	holdsUpOthers := row.OrderKey != "" || row.Slot != "" || s.FreesSlot || len(row.Consume) > 0
+	repeatable := row.Replay != trigger.ReplayUnsafe
+	return row.Job() == trigger.JobLaunch && s.To == trigger.StateDone && repeatable && !holdsUpOthers
 }
 
 // NewSettler returns a settler whose commands have the given timeout.
@@ -40,7 +50,11 @@ func NewSettler(outbox trigger.EffectOutbox, lanes trigger.Lanes, timeout time.D
 // Settle sends a settle and reports whether the store applied it. After an error it retries
 // until the request's Deadline. Sending the same settle twice is safe (W2, fencing).
 func (s *Settler) Settle(r *SettleRequest) (bool, error) {
-	applied, err := s.group.Do(context.Background(), "", r.TenantID, r, s.sendCalls)
+	ctx := context.Background()
+	if r.Patient && chain.Of(s.outbox) != nil {
+		ctx = batch.WithPatience(ctx, batch.MaxWait)
+	}
+	applied, err := s.group.Do(ctx, "", r.TenantID, r, s.sendCalls)
 	if err != nil {
 		return s.retry(r, err)
 	}
