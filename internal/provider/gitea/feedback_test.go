@@ -88,6 +88,8 @@ type following struct {
 	issue   *giteatest.Issue
 	notes   []string
 	read    int64 // the seq of the last event that fired has returned
+	// interval gives a poll the time for a whole comparison.
+	interval time.Duration
 }
 
 func follow(t *testing.T, s *giteatest.Server, store linkingStore) *following {
@@ -129,7 +131,7 @@ func (f *following) poll(t *testing.T) []string {
 	t.Helper()
 	f.notes = nil
 	require.NoError(t, f.handler.Poll(t.Context(), &inbound.Turn{
-		Hook: f.hook, Follow: f.state.Follow, Every: time.Hour, Fast: true, Pause: func(context.Context) error { return nil },
+		Hook: f.hook, Follow: f.state.Follow, Every: time.Hour, Fast: true, Interval: f.interval, Pause: func(context.Context) error { return nil },
 		Note: func(what string, _ error) { f.notes = append(f.notes, what) },
 	}))
 	f.state.Revision++

@@ -76,9 +76,8 @@ func TestOwnPullIsCompared(t *testing.T) {
 	f.poll(t) // later polls don't list the pull request
 	f.RenameLabel(t, "old", "new")
 	f.store.ahead = 2 * time.Hour
-	for range 8 { // each poll takes one step
-		require.Empty(t, f.poll(t))
-	}
+	f.interval = time.Minute
+	require.Empty(t, f.poll(t))
 	require.Equal(t, []string{"new"}, f.cardOf(t, pull).Labels)
 	require.Empty(t, f.notes)
 }
