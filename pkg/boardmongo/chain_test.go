@@ -154,6 +154,9 @@ func TestWhenAStoreSendsNoChains(t *testing.T) {
 	s.Overload()
 	require.Nil(t, chain.Of(s.Store), "under overload")
 	s = newSharing(t)
+	s.Starve()
+	require.Nil(t, chain.Of(s.Store), "on a starved database")
+	s = newSharing(t)
 	s.BehindRouter()
 	require.Nil(t, chain.Of(s.Store), "behind a router")
 }

@@ -2,6 +2,7 @@ package boardmongo
 
 import (
 	"context"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -19,6 +20,8 @@ const (
 	crowdedCalls = 5
 	// crowdedChains is the limit for the chains in flight, which shows a burst before the average does.
 	crowdedChains = 8
+	// crowdedDuration is the limit for the duration of an average command, which shows a starved database.
+	crowdedDuration = 150 * time.Millisecond
 )
 
 var _ chain.Provider = (*Store)(nil)
@@ -28,7 +31,8 @@ func (s *Store) Chained(outer chain.Provider) chain.Store {
 	// Behind a router, the writes reach several shards, of which one could roll back an earlier write.
 	possible := s.hasBulkWrite.Load() && !s.router.Load()
 	crowded := s.writes.Load.Calls() >= crowdedCalls || s.chainsInFlight.Load() >= crowdedChains
-	if outer != s || !possible || crowded {
+	starved := s.writes.Load.Recent() >= crowdedDuration
+	if outer != s || !possible || crowded || starved {
 		return nil
 	}
 	return chainStore{s}

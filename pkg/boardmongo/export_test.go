@@ -127,6 +127,13 @@ func (s *Store) ResendCardWrite(ctx context.Context, tenantID, cardID string, re
 // Busy makes the store delay its writes, as it does under load.
 func (s *Store) Busy() { s.writes.Delay = func() time.Duration { return time.Millisecond } }
 
+// Starve makes the store behave for a while as if its writes were slow, but not shared.
+func (s *Store) Starve() {
+	for range 100 {
+		s.writes.Load.Record(1, time.Minute)
+	}
+}
+
 // Overload makes the store behave for a while as if its writes were slow and full.
 func (s *Store) Overload() {
 	s.writes.Load.Record(1, time.Millisecond)
