@@ -41,6 +41,7 @@ func gitHubProposer(gh *githubtest.GitHub, repo *githubtest.Repo) func(proposal)
 			setClosed:        func(closed bool) { sent(func() { setState[closed](by) }) },
 			review:           func(v tracker.Verdict) { sent(func() { p.Review(maintainer, string(v), "Read.", inline) }) },
 			outsiderApproves: func() { sent(func() { p.Review(stranger, "approved", "Fine.") }) },
+			approve:          func() { sent(func() { p.Review(maintainer, "approved", "Fine.") }) },
 			reply:            func() { sent(func() { p.Review(by, "commented", "", inline) }) },
 			merge:            func() { sent(func() { p.Merge(maintainer) }) },
 			label:            func(name string) { sent(func() { p.Label(maintainer, name) }) },

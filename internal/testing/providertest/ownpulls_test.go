@@ -161,7 +161,7 @@ func neverGoesStale(w *pullWorld) {
 	p := w.propose(proposal{branch: "fix", paths: []string{"fix", "a"}, outsider: true})
 	for _, activity := range []func(){
 		func() { p.push("fix", "b") }, // which changes no field
-		func() { p.review(tracker.VerdictApproved) },
+		p.approve,
 		p.reply,
 		func() { p.setDraft(true) },
 		func() {},

@@ -39,6 +39,8 @@ type proposedPull struct {
 	// review has an inline comment. outsiderApproves needs a pull request of writer.
 	review           func(tracker.Verdict)
 	outsiderApproves func()
+	// approve is a review without an inline comment.
+	approve func()
 	// reply is an inline comment by the author.
 	reply   func()
 	merge   func()
@@ -68,6 +70,7 @@ func giteaProposer(t *testing.T, repo *giteatest.Repo) func(proposal) *proposedP
 			setClosed:        func(closed bool) { p.Edit(t, by, giteatest.Object{"state": states[closed]}) },
 			review:           func(v tracker.Verdict) { p.Review(t, giteatest.Owner, verdicts[v], "Read.", "Here.") },
 			outsiderApproves: func() { p.Review(t, giteatest.Outsider, giteatest.Approved, "Fine.") },
+			approve:          func() { p.Review(t, giteatest.Owner, giteatest.Approved, "Fine.") },
 			reply:            func() { p.Review(t, by, giteatest.Commented, "", "Why?") },
 			merge:            func() { p.Merge(t, giteatest.Owner) },
 			label:            func(name string) { p.Label(t, giteatest.Owner, name) },
