@@ -139,6 +139,10 @@ func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 		const stays = "the move is only on the board: the connection tracker has writes.close_pull_requests: off"
 		rule := strings.Replace(sweepRule, "add_labels: [stale]", "move: done", 1)
 		require.Contains(t, w.call(http.MethodPost, "apply", api.ApplyBody{File: rule}), "for a pull request, "+stays)
+		onlyPulls := w.call(http.MethodPost, "apply", api.ApplyBody{File: strings.Replace(rule, "on: {", "on: {cards: pull_requests, ", 1)})
+		require.Contains(t, onlyPulls, stays)
+		require.NotContains(t, onlyPulls, "for a pull request, ", "the trigger sees no issue")
+		w.apply(rule)
 		w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{All: true})
 		require.Equal(t, "board_only: "+stays, w.latestWrite(w.firstCard()))
 		require.Equal(t, trigger.OutcomePartlyWritten, w.rows(trigger.JobWriteBack, trigger.StateDone)[0].Outcome)
