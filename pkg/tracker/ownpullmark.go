@@ -14,6 +14,8 @@ type OwnPullMark struct {
 	// Head is the latest commit. Ended is set if the pull request was closed or merged then.
 	Head  string `json:"head,omitempty"`
 	Ended bool   `json:"ended,omitempty"`
+	// ClosedAt is the time of that close.
+	ClosedAt time.Time `json:"closed_at,omitempty,omitzero"`
 	// UpdatedAt is the tracker's time of the latest report. AskedAt, the database's time of its request, breaks ties.
 	UpdatedAt time.Time `json:"updated_at,omitempty,omitzero"`
 	AskedAt   time.Time `json:"asked_at,omitempty,omitzero"`

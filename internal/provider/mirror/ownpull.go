@@ -69,8 +69,11 @@ func (p *PullChange) fields(card *tracker.Card) tracker.PullFields {
 
 func (p *PullChange) staysEnded(card *tracker.Card) bool {
 	newlyMerged := p.Fields.Merged && !card.PullRequest.Merged
-	return card.OwnPull.Ended && p.State != tracker.PullOpen && !newlyMerged
+	closedAgain := p.closedAt().After(card.OwnPull.ClosedAt) // so it was open in between
+	return card.OwnPull.Ended && p.State != tracker.PullOpen && !newlyMerged && !closedAgain
 }
+
+func (p *PullChange) closedAt() time.Time { return p.Feedback.ClosedAt.UTC().Truncate(time.Second) }
 
 func (p *PullChange) head(card *tracker.Card) string {
 	if p.staysEnded(card) {
@@ -145,6 +148,7 @@ func (p *PullChange) store(card *tracker.Card, fields tracker.PullFields) {
 	}
 	mark.Head = p.head(card)
 	mark.Ended = p.State != tracker.PullOpen
+	mark.ClosedAt = p.closedAt()
 	card.Files = cmp.Or(card.Files, p.Files)
 	card.PullRequest = fields
 }

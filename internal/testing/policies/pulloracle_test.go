@@ -127,7 +127,7 @@ func (h *pullHistory) judgeCloses() {
 func (h *pullHistory) isActivity(a pullAct) bool {
 	switch {
 	case slices.Contains(pullReviews, a.verb):
-		return a.by != outsider
+		return a.by != outsider || a.by == h.acts[0].by
 	case a.verb == togglesDraft, a.verb == togglesClosed:
 		return !h.isUndone(a)
 	}

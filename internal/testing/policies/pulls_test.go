@@ -109,6 +109,17 @@ func TestAReopenedPullRequestIsMergedAtOnce(t *testing.T) {
 	}})
 }
 
+func TestAPushDuringAnUnseenReopeningCounts(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	closes := step{by: writer, does: togglesClosed}
+	for _, tracker := range []trackerKind{gitea, github} {
+		expectRightPulls(t, scene{policy: pullPolicy, tracker: tracker, feed: polls, stories: []story{
+			{{by: writer, does: opens}, closes, {after: closeAfter, by: writer, does: pushesDocs}, closes},
+		}})
+	}
+}
+
 // expectRightPulls plays a scene, and reports each story that ends wrong with its timeline.
 func expectRightPulls(t *testing.T, s scene) []*pullHistory {
 	t.Helper()
