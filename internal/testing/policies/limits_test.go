@@ -114,11 +114,14 @@ func (h *history) traceless(change *moment) bool {
 	})
 }
 
-// closedAgainUnseen reports whether a person has reopened a dropped issue so shortly before a time that no poll may
-// have seen it open. On Gitea, the issue then keeps the label that marks it as dropped, and looks unchanged.
+// closedAgainUnseen reports whether a person has reopened a dropped issue so shortly before a time that no poll or
+// webhook may have shown it open. On Gitea, the issue then keeps the label that marks it as dropped, and looks unchanged.
 func (h *history) closedAgainUnseen(at time.Duration) bool {
-	reopens := func(m moment) bool { return !m.action && m.before[dropped] && !m.after[closed] }
-	return h.tracker == gitea && h.feed != webhooks && slices.ContainsFunc(h.between(at-h.lag, at), reopens)
+	reopensUnseen := func(m moment) bool {
+		unseen := h.feed != webhooks || m.delivered > at
+		return unseen && !m.action && m.before[dropped] && !m.after[closed]
+	}
+	return h.tracker == gitea && slices.ContainsFunc(h.between(at-h.lag, at), reopensUnseen)
 }
 
 // editedBeforeCard reports whether a title was changed before triggerd saw the issue. Its card begins with the new title.
