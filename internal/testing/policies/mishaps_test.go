@@ -88,6 +88,16 @@ var knownDrills = map[string]drill{
 		plots:     []plot{{}},
 		incidents: []incident{{kind: issueNotFound, at: 100 * time.Second, lasts: 5 * time.Minute}},
 	},
+	"an issue that is opened during its 404 gets a card": {
+		tracker: github, feed: polls, rules: twoSweeps,
+		plots:     []plot{{acts: []act{{99 * time.Second, opens}}}},
+		incidents: []incident{{kind: issueNotFound, at: 4 * time.Second, lasts: 5 * time.Minute}},
+	},
+	"a new issue whose timeline gets 404 is retried": {
+		tracker: gitea, feed: polls, rules: twoTimers,
+		plots:     []plot{{acts: []act{{20 * time.Second, opens}}}},
+		incidents: []incident{{kind: issueNotFound, at: 4 * time.Second, lasts: 5 * time.Minute}},
+	},
 	"archiving reopens nothing": {
 		tracker: github, feed: webhooks, rules: twoTimers, archives: true,
 		plots: []plot{{acts: []act{{10 * time.Second, "+closed"}}}, {}},

@@ -228,14 +228,18 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 }
 
 // mayReturn reports whether an issue that seems gone stays skipped. 404 proves no deletion, so an issue with a
-// card is retried for as long as its changes can fire.
+// card is retried for as long as its changes can fire, and a new one for inbound.CardlessFor.
 func (t *turn) mayReturn(ctx context.Context, f *github.Found, skippedAt time.Time, failure error) (bool, error) {
 	if !githubapi.Denied(failure) || t.recent(skippedAt).After(skippedAt) {
 		return false, nil
 	}
 	cards, err := t.cardsOf(ctx, []*github.Found{f})
 	card := live(cards[f.CardID(t.Hook.TenantID)])
-	return card != nil, err
+	if card != nil || err != nil || t.Began.Sub(skippedAt) >= inbound.CardlessFor {
+		return card != nil, err
+	}
+	deleted, err := inbound.DeletedSince(ctx, t.Store, t.Hook.TenantID, f.CardID(t.Hook.TenantID))
+	return deleted.IsZero(), err
 }
 
 // errHurried is why the details of issues are not requested.
