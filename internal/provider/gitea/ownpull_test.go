@@ -73,10 +73,10 @@ func TestOwnPullIsCompared(t *testing.T) {
 	f, pull := followPull(t, inMemory(t), &lag)
 	pull.Label(t, mona, "old")
 	lag.Store(0)
-	f.poll(t) // later polls don't list the pull request
+	f.interval = time.Minute
+	f.poll(t) // it ends the first comparison, which skips new cards, and later polls don't list the pull request
 	f.RenameLabel(t, "old", "new")
 	f.store.ahead = 2 * time.Hour
-	f.interval = time.Minute
 	require.Empty(t, f.poll(t))
 	require.Equal(t, []string{"new"}, f.cardOf(t, pull).Labels)
 	require.Empty(t, f.notes)
