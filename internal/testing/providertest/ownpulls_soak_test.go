@@ -12,19 +12,23 @@ import (
 
 func TestSoakGiteaOwnPulls(t *testing.T) {
 	server := giteatest.StartGitea(t)
-	run := func(name string, pause time.Duration, test func(*pullWorld)) {
-		t.Run(name, func(t *testing.T) {
-			for _, f := range []feed{byPolls, byWebhooks} {
-				t.Run(string(f), func(t *testing.T) {
-					t.Parallel()
-					test(realPullWorld(t, server.Repo(t), f, pause))
-				})
-			}
+	t.Run("events", func(t *testing.T) { withEachFeed(t, server, 6*time.Second, firesEachEventOnce) })
+	t.Run("paths", func(t *testing.T) { withEachFeed(t, server, 6*time.Second, labelsFollowPaths) })
+}
+
+// Gitea must finish a push within two pauses, so this test is in the part policies, which has the machine to itself.
+func TestSoakActivePullOnGitea(t *testing.T) {
+	withEachFeed(t, giteatest.StartGitea(t), 15*time.Second, neverGoesStale)
+}
+
+func withEachFeed(t *testing.T, server *giteatest.Server, pause time.Duration, test func(*pullWorld)) {
+	t.Helper()
+	for _, f := range []feed{byPolls, byWebhooks} {
+		t.Run(string(f), func(t *testing.T) {
+			t.Parallel()
+			test(realPullWorld(t, server.Repo(t), f, pause))
 		})
 	}
-	run("events", 6*time.Second, firesEachEventOnce)
-	run("paths", 6*time.Second, labelsFollowPaths)
-	run("activity", 15*time.Second, neverGoesStale) // a push must take less than two pauses
 }
 
 // realPullWorld follows a repository of a real Gitea. With webhooks, it polls only at its start.
