@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -136,6 +137,7 @@ func newWorld(ctx context.Context, store trigger.Store, tenantID string, patienc
 	w.tick = func() { w.wait(tickEvery) }
 	if began := time.Now(); bubbled {
 		w.wait = time.Sleep
+		w.awaitIdle = synctest.Wait
 		w.tick = func() { time.Sleep(tickEvery - time.Since(began)%tickEvery) }
 	}
 	w.relay = &engine.Relay{Cards: w, Log: w, Heads: w, FillTimeout: trigger.StoreTimeoutDefault}

@@ -101,14 +101,15 @@ type schedule struct {
 	// injected counts the writes that were delayed or lost their answer.
 	injected int
 
-	ctx    context.Context
-	actors []*actor // under way, oldest first
-	late   []*lateWrite
-	wait   func(time.Duration)
-	tick   func() // waits for the time of the next step
-	count  int
-	trace  []string
-	panics string
+	ctx       context.Context
+	actors    []*actor // under way, oldest first
+	late      []*lateWrite
+	wait      func(time.Duration)
+	tick      func() // waits for the time of the next step
+	awaitIdle func() // if set, waits until no goroutine runs
+	count     int
+	trace     []string
+	panics    string
 }
 
 const actorsMax = 6
@@ -147,6 +148,9 @@ func (s *schedule) await(a *actor) {
 	select {
 	case a.next = <-a.parked:
 	case <-a.through:
+		if s.awaitIdle != nil {
+			s.awaitIdle() // an insertion can outlive its caller, and still be in its step
+		}
 		a.next = step{}
 		s.actors = slices.DeleteFunc(s.actors, func(b *actor) bool { return a == b })
 		s.note(a.name, "is through")
