@@ -2,6 +2,7 @@ package gitea_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,11 +13,12 @@ import (
 
 func testRightsForRules(t *testing.T, f *fixture) {
 	const toLock, toChangePulls = "for triggers that lock", "write access to Pull Requests"
-	advice := func() (text string) {
+	advice := func() string {
+		var lines []string
 		for _, step := range f.client().Connect(t.Context(), provider.Setup{}) {
-			text += step.Do + "\n"
+			lines = append(lines, step.Do)
 		}
-		return text
+		return strings.Join(lines, "\n")
 	}
 	f.hook.PullRequests = true
 	f.Propose(t, giteatest.Proposal{By: writer, Title: "A change", Paths: []string{"a"}})

@@ -18,6 +18,7 @@ func TestSoakGiteaOwnPulls(t *testing.T) {
 
 // Gitea must finish a push within two pauses, so this test is in the part policies, which has the machine to itself.
 func TestSoakActivePullOnGitea(t *testing.T) {
+	t.Parallel()
 	withEachFeed(t, giteatest.StartGitea(t), 15*time.Second, neverGoesStale)
 }
 
