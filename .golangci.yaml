@@ -102,9 +102,9 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: test support is the top layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: build tools are the top layer}
-        # The engine's rooms: rows <- admission, links, waiting <- runs.
+        # The engine's rooms: rows <- admission, links, outsiders, waiting, writeback <- actions, projections, runs.
         rooms:
-          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,waiting}/*.go", "!$test"]
+          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,outsiders,waiting,writeback}/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows]
           deny:

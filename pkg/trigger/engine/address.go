@@ -43,7 +43,7 @@ func (v *Evaluator) completeAddress(ctx context.Context, row *trigger.Effect, s 
 	}
 	card, err := v.card(ctx, row)
 	if errors.Is(err, tracker.ErrNotFound) {
-		card = cardOf(row)
+		card = rows.CardOf(row)
 	} else if err != nil {
 		return rows.Lookup(err)
 	}

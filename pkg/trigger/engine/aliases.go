@@ -12,11 +12,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/writeback"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -127,7 +131,7 @@ func TenantQuiesce(ctx context.Context, store interface {
 // OverCardLimit reports whether the subscription has launched for the row's card as often as it
 // may (W13, limits). It assumes that unscreened rows of presumed outsiders won't launch.
 func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
-	over, _, err := countForCard(ctx, outbox, row, sub)
+	over, _, err := rows.CountForCard(ctx, outbox, row, sub)
 	return over, err
 }
 
@@ -208,3 +212,30 @@ func ResolveLinks(ctx context.Context, store trigger.Tables, tenantID string, ca
 
 // ErrOverlap asks the caller of Links.TrackReading to read the pull request again.
 var ErrOverlap = links.ErrOverlap
+
+// WritesBack reports whether the event gets a row of the hook, one of the tenant's hooks, that writes
+// what was changed here to where the card comes from.
+func WritesBack(hooks []trigger.Hook, hook *trigger.Hook, e *trigger.Event) bool {
+	by := writeback.HookFor(hooks, e)
+	return by != nil && by.ID == hook.ID && writeback.WritesChange(hook, e)
+}
+
+// LabelsAsMove returns the edit with a move in place of the labels that stand for columns on the card's tracker.
+func LabelsAsMove(ctx context.Context, tables trigger.Tables, card *tracker.Card, edit tracker.Edit) (tracker.Edit, error) {
+	return actions.LabelsAsMove(ctx, tables, card, edit)
+}
+
+// AttributeNewIssue makes the creation of a card the action of the row that has opened its issue, and not that of
+// the token's account.
+func AttributeNewIssue(e *tracker.BoardEvent, row *trigger.Effect, cardID string) {
+	actions.AttributeNewIssue(e, row, cardID)
+}
+
+// Rescreen has workers check the card's pending launches now, after an outsider's edit.
+func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) error {
+	return outsiders.Rescreen(ctx, store, card)
+}
+
+// Projects reports whether the event gets a row of the projection: a card came into a mapped column of the
+// projection's board after the projection was enabled.
+func Projects(p *trigger.Projection, e *trigger.Event) bool { return projections.Projects(p, e) }

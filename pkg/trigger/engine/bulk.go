@@ -105,24 +105,3 @@ func (w *EffectWorker) claimMessage(run *workerRun, lane trigger.Lane, bot *trig
 	_, again, err = w.claimAndExecute(run, p, bot, false)
 	return again, err
 }
-
-// moveToBulkLane moves a bulk action that is among the ordinary ones: one of `then`, one whose trigger had a bot, or a
-// timer that an earlier version has started.
-func (v *Evaluator) moveToBulkLane(ctx context.Context, row *trigger.Effect) Evaluation {
-	var hook *trigger.Hook
-	if tables, ok := v.root().Config.(trigger.Tables); ok && comesFromOutside(row.Event) {
-		hooks, err := tables.Hooks().List(ctx, row.TenantID)
-		if err != nil {
-			return Evaluation{Err: rows.Lookup(err)}
-		}
-		hook = hookFor(hooks, &row.Event)
-	}
-	return v.moveToLane(ctx, row, rows.BulkActionLane(row, hook))
-}
-
-// moveToLane hands a claimed row back into another lane.
-func (v *Evaluator) moveToLane(ctx context.Context, row *trigger.Effect, lane string) Evaluation {
-	row.Lane = lane
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).InLane(lane))
-	return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
-}

@@ -11,6 +11,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -33,13 +35,13 @@ var checks = []check{
 	// The bot exists.
 	{run: (*candidate).checkBot},
 	// For a state trigger's action: the rest of an edit on a tracker has had time to arrive.
-	{run: (*candidate).checkPieces},
+	forDo((*actions.Candidate).CheckPieces),
 	// The card has not left, if on_leave cancels the launch for that.
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
 	// For a state trigger's action: an issue that a poll may have read inside an edit was read again.
-	{run: (*candidate).completeEdit},
+	forDo((*actions.Candidate).CompleteEdit),
 	// The planning fields that the trigger reads are known. This may ask the tracker, and store its response.
 	{run: (*candidate).completePlanning},
 	// One of the one-shot labels is still unused.
@@ -72,7 +74,7 @@ var checks = []check{
 	// No earlier row in the line is unsent.
 	{run: (*candidate).checkOrder, initialWait: trigger.ReasonOrder},
 	// No action of an earlier event is about to set one of the same values differently.
-	{run: (*candidate).checkOpposed},
+	forDo((*actions.Candidate).CheckOpposed),
 	// No row with a better rank wants the same one-shot label.
 	{run: (*candidate).checkRank, unstored: true},
 	// The bot has not reached its daily budget, or the launch has begun.
@@ -80,7 +82,7 @@ var checks = []check{
 	// The tracker lists no unfinished blocker either. This comes last, so that no other wait repeats the request.
 	{run: (*candidate).confirmBlockers},
 	// For a timer or a sweep that closes an issue: the issue has had its warning, and still matches when it is read.
-	{run: (*candidate).checkClosing},
+	forDo((*actions.Candidate).CheckClosing),
 }
 
 type check struct {
@@ -147,7 +149,7 @@ type candidate struct {
 	bot  *trigger.Bot
 	card *tracker.Card // nil if the event has none
 	// acceptedText is set once the card's text has passed checkOutsiders.
-	acceptedText *textCheck
+	acceptedText *outsiders.TextCheck
 }
 
 // firstObstacle runs the checks in order, and returns nil if all pass.
@@ -169,7 +171,7 @@ func (c *candidate) checkFeatures(context.Context) (*Obstacle, error) {
 }
 
 func (c *candidate) checkBot(ctx context.Context) (_ *Obstacle, err error) {
-	c.bot, err = c.v.botOf(ctx, c.row)
+	c.bot, err = rows.Bot(ctx, c.v.Config.Bots(), c.row)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return endAs(trigger.OutcomeBotGone), nil
 	}
@@ -205,7 +207,7 @@ func (c *candidate) checkCard(ctx context.Context) (_ *Obstacle, err error) {
 	case !errors.Is(err, tracker.ErrNotFound):
 		return nil, rows.Lookup(err)
 	case e.Kind == tracker.KindDeleted && e.After != nil: // the launch is about the deletion
-		c.card = cardOf(c.row)
+		c.card = rows.CardOf(c.row)
 		return nil, nil
 	}
 	return endAs(trigger.OutcomeCardGone), nil
@@ -229,7 +231,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 	}
 	matches, err := rows.EventMatches(c.m.WithFiles(c.card), row)
 	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
-	exempt := c.card == nil || byPerson(row) || row.Retries > 0
+	exempt := c.card == nil || rows.ByPerson(row) || row.Retries > 0
 	switch {
 	case err != nil, !matches, exempt:
 	case old:
@@ -268,12 +270,12 @@ func (c *candidate) holdsAfterBlockers(ctx context.Context) (bool, error) {
 		return false, rows.Lookup(err)
 	}
 	_, since := all.Split(c.row.CardRev)
-	return holdsUnaffected(c.m, c.row, c.card, since)
+	return actions.HoldsUnaffected(c.m, c.row, c.card, since)
 }
 
 func (c *candidate) stillHolds(ctx context.Context) (bool, error) {
-	if needsState(c.row, c.sub) && !c.eventLacksDue() {
-		ended, err := c.v.stateEnded(ctx, c.row, c.sub, c.card)
+	if actions.NeedsState(c.row, c.sub) && !c.eventLacksDue() {
+		ended, err := c.v.actions().StateEnded(ctx, c.row, c.sub, c.card)
 		return !ended, err
 	}
 	holds, _, err := c.m.StillHolds(c.row, c.card)
@@ -292,28 +294,6 @@ func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {
 		return nil, rows.Lookup(err)
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonBlocked), nil
-}
-
-// checkOutsiders also ends a released row if a later one took its place during the hold (W15, outsiders).
-func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
-	var text *textCheck
-	if c.card != nil {
-		text = c.v.newTextCheck(c.row, c.m, c.card)
-	}
-	fate, err := c.outsiderFate(ctx, text)
-	if err != nil {
-		return nil, rows.Lookup(err)
-	}
-	if fate.State == trigger.StatePending {
-		c.acceptedText = text
-	}
-	switch replaced, err := c.v.replacedWhileHeld(ctx, c.row); {
-	case err != nil:
-		return nil, rows.Lookup(err)
-	case replaced:
-		return endAs(trigger.OutcomeLaunchedSince), nil
-	}
-	return unlessPending(fate), nil
 }
 
 func (c *candidate) checkLane(context.Context) (*Obstacle, error) {
@@ -335,14 +315,14 @@ func (c *candidate) checkRounds(ctx context.Context) (*Obstacle, error) {
 	if err != nil || verdict.State == "" {
 		return nil, rows.Lookup(err)
 	}
-	return &Obstacle{Fate: verdict.Fate, Wait: turnWait(c.row, c.v.Board.Clock.Now()), Behind: verdict.Behind}, nil
+	return &Obstacle{Fate: verdict.Fate, Wait: rows.TurnWait(c.row, c.v.Board.Clock.Now()), Behind: verdict.Behind}, nil
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*Obstacle, error) {
 	if c.row.ConsumeMarked || c.sub.PerCardFor(c.bot.Kind) == 0 {
 		return nil, nil
 	}
-	switch over, undecided, err := countForCard(ctx, c.v.Outbox, c.row, c.sub); {
+	switch over, undecided, err := rows.CountForCard(ctx, c.v.Outbox, c.row, c.sub); {
 	case err != nil:
 		return nil, rows.Lookup(err)
 	case over:
@@ -369,7 +349,7 @@ func (c *candidate) checkOrder(ctx context.Context) (*Obstacle, error) {
 			return nil, rows.Lookup(err)
 		}
 		if head.Cursor < row.EventSeq-1 {
-			return postpone(turnWait(row, c.v.Board.Clock.Now())), nil
+			return postpone(rows.TurnWait(row, c.v.Board.Clock.Now())), nil
 		}
 	}
 	line, err := rows.ReadLine(ctx, c.v.Outbox, row.TenantID, row.OrderKey)
@@ -377,16 +357,6 @@ func (c *candidate) checkOrder(ctx context.Context) (*Obstacle, error) {
 		return suspend(trigger.StateWaiting, trigger.ReasonOrder), nil
 	}
 	return nil, rows.Lookup(err)
-}
-
-// Bounds of the time for which a pending row waits before it checks again whether it is its turn.
-const (
-	turnWaitMin = 20 * time.Millisecond
-	turnWaitMax = 5 * time.Second
-)
-
-func turnWait(row *trigger.Effect, now time.Time) time.Duration {
-	return min(max(now.Sub(row.CreatedAt)/4, turnWaitMin), turnWaitMax)
 }
 
 // outrankedWait is the longest wait for a row with a better rank. The end of that row usually wakes the
@@ -458,7 +428,7 @@ type ForeseeParams struct {
 func (k *Checker) Foresee(ctx context.Context, p ForeseeParams) (*Obstacle, error) {
 	row := p.Row
 	c := &candidate{v: k.v, row: row, sub: p.Subscription, m: p.Matcher, card: p.Card, eventRows: p.EventRows, foreseen: true}
-	screenEarly(row, c.sub, c.m, func(botID string) *trigger.Bot {
+	outsiders.ScreenEarly(row, c.sub, c.m, func(botID string) *trigger.Bot {
 		bot, _ := k.v.Config.Bots().Get(ctx, row.TenantID, botID) // checkBot reports an error
 		return bot
 	})

@@ -118,6 +118,12 @@
 //
 // # Internal packages
 //
+// This package has the tail, the worker and a launch. The other subjects are in internal/:
+//
+//   - actions: do, then and promotions, with the checks that only a do needs. engine/actions.go connects it.
+//   - outsiders: Whether an outsider's event or text holds a row; approvals of a card's text.
+//   - projections: The rows that move and create mirrors.
+//   - writeback: Which events are written to a tracker, and the rows that call one.
 //   - rows: Creating, writing and waking rows; lanes, pauses and causes.
 //   - admission: How many rows of a lane may begin: slots, the queue and circuit breakers. No I/O.
 //   - waiting: Waits, the end of pauses, schedules and the lane sweep.

@@ -12,6 +12,9 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -150,21 +153,12 @@ func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 	}
 }
 
-// card returns the row's card, or nil if its event has none. The caller must not change it. A card
-// that was recreated under the same id is another one (E4, deleted cards).
+// card is rows.ReadCard with the claim's cache. The caller must not change the card.
 func (v *Evaluator) card(ctx context.Context, row *trigger.Effect) (*tracker.Card, error) {
-	if row.CardID == "" {
-		return nil, nil
-	}
-	get := v.Board.CardGet
 	if v.view != nil {
-		get = v.view.cardGet
+		return rows.ReadCard(ctx, v.view.cardGet, row)
 	}
-	card, err := get(ctx, row.TenantID, row.CardID)
-	if err == nil && rows.CardRecreated(row, card) {
-		return nil, fmt.Errorf("card %s/%s was deleted and recreated: %w", row.TenantID, row.CardID, tracker.ErrNotFound)
-	}
-	return card, err
+	return rows.ReadCard(ctx, v.Board.CardGet, row)
 }
 
 // Evaluate makes one attempt at a claimed row. It writes to the row and the card only
@@ -186,13 +180,15 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case job.ForHook():
 		return v.writeOutward(ctx, row)
 	case job == trigger.JobProjection:
-		return v.project(ctx, row)
+		executor := projections.Executor{Board: v.Board, Outbox: v.Outbox, Config: v.Config}
+		outcome, err := executor.Project(ctx, row)
+		return Evaluation{Outcome: outcome, Err: err}
 	case job == trigger.JobEvent:
 		return v.rematch(ctx, row)
 	case row.Lane == trigger.LaneActions && rows.IsBulk(&row.Event):
 		return v.moveToBulkLane(ctx, row)
 	case job == trigger.JobThen:
-		return v.evaluateThen(ctx, row)
+		return v.afterAction(ctx, row, v.actions().Then(ctx, row))
 	}
 	return v.checkAndPerform(ctx, row)
 }
@@ -215,8 +211,8 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	}
 	c := &candidate{v: v, row: row, sub: sub, m: m}
 	obstacle, checkErr := c.firstObstacle(ctx)
-	if c.acceptedText != nil && !decidesNothing(row, c.bot) {
-		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {
+	if c.acceptedText != nil && !outsiders.DecidesNothing(row, c.bot) {
+		if c.card, err = c.acceptedText.Record(ctx, c.card); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
 	}
@@ -230,7 +226,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if ev := c.checkRepository(ctx); ev != nil {
 		return *ev
 	}
-	if err := v.readColumnNames(ctx, row, sub); err != nil {
+	if err := rows.ReadColumnNames(ctx, v.Config.Boards(), row, sub); err != nil {
 		return Evaluation{Err: err}
 	}
 	return v.perform(ctx, row, sub, c.bot, c.card)
@@ -280,9 +276,9 @@ func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *tr
 	case plan == nil:
 		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
 	case row.Job().IsAction():
-		return v.act(ctx, row, sub)
+		return v.afterAction(ctx, row, v.actions().Apply(ctx, row, sub))
 	case plan.Promote != nil:
-		return v.promote(ctx, row, bot, *plan.Promote)
+		return v.afterAction(ctx, row, v.actions().Promote(ctx, row, bot, *plan.Promote))
 	}
 	return v.launch(ctx, row, bot, plan.Body)
 }
@@ -338,9 +334,9 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 	var written trigger.Outcome
 	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (_ *tracker.Card, _ *tracker.BoardEvent, err error) {
 		used = card != nil && !row.ConsumeMarked && card.UsedBy(row.ID)
-		written = writtenBy(row, card)
+		written = actions.WrittenBy(row, card)
 		if written == "" && (card == nil || rows.CardRecreated(row, card)) {
-			written, err = v.appliedBeforeDeletion(ctx, row)
+			written, err = v.actions().AppliedBeforeDeletion(ctx, row)
 		}
 		if used || written != "" || err != nil {
 			return nil, nil, err
@@ -359,26 +355,6 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return v.evaluate(ctx, row)
-}
-
-// botOf returns the row's bot. That of an action is empty.
-func (v *Evaluator) botOf(ctx context.Context, row *trigger.Effect) (*trigger.Bot, error) {
-	if row.Job().IsAction() {
-		return &trigger.Bot{}, nil
-	}
-	return v.Config.Bots().Get(ctx, row.TenantID, row.BotID)
-}
-
-// cardOf returns a deleted card as the row's event knows it: without its body. It is marked as deleted,
-// so that no edit of it can overwrite the tombstone (E4, deleted cards).
-func cardOf(row *trigger.Effect) *tracker.Card {
-	s := row.Event.After
-	return &tracker.Card{
-		TenantID: row.TenantID, ID: row.CardID, Incarnation: s.Incarnation, Rev: s.Rev, BoardID: s.BoardID, ColumnID: s.ColumnID,
-		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due, External: s.External, Deleted: true,
-		OpenedBy: s.Author, Planning: s.Planning, OpenedAt: s.CreatedAt,
-		PullRequest: s.PullRequest, Locked: s.Locked, LockReason: s.LockReason,
-	}
 }
 
 // permanent fails a row without another attempt (W5, retries).

@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -81,7 +82,7 @@ func withIdleCard(event trigger.Event, row *trigger.Effect, card *tracker.Card) 
 // yetToBegin reports whether nothing has been done for the row yet, and no person has decided that it launches.
 func yetToBegin(row *trigger.Effect) bool {
 	begun := !row.Unsent() || row.ConsumeMarked || row.Generation > 0
-	return !begun && !row.LaunchAnyway && !byPerson(row)
+	return !begun && !row.LaunchAnyway && !rows.ByPerson(row)
 }
 
 // checkTimer lets a due timer wait again if an edit has replaced it since, as during a pause. The announcer then
@@ -90,7 +91,7 @@ func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
 	replaced := c.sub != nil && c.sub.Timed() && c.row.Timer != "" && c.row.Timer != c.sub.Timer.ID
 	skipped := c.row.Timer != "" && c.card != nil && retired.Is(c.card)
 	waitsAgain := replaced || skipped
-	if !waitsAgain || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+	if !waitsAgain || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
@@ -99,7 +100,7 @@ func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
 // checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It
 // ends the timer of a card that was finished meanwhile.
 func (c *candidate) checkIdle(ctx context.Context) (*Obstacle, error) {
-	if c.row.Idle == "" || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+	if c.row.Idle == "" || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.row.TenantID)

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -238,7 +237,7 @@ func (v *Evaluator) completeBody(
 	if card == nil {
 		return nil
 	}
-	body.Card.Author = v.authorOf(ctx, card)
+	body.Card.Author = v.screen().AuthorOf(ctx, card)
 	if b.Kind != trigger.BotPull {
 		return nil
 	}
@@ -263,23 +262,9 @@ func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trig
 	}
 	comments = withFiringComment(comments, &row.Event)
 	if err == nil && bot.Kind != trigger.BotSlack {
-		err = v.verifyAuthors(ctx, row.TenantID, comments)
+		err = v.screen().VerifyAuthors(ctx, row.TenantID, comments)
 	}
 	return comments, rows.Lookup(err)
-}
-
-// authorOf returns the author of a card's text, or an outsider who has edited it; nil for a card that was
-// written on the board. If the tracker can't be asked, the trust that it has reported applies.
-func (v *Evaluator) authorOf(ctx context.Context, card *tracker.Card) *trigger.Author {
-	for _, account := range []tracker.Account{card.Author, card.AuthorEdit.By} {
-		if outsider, err := v.isOutsider(ctx, card.TenantID, account); outsider || err != nil && account.Presumed == tracker.Outsider {
-			return &trigger.Author{Name: account.Login, Outsider: true}
-		}
-	}
-	if card.External == nil {
-		return nil
-	}
-	return &trigger.Author{Name: cmp.Or(card.OpenedBy, card.Author.Login)}
 }
 
 // sharedWithOldVersion reports whether the row was created by or beside a replica of 0.2.0. That version

@@ -1,15 +1,11 @@
 package engine
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -51,89 +47,4 @@ func awaitingRow(e *trigger.Event, now time.Time) trigger.Effect {
 		State: trigger.StatePending, NotBefore: now, OrderKey: trigger.LinkOrderKey(e.CardRef),
 		EventSeq: e.Seq, Event: *e, CreatedAt: now, UpdatedAt: now,
 	}
-}
-
-// skipDuplicate returns OutcomeCardExists if the row's action would create a second unfinished card with
-// the link that its event names. It returns nil if the action may create its card.
-func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Evaluation {
-	// With a plan, an earlier attempt has passed this check.
-	if row.Job() == trigger.JobThen || row.Plan != nil || v.Tail == nil || !v.Tail.finder.HasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
-		return nil
-	}
-	// Actions that had failed or awaited approval may have returned to their line together.
-	switch line, err := rows.ReadLine(ctx, v.Outbox, row.TenantID, trigger.LinkOrderKey(row.Event.CardRef)); {
-	case err != nil:
-		return &Evaluation{Err: rows.Lookup(err)}
-	case len(line) > 0 && line[0].State.Live() && line[0].ID < row.Event.ID():
-		return &Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
-	}
-	boardID := cmp.Or(sub.Do.Create.BoardID, sub.On.BoardID)
-	card, err := v.unfinishedCard(ctx, row, boardID)
-	if card != nil {
-		var wait bool
-		if wait, err = v.mayBeMoved(ctx, row, card); wait {
-			return &Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
-		}
-	}
-	if card != nil && err == nil { // a move may have ended between the two reads
-		card, err = v.unfinishedCard(ctx, row, boardID)
-	}
-	switch {
-	case err != nil:
-		return &Evaluation{Err: rows.Lookup(err)}
-	case card != nil:
-		return &Evaluation{Outcome: trigger.OutcomeCardExists}
-	}
-	return nil
-}
-
-// unfinishedCard returns an unfinished card on a board that has the link which the row's event names, or
-// nil. The event's own cards don't count. Nor do those of a board on which no card can be finished.
-func (v *Evaluator) unfinishedCard(ctx context.Context, row *trigger.Effect, boardID string) (*tracker.Card, error) {
-	cards, err := Links{Store: v.Tail.finder.Store}.Cards(ctx, row.TenantID, row.Event.CardRef)
-	if err != nil || len(cards) == 0 {
-		return nil, err
-	}
-	boards, err := v.Config.Boards().List(ctx, row.TenantID)
-	if !slices.ContainsFunc(boards, func(b tracker.Board) bool {
-		return b.ID == boardID && slices.ContainsFunc(b.Columns, func(c tracker.Column) bool { return c.Terminal })
-	}) {
-		return nil, err
-	}
-	for _, card := range cards {
-		link := card.Link(row.Event.CardRef)
-		if !card.Deleted && card.BoardID == boardID && link != nil && link.EventSeq != row.EventSeq && !board.Terminal(boards, boardID, card.ColumnID) {
-			return card, nil
-		}
-	}
-	return nil, nil
-}
-
-// mayBeMoved reports whether the action of an event before the row's has yet to move the card.
-func (v *Evaluator) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tracker.Card) (bool, error) {
-	head, err := v.Tail.Heads.HeadGet(ctx, row.TenantID)
-	if err != nil || head.Cursor < row.EventSeq-1 { // rows are complete only up to the cursor
-		return err == nil, err
-	}
-	ofCard, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, CardIDs: []string{card.ID}, States: rows.Unfinished, Newest: true, AfterID: row.Event.ID(), Limit: rows.RecentMax,
-	}.Select(trigger.ViewStatus))
-	if err != nil {
-		return false, err
-	}
-	for i := range ofCard {
-		o := &ofCard[i]
-		paused := o.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), o.Reason)
-		if !o.State.Live() && !o.AwaitsTurn() && !paused {
-			continue
-		}
-		switch sub, err := v.Config.Subscriptions().Get(ctx, row.TenantID, o.SubscriptionID); {
-		case errors.Is(err, tracker.ErrNotFound):
-		case err != nil:
-			return false, err
-		case sub.Do != nil && sub.Do.Move != "":
-			return true, nil
-		}
-	}
-	return false, nil
 }

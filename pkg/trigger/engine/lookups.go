@@ -3,21 +3,19 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // issueReader is an optional interface of a trigger.Outward. Its methods ask the tracker of a card, and store the
 // response on the cards.
 type issueReader interface {
-	ReadRestOfEdit(ctx context.Context, card *tracker.Card) error
-	// ReadWhole fails unless it has applied the issue and its new comments.
-	ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error
+	actions.IssueReader
 	// ReadBlockers returns the names of the open blockers that have no card.
 	ReadBlockers(ctx context.Context, card *tracker.Card) (cardless []string, _ error)
 }
@@ -30,29 +28,11 @@ func (c *candidate) issueReader() (issueReader, bool) {
 }
 
 // lendSlot lets others use the attempt's slot while a tracker is slow (W9, fair shares). Call done after the read.
-func (c *candidate) lendSlot() (done func()) {
-	if l, ok := c.v.Outward.(*lender); ok {
+func (v *Evaluator) lendSlot() (done func()) {
+	if l, ok := v.Outward.(*lender); ok {
 		return l.pool.Lend(l.lane, 0, l.onWait)
 	}
 	return func() {}
-}
-
-// completeEdit reads an issue again if a poll has read it so soon after a change that the edit may have continued.
-// The action then tests its state within its write (A4, while the state holds).
-func (c *candidate) completeEdit(ctx context.Context) (*Obstacle, error) {
-	event := &c.row.Event
-	reader, ok := c.issueReader()
-	if !ok || !needsState(c.row, c.sub) {
-		return nil, nil
-	}
-	if !event.Entry.Polled || !mayBeMidEdit(event, c.card.Upstream.Seen) {
-		return nil, nil
-	}
-	defer c.lendSlot()()
-	if err := reader.ReadRestOfEdit(ctx, c.card); err != nil {
-		return c.retryReading("the issue", err)
-	}
-	return c.reloadCard(ctx)
 }
 
 // confirmBlockers is checkBlockers with what the tracker lists now. The webhook of a blocker or of its dependency
@@ -62,7 +42,7 @@ func (c *candidate) confirmBlockers(ctx context.Context) (*Obstacle, error) {
 	if !ok || !c.row.AwaitsBlockers(c.sub) {
 		return nil, nil
 	}
-	defer c.lendSlot()()
+	defer c.v.lendSlot()()
 	ignored, unread := reader.ReadBlockers(ctx, c.card)
 	current := *c // the launch keeps the text that has passed checkOutsiders
 	obstacle, err := current.reloadCard(ctx)
@@ -70,7 +50,10 @@ func (c *candidate) confirmBlockers(ctx context.Context) (*Obstacle, error) {
 		obstacle, err = current.checkBlockers(ctx)
 	}
 	if obstacle == nil && err == nil && unread != nil {
-		obstacle, err = c.retryReading("the blockers", unread)
+		var wait time.Duration
+		if wait, err = rows.RetryReading(c.row, c.card, "the blockers", unread); wait > 0 {
+			obstacle = postpone(wait)
+		}
 	}
 	if obstacle != nil || err != nil || slices.Equal(ignored, c.row.IgnoredBlockers) {
 		return obstacle, err
@@ -89,18 +72,4 @@ func (c *candidate) reloadCard(ctx context.Context) (*Obstacle, error) {
 		c.card = card
 	}
 	return nil, rows.Lookup(err)
-}
-
-// retryReading lets a row wait for a rate limit or a passing fault of the tracker. After a denial or several failures,
-// the row continues with what its card knows.
-func (c *candidate) retryReading(part string, err error) (*Obstacle, error) {
-	failure, fromTracker := errors.AsType[*trigger.LaunchError](err)
-	switch {
-	case fromTracker && failure.Busy:
-		return postpone(max(failure.RetryAfter, time.Second)), nil
-	case fromTracker && failure.Permanent, len(c.row.Errors) >= trigger.ErrorsKept:
-		return nil, nil
-	}
-	// Not wrapped: the tracker's *trigger.LaunchError would count against the bot.
-	return nil, rows.Lookup(fmt.Errorf("read %s of %s: %s", part, c.card.Name(), err.Error()))
 }

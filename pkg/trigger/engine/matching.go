@@ -9,7 +9,10 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/writeback"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -110,8 +113,8 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	}
 	targets.MatchConfig, err = t.readConfigAndTenant(ctx, trigger.MatchConfigQuery{
 		TenantID:    tenantID,
-		Projections: slices.ContainsFunc(events, func(e trigger.Event) bool { return entersColumn(&e) }),
-		Hooks:       slices.ContainsFunc(events, comesFromOutside),
+		Projections: slices.ContainsFunc(events, func(e trigger.Event) bool { return projections.EntersColumn(&e) }),
+		Hooks:       slices.ContainsFunc(events, rows.ComesFromOutside),
 		BotIDs:      t.cache.likelyBots(tenantID, events),
 	})
 	if err == nil {
@@ -154,14 +157,14 @@ func (t *Tail) matchEvent(out *matchedBatch, e *trigger.Event, targets matchTarg
 // row, and the other subscriptions still get theirs (T5, poison events).
 func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets) {
 	for i := range targets.Projections {
-		if p := &targets.Projections[i]; Projects(p, e) {
-			out.rows = append(out.rows, projectionRow(p, e, t.Clock))
+		if p := &targets.Projections[i]; projections.Projects(p, e) {
+			out.rows = append(out.rows, projections.NewRow(p, e, t.Clock))
 		}
 	}
-	hook := hookFor(targets.Hooks, e)
-	if hook != nil && writesChange(hook, e) {
+	hook := writeback.HookFor(targets.Hooks, e)
+	if hook != nil && writeback.WritesChange(hook, e) {
 		write := rows.NewWriteBack(hook.ID, e, t.Clock)
-		requireWriteFeatures(&write, hook, targets.subs)
+		writeback.RequireFeatures(&write, hook, targets.subs.usesLocks)
 		out.rows = append(out.rows, write)
 	}
 	f := match.NewFacts(e)
@@ -200,7 +203,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		}
 		row := rows.New(s, seen, t.Clock)
 		if s.WaitForBlockers {
-			requireNotPlanned(&row, targets.Hooks...)
+			rows.RequireNotPlanned(&row, targets.Hooks...)
 		}
 		if row.Job().ForBot() {
 			row.Repository = m.Repository(e, nil)
@@ -223,11 +226,11 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			return
 		}
 		if err == nil && t.Worker != nil {
-			screenEarly(&row, s, m.Matcher, func(string) *trigger.Bot {
+			outsiders.ScreenEarly(&row, s, m.Matcher, func(string) *trigger.Bot {
 				return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, rows.LaneOf(&row))
 			})
 		}
-		decideTrustFirst(&row, s)
+		outsiders.DecideTrustFirst(&row, s)
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
 			if !row.State.Over() && row.Reason != trigger.ReasonNotDue {

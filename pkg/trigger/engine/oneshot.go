@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -38,7 +39,7 @@ func withoutLabel(e *trigger.Effect, card *tracker.Card) (outcome trigger.Outcom
 		switch s := LabelingOf(e, card, label); {
 		case s.UsedBy != "" && s.UsedBy != e.ID:
 			outcome = trigger.OutcomeOneShotSpent
-		case !s.TakenOff || e.LaunchAnyway || byPerson(e):
+		case !s.TakenOff || e.LaunchAnyway || rows.ByPerson(e):
 			return ""
 		case e.ConsumeMarked && s.At.IsZero(): // used by this row, and no longer remembered by the card
 			return ""
@@ -47,13 +48,6 @@ func withoutLabel(e *trigger.Effect, card *tracker.Card) (outcome trigger.Outcom
 		}
 	}
 	return outcome
-}
-
-// byPerson reports whether a person has run the row again. Then the card may have changed
-// since the event.
-func byPerson(e *trigger.Effect) bool {
-	n := len(e.History)
-	return n > 0 && slices.Contains([]trigger.Action{trigger.ActionReplay, trigger.ActionRerun, trigger.ActionForce}, e.History[n-1].Action)
 }
 
 // restoreConsumed marks the row as consumed if its label was used for it. An earlier
@@ -110,7 +104,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if card.AuthorEdit.Rev != screened.AuthorEdit.Rev {
 			return nil, nil, errEdited
 		}
-		if ended, err := v.stateEnded(ctx, row, sub, card); ended || err != nil {
+		if ended, err := v.actions().StateEnded(ctx, row, sub, card); ended || err != nil {
 			outcome = trigger.OutcomeNoLongerMatches
 			return nil, nil, err
 		}
@@ -162,9 +156,9 @@ func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tra
 	}
 	event := &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: removed}
 	if row.Job().IsAction() {
-		attributeAction(event, row, card)
+		actions.Attribute(event, row, card)
 	} else {
-		attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
+		rows.Attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
 	}
 	return event
 }

@@ -2,139 +2,79 @@ package engine
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// screenEarly has a new row screened before it enters its bot's lane, if a hold is likely or would
-// show late: a pull bot's rows get no attempt until it fetches them, and an approval would be requested
-// first. It only affects when the hold shows, because every attempt screens its row.
-func screenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matcher, readBot func(id string) *trigger.Bot) {
-	account := row.Event.Account
-	_, approves := row.TextApproval()
-	textMayHold := !approves && comesFromOutside(row.Event) && sub.Outsiders != trigger.OutsidersAllow
-	botID, inBotLane := trigger.BotOf(row.Lane)
-	if account.IsZero() && !textMayHold || row.State.Over() || !inBotLane {
-		return
-	}
-	bot := readBot(botID)
-	if bot == nil || !textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow {
-		return
-	}
-	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
-		row.Lane = trigger.LanePromotions
-		row.AnnounceAt = time.Time{}
-		rows.SetFate(row, sub)
-	}
+func (v *Evaluator) screen() outsiders.Screen {
+	return outsiders.Screen{Board: v.Board, Outbox: v.Outbox, Bots: v.Config.Bots(), Trust: v.root().Trust}
 }
 
-// replacedWhileHeld reports whether a person has released the row from a hold for an outsider after
-// its subscription had fired again for the card, as when a maintainer sets the label again. Comments
-// and other events that don't change the card are each a request of their own.
-func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) (bool, error) {
-	n := len(row.History)
-	if n == 0 || row.ConsumeMarked || !row.Unsent() || row.Generation > 0 || row.Event.Source != trigger.SourceBoard || row.Event.Comment != nil || row.Event.Notice != nil {
-		return false, nil
-	}
-	release := row.History[n-1]
-	if release.Action != trigger.ActionRelease || release.Reason != trigger.ReasonOutsider && release.Reason != trigger.ReasonOutsiderEdit {
-		return false, nil
-	}
-	found, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: rows.RecentMax}.Select(trigger.ViewStatus))
-	return slices.ContainsFunc(found, func(o trigger.Effect) bool {
-		return o.SubscriptionID == row.SubscriptionID && o.Job() != trigger.JobThen && countsForCard(&o) && !isUnscreened(&o)
-	}), err
+func (c *candidate) outsiderFate(ctx context.Context, text *outsiders.TextCheck) (trigger.Fate, error) {
+	return c.v.screen().Fate(ctx, outsiders.Candidate{Row: c.row, Sub: c.sub, Matcher: c.m, Bot: c.bot, Card: c.card}, text)
 }
 
-// outsiderFate applies the subscription's policy to the row's event and to its card's text. text is nil if
-// there is no card. A subscription can have been deleted only after the row passed this check and consumed its label.
-func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.Fate, error) {
-	v, row, bot := c.v, c.row, c.bot
-	event := row.Event
-	if text != nil && (!row.Job().ForBot() || len(text.approvals) == 0) {
-		event.Account = rows.AccountOf(row, text.text)
+// checkTrust ends a row whose `when` fails once actor.trusted is known.
+func (c *candidate) checkTrust(ctx context.Context) (*Obstacle, error) {
+	if err := c.v.screen().ResolveTrust(ctx, c.row, c.sub); err != nil {
+		return nil, err
 	}
-	required := func(s tracker.Setting) bool { return c.sub != nil && c.m.WithFiles(c.card).Requires(&row.Event, s) }
-	if setter, found := rows.OutsiderBehindTimer(row, c.card, required); found {
-		event.Account = setter
+	if c.sub == nil || !rows.TrustDecides(c.sub, &c.row.Event) || c.m.Undecided(&c.row.Event) {
+		return nil, nil
 	}
-	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
-		event.Account.ChoosesColumn = true
-	}
-	policy := trigger.OutsidersAllow
-	if c.sub != nil {
-		policy = c.m.OutsidersFor(&event, bot.Kind)
-	}
-	if policy != trigger.OutsidersAllow && row.Approval() == nil {
-		switch outsider, err := v.isOutsider(ctx, row.TenantID, event.Account); {
-		case err != nil:
-			return trigger.Fate{}, err
-		case outsider && policy == trigger.OutsidersIgnore && !row.ConsumeMarked:
-			return trigger.Fate{State: trigger.StateDone, Outcome: trigger.OutcomeOutsiderIgnored}, nil
-		case outsider:
-			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}, nil
-		}
-	}
-	switch {
-	case text == nil:
-	case row.Job().ForBot():
-		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
-			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
-		}
-	case editConcernsAction(row, text.m.Subscription().Do, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
-		if outsider, err := v.isOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
-			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
-		}
-	}
-	return trigger.Fate{State: trigger.StatePending}, nil
+	return c.checkConditions(ctx)
 }
 
-// authorChoosesColumn reports whether the card's tracker lets outsiders choose the column. Cards and events of
-// 0.3.0 don't record that, and of its trackers only GitHub does not.
-func authorChoosesColumn(card *tracker.Card) bool {
-	return card.Author.ChoosesColumn || card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider)
-}
-
-func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.Account) (bool, error) {
-	checker := v.root().Trust
-	if a.IsZero() || checker == nil {
-		return a.Presumed == tracker.Outsider, nil
+// checkOutsiders also ends a released row if a later one took its place during the hold (W15, outsiders).
+func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
+	var text *outsiders.TextCheck
+	if c.card != nil {
+		text = c.v.screen().NewTextCheck(c.row, c.m, c.card)
 	}
-	trust, err := checker.Trust(ctx, tenantID, a)
+	fate, err := c.outsiderFate(ctx, text)
 	if err != nil {
-		// Not wrapped: the tracker's *trigger.LaunchError would count against the bot.
-		return false, fmt.Errorf("look up the access of %s: %s", a.Login, err.Error())
+		return nil, rows.Lookup(err)
 	}
-	return trust == tracker.Outsider, nil
+	if fate.State == trigger.StatePending {
+		c.acceptedText = text
+	}
+	switch replaced, err := c.v.screen().ReplacedWhileHeld(ctx, c.row); {
+	case err != nil:
+		return nil, rows.Lookup(err)
+	case replaced:
+		return endAs(trigger.OutcomeLaunchedSince), nil
+	}
+	return unlessPending(fate), nil
 }
 
-// rescreenMax is how many of a card's newest rows Rescreen looks at.
-const rescreenMax = 100
+// Outsiders says whether a launch for an event would be held or ignored because of an outsider; "" if neither. A
+// digest is never held.
+func (k *Checker) Outsiders(ctx context.Context, m *match.Matcher, e *trigger.Event, card *tracker.Card) (trigger.Outsiders, error) {
+	row := rows.New(m.Subscription(), e, k.v.Board.Clock)
+	c := &candidate{v: k.v, row: &row, sub: m.Subscription(), m: m, card: card, foreseen: true}
+	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.sub.Type() == ruletype.Digest {
+		return "", err
+	}
+	switch fate, err := c.outsiderFate(ctx, k.v.screen().NewTextCheck(&row, m, card)); {
+	case err != nil || fate.State == trigger.StatePending:
+		return "", err
+	case fate.State == trigger.StateHeld:
+		return trigger.OutsidersHold, nil
+	}
+	return trigger.OutsidersIgnore, nil
+}
 
-// Rescreen has workers check the card's pending launches now, after an outsider's edit. Every
-// attempt checks them anyway, but a launch that waits for its bot would not show the hold before.
-func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) error {
-	found, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: card.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: rescreenMax})
-	if err != nil {
-		return err
+// ForeseeTextHold returns the reason for which a card's text would hold a launch for the event; "" if it would
+// not. It writes nothing, and goes by the trust that the tracker has reported.
+func ForeseeTextHold(ctx context.Context, store trigger.Store, m *match.Matcher, bot trigger.BotKind, e *trigger.Event, card *tracker.Card) (trigger.Reason, error) {
+	if m.Subscription().Do != nil {
+		return "", nil
 	}
-	found = slices.DeleteFunc(found, func(row trigger.Effect) bool {
-		return !row.Job().ForBot() || row.State != trigger.StatePending || row.Slot != "" || !rows.EditedSinceDecision(&row, card)
-	})
-	if len(found) == 0 {
-		return nil
-	}
-	marks := rows.LaneMarks{}
-	for i := range found {
-		marks.Due(card.TenantID, trigger.LanePromotions, found[i].NotBefore)
-	}
-	_, err = rows.UpdateAsRead(ctx, store, found, trigger.RescreenStep())
-	return errors.Join(err, rows.MarkLanes(ctx, store, marks.List()...))
+	row := &trigger.Effect{TenantID: card.TenantID, CardID: card.ID, CardRev: e.CardRev, Event: *e}
+	return NewChecker(store).v.screen().NewTextCheck(row, m, card).Hold(ctx, bot)
 }

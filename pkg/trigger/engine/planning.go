@@ -22,7 +22,7 @@ type planningReader interface {
 // 0.6.0 stored them without. The checks that follow then match against the real values.
 func (c *candidate) completePlanning(ctx context.Context) (*Obstacle, error) {
 	event := &c.row.Event
-	if c.card == nil || !event.After.LacksPlanning() || !readsAny(c.sub, exprtext.PlanningPaths...) {
+	if c.card == nil || !event.After.LacksPlanning() || !rows.ReadsAny(c.sub, exprtext.PlanningPaths...) {
 		return nil, nil
 	}
 	if reader, ok := c.v.root().Outward.(planningReader); ok && c.card.LacksPlanning() && !c.card.Deleted {
@@ -51,19 +51,6 @@ func (c *candidate) unreadPlanning(err error) (*Obstacle, error) {
 		return postpone(failure.RetryAfter), nil
 	}
 	return nil, rows.Lookup(unread)
-}
-
-// readsAny reports whether any expression of a subscription reads one of the paths. s may be nil.
-func readsAny(s *trigger.Subscription, paths ...exprtext.Path) bool {
-	if s == nil {
-		return false
-	}
-	for _, source := range s.Expressions() {
-		if exprtext.ReadsAny(source, paths...) {
-			return true
-		}
-	}
-	return false
 }
 
 // withPlanning returns a snapshot with the card's values for the fields that it lacks. s may be nil.

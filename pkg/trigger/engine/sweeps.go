@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -36,7 +36,7 @@ func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, swe
 
 // checkSwept ends the row of a sweep if its card no longer meets the conditions.
 func (c *candidate) checkSwept(ctx context.Context) (*Obstacle, error) {
-	if !c.row.Event.Swept() || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+	if !c.row.Event.Swept() || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.row.TenantID)
@@ -159,32 +159,9 @@ func (v *Evaluator) digestTitle(ctx context.Context, row *trigger.Effect, s *tri
 	}
 	m := v.matcher(s)
 	// A release of the digest's own row approves no title.
-	check := v.newTextCheck(&trigger.Effect{TenantID: row.TenantID, Event: m.SweepEvent(&trigger.Sweep{At: row.Event.At}, card)}, m, card)
-	if check.approved() {
-		return card.Title, nil
-	}
-	if err := check.findAuthor(ctx); err != nil {
-		return "", err
-	}
-	if outsider, err := v.isOutsider(ctx, row.TenantID, check.text.TextAuthor()); outsider || err != nil {
+	check := v.screen().NewTextCheck(&trigger.Effect{TenantID: row.TenantID, Event: m.SweepEvent(&trigger.Sweep{At: row.Event.At}, card)}, m, card)
+	if withheld, err := check.Withholds(ctx); withheld || err != nil {
 		return "", err
 	}
 	return card.Title, nil
-}
-
-// Outsiders says whether a launch for an event would be held or ignored because of an outsider; "" if neither. A
-// digest is never held.
-func (k *Checker) Outsiders(ctx context.Context, m *match.Matcher, e *trigger.Event, card *tracker.Card) (trigger.Outsiders, error) {
-	row := rows.New(m.Subscription(), e, k.v.Board.Clock)
-	c := &candidate{v: k.v, row: &row, sub: m.Subscription(), m: m, card: card, foreseen: true}
-	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.sub.Type() == ruletype.Digest {
-		return "", err
-	}
-	switch fate, err := c.outsiderFate(ctx, k.v.newTextCheck(&row, m, card)); {
-	case err != nil || fate.State == trigger.StatePending:
-		return "", err
-	case fate.State == trigger.StateHeld:
-		return trigger.OutsidersHold, nil
-	}
-	return trigger.OutsidersIgnore, nil
 }

@@ -22,26 +22,15 @@ func TestFields_Evaluator(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		ctx := t.Context()
 		v := engineOf(w).Worker.Evaluator
-		moves := w.Subs[0]
-		moves.Do = &trigger.CardAction{Move: "todo"}
-		moves.Revision++
-		require.NoError(t, w.Store.Subscriptions().Save(ctx, &moves))
 		for _, row := range w.Rows {
 			card, err := tracker.CardGet(ctx, w.Store, row.TenantID, row.CardID)
 			require.NoError(t, err)
 			sub := slices.IndexFunc(w.Subs, func(s trigger.Subscription) bool { return s.ID == row.SubscriptionID })
 			see(OverCardLimit(ctx, w.Store, &row, &w.Subs[sub]))
-			see(v.superseded(ctx, &row, card))
 			body := trigger.LaunchBody{Card: &trigger.LaunchCard{}}
 			see(&body, rounds.AddStory(ctx, w.Store, &body, &row, &trigger.Bot{ID: row.BotID}, card, nil))
-			see(v.superseded(ctx, &row, nil))
-			see(v.laterRunStarted(ctx, &row))
-			err = v.pruneMarks(ctx, &row, card)
-			see(card.ActionMarks, err)
-			row.EventSeq = 0 // so that the tail has passed it
-			see(v.mayBeMoved(ctx, &row, card))
 			row.Run = nil // so that it is unsent
-			see(v.replacedWhileHeld(ctx, &row))
+			see(v.screen().ReplacedWhileHeld(ctx, &row))
 		}
 	})
 }

@@ -241,3 +241,12 @@ func AllowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot trigger.Bot
 	own := !row.Event.Swept() && !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
 	return sub.Outsiders == trigger.OutsidersAllow || bot == trigger.BotSlack || own
 }
+
+// Attribute makes an event the consequence of a row: it continues the row's chain of causes, and
+// has the trust of the row's actor.
+func Attribute(e *tracker.BoardEvent, row *trigger.Effect, actor tracker.Actor) {
+	e.Actor = actor
+	e.Cause = row.Event.Cause.Then(row.SubscriptionID, row.CardID)
+	InheritAccount(e, row)
+	InheritOccurrence(e, row)
+}

@@ -111,3 +111,11 @@ func (m *Matchers) Of(s *trigger.Subscription) *match.Matcher {
 	c := m.tenants.GetOrCreate(s.TenantID, tenantsMax, func() *Compiled[*match.Matcher] { return &Compiled[*match.Matcher]{} })
 	return c.Of(trigger.KeyOf(s), s.UpdatedAt, func() *match.Matcher { return match.Stored(s) })
 }
+
+// Bot returns the row's bot. That of an action is empty.
+func Bot(ctx context.Context, bots trigger.Table[trigger.Bot], row *trigger.Effect) (*trigger.Bot, error) {
+	if row.Job().IsAction() {
+		return &trigger.Bot{}, nil
+	}
+	return bots.Get(ctx, row.TenantID, row.BotID)
+}

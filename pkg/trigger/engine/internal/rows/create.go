@@ -115,3 +115,14 @@ func NewProgress(launch *trigger.Effect, clock trigger.Clock) trigger.Effect {
 	row.NotBefore = row.CreatedAt.Add(progressDelay)
 	return row
 }
+
+// RequireNotPlanned keeps older replicas from a new row if one of the hooks has columns.not_planned.
+func RequireNotPlanned(row *trigger.Effect, hooks ...trigger.Hook) {
+	used := slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.Columns.NotPlanned != "" })
+	if used && !slices.Contains(row.Event.Requires, trigger.FeatureNotPlanned) {
+		row.Event.Requires = append(slices.Clone(row.Event.Requires), trigger.FeatureNotPlanned)
+	}
+}
+
+// ComesFromOutside reports whether the event's card mirrors an issue.
+func ComesFromOutside(e trigger.Event) bool { return e.After != nil && e.After.External != nil }

@@ -98,3 +98,14 @@ func AdvanceLines(
 	}
 	return nil, woke, fmt.Errorf("release the next launch: %w", tracker.ErrConflict)
 }
+
+// Bounds of the time for which a pending row waits before it checks again whether it is its turn.
+const (
+	turnWaitMin = 20 * time.Millisecond
+	TurnWaitMax = 5 * time.Second
+)
+
+// TurnWait returns that time for a row. It grows with the row's age.
+func TurnWait(row *trigger.Effect, now time.Time) time.Duration {
+	return min(max(now.Sub(row.CreatedAt)/4, turnWaitMin), TurnWaitMax)
+}

@@ -49,3 +49,16 @@ func FiresWithOtherTrust(m *match.Matcher, e *trigger.Event) *trigger.Event {
 	seen.Account = e.Account
 	return seen
 }
+
+// ReadsAny reports whether any expression of a subscription reads one of the paths. s may be nil.
+func ReadsAny(s *trigger.Subscription, paths ...exprtext.Path) bool {
+	if s == nil {
+		return false
+	}
+	for _, source := range s.Expressions() {
+		if exprtext.ReadsAny(source, paths...) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,130 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/writeback"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// This file connects the evaluator to package actions.
+
+func (v *Evaluator) actions() *actions.Executor {
+	x := &actions.Executor{Board: v.Board, Outbox: v.Outbox, Config: v.Config, Screen: v.screen(), Evaluator: actionsPort{v}, Outward: v.Outward}
+	x.Tables, _ = v.root().Config.(trigger.Tables)
+	x.Store, _ = v.root().Config.(trigger.Store)
+	x.Issues, _ = v.root().Outward.(issueReader)
+	if v.Tail != nil {
+		x.Finder = v.Tail.finder
+		x.Heads = v.Tail.Heads
+	}
+	return x
+}
+
+// forDo returns a check that applies only to the rows of `do`.
+func forDo(run func(*actions.Candidate, context.Context) (*actions.Obstacle, error)) check {
+	return check{run: func(c *candidate, ctx context.Context) (*Obstacle, error) {
+		if c.row.Job() != trigger.JobDo {
+			return nil, nil
+		}
+		action := &actions.Candidate{Executor: c.v.actions(), Row: c.row, Sub: c.sub, Matcher: c.m, Card: c.card, Foreseen: c.foreseen}
+		obstacle, err := run(action, ctx)
+		c.card = action.Card
+		if obstacle == nil {
+			return nil, err
+		}
+		return &Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait, lane: obstacle.Lane}, err
+	}}
+}
+
+// afterAction completes an attempt at an action or a promotion.
+func (v *Evaluator) afterAction(ctx context.Context, row *trigger.Effect, result actions.Result) Evaluation {
+	switch {
+	case result.Lane != "":
+		return v.moveToLane(ctx, row, result.Lane)
+	case result.Declined:
+		return v.close(ctx, row, Evaluation{Outcome: result.Outcome})
+	}
+	return Evaluation{Outcome: result.Outcome, Err: result.Err, Wait: result.Wait, Again: result.Again}
+}
+
+// followThen marks a launch whose subscription has gained `then` since the launch was created.
+func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) error {
+	if row.HasThen || !row.Job().ForBot() || sub == nil || sub.Then.IsZero() {
+		return nil
+	}
+	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.EnableThenStep())
+	row.HasThen = err == nil
+	return err
+}
+
+// moveToBulkLane moves a bulk action that is among the ordinary ones: one of `then`, one whose trigger had a bot, or a
+// timer that an earlier version has started.
+func (v *Evaluator) moveToBulkLane(ctx context.Context, row *trigger.Effect) Evaluation {
+	var hook *trigger.Hook
+	if tables, ok := v.root().Config.(trigger.Tables); ok && rows.ComesFromOutside(row.Event) {
+		hooks, err := tables.Hooks().List(ctx, row.TenantID)
+		if err != nil {
+			return Evaluation{Err: rows.Lookup(err)}
+		}
+		hook = writeback.HookFor(hooks, &row.Event)
+	}
+	return v.moveToLane(ctx, row, rows.BulkActionLane(row, hook))
+}
+
+// moveToLane hands a claimed row back into another lane.
+func (v *Evaluator) moveToLane(ctx context.Context, row *trigger.Effect, lane string) Evaluation {
+	row.Lane = lane
+	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).InLane(lane))
+	return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
+}
+
+// actionsPort implements actions.Evaluator.
+type actionsPort struct{ v *Evaluator }
+
+func (p actionsPort) Matcher(sub *trigger.Subscription) *match.Matcher { return p.v.matcher(sub) }
+
+func (p actionsPort) Conditions(ctx context.Context, sub *trigger.Subscription) (*match.Matcher, error) {
+	return p.v.conditions(ctx, sub)
+}
+
+func (p actionsPort) EventFor(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *trigger.Event {
+	return p.v.eventFor(row, sub, card)
+}
+
+func (p actionsPort) LendSlot() (done func()) { return p.v.lendSlot() }
+
+func (p actionsPort) Recheck(ctx context.Context, action *actions.Candidate) (*actions.Obstacle, error) {
+	c := &candidate{v: p.v, row: action.Row, sub: action.Sub, m: action.Matcher, card: action.Card, foreseen: action.Foreseen}
+	for _, check := range []func(context.Context) (*Obstacle, error){c.checkConditions, c.checkIdle, c.checkSwept} {
+		switch obstacle, err := check(ctx); {
+		case err != nil:
+			return nil, err
+		case obstacle != nil:
+			return &actions.Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait}, nil
+		}
+	}
+	return nil, nil
+}
+
+// MayHaveTrigger asks the tail's cache, provided that the cache has this revision of sub.
+func (p actionsPort) MayHaveTrigger(sub *trigger.Subscription, test func(*trigger.Subscription) bool) bool {
+	if p.v.Tail == nil {
+		return true
+	}
+	set, _ := p.v.Tail.cache.tenants.Get(sub.TenantID)
+	if set == nil || !set.has(trigger.SubscriptionRef{ID: sub.ID, Revision: sub.Revision, UpdatedAt: sub.UpdatedAt}) {
+		return true
+	}
+	for _, other := range set.subs {
+		if test(other.Subscription()) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,87 @@
+// Package actions executes the rows that write to a card: those of `do` and `then`, and promotions.
+//
+// The engine runs the checks of Candidate among its own, and then calls Executor.Apply. Executor.Then and
+// Executor.Promote are the other entries. The files follow the guarantees:
+//
+//   - action.go plans an edit or a new card, newissue.go a new issue, and promote.go a promotion.
+//   - once.go makes each write (A1, exactly once).
+//   - then.go and opposed.go order the actions of a card (A2, in order).
+//   - later.go and laterclose.go keep what people have decided since (A3, people win).
+//   - state.go and guard.go test the conditions within the write (A4, while the state holds).
+//   - duplicates.go finds an existing card (E8, one card for a link).
+//   - closing.go and confirmissue.go ask the tracker before a close or a lock (W33, a mishap closes nothing).
+package actions
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// Executor makes attempts at the rows of actions and promotions. It has no state of its own.
+type Executor struct {
+	Board     *board.Board
+	Outbox    trigger.EffectOutbox
+	Config    Config
+	Screen    outsiders.Screen
+	Evaluator Evaluator
+
+	// Tables and Store are read without a cache. They are nil if the evaluator has only a part of a store.
+	Tables trigger.Tables
+	Store  trigger.Store
+	// Outward opens issues, and Issues reads them. Either is nil if the replica can't do that.
+	Outward trigger.Outward
+	Issues  IssueReader
+	// Finder and Heads keep actions from creating two cards for one link. Both are zero without a tail.
+	Finder links.Finder
+	Heads  trigger.Heads
+}
+
+// Config is the configuration as the rows of a claim share it.
+type Config interface {
+	Subscriptions() trigger.Table[trigger.Subscription]
+	Boards() trigger.Table[tracker.Board]
+}
+
+// Evaluator is what actions share with launches. The engine implements it.
+type Evaluator interface {
+	// Matcher returns the compiled subscription.
+	Matcher(sub *trigger.Subscription) *match.Matcher
+	// Conditions is Matcher for evaluating `when`, which may need the tenant's boards.
+	Conditions(ctx context.Context, sub *trigger.Subscription) (*match.Matcher, error)
+	// EventFor returns a copy of the row's event for the subscription's expressions. card may be nil.
+	EventFor(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *trigger.Event
+	// Recheck repeats the checks of whether the candidate's card meets its trigger's conditions.
+	Recheck(ctx context.Context, c *Candidate) (*Obstacle, error)
+	// MayHaveTrigger reports whether a trigger of sub's tenant may pass the test. It reads nothing, and reports true
+	// in doubt.
+	MayHaveTrigger(sub *trigger.Subscription, test func(*trigger.Subscription) bool) bool
+	// LendSlot lets others use the attempt's slot while a tracker is slow (W9, fair shares). Call done after the read.
+	LendSlot() (done func())
+}
+
+// IssueReader asks the tracker of a card, and stores the response on the card.
+type IssueReader interface {
+	ReadRestOfEdit(ctx context.Context, card *tracker.Card) error
+	// ReadWhole fails unless it has applied the issue and its new comments.
+	ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error
+}
+
+// Result is the result of an attempt. Outcome, Err, Wait and Again are those of engine.Evaluation.
+type Result struct {
+	Outcome trigger.Outcome
+	Err     error
+	Wait    time.Duration
+	Again   time.Duration
+	// Lane, if set, is the lane into which the row is handed back.
+	Lane string
+	// Declined says that the row ends without its edit. The caller must first stop an earlier attempt's write, which
+	// may still be in flight.
+	Declined bool
+}

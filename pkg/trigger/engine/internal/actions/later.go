@@ -1,0 +1,120 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/order"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// A row can be executed long after its event. This file keeps an action from reversing what people have decided
+// in between (A3, people win).
+
+// arrivedAfter reports whether the card got a change after the row's event, its timer's end or its rerun.
+func arrivedAfter(row *trigger.Effect, change *trigger.Event) bool {
+	since := row.Since()
+	return change.CardRev > since.Rev && change.At.After(since.At)
+}
+
+// countsFromEvent reports whether the time of the row's event on the tracker says which changes are later.
+func countsFromEvent(row *trigger.Effect) bool {
+	repeated := row.Generation > 0 || (row.Job() == trigger.JobThen && row.Cue.Generation > 0)
+	return !repeated && row.Since().At.IsZero() && !rows.IsBulk(&row.Event) && !happenedAt(&row.Event).IsZero()
+}
+
+// happenedAt returns the time of an event at its source, or that of the change which led to the event.
+func happenedAt(e *trigger.Event) time.Time { return cmp.Or(e.Entry.At, e.OccurredAt) }
+
+// madeAfter is arrivedAfter in the tracker's order, as far as that is known.
+func madeAfter(row *trigger.Effect, change *trigger.Event) bool {
+	event := &row.Event
+	known := order.OfEntries(change.Entry, tracker.Entry{At: happenedAt(event), Seq: event.Entry.Seq})
+	switch {
+	case !countsFromEvent(row), change.Entry.At.IsZero(), change.CardRev == row.CardRev:
+	case slices.Contains(event.OvertakenBy, change.CardRev):
+		return true
+	case event.Actor.ID == "" && change.Entry.At.Equal(happenedAt(event)): // the other change's report has revealed the event
+		return true
+	case known != order.Unknown:
+		return known == order.After
+	}
+	return arrivedAfter(row, change)
+}
+
+// withoutDecided returns an evaluated `do` without the labels, assignees, due date and lock that a trusted person has
+// changed since the row's event. planMove decides about the column.
+func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.CardAction, error) {
+	if row.Job() != trigger.JobDo || !mayBeDecided(row, action, card) {
+		return action, nil
+	}
+	changes, err := history.Read(ctx, x.Board.Log, card)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
+	// Such a trigger may have fired because of a change that arrived first.
+	needsArrival := sub.Type() == ruletype.State || row.Event.Action != nil
+	for i := range changes {
+		e := &changes[i]
+		later := madeAfter(row, e) && (arrivedAfter(row, e) || !needsArrival)
+		if !later || !e.ByPerson() || e.Actor.ID == "" {
+			continue
+		}
+		rest, differs := withoutValues(action, history.Differences(e.Before, e.After))
+		if !differs {
+			continue
+		}
+		outsider, err := x.Screen.IsOutsider(ctx, row.TenantID, e.Account)
+		if err != nil {
+			return nil, rows.Lookup(err)
+		}
+		if !outsider {
+			action = rest
+		}
+	}
+	return action, nil
+}
+
+// mayBeDecided reports whether withoutDecided has to read the card's history.
+func mayBeDecided(row *trigger.Effect, action *trigger.CardAction, card *tracker.Card) bool {
+	event := &row.Event
+	if event.After == nil || !slices.ContainsFunc(actionfield.Of(action), isSkippable) {
+		return false
+	}
+	_, changed := withoutValues(action, history.Differences(event.After, card.Snapshot()))
+	mayBeChangedBack := card.LastActive().After(event.At)
+	arrivedLate := !event.Entry.At.IsZero() && card.Upstream.Seen.Unix() > event.Entry.At.Unix()
+	return changed || mayBeChangedBack || arrivedLate || len(event.OvertakenBy) > 0
+}
+
+func isSkippable(f actionfield.Field) bool {
+	return f.Sets != "" && f.Sets != history.Column && len(f.Values()) > 0
+}
+
+// withoutValues returns a copy of an action that leaves some values of its card alone, and whether the copy differs.
+func withoutValues(action *trigger.CardAction, values []history.Difference) (rest *trigger.CardAction, differs bool) {
+	rest = action.Clone()
+	for _, f := range actionfield.Of(rest) {
+		had := len(f.Values())
+		for _, d := range values {
+			switch {
+			case f.Sets != d.Field || !isSkippable(f):
+			case f.List == nil:
+				f.Set("")
+			case d.Field == history.Assignee:
+				*f.List = history.With(tracker.ParsePeople(*f.List), d.Name, false)
+			default:
+				*f.List = history.With(*f.List, d.Name, false)
+			}
+		}
+		differs = differs || len(f.Values()) < had
+	}
+	return rest, differs
+}

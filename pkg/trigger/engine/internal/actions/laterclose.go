@@ -1,0 +1,57 @@
+package actions
+
+import (
+	"context"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// Conditions see an issue's changes in the tracker's order, so a row can belong to an issue that is closed by now.
+// This file keeps such a row from reopening the issue (A3, people win).
+
+// finishes reports whether a change has brought its card into the terminal columns.
+func finishes(board *tracker.Board, e *trigger.Event) bool {
+	wasFinished := e.Before != nil && rows.IsTerminal(board, e.Before.ColumnID)
+	return !wasFinished && e.After != nil && rows.IsTerminal(board, e.After.ColumnID)
+}
+
+// laterClose returns the move that has finished a card, if that was made after the row's event; otherwise nil.
+func (x *Executor) laterClose(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, board *tracker.Board) (*tracker.Move, error) {
+	if !rows.IsTerminal(board, card.ColumnID) {
+		return nil, nil
+	}
+	closing := &row.Event
+	if !x.revealedByClose(row, sub, board) {
+		changes, err := history.Read(ctx, x.Board.Log, card)
+		i := slices.IndexFunc(changes, func(e trigger.Event) bool {
+			return finishes(board, &e) && e.Actor.ID != sub.ID && madeAfter(row, &e)
+		})
+		if i < 0 {
+			return nil, rows.Lookup(err)
+		}
+		closing = &changes[i]
+	}
+	return &tracker.Move{Column: closing.After.ColumnID, Actor: closing.Actor, ByPerson: closing.ByPerson()}, nil
+}
+
+// revealedByClose reports whether the row's event is the report of a close, and has fired the trigger for an earlier
+// change whose own report was late.
+func (x *Executor) revealedByClose(row *trigger.Effect, sub *trigger.Subscription, board *tracker.Board) bool {
+	event := &row.Event
+	if event.Entry.At.IsZero() || !countsFromEvent(row) || !finishes(board, event) {
+		return false
+	}
+	firedByMove := event.Kind == tracker.KindMoved || event.Kind == tracker.KindActivity || sub.On.To != ""
+	if firedByMove && sub.Type() != ruletype.State {
+		return false
+	}
+	open := *event.After
+	open.ColumnID = event.FromColumn
+	holds, _ := x.Evaluator.Matcher(sub).HoldsFor(event, &open) // a failed evaluation counts as false
+	return holds
+}

@@ -1,0 +1,120 @@
+package actions
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// One poll can find a question and its reply. Workers execute rows concurrently, so the action that adds a label could
+// follow the action that removes it. This file orders such actions by their events (A2, in order).
+
+// opposedStep is about how long an action takes. An action waits that long for each one ahead of it, so that a card's
+// actions become due one after the other. With equal waits, only the first would proceed each time.
+const opposedStep = 50 * time.Millisecond
+
+// CheckOpposed lets a `do` wait for the opposing actions of the card's earlier events.
+func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
+	if c.Foreseen || c.Card == nil || !isOrdinaryDo(c.Row) || !c.mayBeOpposed(c.Sub) {
+		return nil, nil
+	}
+	now := c.Board.Clock.Now()
+	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}, States: []trigger.State{trigger.StatePending, trigger.StateClaimed}}
+	var opposing *trigger.Effect // the earliest
+	var queued time.Duration
+	for other, err := range rows.Each(ctx, c.Outbox, q.Select(trigger.ViewSummary)) {
+		if err != nil {
+			return nil, rows.Lookup(err)
+		}
+		if other.EventSeq >= c.Row.EventSeq || !isOrdinaryDo(other) || !isAboutToAct(other, now) {
+			continue
+		}
+		queued += opposedStep
+		if opposing != nil {
+			continue
+		}
+		if other.SubscriptionID == c.Sub.ID && guardsCreation(c.Sub) {
+			opposing = new(*other)
+			continue
+		}
+		sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), other)
+		if err != nil {
+			return nil, err
+		}
+		if sub != nil && oppose(sub.Do, c.Sub.Do) {
+			opposing = new(*other)
+		}
+	}
+	if opposing == nil {
+		return nil, nil
+	}
+	return postpone(min(waitFor(opposing, now)+min(queued, rows.TurnWaitMax), window.Opposed)), nil
+}
+
+// waitFor returns how long to wait for a live row: until it is due, or else a share of the time for which it has been
+// due or claimed.
+func waitFor(row *trigger.Effect, now time.Time) time.Duration {
+	since := row.NotBefore
+	if row.State == trigger.StateClaimed {
+		since = row.ClaimedAt
+	}
+	if since.After(now) {
+		return since.Sub(now)
+	}
+	return min(now.Sub(since)/4, rows.TurnWaitMax)
+}
+
+// isOrdinaryDo reports whether the row applies a `do` that is no bulk work.
+func isOrdinaryDo(row *trigger.Effect) bool {
+	ordinaryLane := row.Lane == trigger.LaneActions || strings.HasPrefix(row.Lane, closingLanePrefix)
+	return row.Job() == trigger.JobDo && ordinaryLane && !rows.IsBulk(&row.Event)
+}
+
+// isAboutToAct reports whether a row is being executed or soon will be, and has not failed.
+func isAboutToAct(row *trigger.Effect, now time.Time) bool {
+	dueSoon := row.State == trigger.StatePending && row.NotBefore.Sub(now) <= window.Opposed
+	return row.FailingSince.IsZero() && (dueSoon || row.State == trigger.StateClaimed)
+}
+
+// mayBeOpposed reports whether any of the tenant's actions opposes that of sub, which may be nil. It asks the tail's
+// cache, so that other actions cost no read.
+func (x *Executor) mayBeOpposed(sub *trigger.Subscription) bool {
+	if sub == nil || !sub.Do.EditsCard() {
+		return false
+	}
+	opposes := func(other *trigger.Subscription) bool { return oppose(sub.Do, other.Do) }
+	return guardsCreation(sub) || x.Evaluator.MayHaveTrigger(sub, opposes)
+}
+
+// oppose reports whether the result of two actions on one card can depend on their order. Either may be nil.
+func oppose(a, b *trigger.CardAction) bool {
+	if a == nil || b == nil {
+		return false
+	}
+	others := actionfield.Of(b)
+	return slices.ContainsFunc(actionfield.Of(a), func(f actionfield.Field) bool {
+		return f.Sets != "" && slices.ContainsFunc(others, func(g actionfield.Field) bool { return f.Sets == g.Sets && mayDiffer(f, g) })
+	})
+}
+
+// mayDiffer reports whether two fields can give one value of a card different states.
+func mayDiffer(f, g actionfield.Field) bool {
+	a := f.Values()
+	b := g.Values()
+	if len(a) == 0 || len(b) == 0 {
+		return false
+	}
+	computed := slices.ContainsFunc(a, match.HasExpression) || slices.ContainsFunc(b, match.HasExpression)
+	if f.List == nil {
+		return computed || a[0] != b[0]
+	}
+	return f.Removes != g.Removes && (computed || slices.ContainsFunc(a, tracker.InFold(b)))
+}

@@ -1,0 +1,10 @@
+// Package scenarios_test tests package actions with a whole engine. Beside its internal tests, Go would compile the engine again.
+package scenarios_test
+
+import (
+	"testing"
+
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -1,0 +1,66 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// A tracker's changes can arrive late or in pieces. These checks judge a row by the order in which they were made.
+
+// checkClosed ends a launch whose issue was closed on the tracker since, if its trigger fails on the finished card.
+// A comment is a request of its own.
+func (c *candidate) checkClosed(ctx context.Context) (*Obstacle, error) {
+	row := c.row
+	byChange := row.Event.Source == trigger.SourceBoard && row.Event.Comment == nil && row.Event.After != nil
+	if c.foreseen || !byChange || !row.Job().ForBot() {
+		return nil, nil
+	}
+	if !yetToBegin(row) || !movedOnTrackerSince(row, c.card) {
+		return nil, nil
+	}
+	holds, _, failed := c.m.StillHolds(row, c.card)
+	inColumn := c.sub.On.To == "" || c.sub.On.To == c.card.ColumnID
+	if mayHold := holds || failed != nil; mayHold && inColumn {
+		return nil, nil
+	}
+	boards, err := c.v.boards(ctx, row.TenantID)
+	board := boards[c.card.BoardID]
+	if board == nil || !rows.IsTerminal(board, c.card.ColumnID) || rows.IsTerminal(board, row.Event.After.ColumnID) {
+		return nil, rows.Lookup(err)
+	}
+	return endAs(trigger.OutcomeNoLongerMatches), nil
+}
+
+// movedOnTrackerSince reports whether a tracker has moved the card after the row's event. card may be nil.
+func movedOnTrackerSince(row *trigger.Effect, card *tracker.Card) bool {
+	return card != nil && slices.ContainsFunc(card.Moves, func(m tracker.Move) bool { return m.Rev > row.CardRev && m.Actor.Via != "" })
+}
+
+// checkActivity ends the row of card.activity if `if` did not hold before the whole edit that its event is a piece of.
+func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
+	event := c.row.Event
+	mayBePiece := event.Kind == tracker.KindActivity && !event.Entry.At.IsZero() && event.Before != nil
+	if c.foreseen || !mayBePiece || !yetToBegin(c.row) {
+		return nil, nil
+	}
+	all, err := history.Read(ctx, c.v.Board.Log, c.card)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
+	previous, _ := all.Split(event.CardRev - 1)
+	event.Before, _ = previous.Rewind(event.Before, func(e *trigger.Event) bool {
+		samePerson := e.Actor == event.Actor || e.Actor.ID == "" || event.Actor.ID == ""
+		madeLater := e.Entry.At.After(event.Entry.At)
+		return madeLater || (samePerson && event.Entry.At.Sub(e.Entry.At) <= window.Skew)
+	})
+	if fires, err := c.m.Match(&event); !fires && err == nil {
+		return endAs(trigger.OutcomeNoLongerMatches), nil
+	}
+	return nil, nil
+}
