@@ -154,6 +154,9 @@ type ClaimParams struct {
 	Limit    int
 	// Slot, if set, is for the one row that is claimed. Only a row without a slot is.
 	Slot string
+	// MoreSlots, with Slot, has a slot for each further row that may be claimed. A store may ignore it. A row whose
+	// slot is taken stays pending.
+	MoreSlots []string
 	// Slotted claims only rows that have a slot.
 	Slotted bool
 	// Tried claims only rows that have Begun, have a FailingSince, or whose DeferralsCount (W28, budget).
@@ -233,7 +236,7 @@ type EffectOutbox interface {
 	// EffectClaim claims up to Limit pending rows that are due and of known kinds, as
 	// ClaimParams.Claim says, and returns them. If an error leaves open what was
 	// claimed, it returns the rows that have the claim id. With a Slot it claims at most one
-	// row, and returns ErrSlotTaken if another one has the slot.
+	// row, and returns ErrSlotTaken if another one has the slot. See also ClaimParams.MoreSlots.
 	EffectClaim(ctx context.Context, p ClaimParams) ([]Effect, error)
 	// EffectReclaim changes at most one claimed row whose lease ran out, as
 	// ClaimParams.Reclaim says, and returns it. The row is then claimed, failed or
