@@ -33,7 +33,7 @@ const (
 )
 
 // bulkReleases are those that pace their sweeps, and have undo.
-var bulkReleases = []release{release070}
+var bulkReleases = []release{release070, release080}
 
 // pullResults are the results of mergePull.
 var pullResults = []string{"card.labeled Fix", "card.moved Fix"}
@@ -70,16 +70,22 @@ func TestCompat_StoredBulkWork(t *testing.T) {
 
 // newBulk gives an installation its GitHub, with the issues and the pull request.
 func newBulk(in *installation, openedAt time.Time) *bulk {
-	b := &bulk{installation: in, github: githubtest.New(in.t)}
-	// A card's id depends on GitHub's host and port. So the stand-in has a fixed address, and is reached as the proxy.
-	b.extraEnv = []string{"HTTP_PROXY=" + b.github.URL, "NO_PROXY=", "no_proxy=", "TRIGGERD_GITHUB_EVERY=5s"}
-	b.github.URL = "http://github.example"
+	b := &bulk{installation: in, github: in.newGitHub()}
 	b.github.Clock(func() time.Time { return openedAt })
 	repo := b.github.Repo("octo/hello")
 	b.issues = repo.Fill(sweptIssues, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{} })
 	b.pull = repo.OpenPull(githubtest.Me, githubtest.IssueSpec{Title: "Fix", Labels: []string{"ready"}})
 	b.github.Clock(time.Now)
 	return b
+}
+
+// newGitHub starts the stand-in that the installation's replicas follow.
+func (in *installation) newGitHub() *githubtest.GitHub {
+	github := githubtest.New(in.t)
+	// A card's id depends on GitHub's host and port. So the stand-in has a fixed address, and is reached as the proxy.
+	in.extraEnv = []string{"HTTP_PROXY=" + github.URL, "NO_PROXY=", "no_proxy=", "TRIGGERD_GITHUB_EVERY=5s"}
+	github.URL = "http://github.example"
+	return github
 }
 
 // repeatWrites gives a new stand-in the labels that the release has written.
@@ -244,9 +250,9 @@ func (b *bulk) labeled() (n int) {
 }
 
 // cardIDs returns the first page of the cards that a query selects.
-func (b *bulk) cardIDs(query string) (ids []string) {
+func (in *installation) cardIDs(query string) (ids []string) {
 	var page struct{ Items []struct{ ID string } }
-	b.call(http.MethodGet, "cards?"+query, "", &page)
+	in.call(http.MethodGet, "cards?"+query, "", &page)
 	for _, card := range page.Items {
 		ids = append(ids, card.ID)
 	}
