@@ -89,12 +89,17 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 		if invited {
 			hash, refusal = invitationHash(text), invitationRefused
 		}
-		if !a.lookups.admit(ctx.Context(), hash) {
+		tooMany := func() {
 			ctx.SetHeader("Retry-After", "1")
 			refuse(http.StatusTooManyRequests, "too many calls with unknown tokens; retry in a second")
+		}
+		share := a.lookups.share(hash, ctx.Param("tenant"))
+		unknown := share == unknownShare
+		if !enter(share) {
 			return
 		}
-		if !enter(a.lookups.share(hash, ctx.Param("tenant"))) {
+		if unknown && a.lookups.exhausted() { // after the gate, because look-ups may have failed during the wait
+			tooMany()
 			return
 		}
 		token, err := a.Store.TokenByHash(ctx.Context(), hash)
@@ -106,10 +111,21 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 		if why != "" {
 			a.lookups.note(hash, nil)
 			a.badTokens.Info().Str("address", httpcall.Host(ctx.RemoteAddr())).Str("why", why).Msg("API: a call had an invalid token")
+			leave()
+			if unknown && !a.lookups.countFailure(ctx.Context()) {
+				tooMany()
+				return
+			}
 			unauthorized(refusal)
 			return
 		}
 		a.lookups.note(hash, token)
+		if unknown { // the call continues in its tenant's share, and delays no other look-up
+			leave()
+			if !enter(a.lookups.share(hash, ctx.Param("tenant"))) {
+				return
+			}
+		}
 		proceed(token)
 	}
 }

@@ -19,44 +19,46 @@ import (
 )
 
 const (
-	// lookupsPerSecond is the rate limit for look-ups of unknown tokens.
+	// lookupsPerSecond is the rate limit for failed look-ups of tokens.
 	lookupsPerSecond = 20
-	// lookupWait is the longest time that a look-up waits.
+	// lookupWait is the longest time that the response to a failed look-up waits.
 	lookupWait = time.Second
 	// knownMax is the maximum number of known tokens.
 	knownMax = 10_000
 )
 
-// lookups limits the rate of look-ups of tokens that this replica does not know, so that
+// lookups limits the rate of failed look-ups of tokens, so that
 // an attacker who guesses tokens can't overload the store. The limit is not by address,
 // because behind a proxy all callers have the same one. Safe for concurrent use.
 type lookups struct {
 	// known has the tokens that were valid, by hash. The next look-up of an evicted token adds it again.
 	known cache.Map[string, knownToken]
 	mu    sync.Mutex
-	// next is when the next look-up may begin.
+	// next is when the rate allows the next failure.
 	next time.Time
 }
 
-// admit waits until the token may be looked up. It returns false if too many others wait
-// already. A known token never waits.
-func (l *lookups) admit(ctx context.Context, hash string) bool {
-	if _, ok := l.known.Get(hash); ok {
-		return true
-	}
+// exhausted reports whether so many look-ups have failed that no unknown token may be looked up now.
+func (l *lookups) exhausted() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Until(l.next) > lookupWait
+}
+
+// countFailure counts a failed look-up, and waits until the rate allows it. It returns false if that would take too
+// long. Such a failure still counts, so concurrent look-ups don't raise the average rate.
+func (l *lookups) countFailure(ctx context.Context) bool {
 	l.mu.Lock()
 	now := time.Now()
-	turn := duration.Later(l.next, now.Add(-time.Second)) // allows a burst of one second
-	wait := turn.Sub(now)
-	if wait <= lookupWait {
-		l.next = turn.Add(time.Second / lookupsPerSecond)
-	}
+	allowedAt := duration.Later(l.next, now.Add(-time.Second)) // allows a burst of one second
+	l.next = allowedAt.Add(time.Second / lookupsPerSecond)
 	l.mu.Unlock()
-	if wait <= 0 || wait > lookupWait {
-		return wait <= 0
-	}
-	return retry.Sleep(ctx, wait) == nil
+	wait := allowedAt.Sub(now)
+	return wait <= lookupWait && retry.Sleep(ctx, wait) == nil
 }
+
+// unknownShare admits the look-ups of all unknown tokens.
+const unknownShare = "unknown"
 
 // knownToken says whose share of the replica a token's calls use.
 type knownToken struct {
@@ -69,7 +71,7 @@ type knownToken struct {
 func (l *lookups) share(hash, tenantInPath string) string {
 	switch token, ok := l.known.Get(hash); {
 	case !ok:
-		return "unknown"
+		return unknownShare
 	case token.bot:
 		return "bot/" + token.tenantID
 	default:
