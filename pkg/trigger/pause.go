@@ -20,6 +20,8 @@ type Pause struct {
 	// Until is when a pause by PausedByTriggerd ends by itself; zero for other pauses.
 	Until    time.Time `json:"until,omitempty,omitzero"`
 	Revision int64     `json:"revision"`
+	// AdminOnly is set if only an admin may end or replace the pause, which is that of a whole tenant.
+	AdminOnly bool `json:"admin_only,omitempty"`
 }
 
 // PausedByTriggerd is the By of pauses of bots that fail or are busy. Their At is when that began.

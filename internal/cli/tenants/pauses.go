@@ -79,25 +79,38 @@ func (c *scopeFlags) name() string {
 	return fmt.Sprintf("bot %s of tenant %s", c.Bot, c.Tenant)
 }
 
+// adminOnlyFlag protects a tenant's pause from its editors.
+type adminOnlyFlag struct {
+	AdminOnly bool `env:"-" help:"Let only an admin end or replace this pause of a whole tenant. Replaces the tenant's pause, and requires an admin."`
+}
+
 // PauseCmd is `triggerd pause`.
 type PauseCmd struct {
 	scopeFlags
+	adminOnlyFlag
 	call.NoteFlag
 	call.APIFlags
 }
 
 // Run pauses.
 func (c *PauseCmd) Run(ctx context.Context, std output.Streams) error {
+	if c.AdminOnly && (c.Fleet || c.Bot != "") {
+		return tracker.Fieldf("--admin-only", "applies only to a whole tenant: pass --tenant without --bot or --fleet")
+	}
 	if err := c.check(); err != nil {
 		return err
 	}
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		var p api.Pause
-		if _, err := a.Do(ctx, client.Request{Method: http.MethodPut, Path: c.path(), Body: api.NoteBody{Note: c.Note}}, &p); err != nil {
+		body := api.TenantPauseBody{NoteBody: api.NoteBody{Note: c.Note}, AdminOnly: c.AdminOnly}
+		if _, err := a.Do(ctx, client.Request{Method: http.MethodPut, Path: c.path(), Body: body}, &p); err != nil {
 			return c.explain(err)
 		}
 		if err := a.Say("%s is paused, since %s, by %s", c.name(), wording.Ago(p.At), p.By); err != nil || c.Bot != "" {
 			return err
+		}
+		if p.AdminOnly {
+			a.Note("Only an admin can resume the tenant.")
 		}
 		return a.Say("Launches, bulk actions and new issues wait. Runs in progress, other actions, polls and writes to trackers continue.")
 	})

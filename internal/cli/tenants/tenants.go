@@ -146,6 +146,7 @@ func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 type (
 	tenantsPauseCmd struct {
 		oneTenant
+		adminOnlyFlag
 		call.NoteFlag
 	}
 	tenantsResumeCmd struct{ oneTenant }
@@ -153,7 +154,7 @@ type (
 
 // Run pauses.
 func (c *tenantsPauseCmd) Run(ctx context.Context, std output.Streams) error {
-	p := PauseCmd{scopeFlags{Tenant: c.ID}, c.NoteFlag, c.APIFlags}
+	p := PauseCmd{scopeFlags{Tenant: c.ID}, c.adminOnlyFlag, c.NoteFlag, c.APIFlags}
 	return p.Run(ctx, std)
 }
 

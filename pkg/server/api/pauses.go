@@ -3,10 +3,14 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // Pause is a pause as the API shows it.
@@ -17,6 +21,14 @@ type Pause struct {
 	By     string    `json:"by,omitempty"`
 	Note   string    `json:"note,omitempty"`
 	At     time.Time `json:"at"`
+
+	AdminOnly bool `json:"admin_only,omitempty" doc:"only an admin can end or replace the pause"`
+}
+
+// TenantPauseBody says why a tenant is paused, and who may resume it.
+type TenantPauseBody struct {
+	NoteBody
+	AdminOnly bool `json:"admin_only,omitempty" doc:"replace the tenant's pause with one that only an admin can end or replace. For admins"`
 }
 
 // newPause returns a pause as the API shows it.
@@ -28,7 +40,7 @@ func newPause(p *trigger.Pause) Pause {
 	case p.BotID == "":
 		scope = "tenant"
 	}
-	return Pause{scope, p.TenantID, tracker.NameOf(p.BotID), p.By, p.Note, p.At}
+	return Pause{scope, p.TenantID, tracker.NameOf(p.BotID), p.By, p.Note, p.At, p.AdminOnly}
 }
 
 // PausesPage has everything that is paused in a tenant.
@@ -55,21 +67,25 @@ func newSubscriptionPause(s *trigger.Subscription) SubscriptionPause {
 
 func (a *API) registerPauses(api *routeTable) {
 	onPut(api, "/v1/pause", func(ctx context.Context, in *struct{ Body *NoteBody }) (*one[Pause], error) {
-		return a.pause(ctx, "", "", in.Body)
+		return a.pause(ctx, trigger.Pause{Note: in.Body.note()})
 	}, named("pause-fleet", "Pause the launches of all tenants. For admins."), smallBody, forAdmins)
 	onDelete(api, "/v1/pause", func(ctx context.Context, _ *struct{}) (*none, error) {
 		return a.resume(ctx, "", "")
 	}, named("resume-fleet", "Resume the launches of all tenants. Pauses of individual tenants and bots remain. For admins."), forAdmins)
 	onPut(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct {
 		TenantInput
-		Body *NoteBody
+		Body *TenantPauseBody
 	},
 	) (*one[Pause], error) {
-		return a.pause(ctx, in.Tenant, "", in.Body)
+		body := cmp.Or(in.Body, &TenantPauseBody{})
+		if body.AdminOnly && caller(ctx).Role != trigger.RoleAdmin {
+			return nil, huma.Error403Forbidden("an admin's token is required for an admin-only pause")
+		}
+		return a.pause(ctx, trigger.Pause{TenantID: in.Tenant, Note: body.Note, AdminOnly: body.AdminOnly})
 	}, named("pause-tenant", "Pause the tenant's launches."), smallBody)
 	onDelete(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct{ TenantInput }) (*none, error) {
 		return a.resume(ctx, in.Tenant, "")
-	}, named("resume-tenant", "Resume the tenant's launches."))
+	}, named("resume-tenant", "Resume the tenant's launches. Only an admin can end an admin-only pause."))
 	onPut(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *NoteBody
@@ -79,7 +95,7 @@ func (a *API) registerPauses(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return a.pause(ctx, in.Tenant, bot.ID, in.Body)
+		return a.pause(ctx, trigger.Pause{TenantID: in.Tenant, BotID: bot.ID, Note: in.Body.note()})
 	}, named("pause-bot", "Pause the bot's launches."), smallBody)
 	onDelete(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct{ ResourceInput }) (*none, error) {
 		bot, err := a.Store.Bots().Get(ctx, in.Tenant, in.Name)
@@ -183,18 +199,22 @@ type ResumeBody struct {
 	Held string `json:"held,omitempty" enum:"release,discard" doc:"what happens to the held launches; by default release"`
 }
 
-func (a *API) pause(ctx context.Context, tenantID, botID string, body *NoteBody) (*one[Pause], error) {
-	p, err := a.Dead.Pause(ctx, trigger.Pause{TenantID: tenantID, BotID: botID, By: by(ctx), Note: body.note()})
+func (a *API) pause(ctx context.Context, asked trigger.Pause) (*one[Pause], error) {
+	asked.By = by(ctx)
+	p, err := a.Dead.Pause(ctx, asked)
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
 	out := newPause(p)
-	noteChange(ctx, "pause", pauseID(tenantID, botID), nil, out)
+	noteChange(ctx, "pause", pauseID(p.TenantID, p.BotID), nil, out)
 	return &one[Pause]{out}, nil
 }
 
 func (a *API) resume(ctx context.Context, tenantID, botID string) (*none, error) {
-	there, err := a.Dead.Resume(ctx, tenantID, botID)
+	there, err := a.Dead.ResumeAs(ctx, caller(ctx).Role, tenantID, botID)
+	if errors.Is(err, ops.ErrAdminOnly) {
+		return nil, huma.Error403Forbidden(err.Error())
+	}
 	if err != nil {
 		return nil, a.fail(err)
 	}

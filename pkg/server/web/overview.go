@@ -17,7 +17,8 @@ import (
 func (p *Pages) overviewRoutes() {
 	p.get("/w/{tenant}/overview", p.overview)
 	p.act("/w/{tenant}/pause", func(c *call) (string, error) {
-		return c.to("overview"), c.send(http.MethodPut, c.path("pause"), api.NoteBody{Note: c.PostForm.Get("note")}, "All launches are paused.")
+		body := api.TenantPauseBody{NoteBody: api.NoteBody{Note: c.PostForm.Get("note")}, AdminOnly: c.PostForm.Get("admin_only") != ""}
+		return c.to("overview"), c.send(http.MethodPut, c.path("pause"), body, "All launches are paused.")
 	})
 	p.act("/w/{tenant}/resume", p.resume)
 }

@@ -13,11 +13,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// ErrAdminOnly says that only an admin may end a pause.
+var ErrAdminOnly = errors.New("an admin has paused the tenant, and only an admin can resume it")
+
 // Pause stops launches of a bot, of a tenant, or of all tenants, and returns the pause. If
-// there is one already, it stays and is returned. Launches that are under way go on.
+// there is one already, it stays and is returned, unless p is AdminOnly and so replaces it.
+// Launches that are under way go on.
 func (dl *DeadLetters) Pause(ctx context.Context, p trigger.Pause) (*trigger.Pause, error) {
 	if p.BotID != "" && p.TenantID == "" {
 		return nil, tracker.Fieldf("tenant", "is required with a bot")
+	}
+	if p.AdminOnly && (p.TenantID == "" || p.BotID != "") {
+		return nil, tracker.Fieldf("admin_only", "applies only to a whole tenant")
 	}
 	if err := checkBy(p.By, p.Note); err != nil {
 		return nil, err
@@ -29,14 +36,22 @@ func (dl *DeadLetters) Pause(ctx context.Context, p trigger.Pause) (*trigger.Pau
 		p.At, p.Revision = dl.Clock.Now(), 1
 		have, err := dl.Tables.Pauses().Get(ctx, "", trigger.KeyOf(&p).ID)
 		switch {
-		case err == nil && have.By != trigger.PausedByTriggerd:
+		case err == nil && p.AdminOnly:
+			p.At = have.At // launches have waited since then, which must not count towards retry_for
+			p.Revision = have.Revision + 1
+		case err == nil && (have.AdminOnly || have.By != trigger.PausedByTriggerd):
 			return have, nil
 		case err == nil:
 			p.Revision = have.Revision + 1
 		case !errors.Is(err, tracker.ErrNotFound):
 			return nil, err
 		}
-		if err := dl.Tables.Pauses().Save(ctx, &p); !errors.Is(err, tracker.ErrConflict) {
+		err = dl.Tables.Pauses().Save(ctx, &p)
+		if err == nil && p.AdminOnly && p.Revision == 1 {
+			// Save it again. An editor's delayed deletion of an earlier, ordinary pause would match revision 1.
+			continue
+		}
+		if !errors.Is(err, tracker.ErrConflict) {
 			return &p, err
 		}
 	}
@@ -60,11 +75,16 @@ func (dl *DeadLetters) checkScope(ctx context.Context, tenantID, botID string) e
 // Resume ends the pause of a bot, of a tenant, or of all tenants, and reports whether
 // there was one. Waiting rows launch immediately, unless another pause covers them too.
 func (dl *DeadLetters) Resume(ctx context.Context, tenantID, botID string) (bool, error) {
+	return dl.ResumeAs(ctx, trigger.RoleAdmin, tenantID, botID)
+}
+
+// ResumeAs is Resume for a caller with a role. It returns ErrAdminOnly if that role may not end the pause.
+func (dl *DeadLetters) ResumeAs(ctx context.Context, role trigger.Role, tenantID, botID string) (bool, error) {
 	if botID != "" && tenantID == "" {
 		return false, tracker.Fieldf("tenant", "is required with a bot")
 	}
 	scope := &trigger.Pause{TenantID: tenantID, BotID: botID}
-	was, err := dl.unpause(ctx, scope)
+	was, err := dl.unpause(ctx, role, scope)
 	if err != nil {
 		return false, err
 	}
@@ -104,9 +124,12 @@ func (dl *DeadLetters) tryNow(ctx context.Context, tenantID, botID string) error
 }
 
 // unpause deletes a pause, and reports whether there was one.
-func (dl *DeadLetters) unpause(ctx context.Context, scope *trigger.Pause) (bool, error) {
+func (dl *DeadLetters) unpause(ctx context.Context, role trigger.Role, scope *trigger.Pause) (bool, error) {
 	for range retry.Attempts(ctx) {
 		have, err := dl.Tables.Pauses().Get(ctx, "", trigger.KeyOf(scope).ID)
+		if err == nil && have.AdminOnly && role != trigger.RoleAdmin {
+			return false, ErrAdminOnly
+		}
 		if err == nil {
 			err = dl.Tables.Pauses().Delete(ctx, "", trigger.KeyOf(scope).ID, have.Revision)
 		}

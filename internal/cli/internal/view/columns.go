@@ -200,6 +200,9 @@ var PauseColumns = []output.Column{
 		case "fleet":
 			return "everything"
 		case "tenant":
+			if i["admin_only"] == true {
+				return "tenant " + i.Str("tenant") + " (admin only)"
+			}
 			return "tenant " + i.Str("tenant")
 		case "bot":
 			return "bot " + i.Str("bot")
