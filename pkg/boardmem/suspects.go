@@ -14,6 +14,8 @@ import (
 type suspectIndexes struct {
 	subscriptions *index[trigger.Subscription]
 	ledgers       *index[trigger.Receipt]
+	// calls has the audit entries by their time.
+	calls *index[trigger.AuditEntry]
 	// polls has the hooks by the time of their next poll, and those with a problem before all others.
 	polls *index[trigger.HookState]
 	// hookFaults has the states with a vanished label or a bad delivery, by their last write.
@@ -27,6 +29,7 @@ func newSuspectIndexes(t *tables) suspectIndexes {
 			return termIf(s.Failing != "" || (s.Paused && byGuard))
 		}),
 		ledgers: t.receipts.index(func(r *trigger.Receipt) []string { return termIf(r.Problems != nil && len(r.Problems.Problems) > 0) }),
+		calls:   t.audit.index(func(e *trigger.AuditEntry) []string { return termIf(true, instant(e.At)) }),
 		polls: t.hookStates.index(func(s *trigger.HookState) []string {
 			switch {
 			case s.Follow == nil:
@@ -66,7 +69,7 @@ func (s *store) TenantsSuspect(_ context.Context, q trigger.SuspectQuery) (trigg
 			firstKeys(s.suspects.ledgers),
 		),
 		Changed: tenantsOf(
-			s.audit.byExpiry.keys(since(trigger.KeyOf(&trigger.AuditEntry{At: q.Since}).ExpireAt), false),
+			s.suspects.calls.keys(since(q.Since), false),
 			s.effects.doneRuns.keys(since(q.Since), false),
 			s.suspects.polls.keys(upTo(q.OverdueBefore), false),
 			s.suspects.hookFaults.keys(since(q.Since), false),

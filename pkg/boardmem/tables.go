@@ -34,7 +34,7 @@ func newTable[T any](s *store, name string) *table[T] {
 // newLargeTable returns a table whose documents are read from the file on demand.
 func newLargeTable[T any](s *store, name string) *table[T] {
 	t := newTable[T](s, name)
-	t.onDemand("at", "created_at", "resource_id", "problems") // KeyOf computes ExpireAt from the first three
+	t.onDemand("at", "created_at", "resource_id", "retention", "problems") // KeyOf computes ExpireAt from the first four
 	return t
 }
 
@@ -78,10 +78,16 @@ func (t *table[T]) Save(_ context.Context, v *T) error {
 		return fmt.Errorf("save %T %s/%s at revision %d: %w", have, next.TenantID, next.ID, next.Revision, tracker.ErrConflict)
 	}
 	t.put(k, *v)
-	if t.byKey.entries.len >= sweepFrom {
+	if t.byKey.entries.len >= sweepFrom || hasOwnRetention(v) {
 		t.byExpiry.deleteFirst(upTo(t.s.Now()), sweepStep)
 	}
 	return nil
+}
+
+// hasOwnRetention reports whether an operator has chosen how long a document stays. Even a small table is swept then.
+func hasOwnRetention(doc any) bool {
+	entry, ok := doc.(*trigger.AuditEntry)
+	return ok && entry.Retention != 0
 }
 
 // Delete implements trigger.Table.

@@ -488,7 +488,7 @@ func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *comma
 		require.Zero(t, p.Read, coll)
 		used = append(used, p.Indexes...)
 	}
-	require.ElementsMatch(t, []string{"failing", "paused", "with_problems", "expire_at_ttl", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"}, used)
+	require.ElementsMatch(t, []string{"failing", "paused", "with_problems", "at_tenant", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"}, used)
 }
 
 // branches returns the collection and the stages of each branch of an aggregate with $unionWith.

@@ -44,6 +44,7 @@ func suspectIndexes() []index {
 		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},
 		{coll: collSubscriptions, name: "failing", keys: asc("failing", "tenant_id"), partial: failingSubscriptions},
+		{coll: collAudit, name: "at_tenant", keys: asc("at", "tenant_id")},
 		{coll: collReceipts, name: "with_problems", keys: asc("tenant_id"), partial: ledgersWithProblems},
 		{coll: collHookStates, name: "failed_poll", keys: asc("tenant_id"), partial: failedPolls},
 		{coll: collHookStates, name: "next_poll", keys: asc("follow.next_at"), partial: bson.D{{Key: "follow.next_at", Value: exists}}},
@@ -62,14 +63,13 @@ type suspectBranch struct {
 // each filter implies that of its index, and has a condition on the index's first key.
 func suspectBranches(q trigger.SuspectQuery) []suspectBranch {
 	recent := bson.D{{Key: "$gte", Value: q.Since}}
-	recentAudit := bson.D{{Key: "$gte", Value: trigger.KeyOf(&trigger.AuditEntry{At: q.Since}).ExpireAt}}
 	guards := in([]string{trigger.StormGuard, trigger.PausedByTriggerd})
 	with := func(filter bson.D, more ...bson.E) bson.D { return slices.Concat(filter, more) }
 	return []suspectBranch{
 		{collSubscriptions, bson.D{{Key: "failing", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$gt", Value: ""}}}}, true},
 		{collSubscriptions, bson.D{{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}}, {Key: "paused_by", Value: guards}}, true},
 		{collReceipts, with(ledgersWithProblems, anyTenant), true},
-		{collAudit, bson.D{{Key: "expire_at", Value: recentAudit}}, false},
+		{collAudit, bson.D{{Key: "at", Value: recent}}, false},
 		{collEffects, unwarnedRows, true},
 		{collEffects, with(doneRuns, bson.E{Key: "updated_at", Value: recent}), false},
 		{collHookStates, with(failedPolls, anyTenant), false},

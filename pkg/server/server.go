@@ -87,6 +87,8 @@ type Timing struct {
 	// ShutdownDelay is how long Stop keeps the replica working after /readyz has begun to fail, so
 	// that a load balancer can remove it first. The grace period follows.
 	ShutdownDelay time.Duration
+	// AuditRetention is how long new audit entries stay; 400 days if it is 0.
+	AuditRetention time.Duration
 }
 
 // TimingDefault returns the default Timing.
@@ -133,6 +135,8 @@ func (t Timing) Validate() error {
 		return tracker.Fieldf("--hole-wait", "must not exceed %s", trigger.PatienceMax)
 	case t.EventRetention < engine.RetentionMin:
 		return tracker.Fieldf("--event-retention", "must be at least an hour")
+	case t.AuditRetention != 0 && t.AuditRetention < engine.RetentionMin:
+		return tracker.Fieldf("--audit-retention", "must be at least an hour")
 	case t.RunRetention < 0:
 		return tracker.Fieldf("--run-retention", "must be positive")
 	case t.Grace < 0:
@@ -225,11 +229,11 @@ func New(p Params) (*Server, error) {
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
 	outward.board = s.engine.Board
-	outward.commands = outbound.Commands{Store: p.Store, Dead: dead, Runs: s.engine.Runs}
+	outward.commands = outbound.Commands{Store: p.Store, Dead: dead, Runs: s.engine.Runs, AuditRetention: p.Timing.AuditRetention}
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
-		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version,
+		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{
@@ -270,7 +274,7 @@ func (s *Server) handler() http.Handler {
 	s.pages = web.New(web.Params{
 		API: s.api, Logger: s.p.Logger, Secure: s.p.TLSCert != "" || strings.HasPrefix(strings.ToLower(s.p.PublicURL), "https:"),
 		NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
-			return api.SessionStart(r.Context(), s.p.Store, p, r.RemoteAddr)
+			return s.api.SessionStart(r.Context(), p, r.RemoteAddr)
 		},
 		EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.p.Store, token) },
 		OpenID:   s.p.OpenID, PublicURL: s.base, Manual: s.p.Manual, Version: s.p.Version,

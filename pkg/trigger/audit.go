@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// auditKept is how long the audit log keeps its entries.
+// auditKept is how long the audit log keeps its entries by default.
 const auditKept = 400 * 24 * time.Hour
 
 // AuditOutcome is the outcome of an API call.
@@ -37,6 +37,8 @@ type AuditEntry struct {
 	ID       string    `json:"id"`
 	Revision int64     `json:"revision"`
 	At       time.Time `json:"at"`
+	// Retention is how long after At the entry stays; 400 days if it is 0.
+	Retention time.Duration `json:"retention,omitempty"`
 
 	TokenID   string `json:"token_id,omitempty"`
 	TokenName string `json:"token_name"`

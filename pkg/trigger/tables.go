@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -105,7 +106,7 @@ func KeyOf(doc any) Key {
 		return Key{d.TenantID, d.ID, d.Revision, time.Time{}}
 
 	case *AuditEntry:
-		return Key{d.TenantID, d.ID, d.Revision, d.At.Add(auditKept)}
+		return Key{d.TenantID, d.ID, d.Revision, d.At.Add(cmp.Or(d.Retention, auditKept))}
 	case *Bulk:
 		return Key{d.TenantID, d.ID, d.Revision, d.CreatedAt.Add(bulkKept)}
 	case *BulkRows:

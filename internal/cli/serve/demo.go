@@ -325,7 +325,7 @@ func (d *demo) eventLines(ctx context.Context, e *trigger.Event) (lines [][2]str
 // sum ends the demo with what the commands show of it, and fails it if anything is not as
 // promised.
 func (d *demo) sum(ctx context.Context) error {
-	a, err := call.InProcess(d.store, d.sealer, "demo", false, d.std)
+	a, err := call.InProcess(api.Params{Store: d.store, Sealer: d.sealer}, "demo", false, d.std)
 	if err != nil {
 		return err
 	}

@@ -70,6 +70,7 @@ type ServeCmd struct {
 	storage.LogFlags
 	debugFlags
 	timingFlags
+	storage.AuditFlag
 }
 
 // Check validates the flags without opening the store.
@@ -93,6 +94,9 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 		return err
 	}
 	timing.RunRetention = runs
+	if timing.AuditRetention, err = c.EntryRetention(); err != nil {
+		return err
+	}
 	if err := timing.Validate(); err != nil {
 		return err
 	}

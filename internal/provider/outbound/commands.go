@@ -34,6 +34,8 @@ type Commands struct {
 	Store trigger.Store
 	Dead  *ops.DeadLetters
 	Runs  *engine.Runs
+	// AuditRetention is how long new audit entries stay; 400 days if it is 0.
+	AuditRetention time.Duration
 }
 
 // command is one attempt at a command.
@@ -108,7 +110,7 @@ func (c *command) run(ctx context.Context) error {
 	now := c.Store.Now()
 	return c.Store.Audit().Save(ctx, &trigger.AuditEntry{
 		TenantID: c.row.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now, TokenName: c.by, Role: trigger.RoleEditor,
-		Operation: "command-" + word, Method: http.MethodPost, Path: c.row.Event.Notice.URL,
+		Operation: "command-" + word, Method: http.MethodPost, Path: c.row.Event.Notice.URL, Retention: c.AuditRetention,
 		AuditEnd: trigger.AuditEnd{Outcome: trigger.AuditDone, Status: http.StatusOK, EndedAt: now, Changes: c.changes},
 	})
 }

@@ -54,6 +54,8 @@ type Params struct {
 	PagesURL func() string
 	// Version is the program's. If it is a release, an export names the schema at that tag, and otherwise this server's.
 	Version string
+	// AuditRetention is how long new audit entries stay; 400 days if it is 0.
+	AuditRetention time.Duration
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it

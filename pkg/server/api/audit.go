@@ -28,7 +28,8 @@ const (
 
 // audited records each call that may change something in the audit log: before it writes,
 // and again with its outcome. If the first write fails, the call is refused, so that no
-// change is missing from the log.
+// change is missing from the log. That write also confirms all earlier ones, so a call that
+// finds nothing to change has read a current state (E1).
 func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		op := ctx.Operation()
@@ -77,7 +78,7 @@ func (a *API) saveOutcome(ctx context.Context, e *trigger.AuditEntry, move *chai
 func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {
 	now, token, u, op := a.Store.Now(), caller(ctx.Context()), ctx.URL(), ctx.Operation()
 	e := trigger.AuditEntry{
-		TenantID: ctx.Param("tenant"), ID: trigger.AuditID(now), Revision: 1, At: now,
+		TenantID: ctx.Param("tenant"), ID: trigger.AuditID(now), Revision: 1, At: now, Retention: a.AuditRetention,
 		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(ctx.RemoteAddr()),
 		Operation: op.OperationID, Method: ctx.Method(), Path: u.EscapedPath(),
 		AuditEnd: trigger.AuditEnd{Outcome: trigger.AuditBegun},

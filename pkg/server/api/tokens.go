@@ -265,22 +265,28 @@ func newTokenText() string {
 }
 
 // SessionStart creates a token for a browser's session, and enters that in the audit log. address is
-// the visitor's.
+// the visitor's. The entry has the default retention.
 func SessionStart(ctx context.Context, store trigger.Store, p TokenParams, address string) (string, error) {
+	a := API{Params: Params{Store: store}}
+	return a.SessionStart(ctx, p, address)
+}
+
+// SessionStart is the function SessionStart with the API's store and audit retention.
+func (a *API) SessionStart(ctx context.Context, p TokenParams, address string) (string, error) {
 	p.Session = true
-	token, text, err := TokenCreate(ctx, store, p)
+	token, text, err := TokenCreate(ctx, a.Store, p)
 	if err != nil {
 		return "", err
 	}
-	now := store.Now()
+	now := a.Store.Now()
 	e := trigger.AuditEntry{
-		TenantID: token.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now,
+		TenantID: token.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now, Retention: a.AuditRetention,
 		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(address),
 		Operation: "sign-in", Method: http.MethodGet, Path: "/sign-in",
 		AuditEnd: auditEnd(http.StatusCreated, []change{{Kind: "token", ID: token.ID, After: NewToken(token, now)}}),
 	}
 	e.EndedAt = now
-	return text, store.Audit().Save(ctx, &e)
+	return text, a.Store.Audit().Save(ctx, &e)
 }
 
 // SessionEnd revokes a token that was made for a browser's session. Other tokens stay.

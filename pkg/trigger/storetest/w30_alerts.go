@@ -89,6 +89,8 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	for id, at := range map[string]time.Time{"new-call": now, "old-call": old, noTenant: now} {
 		require.NoError(t, b.store.Audit().Save(ctx, &trigger.AuditEntry{TenantID: id, ID: "a", Revision: 1, At: at}))
 	}
+	require.NoError(t, b.store.Audit().Save(ctx, &trigger.AuditEntry{TenantID: "kept-briefly", ID: "a", Revision: 1, At: now, Retention: time.Hour}))
+	require.NoError(t, b.store.Audit().Save(ctx, &trigger.AuditEntry{TenantID: "kept-long", ID: "a", Revision: 1, At: old, Retention: 1000 * 24 * time.Hour}))
 	refused := []trigger.HookDelivery{{Status: trigger.DeliveryAccepted}, {Status: trigger.DeliveryRefused}}
 	for id, state := range map[string]trigger.HookState{
 		"failed-poll":  {At: old, Follow: &trigger.HookFollow{NextAt: now, Problem: "status 401"}},
@@ -109,7 +111,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	got, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: now.Add(-time.Minute), OverdueBefore: now.Add(-time.Minute)})
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "unwarned", "failing", "storm", "unprotected", "announced"}, got.Troubled)
-	require.ElementsMatch(t, []string{"new-run", "new-call", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
+	require.ElementsMatch(t, []string{"new-run", "new-call", "kept-briefly", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
 }
 
 func (b *suite) TestW30_TheLedgerIsStoredWhole(t *testing.T) {

@@ -46,6 +46,7 @@ type APIFlags struct {
 	Database          string        `group:"where" help:"Database name; by default that of the URI, or triggerd." placeholder:"NAME"`
 	StoreTimeout      time.Duration `group:"where" help:"Timeout of one database operation." default:"10s"`
 	storage.SealFlags `group:"where"`
+	storage.AuditFlag `group:"where"`
 
 	// Fallback is the login for Server, from outside the flags and variables (resolve).
 	Fallback Login `kong:"-"`
@@ -146,10 +147,13 @@ func (c *APIFlags) openTarget(ctx context.Context, std output.Streams, schema bo
 	case c.TokenFile != "":
 		return nil, tracker.Fieldf("--token-file", "requires --server: a database or a file needs no token")
 	}
+	retention, err := c.EntryRetention()
+	if err != nil {
+		return nil, err
+	}
 	var store trigger.Store
 	var sealer trigger.Sealer
 	var closeFn func()
-	var err error
 	if c.MongoURI != "" {
 		store, sealer, closeFn, err = c.OpenDatabase(ctx, std, schema)
 	} else {
@@ -158,7 +162,8 @@ func (c *APIFlags) openTarget(ctx context.Context, std output.Streams, schema bo
 	if err != nil {
 		return nil, err
 	}
-	a, err := InProcess(store, seal.ForCommand(ctx, store, sealer), c.by(), c.deprecatedFields, std)
+	params := api.Params{Store: store, Sealer: seal.ForCommand(ctx, store, sealer), AuditRetention: retention}
+	a, err := InProcess(params, c.by(), c.deprecatedFields, std)
 	if err != nil {
 		closeFn()
 		return nil, err
@@ -202,12 +207,12 @@ func notingBoardOnly(c *client.Client, std output.Streams) *client.Client {
 	return c.OnBoardOnly(func(note string) { std.Note("%s.", wording.Capital(note)) })
 }
 
-// InProcess is the API of a store, as an admin of that name calls it.
-func InProcess(store trigger.Store, sealer trigger.Sealer, by string, deprecatedFields bool, std output.Streams) (*APIClient, error) {
-	handler := api.New(api.Params{
-		Store: store, Sealer: sealer, Logger: storage.Warnings(std), As: &trigger.Token{Name: by, Role: trigger.RoleAdmin}, Version: build.Version,
-	})
-	c, err := client.New(client.Params{Handler: handler, DeprecatedFields: deprecatedFields})
+// InProcess is the API of a store, as an admin of that name calls it. p needs a store and a sealer.
+func InProcess(p api.Params, by string, deprecatedFields bool, std output.Streams) (*APIClient, error) {
+	p.Logger = storage.Warnings(std)
+	p.As = &trigger.Token{Name: by, Role: trigger.RoleAdmin}
+	p.Version = build.Version
+	c, err := client.New(client.Params{Handler: api.New(p), DeprecatedFields: deprecatedFields})
 	if err != nil {
 		return nil, err
 	}
