@@ -11,6 +11,8 @@ import (
 	"github.com/google/uuid"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/internal/service/majority"
 )
 
 // Diagnosis says whether a database is fit for triggerd.
@@ -34,9 +36,15 @@ type Problem struct {
 }
 
 // Diagnose checks the server and the schema. It writes to a collection of its own, and drops
-// that at the end.
+// that at the end. It returns an error that says so if the database has no majority.
 func (s *Store) Diagnose(ctx context.Context) (*Diagnosis, error) {
+	if s.MajorityMissing(ctx) {
+		return nil, majority.ErrMissing
+	}
 	f, err := s.findings(ctx)
+	if err != nil && s.MajorityMissing(ctx) { // an idle database shows that only after a write
+		return nil, majority.ErrMissing
+	}
 	if err != nil {
 		return nil, fmt.Errorf("diagnose the database: %w", err)
 	}
@@ -66,6 +74,7 @@ type replicaSet struct {
 	Arbiters  []string  `bson:"arbiters"`
 	Msg       string    `bson:"msg"` // "isdbgrid" of a mongos
 	LocalTime time.Time `bson:"localTime"`
+	LastWrite lastWrite `bson:"lastWrite"`
 }
 
 // doctorWrites is how many writes are measured.

@@ -2,6 +2,7 @@ package boardmongo
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"go.mongodb.org/mongo-driver/v2/event"
 )
@@ -11,6 +12,8 @@ type primaryWatch struct {
 	mu      sync.Mutex
 	primary string // identifies the latest primary
 	epochs  int64
+	// minority is set while too few members respond to elect a primary.
+	minority atomic.Bool
 }
 
 // Epoch implements trigger.Epochs. All reads in one epoch are answered by the same primary,
@@ -47,6 +50,7 @@ func (w *primaryWatch) changed(e *event.TopologyDescriptionChangedEvent) {
 		}
 	}
 	w.saw(now)
+	w.minority.Store(isMinority(e.NewDescription.Servers))
 }
 
 // saw begins a new epoch if the primary is known and differs from the last one.

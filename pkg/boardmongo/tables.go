@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
-	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/service/bsondoc"
@@ -91,7 +90,7 @@ func (t table[T]) Save(ctx context.Context, v *T) error {
 		}
 		time.Sleep(rand.N(100 * time.Millisecond)) //nolint:gosec // jitter is no secret
 	}
-	if mongo.IsDuplicateKeyError(err) {
+	if isConfirmedDuplicate(err) {
 		err = tracker.ErrConflict
 	}
 	if err != nil {

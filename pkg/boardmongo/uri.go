@@ -16,6 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
+	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -124,6 +125,9 @@ func uriError(uri string, err error) error {
 
 // connectError describes why the first command to a server failed.
 func (s *Store) connectError(uri string, auth *options.Credential, err error) error {
+	if s.MajorityUnreachable() {
+		return fmt.Errorf("MongoDB at %s has no primary: %w. %s", s.hosts, majority.ErrMissing, majority.Advice)
+	}
 	const codeUserNotFound = 11 // for a certificate
 	if !hasCode(err, codeAuthenticationFailed) && !hasCode(err, codeUserNotFound) && !hasCode(err, codeAtlasError) {
 		return fmt.Errorf("MongoDB at %s does not respond%s: %s", s.hosts, s.tlsAdvice(err), redact.URI(err.Error(), uri))

@@ -77,7 +77,7 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		s.logUnstored(r, tenantID, effectID, err)
 		w.Header().Set("Retry-After", "1")
-		api.WriteProblem(w, http.StatusServiceUnavailable, "the report could not be stored: retry")
+		api.WriteProblem(w, http.StatusServiceUnavailable, "the report could not be stored, but the write may still apply: retry")
 	default:
 		api.WriteJSON(w, http.StatusOK, s.answerReport(r.Context(), row, generation, report))
 	}
@@ -131,7 +131,7 @@ func (s *Server) output(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, http.StatusMethodNotAllowed, "this server's store does not keep the output of runs")
 	case err != nil:
 		s.logUnstored(r, tenantID, effectID, err)
-		api.WriteProblem(w, http.StatusServiceUnavailable, "the output could not be stored: retry")
+		api.WriteProblem(w, http.StatusServiceUnavailable, "the output could not be stored, but the write may still apply: retry")
 	default:
 		w.WriteHeader(http.StatusNoContent)
 	}

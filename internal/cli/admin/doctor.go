@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
+	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 
@@ -31,13 +34,11 @@ func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
 	if c.MongoURI == "" {
 		return std.Say("Without --mongo-uri there is no database to check. `triggerd fsck` checks a file.")
 	}
-	store, err := storage.RequiredMongo(c.MongoFlags).Connect(ctx, zerolog.Nop()) // the diagnosis has the warnings
-	if err != nil {
-		return err
-	}
-	defer storage.CloseStore(store)
-	d, err := store.Diagnose(ctx)
-	if err != nil {
+	d, err := c.diagnose(ctx)
+	if errors.Is(err, majority.ErrMissing) {
+		problem := boardmongo.Problem{Severe: true, What: wording.Sentence(majority.ErrMissing.Error()), Do: majority.Advice}
+		d = &boardmongo.Diagnosis{Problems: []boardmongo.Problem{problem}}
+	} else if err != nil {
 		return err
 	}
 	if c.Output == "json" {
@@ -51,9 +52,20 @@ func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
 	return err
 }
 
+func (c *DoctorCmd) diagnose(ctx context.Context) (*boardmongo.Diagnosis, error) {
+	store, err := storage.RequiredMongo(c.MongoFlags).Connect(ctx, zerolog.Nop()) // the diagnosis has the warnings
+	if err != nil {
+		return nil, err
+	}
+	defer storage.CloseStore(store)
+	return store.Diagnose(ctx)
+}
+
 func (c *DoctorCmd) print(std output.Streams, d *boardmongo.Diagnosis) error {
-	if err := std.Say("%s. A write takes %d ms.", d.Server, d.WriteMillis); err != nil {
-		return err
+	if d.Server != "" { // nothing is measured without a majority
+		if err := std.Say("%s. A write takes %d ms.", d.Server, d.WriteMillis); err != nil {
+			return err
+		}
 	}
 	for _, coll := range slices.Sorted(maps.Keys(d.Documents)) {
 		var counts []string

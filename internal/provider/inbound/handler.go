@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -164,8 +165,7 @@ type Request struct {
 // NotStored rejects the delivery because the store, or in a row the tracker, has failed.
 func (d *Request) NotStored(err error) error {
 	d.Log.Warn().Err(err).Msg("hook: the delivery could not be stored")
-	rejection := *errNotStored
-	rejection.Cause = err
+	rejection := Rejection{Status: http.StatusServiceUnavailable, Why: "the delivery could not be stored, but the write may still apply; redeliver it", Cause: err}
 	if errors.Is(err, tracker.ErrPendingFull) {
 		rejection.Why = tracker.ErrPendingFull.Error() + "; redeliver it"
 	}
@@ -303,9 +303,28 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 		ctx = tracker.WithWebhook(ctx, webhook)
 	}
 	if translates {
-		return h.translate(ctx, translator, d)
+		answer, err = h.translate(ctx, translator, d)
+	} else {
+		answer, err = h.Receive(ctx, d)
 	}
-	return h.Receive(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	return answer, h.confirmUnchanged(ctx, d, answer)
+}
+
+// confirmUnchanged rejects a delivery that may have written nothing, unless the store can confirm writes. Otherwise
+// the delivery may have been compared with a card that an unconfirmed write has changed (E1).
+func (h *Handler) confirmUnchanged(ctx context.Context, d *Request, answer *Answer) error {
+	wrote := answer.Status == trigger.DeliveryAccepted && (answer.Event != "" || answer.Effect != "")
+	store, replicated := h.Store.(majority.Store)
+	if wrote || !replicated {
+		return nil
+	}
+	if err := store.MajorityAwait(ctx, d.Hook.TenantID); err != nil {
+		return d.NotStored(err)
+	}
+	return nil
 }
 
 // openSecrets opens each secret with which a delivery can be signed: the hook's

@@ -39,6 +39,9 @@ func MoveOf(ctx context.Context) *Move {
 // Began reports whether the move has sent a write. A chain must be its first.
 func (m *Move) Began() bool { return m.began }
 
+// Audited reports whether the store has confirmed the audit entry.
+func (m *Move) Audited() bool { return m.audited }
+
 // Write sends the audit entry and w as a chain. Only the store's timeout ends it: canceling it could leave a seq
 // without its event (T3, holes).
 func (m *Move) Write(ctx context.Context, store Store, w MoveWrite) Progress {

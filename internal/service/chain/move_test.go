@@ -41,6 +41,41 @@ func TestAMoveWithoutItsAuditEntryWritesNothing(t *testing.T) {
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 }
 
+// confirmingAudit is an audit log whose write lets an earlier, unconfirmed write take effect.
+type confirmingAudit struct {
+	trigger.Table[trigger.AuditEntry]
+	earlier func() error
+}
+
+func (a confirmingAudit) Save(context.Context, *trigger.AuditEntry) error { return a.earlier() }
+
+func TestE1_AMoveTrustsNoUnconfirmedRead(t *testing.T) {
+	t.Parallel()
+	cards := board.New(boardmem.New(), zerolog.Nop())
+	read, err := cards.Edit(t.Context(), "acme", "c", overwrite)
+	require.NoError(t, err)
+	moveTo := func(ctx context.Context, column string) error {
+		_, err := cards.EditFrom(ctx, read.Card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			if card.ColumnID == column {
+				return nil, nil, nil
+			}
+			card.ColumnID = column
+			return card, nil, nil
+		})
+		return err
+	}
+	moveBack := func(audit trigger.Table[trigger.AuditEntry]) error {
+		return moveTo(context.WithValue(t.Context(), chain.MoveKey{}, &chain.Move{Audit: audit}), "todo")
+	}
+	require.ErrorIs(t, moveBack(&failingAudit{}), chain.ErrUnaudited)
+
+	require.NoError(t, moveBack(confirmingAudit{earlier: func() error { return moveTo(t.Context(), "ready") }}))
+	card, err := cards.CardGet(t.Context(), "acme", "c")
+	require.NoError(t, err)
+	require.Equal(t, "todo", card.ColumnID)
+	require.EqualValues(t, 3, card.Rev)
+}
+
 // unconfirming is a store whose chains write the card, but don't confirm that.
 type unconfirming struct {
 	tracker.CardStore

@@ -23,6 +23,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 )
 
@@ -185,6 +186,9 @@ func (c *Client) Do(ctx context.Context, r Request, out any) (http.Header, error
 func (r *Request) again(err error) (after time.Duration, again bool) {
 	if refused, ok := errors.AsType[*Error](err); ok && refused.Overloaded {
 		return refused.RetryAfter, refused.again()
+	}
+	if r.Method == http.MethodGet && HasCode(err, majority.Code) { // the server has already waited for a primary
+		return 0, false
 	}
 	if r.Method != http.MethodGet && !r.Reads && !r.Creates {
 		return 0, false

@@ -33,7 +33,7 @@ func (a *API) Health() *ops.Health {
 func (a *API) health(ctx context.Context, tenantID string) (*one[ops.HealthReport], error) {
 	health := a.Health()
 	health.Admin = caller(ctx).Role == trigger.RoleAdmin
-	report, err := health.Check(ctx, tenantID)
+	report, err := a.checkHealth(ctx, health, tenantID)
 	if err != nil {
 		return nil, a.fail(err)
 	}

@@ -23,7 +23,7 @@ type Problem struct {
 	Status int            `json:"status"`
 	Detail string         `json:"detail,omitempty"`
 	Errors []ProblemField `json:"errors,omitempty"`
-	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. address_denied: the tracker's address is outside --bot-networks"`
+	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks"`
 }
 
 // ProblemField is one wrong field.

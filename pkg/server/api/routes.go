@@ -95,7 +95,7 @@ func (a *API) build(mux humago.Mux, routes ...route) *huma.OpenAPI {
 	conf.CreateHooks = nil // they add a $schema link to every response
 	conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	conf.Security = []map[string][]string{{"token": {}}}
-	conf.Transformers = append(conf.Transformers, a.addDeprecated)
+	conf.Transformers = append(conf.Transformers, a.addDeprecated, a.explainUnavailable)
 	format := huma.Format{Marshal: marshalResponse, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
 	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	api := humago.New(mux, conf)

@@ -290,7 +290,7 @@ func TestWritesWhenTheStoreFails(t *testing.T) {
 			a := b.write(t, admin, c)
 			require.Equal(t, 503, a.Status, "%s, %s: %s", op, failing, a.Body)
 			require.Equal(t, retryAfter, a.Header.Get("Retry-After"), op)
-			a.problem(t)
+			require.Equal(t, !tries(op), strings.Contains(a.problem(t).Detail, "may still apply"), "%s: %s", op, a.Body)
 			b.Store.Heal()
 		}
 		require.Equal(t, c.status, b.write(t, admin, c).Status, op)

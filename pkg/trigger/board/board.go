@@ -151,6 +151,13 @@ func (b *Board) write(
 		if err != nil {
 			return nil, tracker.Changed{}, wrap(err)
 		}
+		if move := chain.MoveOf(ctx); w == nil && move != nil && !move.Audited() {
+			// The read may lack an unconfirmed write. Saving the entry confirms it, and the next read has it (E1).
+			if err := move.SaveEntry(ctx); err != nil {
+				return nil, tracker.Changed{}, wrap(err)
+			}
+			continue
+		}
 		if w == nil {
 			return nil, tracker.Changed{Card: card}, nil
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,6 +27,8 @@ func (t *Trouble) Title() string {
 	of := func(thing string) string { return least + wording.Plural(t.Count, thing) }
 	launches := least + wording.Effects(t.Count, t.Bot, t.shownTrigger(), t.Projection, t.Hook)
 	switch t.Kind {
+	case TroubleNoMajority:
+		return majority.ErrMissing.Error()
 	case TroubleNoReplica:
 		return "no server is running, so nothing is launched"
 	case TroubleSecret:

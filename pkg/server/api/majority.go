@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// explainUnavailable is the transformer that completes each 503. It names a missing majority, and tells the
+// caller of a write that the outcome is unknown.
+func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, error) {
+	problem, ok := body.(*Problem)
+	if !ok || problem.Status != http.StatusServiceUnavailable {
+		return body, nil
+	}
+	explained := *problem
+	if store, ok := a.Store.(majority.Store); ok && store.MajorityUnreachable() {
+		explained.Detail = majority.ErrMissing.Error()
+		explained.Code = majority.Code
+	}
+	if !mayRead(ctx.Operation(), ctx.Method()) {
+		explained.Detail += ". The write may still apply, even if a read doesn't show it yet"
+	}
+	return &explained, nil
+}
+
+// checkHealth runs a health check, and puts a missing majority first.
+func (a *API) checkHealth(ctx context.Context, health *ops.Health, tenantID string) (*ops.HealthReport, error) {
+	store, replicated := a.Store.(majority.Store)
+	if !replicated || !store.MajorityMissing(ctx) {
+		return health.Check(ctx, tenantID)
+	}
+	health.Served = true // no heartbeat is confirmed, so running replicas look stopped
+	report, err := health.Check(ctx, tenantID)
+	if err != nil {
+		report = &ops.HealthReport{} // without a primary, nothing else can be read
+	}
+	report.Troubles = slices.Insert(report.Troubles, 0, ops.NoMajority())
+	return report, nil
+}
