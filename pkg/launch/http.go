@@ -132,11 +132,11 @@ func (h *HTTP) Close() { h.transport.CloseIdleConnections() }
 
 // Launch sends one request and judges the answer:
 //
-//   - 2xx is a success, whatever the body is.
-//   - 3xx is a permanent error, and so is 4xx except for 408, 425 and 429.
+//   - 2xx and the bot's answer.statuses are a success, whatever the body is.
+//   - Any other 3xx is a permanent error, and so is 4xx except for 408, 425 and 429.
 //   - Everything else can be retried, also when there is no answer.
 //
-// r.Judge can say that a 2xx refuses the launch, which is a permanent error then.
+// r.Judge can say that such a success refuses the launch, which is a permanent error then.
 //
 // Each error is a *trigger.LaunchError. Its Definite is set if the bot certainly did
 // not accept the launch: the request could not be built, ctx had ended before, there
@@ -161,7 +161,8 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	}
 	defer func() { _ = resp.Body.Close() }()
 	limit := int64(successMaxBytes)
-	if resp.StatusCode/100 != 2 {
+	counts := r.Bot.Answer.Counts(resp.StatusCode)
+	if !counts {
 		limit = answerMaxBytes
 		// The connection can only be reused once the body was read.
 		defer time.AfterFunc(drainTimeout, cancel).Stop()
@@ -177,7 +178,7 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	if unclear != nil && len(body) == successMaxBytes {
 		unclear = fmt.Errorf("only the first %d MiB of the response are read, and %w", successMaxBytes>>20, unclear)
 	}
-	refused := h.answerError(req.URL.Host, resp, unclear)
+	refused := h.answerError(req.URL.Host, resp, counts, unclear)
 	refused.Said = said(resp.Header, body, &r)
 	return trigger.Launched{}, refused
 }
@@ -291,7 +292,7 @@ func headerSafe(s string) bool {
 // judge says whether an answer accepts the launch, and what it tells of the run. The error says
 // that a 2xx can't be understood.
 func judge(status int, body []byte, r *trigger.LaunchRequest) (accepted bool, run trigger.Launched, err error) {
-	accepted = status/100 == 2
+	accepted = r.Bot.Answer.Counts(status)
 	if accepted && r.Judge != nil {
 		accepted, run, err = r.Judge(status, body)
 	}
@@ -309,9 +310,9 @@ func judge(status int, body []byte, r *trigger.LaunchRequest) (accepted bool, ru
 
 // answerError returns the error for an answer that does not accept the launch (W5, retries). Of
 // the 5xx statuses only 503 means that the bot did not accept the launch: a 502 or 504 comes
-// from a gateway that may have forwarded it (W8, unsafe bots). unclear is set for a 2xx that
-// can't be understood.
-func (h *HTTP) answerError(host string, resp *http.Response, unclear error) *trigger.LaunchError {
+// from a gateway that may have forwarded it (W8, unsafe bots). counts is set for a status that
+// counts like 2xx, and unclear if such a response can't be understood.
+func (h *HTTP) answerError(host string, resp *http.Response, counts bool, unclear error) *trigger.LaunchError {
 	code := resp.StatusCode
 	le := &trigger.LaunchError{
 		// StatusText is Go's text. The answer's own reason phrase could contain anything.
@@ -321,8 +322,9 @@ func (h *HTTP) answerError(host string, resp *http.Response, unclear error) *tri
 	}
 	switch {
 	case unclear != nil:
+		le.Definite = false
 		le.Message += ", but " + unclear.Error()
-	case code/100 == 2:
+	case counts:
 		le.Permanent, le.Definite = true, true
 		le.Message += ", but answer.accepted is false for this response"
 	case code/100 == 3:

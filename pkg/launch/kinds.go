@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/triggerd/triggerd/internal/text/botanswer"
+	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -92,8 +94,18 @@ func checkHTTP(s *trigger.BotSpec) []error {
 		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, like url, but without expressions"))
 	}
 	found = append(found, checkBody(s)...)
+	found = append(found, checkStatuses(&s.Answer)...)
 	if hasSecret(s.StopURL) && !sends(s) {
 		found = append(found, tracker.Fieldf("stop_url", "%s is allowed here only if the url or a header also uses it: otherwise the secret is the signing key", secretMark))
+	}
+	return found
+}
+
+func checkStatuses(a *trigger.BotAnswer) (found []error) {
+	for i, status := range a.FurtherStatuses() {
+		if !botanswer.CanList(status) {
+			found = append(found, tracker.Fieldf(fieldpath.Index("answer.statuses", i), "must be %s. 2xx always counts", botanswer.Listable))
+		}
 	}
 	return found
 }

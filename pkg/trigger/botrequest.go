@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/placeholder"
@@ -12,11 +13,23 @@ import (
 // method is part of the kind, so that such a replica can't replace or restore one without the other.
 const storedKindPrefix = "http "
 
+// statusesKindPrefix replaces storedKindPrefix for a bot with answer.statuses. A replica of 0.8.0 would fail
+// the launches that such a bot has accepted.
+const statusesKindPrefix = "http+statuses "
+
 const methodDefault = "POST"
+
+// storedMethod returns the method in the stored kind of an HTTP bot.
+func (s *BotSpec) storedMethod() (method string, stored bool) {
+	if method, stored = strings.CutPrefix(string(s.Kind), statusesKindPrefix); stored {
+		return method, true
+	}
+	return strings.CutPrefix(string(s.Kind), storedKindPrefix)
+}
 
 // KindOf returns the bot's kind. Use it instead of Kind, which may be empty or in its stored form.
 func (s *BotSpec) KindOf() BotKind {
-	if s.Kind == "" || strings.HasPrefix(string(s.Kind), storedKindPrefix) {
+	if _, stored := s.storedMethod(); stored || s.Kind == "" {
 		return BotHTTP
 	}
 	return s.Kind
@@ -24,7 +37,7 @@ func (s *BotSpec) KindOf() BotKind {
 
 // MethodOf returns the HTTP method of the bot's launches.
 func (s *BotSpec) MethodOf() string {
-	if method, stored := strings.CutPrefix(string(s.Kind), storedKindPrefix); stored && s.Method == "" {
+	if method, stored := s.storedMethod(); stored && s.Method == "" {
 		return method
 	}
 	return cmp.Or(s.Method, methodDefault)
@@ -41,13 +54,18 @@ func (s *BotSpec) SendsBody() bool {
 	return s.Body != "" || (method != "GET" && method != "DELETE")
 }
 
-// ToStored rewrites Kind and Method to the form that is stored, which replicas of 0.5.0 can't misread.
+// ToStored rewrites Kind and Method to the form that is stored, which older replicas can't misread.
 func (s *BotSpec) ToStored() {
 	s.ToShown()
-	if s.HasOwnRequestLine() {
+	switch {
+	case s.KindOf() == BotHTTP && len(s.Answer.FurtherStatuses()) > 0:
+		s.Kind = BotKind(statusesKindPrefix + s.MethodOf())
+	case s.HasOwnRequestLine():
 		s.Kind = BotKind(storedKindPrefix + s.MethodOf())
-		s.Method = ""
+	default:
+		return
 	}
+	s.Method = ""
 }
 
 // ToShown rewrites Kind and Method to the form that people write, without defaults.
@@ -61,6 +79,19 @@ func (s *BotSpec) ToShown() {
 	if s.Kind != BotHTTP {
 		s.Kind = ""
 	}
+}
+
+// FurtherStatuses returns the HTTP statuses that count like 2xx.
+func (a *BotAnswer) FurtherStatuses() []int {
+	if a.Statuses == nil {
+		return nil
+	}
+	return *a.Statuses
+}
+
+// Counts reports whether a response with the HTTP status can accept a launch.
+func (a *BotAnswer) Counts(status int) bool {
+	return status/100 == 2 || slices.Contains(a.FurtherStatuses(), status)
 }
 
 // URLValue is the value that an expression in a bot's URL has for one launch. Rows store these instead of the

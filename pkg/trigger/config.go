@@ -120,12 +120,14 @@ type GitHubSpec struct {
 	Event      string `json:"event,omitempty" maxLength:"100" doc:"instead of workflow: the type of a repository_dispatch event, which starts the workflows that listen for it"`
 }
 
-// BotAnswer says how to read the HTTP answers of a bot. Its fields are CEL expressions over
+// BotAnswer says how to read the HTTP answers of a bot. Its texts are CEL expressions over
 // `status` and `answer`.
 type BotAnswer struct {
-	Accepted string `json:"accepted,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression: whether a 2xx response means that the service accepted the launch; by default it does"`
+	Accepted string `json:"accepted,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression: whether a response with 2xx or one of statuses means that the service accepted the launch; by default it does"`
 	RunID    string `json:"run_id,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression for the run's id; by default the response's run_id"`
 	RunURL   string `json:"run_url,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression for the run's URL; by default the response's url"`
+	// Statuses is a pointer, so that BotAnswer is comparable.
+	Statuses *[]int `json:"statuses,omitempty" nullable:"false" maxItems:"50" doc:"further HTTP statuses that count like 2xx, such as 302 or 409: any 3xx or 4xx except 401, 403, 408, 425 and 429. No redirect is followed"`
 }
 
 // Unsafe reports whether a second request would start the bot twice (W8, unsafe bots).

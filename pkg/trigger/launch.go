@@ -52,7 +52,7 @@ type LaunchRequest struct {
 // Launched is what a bot said about its run when it accepted a launch. State may be empty.
 type Launched = Report
 
-// Judge says whether a bot that answered 2xx has accepted the launch, and what the answer tells of
+// Judge says whether a bot whose status counts (BotAnswer.Counts) has accepted the launch, and what the answer tells of
 // the run. An error means that the answer can't be understood. It has nothing of the answer.
 type Judge func(status int, body []byte) (accepted bool, run Launched, err error)
 

@@ -25,6 +25,9 @@ func Normalize(spec any) []tracker.FieldError {
 	switch s := spec.(type) {
 	case *trigger.BotSpec:
 		s.Method = strings.ToUpper(strings.TrimSpace(s.Method))
+		if len(s.Answer.FurtherStatuses()) == 0 {
+			s.Answer.Statuses = nil
+		}
 		s.DailyBudget.Currency = strings.ToUpper(strings.TrimSpace(s.DailyBudget.Currency))
 		return faults(normalizeDuration("retry_for", &s.RetryFor, 0), normalizeDuration("silent_after", &s.SilentAfter, time.Minute), normalizeMaxDuration(s), normalizeWorkflow(s), normalizeMay(s))
 	case *trigger.HookSpec:

@@ -72,7 +72,7 @@ func (b *suite) TestConfig_RevisionsAndNames(t *testing.T) {
 
 	bot := &trigger.Bot{TenantID: tenant, ID: "x", BotSpec: trigger.BotSpec{
 		URL: "http://h", Replay: trigger.ReplaySafe, Headers: map[string]string{"X-Api_Key": "${secret}"},
-		Body: `{"$set":{"a.b":"${card.title}"}}`, Answer: trigger.BotAnswer{RunID: "answer.id"},
+		Body: `{"$set":{"a.b":"${card.title}"}}`, Answer: trigger.BotAnswer{RunID: "answer.id", Statuses: &[]int{302, 409}},
 	}, Secret: "sealed", Revision: 1, UpdatedAt: now}
 	require.NoError(t, b.store.Bots().Save(ctx, bot))
 	gotBot, err := b.store.Bots().Get(ctx, tenant, "x")
