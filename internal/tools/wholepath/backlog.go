@@ -89,7 +89,7 @@ func (s *system) sendInBulk(ctx context.Context, b *bot, n int) (changes []*chan
 
 // sendBulkMove sends one request, and records its times in the change of each card.
 func (s *system) sendBulkMove(ctx context.Context, b *bot, server, column int, cards []*card, changes []*change) error {
-	move := bulkMove{Board: "work", Column: fmt.Sprint("c", column)}
+	move := bulkMove{Board: "work", Column: s.columnOf(column)}
 	b.mu.Lock()
 	for i, c := range cards {
 		move.Cards = append(move.Cards, c.id)

@@ -68,6 +68,10 @@ func (b *bot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n := len(b.keys)
 	b.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
+	if r.URL.Path == endsPath {
+		fmt.Fprintf(w, `{"run_id":"run-%d","state":"succeeded"}`, n)
+		return
+	}
 	fmt.Fprintf(w, `{"run_id":"run-%d"}`, n)
 }
 
@@ -87,6 +91,9 @@ type result struct {
 	CutShort   bool        `json:"cut_short"`
 	Passed     bool        `json:"passed"`
 	Statements []statement `json:"statements,omitempty"`
+	// Case is the entry of -fleet, and Gap the median time between two launches of its line.
+	Case string  `json:"case,omitempty"`
+	Gap  float64 `json:"gap_ms,omitempty"`
 	// LaunchedAtEnd is the percentage of the accepted changes that had launched at the last response.
 	LaunchedAtEnd float64 `json:"launched_at_end,omitempty"`
 }
@@ -104,11 +111,14 @@ func (r result) String() string {
 	text := fmt.Appendf(nil, "%-26s %5.0f %6d %6.1f %6.1f %6.1f %6.1f %7d %4d %5d %8.1f %6.1f %6.2f %7.2f %6.2f %6.2f %6.2f  %s",
 		r.System, r.Rate, r.Sent, r.P50, r.P95, r.P99, r.AnswerP95, r.Refused, r.Lost, r.Doubled,
 		c["commands"], c["writes"], c["syncs"], c["database_cpu_ms"], c["server_cpu_ms"], c["tool_cpu_ms"], c["other_cpu_ms"], verdict)
+	if r.Case != "" {
+		text = fmt.Appendf(text, "  %s", r.Case)
+	}
 	if *suspend > 0 && *moves > 0 {
 		text = fmt.Appendf(text, "\n  %.0f%% of %d accepted changes had launched when the load ended", r.LaunchedAtEnd, r.Sent-r.Refused)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c)) {
-		if command, ok := strings.CutPrefix(name, sentPrefix); ok && c[name] >= 0.03 {
+		if command, ok := strings.CutPrefix(name, sentPrefix); ok && *wire && c[name] >= 0.03 {
 			text = fmt.Appendf(text, "\n  %5.2f x %s", c[name], command)
 		}
 	}
@@ -123,6 +133,9 @@ func (r result) String() string {
 func lostAfter() time.Duration {
 	if *suspend > 0 {
 		return 3 * time.Minute
+	}
+	if *fleet != "" { // a release that serves one lane at a time may come to a tenant late
+		return time.Minute
 	}
 	return 15 * time.Second
 }
@@ -270,6 +283,15 @@ func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration
 	if err != nil {
 		return result{}, err
 	}
+	return s.metered(ctx, b, func() (result, error) {
+		r, err := trial()
+		r.Lost += warm.Lost
+		return r, err
+	})
+}
+
+// metered makes a trial, and adds its cost and its verdict.
+func (s *system) metered(ctx context.Context, b *bot, trial func() (result, error)) (result, error) {
 	if err := s.beginProfile(ctx); err != nil {
 		return result{}, err
 	}
@@ -299,7 +321,6 @@ func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration
 	b.mu.Lock()
 	r.Doubled, b.doubled = b.doubled, 0
 	b.mu.Unlock()
-	r.Lost += warm.Lost
 	inTime := *moves > 0 || r.P95 < limit.Seconds()*1000
 	r.Passed = !r.CutShort && r.Refused+r.Lost+r.Doubled == 0 && inTime
 	r.Statements, err = s.endProfile(ctx, r.Sent)

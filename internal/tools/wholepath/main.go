@@ -20,6 +20,7 @@ var (
 	inFlight  = flag.Int("in-flight", 64, "concurrent requests of a trial with -moves")
 	backlog   = flag.Bool("backlog", false, "with -moves: pause the launches, make the changes, and measure only the drain (triggerd and River)")
 	bulk      = flag.Int("bulk", 0, "with -moves: move this many cards in one request, up to 500 (triggerd and River)")
+	fleet     = flag.String("fleet", "", "with -moves: workloads, each with the time that a proxy adds to a round trip to MongoDB: plain@5ms,line@50ms. They are plain, reports, backlog, ends, order, line and idle")
 	suspend   = flag.Duration("starve", 0, "during a trial, suspend MongoDB for this long after every -starve-after that it has run")
 	slice     = flag.Duration("starve-after", 10*time.Millisecond, "how long a starved MongoDB runs between two suspensions")
 	mongoPID  = flag.Int("mongo-pid", 0, "the process that -starve suspends")

@@ -30,17 +30,25 @@ type figure []float64
 
 func measure(ctx context.Context) (err error) {
 	c := &comparison{end: time.Now().Add(*budget), Flags: map[string]string{}}
-	for _, name := range []string{"moves", "in-flight", "backlog", "bulk", "starve", "starve-after", "wire", "for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
+	for _, name := range []string{"moves", "in-flight", "backlog", "bulk", "fleet", "starve", "starve-after", "wire", "for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
 		c.Flags[name] = flag.Lookup(name).Value.String()
 	}
 	if err := checkBulkFlags(); err != nil {
 		return err
 	}
+	config := triggers()
+	var cases []fleetCase
+	if *fleet != "" {
+		if cases, err = parseFleet(*fleet); err != nil {
+			return err
+		}
+		config = fleetTriggers(cases)
+	}
 	if c.bot, err = startBot(ctx); err != nil {
 		return err
 	}
 	for i, name := range strings.Split(*names, ",") {
-		s, err := newSystem(ctx, name, i)
+		s, err := newSystem(ctx, name, i, config)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -52,6 +60,8 @@ func measure(ctx context.Context) (err error) {
 	}
 	fmt.Println(header)
 	switch {
+	case len(cases) > 0:
+		err = c.compareFleet(ctx, cases)
 	case *moves > 0:
 		err = c.compare(ctx, make([]float64, max(1, *runs))) // these trials have no rate
 	case *rates != "":

@@ -12,13 +12,22 @@ import (
 
 // saturate makes n changes, and keeps -in-flight requests open meanwhile. The result has the rate that it reached.
 func (s *system) saturate(ctx context.Context, b *bot, n int) result {
+	cards := make([]*card, n)
+	for i := range cards {
+		cards[i] = s.cards[s.next%len(s.cards)]
+		s.next++
+	}
+	return s.saturateWith(ctx, b, cards)
+}
+
+// saturateWith is saturate for the given cards.
+func (s *system) saturateWith(ctx context.Context, b *bot, cards []*card) result {
+	n := len(cards)
 	var requests errgroup.Group
 	requests.SetLimit(*inFlight)
 	changes := make([]*change, n)
 	began := time.Now()
-	for i := range changes {
-		card := s.cards[s.next%len(s.cards)]
-		s.next++
+	for i, card := range cards {
 		requests.Go(func() error {
 			changes[i] = &change{due: time.Now()}
 			b.mu.Lock()

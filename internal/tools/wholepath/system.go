@@ -42,6 +42,7 @@ type system struct {
 	tokens        []string // an editor's for each tenant
 	cards         []*card
 	next          int
+	column        string // if set, all moves go there
 }
 
 var (
@@ -51,7 +52,7 @@ var (
 	token    = regexp.MustCompile(`trg_[\w-]{20,}`)
 )
 
-func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
+func newSystem(ctx context.Context, name string, n int, config []byte) (s *system, err error) {
 	if s, err = parseSystem(name); err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if *wire && s.kind == "triggerd" {
+	if (*wire || *fleet != "") && s.kind == "triggerd" {
 		if s.wire, err = startWireCounter(ctx, *mongoURI); err != nil {
 			return nil, err
 		}
@@ -90,7 +91,7 @@ func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
 	if s.dir, err = os.MkdirTemp("", "wholepath"); err != nil {
 		return nil, err
 	}
-	return s, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), triggers(), 0o600)
+	return s, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), config, 0o600)
 }
 
 func triggers() []byte {
@@ -148,6 +149,9 @@ func (s *system) start(ctx context.Context, cards int) error {
 			c = exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], "-peer", s.kind, s.database, address(1+i))...) //nolint:gosec // this program
 		} else if s.tokens == nil && i == 0 {
 			c.Args = append(c.Args, "--apply", filepath.Join(s.dir, "triggers.yaml"))
+		}
+		if *fleet != "" {
+			c.Args = append(c.Args, "--public-url", "http://"+address(1)) // for reports
 		}
 		c.Stdout, c.Stderr = logFile, logFile
 		if err := c.Start(); err != nil {
@@ -260,6 +264,9 @@ func (s *system) create(ctx context.Context, c *card) error {
 	return json.Unmarshal(out, &struct{ ID *string }{&c.id})
 }
 
+// columnOf returns the target of a move to the nth column.
+func (s *system) columnOf(n int) string { return cmp.Or(s.column, fmt.Sprint("c", n)) }
+
 // change makes one change, which owes one launch.
 func (s *system) change(ctx context.Context, server int, c *card) (err error) {
 	c.changes++
@@ -273,7 +280,7 @@ func (s *system) change(ctx context.Context, server int, c *card) (err error) {
 	case *oneShot:
 		_, err = s.api(ctx, server, c, "/"+c.id+"/labels", `{"add":["go"]}`)
 	default:
-		_, err = s.api(ctx, server, c, "/"+c.id+"/move", fmt.Sprintf(`{"column":"c%d"}`, c.changes%2))
+		_, err = s.api(ctx, server, c, "/"+c.id+"/move", fmt.Sprintf(`{"column":%q}`, s.columnOf(c.changes%2)))
 	}
 	if err != nil {
 		c.changes--

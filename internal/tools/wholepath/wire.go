@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/url"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
@@ -24,9 +26,10 @@ const (
 	rowsCollection = "trigger_effects"
 )
 
-// wireCounter is a proxy that counts what the servers send to MongoDB.
+// wireCounter is a proxy that counts what the servers send to MongoDB, and can delay it.
 type wireCounter struct {
-	uri string // of the proxy
+	uri   string       // of the proxy
+	delay atomic.Int64 // the time.Duration that it adds to each round trip
 
 	mu     sync.Mutex
 	counts usage
@@ -36,7 +39,7 @@ type wireCounter struct {
 func startWireCounter(ctx context.Context, uri string) (*wireCounter, error) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Port() == "" || u.Query().Get("directConnection") != "true" {
-		return nil, errors.New("-wire: -mongo must have one host, its port and directConnection=true")
+		return nil, errors.New("-wire and -fleet: -mongo must have one host, its port and directConnection=true")
 	}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -69,7 +72,7 @@ func (w *wireCounter) forward(ctx context.Context, server net.Conn, target strin
 		_, _ = io.Copy(server, database)
 		_ = server.Close()
 	}()
-	sent := bufio.NewReaderSize(io.TeeReader(server, database), 64<<10)
+	sent := bufio.NewReaderSize(server, 64<<10)
 	for {
 		length, err := sent.Peek(4)
 		if err != nil {
@@ -77,6 +80,10 @@ func (w *wireCounter) forward(ctx context.Context, server net.Conn, target strin
 		}
 		message := make([]byte, max(4, binary.LittleEndian.Uint32(length)))
 		if _, err := io.ReadFull(sent, message); err != nil {
+			return
+		}
+		time.Sleep(time.Duration(w.delay.Load())) // a connection has one command at a time, so delays don't add up
+		if _, err := database.Write(message); err != nil {
 			return
 		}
 		w.count(message)
