@@ -47,6 +47,7 @@ type ports interface {
 	trigger.SuspectIndex
 	trigger.UsageSummer
 
+	InsertsWithSlots() bool
 	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
 	Close() error
 }

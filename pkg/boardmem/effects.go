@@ -26,12 +26,18 @@ func (s *store) EffectMaterialize(_ context.Context, tenantID string, rows []tri
 		}
 		have := s.effects.get(key{tenantID, row.ID})
 		if have == nil {
+			if row.Slot != "" && s.slotTaken(row.Slot) {
+				return nil, fmt.Errorf("materialize %s: %w", row.ID, trigger.ErrSlotTaken)
+			}
 			have = s.putEffect(row)
 		}
 		refs = append(refs, trigger.EffectRef{ID: have.ID, Lane: have.Lane, State: have.State, NotBefore: have.NotBefore, ClaimID: have.ClaimID})
 	}
 	return refs, nil
 }
+
+// InsertsWithSlots tells the engine that EffectMaterialize fails for a row whose slot is taken. It is not meant for other callers.
+func (s *store) InsertsWithSlots() bool { return true }
 
 // due returns the lane's rows of a state that are due, oldest first.
 func (s *store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effect {

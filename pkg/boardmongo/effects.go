@@ -63,6 +63,9 @@ func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []t
 	return nil, fmt.Errorf("insert %d rows of %s: %w", len(rows), tenantID, err)
 }
 
+// InsertsWithSlots tells the engine that EffectMaterialize fails for a row whose slot is taken. It is not meant for other callers.
+func (s *Store) InsertsWithSlots() bool { return true }
+
 func rowsInsert(tenantID string, rows []trigger.Effect) (write, error) {
 	docs := make([]doc[trigger.Effect], len(rows))
 	for i := range rows {
@@ -135,7 +138,7 @@ func damagedRow(raw bson.Raw, err error) (row trigger.Effect) {
 // candidates returns some due rows as they are stored, in any order. The claim checks them
 // again. With repositories, it reads only their pending rows.
 func (s *Store) candidates(ctx context.Context, filter bson.D, limit int, repositories []string) ([]bson.Raw, error) {
-	opts := options.Find().SetLimit(int64(limit)).SetProjection(asc("attempts", "claim_id", "delivery_started_at", "errors", "lost", "bulk"))
+	opts := options.Find().SetLimit(int64(limit)).SetProjection(asc("attempts", "claim_id", "delivery_started_at", "errors", "lost", "bulk", "follow_up"))
 	if len(repositories) > 0 {
 		filter = append(slices.Clip(filter), ofRepositories(repositories))
 		opts.SetHint(indexRepository).SetSort(asc("not_before"))
@@ -176,7 +179,7 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 		filter = append(filter, bson.E{Key: "slot", Value: bson.D{{Key: "$exists", Value: p.Slotted}}})
 	}
 	if p.Slot != "" {
-		p.Limit = 1
+		p.Limit = 1 + len(p.MoreSlots)
 	}
 	if p.Tried {
 		filter = append(filter, tried)
@@ -203,12 +206,8 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 			}
 		}
 	}
-	uctx, cancel := s.op(ctx)
-	defer cancel()
-	_, err = s.db.Collection(collEffects).UpdateMany(uctx,
-		append(bson.D{{Key: "_id", Value: in(ids)}}, filter...),
-		update(p.Claim()), options.UpdateMany().SetHint(indexID))
-	if mongo.IsDuplicateKeyError(err) {
+	_, err = s.bulkWrite(ctx, collEffects, claimModels(p, ids, filter))
+	if onlyDuplicates(err) && len(ids) == 1 {
 		return nil, trigger.ErrSlotTaken
 	}
 	// After an error the read tells what was claimed. It may not see all of it yet, so the caller
@@ -217,10 +216,30 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if rerr != nil {
 		return nil, errors.Join(err, rerr)
 	}
-	if len(rows) < len(ids) && !contended(err) {
+	switch slotTaken := onlyDuplicates(err); {
+	case slotTaken && len(rows) == 0:
+		return nil, trigger.ErrSlotTaken
+	case len(rows) < len(ids) && !slotTaken && !contended(err):
 		return rows, err
 	}
 	return rows, nil
+}
+
+// claimModels returns the updates that claim rows if they still match the filter: one for all, or one for each slot.
+func claimModels(p trigger.ClaimParams, ids []string, filter bson.D) (models []mongo.WriteModel) {
+	claim := func(ids ...string) mongo.WriteModel {
+		stillFree := append(bson.D{{Key: "_id", Value: in(ids)}}, filter...)
+		return mongo.NewUpdateManyModel().SetFilter(stillFree).SetUpdate(update(p.Claim())).SetHint(indexID)
+	}
+	if p.Slot == "" {
+		return []mongo.WriteModel{claim(ids...)}
+	}
+	slots := append([]string{p.Slot}, p.MoreSlots...)
+	for i, id := range ids {
+		p.Slot = slots[i]
+		models = append(models, claim(id))
+	}
+	return models
 }
 
 // mendAttempts sets a row's attempts to 0 if they are no number. Otherwise this row would

@@ -186,7 +186,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 1)
 			return err
 		}},
-		{"EffectClaim, for a slot", "trigger_effects", []string{"pending_follow_up", "live_tenant_lane", "_id_", "_id_"}, func() error {
+		{"EffectClaim, for a slot", "trigger_effects", []string{"live_tenant_lane", "pending_follow_up", "_id_", "_id_"}, func() error {
 			slotted := claim
 			slotted.ClaimID = "slotted"
 			slotted.Slot = "free"

@@ -29,31 +29,36 @@ const indexBulk = "pending_bulk"
 
 var notBulk = bson.E{Key: "bulk", Value: nil}
 
-// nextPending returns the candidates of a claim. For a slot, that is the oldest follow-up, if there is one.
-func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) ([]bson.Raw, error) {
-	if p.Slot != "" {
-		opts := options.Find().SetHint(indexFollowUp).SetSort(asc("not_before")).SetLimit(1).SetProjection(asc("attempts"))
+// nextPending returns the candidates of a claim. For slots, those are the oldest follow-ups, if there are any.
+func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) (oldest []bson.Raw, err error) {
+	if p.NoBulk {
+		oldest, err = s.ordinaryCandidates(ctx, filter, p.Limit)
+	} else {
+		oldest, err = s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
+	}
+	if err != nil {
+		return nil, err
+	}
+	followsUp := func(row bson.Raw) bool { return !row.Lookup("follow_up").IsZero() }
+	if p.Slot != "" && (len(oldest) == p.Limit || slices.ContainsFunc(oldest, followsUp)) {
+		opts := options.Find().SetHint(indexFollowUp).SetSort(asc("not_before")).SetLimit(int64(p.Limit)).SetProjection(asc("attempts"))
 		found, err := findEach(ctx, s, collEffects, append(slices.Clip(filter), isFollowUp), rawOf, opts)
 		if err != nil || len(found) > 0 {
 			return found, err
 		}
 	}
-	if p.NoBulk {
-		return s.ordinaryCandidates(ctx, filter, p.Limit)
-	}
-	oldest, err := s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
 	isBulk := func(row bson.Raw) bool { return !row.Lookup("bulk").IsZero() }
 	if p.BulkLast && slices.ContainsFunc(oldest, isBulk) {
 		if ordinary, err := s.ordinaryCandidates(ctx, append(slices.Clip(filter), notBulk), p.Limit); err != nil || len(ordinary) > 0 {
 			return ordinary, err
 		}
 	}
-	return oldest, err
+	return oldest, nil
 }
 
 // ordinaryCandidates returns the oldest rows for a filter that has notBulk.
 func (s *Store) ordinaryCandidates(ctx context.Context, filter bson.D, limit int) ([]bson.Raw, error) {
-	return findEach(ctx, s, collEffects, filter, rawOf, options.Find().SetHint(indexBulk).SetLimit(int64(limit)).SetProjection(asc("attempts")))
+	return findEach(ctx, s, collEffects, filter, rawOf, options.Find().SetHint(indexBulk).SetLimit(int64(limit)).SetProjection(asc("attempts", "follow_up")))
 }
 
 // EffectsInLine implements trigger.QueueIndex.
@@ -64,7 +69,8 @@ func (s *Store) EffectsInLine(ctx context.Context, tenantID, orderKey string, li
 		{Key: "state", Value: in(trigger.LineStates())},
 		{Key: "reason", Value: bson.D{{Key: "$nin", Value: trigger.OutOfLineReasons()}}},
 	}, options.Find().SetHint(indexLine).SetSort(asc("_id")).SetLimit(int64(limit)).
-		SetProjection(asc("tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at")))
+		SetProjection(asc("tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at",
+			"kind", "subscription_id", "bot_id", "card_id", "slot", "bulk")))
 	if err != nil {
 		return nil, fmt.Errorf("list the ordered rows of %s: %w", tenantID, err)
 	}

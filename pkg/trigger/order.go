@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +30,8 @@ const featureOrder = "order"
 type QueueIndex interface {
 	// EffectsInLine returns the first limit rows, by id, that have the order key and are InLine. They
 	// have at least what EffectUpdateMany compares, their lane and their reason. It is one read, whose
-	// cost does not depend on the number of other rows.
+	// cost does not depend on the number of other rows. A line is faster if its rows also have all of
+	// Kind, SubscriptionID, BotID, CardID, Slot and Bulk.
 	EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]Effect, error)
 }
 
@@ -92,4 +94,13 @@ func (e *Effect) Ordered(s *Subscription) bool {
 	alwaysOrdered := e.Job() == JobEvent || (e.Job().ForBot() && IsProblemEvent(e.Event.Kind))
 	hasOrder := s != nil && s.Order != ""
 	return e.OrderKey != "" && (alwaysOrdered || hasOrder) && !released
+}
+
+// ClaimWaiting returns the step that releases a row that AwaitsTurn and claims it, in one write.
+func (p *ClaimParams) ClaimWaiting() Step {
+	step := WaitResult{Fate: Fate{State: StatePending}}.Step(p.Now)
+	claim := p.Claim()
+	maps.Copy(step.Set, claim.Set)
+	step.Attempts = claim.Attempts
+	return step
 }

@@ -85,6 +85,11 @@ func automatic(t *testing.T) []transition {
 		constructor: "ClaimParams.Claim",
 		steps:       []trigger.Step{claim.Claim()},
 	}, {
+		name:        "claim next",
+		meaning:     "With `order`, the worker that has sent a launch claims the next one in its line",
+		constructor: "ClaimParams.ClaimWaiting",
+		steps:       []trigger.Step{claim.ClaimWaiting()},
+	}, {
 		name:        "reclaim",
 		meaning:     "The lease expired. The row is attempted again, fails after five consecutive expiries, or becomes `reconcile` if an unsafe bot may have the request",
 		constructor: "ClaimParams.Reclaim",

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord includes ViewStatus.
+// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord and ViewClaim includes ViewStatus.
 type View int
 
 const (
@@ -24,9 +24,11 @@ const (
 	ViewRecord
 	// ViewUndo is ViewTile with the event's comment, and shows whether the row has a plan.
 	ViewUndo
+	// ViewClaim has only the lane, the slot, and the time at which the lease ends.
+	ViewClaim
 )
 
-// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus and ViewRecord.
+// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord and ViewClaim.
 var viewFields = [...][]string{
 	ViewStatus: {
 		"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
@@ -39,6 +41,7 @@ var viewFields = [...][]string{
 		"bot_id", "card_id", "created_at", "updated_at", "event.notice.pull_request",
 		"run.state", "run.url", "run.started_at", "run.heard_at", "run.usage", "run.days", "run.work.commits", "run.steps.at", "run.steps.state", "run.steps.url",
 	},
+	ViewClaim:   {"lane", "slot", "not_before"},
 	ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
 	ViewTile:    withoutLarge(),
 	ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),

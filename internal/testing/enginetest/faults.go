@@ -379,3 +379,9 @@ func (f *Faults) EffectsInLine(ctx context.Context, tenantID, orderKey string, l
 		return f.Store.(trigger.QueueIndex).EffectsInLine(ctx, tenantID, orderKey, limit)
 	})
 }
+
+// InsertsWithSlots responds as the wrapped store does.
+func (f *Faults) InsertsWithSlots() bool {
+	store, ok := f.Store.(interface{ InsertsWithSlots() bool })
+	return ok && store.InsertsWithSlots()
+}

@@ -102,8 +102,8 @@ type view struct {
 	off time.Duration
 	// epoch is what the process knows of the database's primary.
 	epoch int64
-	// lastClaim is the latest claim that got a row.
-	lastClaim string
+	// lastClaim has the latest claim that got a row, by lane.
+	lastClaim sync.Map
 	dead      chan struct{} // closed when the process dies
 }
 
@@ -370,16 +370,18 @@ func rowIDs(rows []trigger.Effect) string {
 func (v *view) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
 	p.Limit = min(p.Limit, 1)
 	return gatedCall(ctx, v, "EffectClaim "+p.Lane, true, func() ([]trigger.Effect, error) {
-		if p.ClaimID == v.lastClaim { // a bot with slots gets its rows by several calls
+		if last, _ := v.lastClaim.Load(p.Lane); last == p.ClaimID { // a bot with slots gets its rows by several calls
 			return nil, nil
 		}
 		rows, err := v.Store.EffectClaim(ctx, p)
 		if len(rows) > 0 {
-			v.lastClaim = p.ClaimID
+			v.lastClaim.Store(p.Lane, p.ClaimID)
 		}
 		return rows, err
 	})
 }
+
+func (v *view) InsertsWithSlots() bool { return true }
 
 func (v *view) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (*trigger.Effect, error) {
 	return gatedCall(ctx, v, "EffectReclaim "+p.Lane, true, func() (*trigger.Effect, error) { return v.Store.EffectReclaim(ctx, p) })

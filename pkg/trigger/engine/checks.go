@@ -344,7 +344,7 @@ func (c *candidate) checkOrder(ctx context.Context) (*Obstacle, error) {
 			return nil, rows.Lookup(errors.New("ordered launches need an evaluator with a tail"))
 		}
 		// The rows of a batch are inserted in any order, so the line is complete only up to the cursor.
-		head, err := c.v.Tail.Heads.HeadGet(ctx, row.TenantID)
+		head, err := c.v.head(ctx, row.TenantID)
 		if err != nil {
 			return nil, rows.Lookup(err)
 		}

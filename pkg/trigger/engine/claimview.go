@@ -29,6 +29,7 @@ type claimView struct {
 	boards   map[string]*tracker.Board // by id; nil until they are read
 
 	rivals map[int64]int // known.rivals, or nil
+	head   *trigger.Head // or nil
 }
 
 // known is what this replica has just read or written for a batch. Preclaimed rows use it in place of

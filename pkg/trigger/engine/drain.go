@@ -220,6 +220,7 @@ func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effec
 	if err != nil && claimed != nil {
 		// The rows may have been inserted although the response was lost. The second call
 		// then finds them, and they need not wait for the end of their lease.
+		claimed.withdrawSlots()
 		refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
 	}
 	if err == nil && claimed != nil {

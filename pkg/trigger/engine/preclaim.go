@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -31,6 +32,9 @@ type laneRows struct {
 	claimID  string
 	reserved admission.Reservation
 	rows     []*trigger.Effect
+	// slots has a slot of the bot for each row, and pending each row as it was before. Both are empty if the bot has no limit.
+	slots   []string
+	pending []trigger.Effect
 }
 
 // preclaim marks as many rows as claimed as it has room for; the result is nil if there is
@@ -44,20 +48,11 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	p := &preclaim{worker: w, run: run, known: k}
 	rows = rows[:w.pool.InsertSize(rows)]
 	lanes := preclaimable(rows, w.Clock.Now(), run.pauses.Load())
-	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool {
-		// Rows that need a slot of their bot get it by a claim.
-		bot := k.botOf(l.lane)
-		if bot == nil {
-			bot = w.bots.of(ctx, w.Evaluator, l.lane)
-		}
-		if pacesMessages(bot) {
-			l.rows = slices.DeleteFunc(l.rows, func(row *trigger.Effect) bool { return row.Bulk })
-		}
-		return isPaced(l.lane.Name) || (bot != nil && bot.MaxRunning() > 0)
-	})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(run.loop, cancel)() // a stop waits for preclaims: don't wait for room then
+	w.fitToBots(ctx, lanes, k)
+	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool { return len(l.rows) == 0 })
 	demands := make([]admission.Demand, len(lanes))
 	for i, l := range lanes {
 		demands[i] = admission.Demand{Lane: l.lane, Rows: len(l.rows)}
@@ -77,7 +72,11 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	}
 	for _, l := range lanes {
 		l.rows = l.rows[:l.reserved.Size()]
-		for _, row := range l.rows {
+		for i, row := range l.rows {
+			if len(l.slots) > 0 {
+				l.pending = append(l.pending, *row)
+				row.Slot = l.slots[i]
+			}
 			row.State, row.ClaimID, row.Worker, row.ClaimedAt, row.Attempts = trigger.StateClaimed, l.claimID, w.Name, now, 1
 			row.NotBefore = now.Add(cmp.Or(w.Lease, LeaseDefault))
 		}
@@ -90,6 +89,50 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 		return nil, len(rows)
 	}
 	return p, len(rows)
+}
+
+// fitToBots keeps those rows of each lane that its bot can take now (W13, limits). k may be nil.
+func (w *EffectWorker) fitToBots(ctx context.Context, lanes []*laneRows, k *known) {
+	// If its slot is taken, a row is inserted after its rivals, which could then consume its label (W7, one-shot labels).
+	hasRival := func(row *trigger.Effect) bool {
+		return len(row.Consume) > 0 && (k == nil || k.rivals[row.EventSeq] > 1)
+	}
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	for _, l := range lanes {
+		bot := k.botOf(l.lane)
+		if bot == nil {
+			bot = w.bots.of(ctx, w.Evaluator, l.lane)
+		}
+		if pacesMessages(bot) {
+			l.rows = slices.DeleteFunc(l.rows, func(row *trigger.Effect) bool { return row.Bulk })
+		}
+		switch {
+		case isPaced(l.lane.Name):
+			l.rows = nil
+		case bot == nil || bot.MaxRunning() == 0:
+		case !rows.InsertsWithSlots(w.Outbox) || slices.ContainsFunc(l.rows, hasRival):
+			l.rows = nil
+		default:
+			reads.Go(func() {
+				l.slots = rows.SpareSlots(ctx, w.Outbox, w.Clock, bot)
+				rows.SortForSlots(l.rows)
+				l.rows = l.rows[:min(len(l.rows), len(l.slots))]
+			})
+		}
+	}
+}
+
+// withdrawSlots makes the caller's rows that have a slot pending again, for the next insert after a failed one.
+// Another claim may have taken their slots. begin still executes those that the first insert has stored.
+func (p *preclaim) withdrawSlots() {
+	for _, l := range p.lanes {
+		for i := range l.pending {
+			claimed := *l.rows[i]
+			*l.rows[i] = l.pending[i]
+			l.rows[i] = &claimed
+		}
+	}
 }
 
 // preclaimable returns the rows that may be inserted as claimed, by lane. It returns none

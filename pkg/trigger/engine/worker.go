@@ -21,7 +21,7 @@ import (
 // retryAfterMax bounds the wait that a bot may ask for.
 const retryAfterMax = 24 * time.Hour
 
-// EffectWorker executes rows. Each round it reads the due lanes, and for each one:
+// EffectWorker executes rows. Each round it reads the due lanes, and visits them concurrently. A visit:
 //
 //  1. claims some of its rows, with a lease and a new claim id;
 //  2. has the Evaluator check and execute each row;
@@ -60,7 +60,6 @@ type EffectWorker struct {
 
 	service  startstop.Service
 	wake     loop.Nudge
-	noneDue  atomic.Bool // the latest round found no due lane, so a free slot needs no round
 	inflight sync.WaitGroup
 	cleanups atomic.Int64              // in flight
 	running  atomic.Pointer[workerRun] // nil before the first start
@@ -76,13 +75,9 @@ type EffectWorker struct {
 	passed    cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
-	rounds   int               // rounds so far
-	servedIn map[rows.Lane]int // the latest round that served a lane, of busy lanes
-
-	epoch       int64                   // the primary's epoch whose clock was measured
-	reclaimFrom time.Time               // nothing is reclaimed before (W11, clocks)
-	searchAfter map[rows.Lane]time.Time // when to look for expired leases in a lane again
-	takeover    *takeover
+	epoch       int64     // the primary's epoch whose clock was measured
+	reclaimFrom time.Time // nothing is reclaimed before (W11, clocks)
+	takeover    *admission.Takeover
 }
 
 // workerRun is one run of a worker, from Start to Stop. The tail of the same process uses
@@ -91,6 +86,7 @@ type workerRun struct {
 	loop     context.Context // ends when Stop is called
 	attempts context.Context // ends after the grace period
 	pool     *admission.Pool // for callers that don't enter the run: a restart replaces the worker's pool
+	visits   *admission.Visits
 	epoch    atomic.Int64
 	pauses   atomic.Pointer[rows.Pauses]
 
@@ -112,6 +108,12 @@ func (r *workerRun) enter() bool {
 }
 
 func (r *workerRun) leave() { r.preclaims.Done() }
+
+// mayClaim reports whether a recent reading of the pauses allows claims in a lane.
+func (r *workerRun) mayClaim(lane rows.Lane, now time.Time) bool {
+	pauses := r.pauses.Load()
+	return pauses != nil && !pauses.Stale(now) && !pauses.Covers(lane, now)
+}
 
 // close refuses new preclaims and waits for those in flight.
 func (r *workerRun) close() {
@@ -143,7 +145,12 @@ func (w *EffectWorker) Stats() WorkerStats {
 }
 
 // Wake makes the worker look for due lanes immediately.
-func (w *EffectWorker) Wake() { w.wake.Nudge() }
+func (w *EffectWorker) Wake() {
+	if run := w.running.Load(); run != nil {
+		run.visits.Marked()
+	}
+	w.wake.Nudge()
+}
 
 // Start starts the loop; it returns once it runs.
 func (w *EffectWorker) Start(ctx context.Context) error { return w.service.Start(ctx, w.run) }
@@ -160,13 +167,12 @@ func (w *EffectWorker) run(ctx context.Context) {
 	w.pool.Store, _ = w.Outbox.(batch.Timed)
 	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
 	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
-	w.servedIn, w.searchAfter = make(map[rows.Lane]int), make(map[rows.Lane]time.Time)
 	w.epoch = -1
 	w.reclaimFrom = time.Time{}
-	w.takeover = &takeover{}
+	w.takeover = admission.NewTakeover()
 	attempts, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool}
+	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool, visits: admission.NewVisits(w.pool, w.wake.Nudge)}
 	w.running.Store(run)
 	pace := newPollPace(w.Poll)
 	var settled int64
@@ -179,21 +185,23 @@ func (w *EffectWorker) run(ctx context.Context) {
 			w.wake.Wait(ctx, pace.next())
 			continue
 		}
-		more, err := w.round(run)
-		if err != nil && ctx.Err() == nil {
-			w.Logger.Warn().Err(err).Msg("worker: a round failed; will retry")
-		}
-		if !w.noneDue.Load() {
+		anyDue, err := w.round(run)
+		w.warnOfRound(run, err)
+		if anyDue {
 			pace.worked()
 		}
-		if !more {
-			w.wake.Wait(ctx, pace.next())
-		}
+		w.wake.Wait(ctx, pace.next())
 	}
 	timer := time.AfterFunc(cmp.Or(w.Grace, GraceDefault), cancel)
 	defer timer.Stop()
 	run.close()
 	w.inflight.Wait()
+}
+
+func (w *EffectWorker) warnOfRound(run *workerRun, err error) {
+	if err != nil && run.loop.Err() == nil {
+		w.Logger.Warn().Err(err).Msg("worker: a round failed; will retry")
+	}
 }
 
 func (w *EffectWorker) retries() (base, limit time.Duration) {
@@ -203,8 +211,8 @@ func (w *EffectWorker) retries() (base, limit time.Duration) {
 // release releases slots and room in the queue, and makes the loop look for rows that can use the slots.
 func (w *EffectWorker) release(r admission.Reservation) {
 	w.pool.Release(r)
-	if r.Slots > 0 && !w.noneDue.Load() {
-		w.wake.Nudge()
+	if r.Slots > 0 {
+		w.running.Load().visits.SlotFreed()
 	}
 }
 
@@ -212,49 +220,6 @@ func (w *EffectWorker) notifyParked() {
 	if w.Parked != nil {
 		w.Parked()
 	}
-}
-
-// takeoversMax is the most reclaimed rows in flight.
-const takeoversMax = 8
-
-// takeover limits how many reclaimed rows are in flight (W4, lost leases). Such a row may
-// have killed its last worker. If it kills this one too, each row in flight loses an
-// attempt. So the first reclaimed row is executed alone. Each row whose attempt ends, or
-// waits for its bot, allows one more row in flight: two, three, up to takeoversMax. While
-// a row is in flight that has lost several leases, no other one begins.
-type takeover struct {
-	mu                 sync.Mutex
-	inFlight, survived int
-	suspect            bool      // a row in flight has lost several leases
-	last               time.Time // when the latest row began
-}
-
-func (t *takeover) mayBegin() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return !t.suspect && t.inFlight <= t.survived
-}
-
-// begin counts a row that is about to be executed. Call waits when it waits for its bot,
-// and ends when its attempt has ended.
-func (t *takeover) begin(row *trigger.Effect) (waits, ends func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if now := time.Now(); t.inFlight == 0 && now.Sub(t.last) > time.Minute {
-		t.survived = 0 // these rows come from another crash
-	}
-	suspect := row.Lost > 1
-	t.inFlight, t.suspect, t.last = t.inFlight+1, suspect, time.Now()
-	ends = sync.OnceFunc(func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		t.inFlight, t.survived = t.inFlight-1, min(t.survived+1, takeoversMax-1)
-		t.suspect = t.suspect && !suspect
-	})
-	if suspect {
-		return func() {}, ends
-	}
-	return ends, ends
 }
 
 // Observer records the distribution of a measurement, like a Prometheus histogram. It is
@@ -346,7 +311,7 @@ func untouched(e *trigger.Effect) bool {
 func (w *EffectWorker) waker() rows.Waker {
 	return rows.Waker{
 		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger,
-		WakeWorker: w.Wake, Retry: workerPort{w}.Retry,
+		WakeWorker: w.Wake, Retry: workerPort{w}.Retry, Continue: w.continueLine,
 	}
 }
 
@@ -362,6 +327,10 @@ func (p workerPort) Running() context.Context {
 
 func (p workerPort) RecordRun(lane rows.Lane, report trigger.Report) bool {
 	return p.w.recordRun(lane, report)
+}
+
+func (p workerPort) ContinueLine(ctx context.Context, left *trigger.Effect) bool {
+	return p.w.continueLine(ctx, left)
 }
 
 func (p workerPort) Retry(try func(context.Context) error) {

@@ -10,6 +10,7 @@
 //     begins nothing.
 //   - A circuit breaker stops a lane whose bot keeps failing.
 //   - Rows of fast lanes are claimed before a slot is free, and wait in a queue.
+//   - Up to 32 lanes are visited concurrently, but rows with expired leases are reclaimed one at a time.
 package admission
 
 import (
@@ -105,8 +106,8 @@ func (p *Pool) Free() (n, busyLanes int) {
 	return p.size - p.busy, len(p.lanes)
 }
 
-// IdleTenants returns 1 for each of the lanes' tenants that has nothing in flight.
-func (p *Pool) IdleTenants(lanes []trigger.Lane) map[string]int {
+// idleTenants returns 1 for each of the lanes' tenants that has nothing in flight.
+func (p *Pool) idleTenants(lanes []trigger.Lane) map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	idle := make(map[string]int)
@@ -173,6 +174,18 @@ func (p *Pool) Take(lane rows.Lane) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.takeLocked(lane, 1)
+}
+
+// TakeSpare takes a slot for a row that is claimed without a visit, if due rows don't need it.
+func (p *Pool) TakeSpare(lane rows.Lane) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	olderRows := p.paceLocked(lane).backlog || len(p.claims[lane]) > 0
+	if room, _ := p.roomLocked(lane, time.Now()); room == 0 || olderRows {
+		return false
+	}
+	p.takeLocked(lane, 1)
+	return true
 }
 
 func (p *Pool) takeLocked(lane rows.Lane, n int) {

@@ -115,11 +115,24 @@ func (r Reservation) Size() int { return r.Slots + r.Queued }
 // Reserve reserves up to n slots for due rows of a lane. If it gets one and queue is set, it also
 // reserves the lane's share of the queue.
 func (p *Pool) Reserve(lane rows.Lane, n int, queue bool) Reservation {
+	return p.extend(Reservation{Lane: lane}, n, queue)
+}
+
+// extend is Reserve for a lane that holds some of the n slots already. If its breaker has opened since, it releases them.
+func (p *Pool) extend(r Reservation, n int, queue bool) Reservation {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	room, _ := p.roomForDueLocked(lane, time.Now())
-	r := Reservation{Lane: lane, Slots: min(n, room)}
-	p.takeLocked(lane, r.Slots)
+	lane := r.Lane
+	now := time.Now()
+	room, _ := p.roomForDueLocked(lane, now)
+	if b := p.breakers[lane]; b != nil && now.Before(b.heldUntil) {
+		p.releaseLocked(r)
+		p.freed.Broadcast()
+		return Reservation{Lane: lane}
+	}
+	added := min(n-r.Slots, room)
+	p.takeLocked(lane, added)
+	r.Slots += added
 	if queue && r.Slots > 0 {
 		r.Queued, _ = p.enqueueLocked(lane, laneQueueMax)
 	}

@@ -5,6 +5,7 @@ package rows
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -98,6 +99,18 @@ func (s *Signals) Send(lane Lane) {
 		close(ch)
 		delete(s.lanes, lane)
 	}
+}
+
+// leasesRead bounds the read of MayHaveExpired.
+const leasesRead = 100
+
+// MayHaveExpired reports whether a lane may have a row whose lease has expired.
+func MayHaveExpired(ctx context.Context, outbox trigger.EffectOutbox, lane Lane, now time.Time) (bool, error) {
+	claimed, err := outbox.EffectList(ctx, trigger.EffectQuery{
+		TenantID: lane.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, LanePrefix: lane.Name, Limit: leasesRead,
+	}.Select(trigger.ViewClaim))
+	expired := func(row trigger.Effect) bool { return row.Lane == lane.Name && !row.NotBefore.After(now) }
+	return len(claimed) >= leasesRead || slices.ContainsFunc(claimed, expired), err
 }
 
 // freeAttempts is how often BotSlots tries to free a slot, whose row may change concurrently.

@@ -29,6 +29,8 @@ type Waker struct {
 	WakeWorker func()
 	// Retry, if set, repeats a failed wake-up in the background.
 	Retry func(try func(context.Context) error)
+	// Continue, if set, may claim the next row in the line that a row has left. It reports whether the line needs nothing more.
+	Continue func(ctx context.Context, left *trigger.Effect) bool
 }
 
 // Outranked wakes the rows that waited for the row's one-shot labels.
@@ -47,6 +49,9 @@ func (w Waker) Outranked(ctx context.Context, row *trigger.Effect) {
 func (w Waker) Next(ctx context.Context, rows ...trigger.Effect) {
 	i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.OrderKey != "" })
 	if i < 0 {
+		return
+	}
+	if len(rows) == 1 && w.Continue != nil && w.Continue(ctx, &rows[0]) {
 		return
 	}
 	if err := w.wake(ctx, func(ctx context.Context) (bool, error) {

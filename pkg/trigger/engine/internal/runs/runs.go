@@ -31,6 +31,8 @@ type Worker interface {
 	// RecordRun counts the start or the end of a run towards its bot's circuit breaker, and reports
 	// whether the bot's runs keep failing.
 	RecordRun(lane rows.Lane, report trigger.Report) (failing bool)
+	// ContinueLine is rows.Waker.Continue.
+	ContinueLine(ctx context.Context, left *trigger.Effect) bool
 	// Retry calls try in the background until it succeeds.
 	Retry(try func(context.Context) error)
 }
@@ -334,6 +336,7 @@ func (r *Runs) afterChange(ctx context.Context, was, is *trigger.Effect) {
 	wake := rows.Waker{Outbox: r.Outbox, Lanes: r.Lanes, Config: r.Config, Clock: r.Clock, Logger: &r.Logger, WakeWorker: r.Wake}
 	if r.worker != nil {
 		wake.Retry = r.worker.Retry
+		wake.Continue = r.worker.ContinueLine
 	}
 	if was.State.Live() {
 		wake.Outranked(ctx, is)

@@ -1,4 +1,4 @@
-package engine
+package admission
 
 import (
 	"testing"
@@ -15,17 +15,17 @@ import (
 func TestW4_AnotherCrashIsTakenOverSlowlyAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var takeover takeover
+		takeover := NewTakeover()
 		row := &trigger.Effect{Attempts: 2}
 		for range takeoversMax {
-			_, ends := takeover.begin(row)
+			_, ends := takeover.Begin(row)
 			ends()
 		}
-		_, ends := takeover.begin(row)
+		_, ends := takeover.Begin(row)
 		require.True(t, takeover.mayBegin())
 		ends()
 		time.Sleep(2 * time.Minute)
-		_, ends = takeover.begin(row)
+		_, ends = takeover.Begin(row)
 		require.False(t, takeover.mayBegin(), "the first one is tried alone")
 		ends()
 		require.True(t, takeover.mayBegin())

@@ -1,0 +1,105 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// continueLine claims and executes the next launch in the line that a row has left, on the terms of a preclaim.
+// That saves the launch's release, a mark and a visit. It returns false if the line still has to be advanced.
+func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) bool {
+	run := w.running.Load()
+	if run == nil || run.loop.Err() != nil || !run.enter() {
+		return false
+	}
+	defer run.leave()
+	lane := rows.LaneOf(left)
+	index, ok := w.Outbox.(trigger.QueueIndex)
+	if !ok || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease || !run.mayClaim(lane, w.Clock.Now()) {
+		return false
+	}
+	bot := w.bots.of(ctx, w.Evaluator, lane)
+	if bot == nil || bot.Kind == trigger.BotPull {
+		return false
+	}
+	next, err := rows.Successor(ctx, w.Outbox, index, left, w.Clock.Now())
+	if next == nil {
+		return err == nil
+	}
+	// A store that omits the optional fields of a line's rows returns no bot.
+	launchesBot := next.Lane == lane.Name && next.BotID == bot.ID && next.Job() == trigger.JobLaunch
+	paced := next.Bulk && pacesMessages(bot)
+	if !launchesBot || paced || next.Slot != "" {
+		return false
+	}
+	return w.claimSuccessor(ctx, run, next, bot)
+}
+
+// claimSuccessor reports whether it has claimed the row, which must be as it was read (W1, one worker at a time).
+func (w *EffectWorker) claimSuccessor(ctx context.Context, run *workerRun, next *trigger.Effect, bot *trigger.Bot) bool {
+	lane := rows.LaneOf(next)
+	claimedAt := time.Now()
+	p, known := w.claimParams(trigger.Lane{TenantID: lane.TenantID, Lane: lane.Name})
+	if bot.MaxRunning() > 0 {
+		spare := rows.SpareSlots(ctx, w.Outbox, w.Clock, bot)
+		if len(spare) == 0 {
+			return false
+		}
+		p.Slot = spare[0]
+	}
+	if !known || !w.pool.TakeSpare(lane) {
+		return false
+	}
+	abandon := func(err error) {
+		w.release(admission.Reservation{Lane: lane, Slots: 1})
+		if err != nil && !errors.Is(err, trigger.ErrSlotTaken) {
+			w.releaseClaim(run, lane, p.ClaimID, nil)
+		}
+	}
+	if n, err := w.Outbox.EffectUpdateMany(context.WithoutCancel(ctx), []trigger.Effect{*next}, p.ClaimWaiting()); err != nil || n == 0 {
+		abandon(err)
+		return false
+	}
+	w.inflight.Go(func() {
+		v := w.evaluator([]trigger.Effect{*next}, w.Wake)
+		row, err := v.readSuccessor(run.attempts, next)
+		if err != nil || row.ClaimID != p.ClaimID || row.State != trigger.StateClaimed {
+			abandon(err)
+			return
+		}
+		w.stats.claimed.Add(1)
+		w.measureClaim(1, claimedAt)
+		w.execute(run, attempt{lane: lane, row: *row, evaluator: v, claimedAt: claimedAt})
+	})
+	return true
+}
+
+// readSuccessor reads the whole row. Concurrently, it caches what the checks would read one after the other. They
+// repeat a read that has failed.
+func (v *Evaluator) readSuccessor(ctx context.Context, next *trigger.Effect) (*trigger.Effect, error) {
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	reads.Go(func() { _, _ = v.view.subs.Get(ctx, next.TenantID, next.SubscriptionID) })
+	reads.Go(func() { _, _ = v.view.bots.Get(ctx, next.TenantID, next.BotID) })
+	reads.Go(func() { _, _ = v.card(ctx, next) })
+	reads.Go(func() { _, _ = v.tenant(ctx, next.TenantID) })
+	if v.Tail != nil {
+		reads.Go(func() { v.view.head, _ = v.Tail.Heads.HeadGet(ctx, next.TenantID) })
+	}
+	return v.Outbox.EffectGet(context.WithoutCancel(ctx), next.TenantID, next.ID) // a stop has to hand it back
+}
+
+// head returns the tenant's head, as it was at some time after the claim.
+func (v *Evaluator) head(ctx context.Context, tenantID string) (*trigger.Head, error) {
+	if v.view != nil && v.view.head != nil {
+		return v.view.head, nil
+	}
+	return v.Tail.Heads.HeadGet(ctx, tenantID)
+}
