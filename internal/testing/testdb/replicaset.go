@@ -163,14 +163,30 @@ func (rs *ReplicaSet) Rollback() (elected time.Time) {
 // fail, and yet they take effect later, because only that member can win the next election.
 func (rs *ReplicaSet) LoseMajority() (elected time.Time) {
 	rs.tb.Helper()
+	others := rs.KillSecondaries()
+	time.Sleep(12 * time.Second) // longer than the driver waits for a primary, so that the next command fails too
+	require.NoError(rs.tb, others[0].Start(rs.tb.Context()))
+	return rs.recover(rs.Members)
+}
+
+// KillSecondaries kills all secondaries, and returns them once the primary has stepped down.
+func (rs *ReplicaSet) KillSecondaries() []*Server {
+	rs.tb.Helper()
 	old, others := rs.split()
 	for _, m := range others {
 		m.Kill()
 	}
 	rs.await("the primary to step down", func(ctx context.Context) error { return unless(old.role(ctx).Secondary) })
-	time.Sleep(12 * time.Second) // longer than the driver waits for a primary, so that the next command fails too
-	require.NoError(rs.tb, others[0].Start(rs.tb.Context()))
-	return rs.recover(rs.Members)
+	return others
+}
+
+// StopReplication keeps all members running, but lets no secondary receive writes until resume.
+func (rs *ReplicaSet) StopReplication() (resume func()) {
+	rs.tb.Helper()
+	_, others := rs.split()
+	rs.replicate(others, false)
+	time.Sleep(2 * time.Second) // a batch that was being fetched may still arrive
+	return func() { rs.replicate(others, true) }
 }
 
 func (rs *ReplicaSet) replicate(members []*Server, on bool) {
