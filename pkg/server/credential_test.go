@@ -2,12 +2,15 @@ package server
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -134,6 +137,29 @@ func TestCredential_InRequestBodies(t *testing.T) {
 		t.Parallel()
 		for _, place := range []string{`"after":"issues-2"`, `"before":"issues-99"`} {
 			require.Equal(t, http.StatusForbidden, call(t, "move", `{"column":"todo",`+place+`}`).Status, place)
+		}
+	})
+}
+
+func TestCredential_ConcurrentCallsMeetNoLimitOnTokens(t *testing.T) {
+	t.Parallel()
+	b := startTalk(t)
+	b.setMay(t, `["read"]`)
+	run := b.begin(t)
+	fresh := api.New(b.server.api.Params)
+	synctest.Test(t, func(t *testing.T) {
+		statuses := make(chan int, 500)
+		for range cap(statuses) {
+			go func() {
+				req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/tenants/acme/cards/issues-1", http.NoBody)
+				req.Header.Set("Authorization", "Bearer "+run.ReportURL)
+				w := httptest.NewRecorder()
+				fresh.ServeHTTP(w, req)
+				statuses <- w.Code
+			}()
+		}
+		for range cap(statuses) {
+			require.Equal(t, http.StatusOK, <-statuses)
 		}
 	})
 }

@@ -97,6 +97,7 @@ func TestWhyAndStopWithoutARunner(t *testing.T) {
 	entries = slices.DeleteFunc(entries, func(e trigger.AuditEntry) bool { return e.TokenName != writer })
 	require.Len(t, entries, 1)
 	require.Equal(t, "command-stop", entries[0].Operation)
+	require.Equal(t, "48h0m0s", entries[0].Retention.String())
 }
 
 func TestACommandIsNoAnswer(t *testing.T) {

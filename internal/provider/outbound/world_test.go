@@ -52,6 +52,7 @@ func newWorld(t *testing.T, webhooks bool, before ...func(*world)) *world {
 	t.Cleanup(transport.Close)
 	w.gate = &providertest.Gate{Next: transport}
 	timing := server.TimingDefault()
+	timing.AuditRetention = 48 * time.Hour
 	timing.Poll = 20 * time.Millisecond
 	timing.RetryBase = 20 * time.Millisecond
 	if !webhooks {

@@ -33,6 +33,24 @@ func TestOverview(t *testing.T) {
 	require.Contains(t, s.as(t, trigger.RoleAdmin).get(t, "/w/acme/overview").Body, "Replicas")
 }
 
+func TestAnAdminOnlyPause(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	admin := s.as(t, trigger.RoleAdmin)
+	editor := s.as(t, trigger.RoleEditor)
+	require.Contains(t, admin.get(t, "/w/acme/overview").Body, `name="admin_only"`)
+	require.NotContains(t, editor.get(t, "/w/acme/overview").Body, "admin_only")
+	require.NotContains(t, editor.post(t, "/w/acme/pause").Body, "admin_only")
+	require.Contains(t, admin.get(t, "/w/acme/overview").Body, "Make admin-only")
+	require.Contains(t, admin.post(t, "/w/acme/pause", "note", "unpaid", "admin_only", "on").Body, ">Resume<")
+
+	require.Contains(t, editor.post(t, "/w/acme/resume").Body, "only an admin can resume")
+	shown := editor.get(t, "/w/acme/overview").Body
+	require.Contains(t, shown, "Only an admin can resume them.")
+	require.NotContains(t, shown, ">Resume<")
+	require.NotContains(t, admin.post(t, "/w/acme/resume").Body, "unpaid")
+}
+
 func TestSettings(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
