@@ -200,6 +200,7 @@ linters:
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/rule
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/service/planned
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
