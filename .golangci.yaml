@@ -45,7 +45,7 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
         services:
-          files: ["**/internal/{maintenance,service,stream,wording}/**", "!$test"]
+          files: ["**/internal/{editplan,maintenance,service,stream,wording}/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
@@ -172,6 +172,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate
+            - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/service/message
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
@@ -208,6 +209,7 @@ linters:
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate
+            - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine
@@ -305,6 +307,7 @@ linters:
           allow:
             - $gostd
             - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/rule$
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/phrasebook

@@ -26,8 +26,8 @@ type ForgeInfo struct {
 	DefaultHost, HostEnv string
 	// Dir is the directory of a repository that has its pull request template.
 	Dir string
-	// SubPaths is set if a server's address can have a path, and Projects if a project can be the board.
-	SubPaths, Projects bool
+	// SubPaths is set if a server's address can have a path.
+	SubPaths bool
 	// OwnRoute is set if the forge is connected by the API's route with its name, and then sends a first webhook.
 	OwnRoute bool
 }

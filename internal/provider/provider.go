@@ -25,6 +25,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -59,6 +61,8 @@ type Tracker interface {
 
 // Info describes a provider.
 type Info struct {
+	// Capabilities is trackercap.Of(Name).
+	trackercap.Capabilities
 	// Name is the value of a hook's provider field.
 	Name string
 	// Title is that name as people write it. pkg/tracker, which can't ask a provider, derives the same.
@@ -75,17 +79,12 @@ type Info struct {
 	Pulls bool
 	// Trash is set if a deleted issue can be restored.
 	Trash bool
-	// OneAssignee is set if an issue can't have several.
-	OneAssignee bool
 	// DisplayNames is set if people may be known by their full names instead of logins.
 	DisplayNames bool
 	// Planning lists the planning fields that issues can have.
 	Planning []string
 	// SilentDue is set if changing a due date sends no webhook.
 	SilentDue bool
-	// StatusIsLabel is set if an issue is opened and closed independently of its status. A closed issue
-	// is then in the hook's closed column, and an open one without a status in its open column.
-	StatusIsLabel bool
 	// Outsiders says what people without access can do.
 	Outsiders OutsiderRights
 	// Forge is zero unless the provider is a Forge.
@@ -268,25 +267,18 @@ var ErrNoComments = errors.New("the issue accepts no comments")
 
 // The fields that a Write can name.
 const (
-	WriteStatus   = "status"
-	WriteState    = "state"
-	WriteLabel    = "label"
-	WriteAssignee = "assignee"
-	WriteLock     = "lock"
+	WriteStatus   = editplan.WriteStatus
+	WriteState    = editplan.WriteState
+	WriteLabel    = editplan.WriteLabel
+	WriteAssignee = editplan.WriteAssignee
+	WriteLock     = editplan.WriteLock
 )
 
 // StateNotPlanned is the state of an issue that is closed as not planned. Only GitHub records that, and not for a pull request.
-const StateNotPlanned = "not_planned"
+const StateNotPlanned = editplan.StateNotPlanned
 
 // Write is a change of a card that its issue lacks.
-type Write struct {
-	Field string
-	// Value is the id of the status ("" for none), "open", "closed" or StateNotPlanned, the name of the label, the
-	// assignee's login, or the lock's reason.
-	Value string
-	// Off says that the label, the assignee or the lock is removed.
-	Off bool
-}
+type Write = editplan.Write
 
 // Written is the result of a Write.
 type Written struct {

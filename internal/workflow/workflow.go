@@ -286,5 +286,5 @@ func (p *Plan) lacksProject() bool {
 		return false
 	}
 	known := providers.Of(&p.hook.HookSpec)
-	return known != nil && known.Info().Forge.Projects
+	return known != nil && known.Info().Projects
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/closing"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -79,7 +79,7 @@ func (o *outward) withdrawClosing(ctx context.Context, row *trigger.Effect) (wit
 	if err != nil {
 		return false, err
 	}
-	card, err := o.cardToClose(ctx, row, board.Column(e.After.ColumnID))
+	card, err := o.cardToClose(ctx, row, board)
 	if card == nil || !card.LastActive().After(e.At) {
 		return false, err
 	}
@@ -90,14 +90,14 @@ func (o *outward) withdrawClosing(ctx context.Context, row *trigger.Effect) (wit
 func locks(e *trigger.Event) bool { return e.ChangesLock() && e.After.Locked }
 
 // cardToClose reads the row's issue and returns its card, if the row has yet to close or lock the issue. Otherwise it
-// returns nil. to is the card's column after the row's event.
-func (o *outward) cardToClose(ctx context.Context, row *trigger.Effect, to *tracker.Column) (*tracker.Card, error) {
+// returns nil.
+func (o *outward) cardToClose(ctx context.Context, row *trigger.Effect, board *tracker.Board) (*tracker.Card, error) {
 	card, err := o.board.CardGet(ctx, row.TenantID, row.CardID)
 	if err != nil {
 		return nil, err
 	}
 	hooks, err := o.p.Store.Hooks().List(ctx, row.TenantID)
-	hook := endingHook(hooks, &row.Event, card, to)
+	hook := endingHook(hooks, &row.Event, card, board)
 	if hook == nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (o *outward) cardToClose(ctx context.Context, row *trigger.Effect, to *trac
 		return nil, retryable(err)
 	}
 	card, err = o.board.CardGet(ctx, row.TenantID, row.CardID)
-	if err != nil || endingHook(hooks, &row.Event, card, to) == nil {
+	if err != nil || endingHook(hooks, &row.Event, card, board) == nil {
 		return nil, err
 	}
 	return card, nil
@@ -113,9 +113,9 @@ func (o *outward) cardToClose(ctx context.Context, row *trigger.Effect, to *trac
 
 // endingHook returns the connection that has yet to write an action's close or lock, or nil. If an action has both, its
 // lock follows once the issue is closed: withdrawing it would reopen what a person may have closed.
-func endingHook(hooks []trigger.Hook, e *trigger.Event, card *tracker.Card, to *tracker.Column) *trigger.Hook {
+func endingHook(hooks []trigger.Hook, e *trigger.Event, card *tracker.Card, board *tracker.Board) *trigger.Hook {
 	if e.Moved() {
-		if hook := closing.ByMove(hooks, card, to, e.NamesPulls); hook != nil {
+		if hook := closing.ByMove(hooks, card, board, e.After.ColumnID, e.NamesPulls); hook != nil {
 			return hook
 		}
 	}
@@ -123,7 +123,7 @@ func endingHook(hooks []trigger.Hook, e *trigger.Event, card *tracker.Card, to *
 	if hook == nil || !locks(e) {
 		return nil
 	}
-	if e.Moved() && writestate.IsClosingColumn(hook, e.After.ColumnID) {
+	if e.Moved() && editplan.IsClosingColumn(hook, e.After.ColumnID) {
 		return nil
 	}
 	return hook

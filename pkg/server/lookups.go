@@ -3,8 +3,8 @@ package server
 import (
 	"context"
 	"errors"
-	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -18,19 +18,14 @@ var errNoTrackers = errors.New("this replica is not configured to call trackers"
 // readerOf returns the hook that can read a card's issue; nil if none has a token.
 func (o *outward) readerOf(ctx context.Context, card *tracker.Card) (*trigger.Hook, error) {
 	hooks, err := o.p.Store.Hooks().List(ctx, card.TenantID)
-	hooks = slices.DeleteFunc(hooks, func(h trigger.Hook) bool { return h.BoardID != card.BoardID || !h.Hosts(card.External) })
-	// If no hook lists the repository, it may have been renamed.
-	if own := slices.DeleteFunc(slices.Clone(hooks), func(h trigger.Hook) bool { return !h.Serves(card.External) }); len(own) > 0 {
-		hooks = own
-	}
-	at := slices.IndexFunc(hooks, func(h trigger.Hook) bool { return h.HasToken() })
+	hook := editplan.HookOf(hooks, card.Snapshot())
 	switch {
-	case err != nil || at < 0:
+	case err != nil || hook == nil || !hook.HasToken():
 		return nil, err
 	case o.access == nil:
 		return nil, errNoTrackers
 	}
-	return &hooks[at], nil
+	return hook, nil
 }
 
 // ReadRestOfEdit applies what the card lacks of its issue, unless that was read since the issue's latest edit has ended.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -54,8 +55,9 @@ func (c *NewCard) IssueTarget(hooks []Hook, boardID string) (hook *Hook, reposit
 	if len(hooks) == 0 {
 		return reject("issue", "needs a tracker, and the board "+tracker.NameOf(boardID)+" is connected to none: connect it, or remove this field for a local card")
 	}
-	if hooks = slices.DeleteFunc(hooks, func(h Hook) bool { return h.Provider == "jira" }); len(hooks) == 0 {
-		return reject("issue", "is not supported on Jira, to which triggerd writes nothing: let an HTTP bot call Jira's API")
+	title := hooks[0].Title()
+	if hooks = slices.DeleteFunc(hooks, func(h Hook) bool { return !trackercap.Of(h.Provider).Writable }); len(hooks) == 0 {
+		return reject("issue", "is not supported on "+title+", to which triggerd writes nothing: let an HTTP bot call "+title+"'s API")
 	}
 	first := hooks[0].Name()
 	if hooks = slices.DeleteFunc(hooks, func(h Hook) bool { return !h.HasToken() }); len(hooks) == 0 {
@@ -70,8 +72,8 @@ func (c *NewCard) IssueTarget(hooks []Hook, boardID string) (hook *Hook, reposit
 	}
 	for i := range hooks {
 		if name := hooks[i].repositoryNamed(repository); name != "" {
-			if hooks[i].Provider == "linear" && len(tracker.UniqueFold(c.Assignees)) > 1 {
-				return reject("assignees", "may name only one person, because an issue in Linear has one assignee")
+			if trackercap.Of(hooks[i].Provider).OneAssignee && len(tracker.UniqueFold(c.Assignees)) > 1 {
+				return reject("assignees", "may name only one person, because an issue in "+hooks[i].Title()+" has one assignee")
 			}
 			return &hooks[i], name, nil
 		}

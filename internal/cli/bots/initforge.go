@@ -28,7 +28,7 @@ func ForgeVars() kong.Vars {
 	for _, f := range providers.Forges() {
 		info := f.Info()
 		all = append(all, info.Name)
-		if info.Forge.Projects {
+		if info.Projects {
 			withProjects = append(withProjects, info.Title)
 		}
 		if info.StatusIsLabel {
@@ -72,7 +72,7 @@ func (c *InitCmd) findRepository(ctx context.Context, std output.Streams, top st
 	if err := r.checkSubPath(r.forge.Server()); err != nil {
 		return nil, err
 	}
-	if r.project != "" && !r.forge.Info().Forge.Projects {
+	if r.project != "" && !r.forge.Info().Projects {
 		return nil, fmt.Errorf("only a repository on %s can use a project, and %s is on %s", ForgeVars()["project_forges"], remote.Repository, r.forge.Info().Title)
 	}
 	r.forge.Token().Find(ctx)

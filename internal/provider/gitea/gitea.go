@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,8 +34,8 @@ var _ provider.Tracker = Gitea
 // Info implements provider.Provider.
 func (p Provider) Info() provider.Info {
 	info := provider.Info{
-		Name: string(p), Title: "Gitea", TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
-		Pulls: true, StatusIsLabel: true, SilentDue: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
+		Name: string(p), Title: "Gitea", Capabilities: trackercap.Of(string(p)), TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
+		Pulls: true, SilentDue: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
 		Planning: []string{provider.Milestone},
 		Forge:    provider.ForgeInfo{Probe: probe, Dir: "." + string(p) + "/", SubPaths: true},
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -51,11 +52,11 @@ type Provider struct{}
 // Info describes GitHub.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: Name, Title: "GitHub", TokenEnvs: slices.Concat(TokenEnvs, EnterpriseTokenEnvs), Pulls: true,
+		Name: Name, Title: "GitHub", Capabilities: trackercap.Of(Name), TokenEnvs: slices.Concat(TokenEnvs, EnterpriseTokenEnvs), Pulls: true,
 		Planning: []string{provider.Milestone, provider.Type, provider.Priority},
 		Forge: provider.ForgeInfo{
 			Hosted: isHosted, Probe: probe, DefaultHost: address.Host(address.DotCom), HostEnv: HostEnv,
-			Dir: ".github/", Projects: true, OwnRoute: true,
+			Dir: ".github/", OwnRoute: true,
 		},
 	}
 }

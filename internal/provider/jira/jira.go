@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -44,7 +45,7 @@ var _ provider.Translator = Provider{}
 // Info implements provider.Provider.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: "jira", Title: "Jira", Accepted: http.StatusOK, Keys: true, OneAssignee: true, DisplayNames: true,
+		Name: "jira", Title: "Jira", Capabilities: trackercap.Of("jira"), Accepted: http.StatusOK, Keys: true, DisplayNames: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
 		Planning:  []string{provider.Type, provider.Priority},
 	}

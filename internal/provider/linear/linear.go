@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -28,8 +29,8 @@ var _ provider.Tracker = Provider{}
 // Info implements provider.Provider. Linear counts every status but 200 as a failure.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: "linear", Title: "Linear", TokenEnvs: []string{"LINEAR_TOKEN"},
-		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true, OneAssignee: true,
+		Name: "linear", Title: "Linear", Capabilities: trackercap.Of("linear"), TokenEnvs: []string{"LINEAR_TOKEN"},
+		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
 		Planning:  []string{provider.Milestone, provider.Priority},
 	}

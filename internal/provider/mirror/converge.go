@@ -23,7 +23,7 @@ func (m *Mapping) confirm(card *tracker.Card, w provider.Write) {
 	}
 	if !isList(w.Field) {
 		confirmed.Move = tracker.ConfirmedMove{}
-		if card.BoardID == m.BoardID && len(m.unsentMove(card)) == 0 {
+		if card.BoardID == m.BoardID && len(m.Plan().UnsentMove(card)) == 0 {
 			confirmed.Move = m.mirroredMove(card)
 		}
 		return

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -12,13 +13,13 @@ import (
 // These are the keys of an issue's fields. Each label and each assignee is a field of
 // its own, with the tracker's id after the slash, and so is the status on each project.
 const (
-	fieldState    = "state"
+	fieldState    = editplan.FactState
 	fieldTitle    = "title"
 	fieldBody     = "body"
 	fieldDue      = "due"
 	fieldLabel    = "label/"
 	fieldAssignee = "assignee/"
-	fieldStatus   = "status/"
+	fieldStatus   = editplan.FactStatus
 )
 
 func isLabel(key string) bool  { return strings.HasPrefix(key, fieldLabel) }
@@ -35,8 +36,8 @@ func differs(key, a, b string) bool {
 }
 
 const (
-	stateOpen   = "open"
-	stateClosed = "closed"
+	stateOpen   = editplan.StateOpen
+	stateClosed = editplan.StateClosed
 )
 
 // change is how an action changed a field. Values have the form of snapshotFields.

@@ -3,6 +3,7 @@ package mirror
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -10,7 +11,7 @@ import (
 
 // The mirror has a lock without its reason, which Gitea's snapshots lack.
 const (
-	fieldLock   = "lock"
+	fieldLock   = editplan.FactLock
 	valueLocked = "locked"
 )
 

@@ -2,10 +2,10 @@ package mirror
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -42,68 +42,40 @@ type Mapping struct {
 
 // NewMapping returns the mapping of a hook. follow may be nil.
 func NewMapping(hook *trigger.Hook, info provider.Info, follow *trigger.HookFollow) Mapping {
-	m := Mapping{
+	return Mapping{
 		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned,
-		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
+		Project: editplan.ProjectOf(hook, follow), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
 		ClosesPulls: hook.Writes.ClosePullRequests == trigger.On,
 	}
-	knowsProject := hook.Project != "" && m.Project.Project == hook.Project && m.Project.ProjectID != ""
-	if info.Forge.Projects && !knowsProject { // only a project has statuses there
-		m.Project = nil
-	}
-	return m
 }
 
-// column returns the column of an issue: that of its status, if it has one, or of its state. If either says that the
-// issue is not planned, that counts: a project's workflow calls every closed issue done.
-func (m *Mapping) column(status, state string) string {
-	if state == stateNotPlanned || m.isNotPlanned(m.statusColumn(status)) {
-		return m.NotPlannedColumn
+// Plan returns the part of the mapping that relates columns to states and statuses. Mapping can't embed that part,
+// because its fields are released as those of github.Mapping.
+func (m *Mapping) Plan() *editplan.Mapping {
+	return &editplan.Mapping{
+		BoardID: m.BoardID, OpenColumn: m.OpenColumn, ClosedColumn: m.ClosedColumn, NotPlannedColumn: m.NotPlannedColumn,
+		ClosesPulls: m.ClosesPulls, Terminals: m.Terminals, ClosingColumn: m.ClosingColumn, Project: m.Project, StatusIsLabel: m.StatusIsLabel,
 	}
-	if c := m.statusColumn(status); c != "" && (!m.StatusIsLabel || state != stateClosed) {
-		return c
-	}
-	if state == stateClosed {
-		return m.ClosedColumn
-	}
-	return m.OpenColumn
 }
 
-// statusColumn returns the column of a status of the project, or "".
-func (m *Mapping) statusColumn(id string) string {
-	if m.Project != nil && id != "" {
-		for _, s := range m.Project.Statuses {
-			if s.ID == id {
-				return s.Column
-			}
-		}
-	}
-	return ""
-}
+func (m *Mapping) column(status, state string) string { return m.Plan().Column(status, state) }
+func (m *Mapping) statusColumn(id string) string      { return m.Plan().StatusColumn(id) }
+func (m *Mapping) statusKey() string                  { return m.Plan().StatusKey() }
+func (m *Mapping) stateOf(card *tracker.Card) string  { return m.Plan().StateOf(card) }
+func (m *Mapping) isNotPlanned(columnID string) bool  { return m.Plan().IsNotPlanned(columnID) }
 
 // lacksColumn reports whether id names a status for which no column stands.
 func (m *Mapping) lacksColumn(id string) bool { return id != "" && m.statusColumn(id) == "" }
 
 // LacksStatusFor reports whether a card is in a column for which neither a known status nor an issue's state stands.
 func (m *Mapping) LacksStatusFor(card *tracker.Card) bool {
-	if !m.follows(card) || card.ColumnID == m.OpenColumn || card.ColumnID == m.ClosedColumn {
-		return false
-	}
-	return !slices.ContainsFunc(m.Project.Statuses, func(s trigger.HookStatus) bool { return s.Column == card.ColumnID })
+	return m.follows(card) && m.Plan().LacksStatusFor(card.ColumnID)
 }
 
 // follows reports whether the card's column follows the hook's project. Another board has other
 // columns, and may follow another project.
 func (m *Mapping) follows(card *tracker.Card) bool {
 	return m.Project != nil && card.BoardID == m.BoardID
-}
-
-// statusKey returns the key of the issue's status on the hook's project.
-func (m *Mapping) statusKey() string {
-	if m.Project == nil {
-		return fieldStatus
-	}
-	return fieldStatus + m.Project.ProjectID
 }
 
 // StatusFact returns what a card's mirror has about its status, and whether the card follows that.

@@ -1,20 +1,14 @@
 package mirror
 
 import (
-	"cmp"
-	"slices"
-
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // With a NotPlannedColumn, an issue on GitHub has a third state. It is stored as the state "closed" and a separate
 // fact, because older versions take any other state for "open". On Gitea, the column's status label tells instead.
-const (
-	stateNotPlanned = provider.StateNotPlanned
-	fieldReason     = "state_reason"
-)
+const stateNotPlanned = provider.StateNotPlanned
 
 // closedState returns the state of a closed issue.
 func (m *Mapping) closedState(card *tracker.Card, d *Change) string {
@@ -28,27 +22,7 @@ func (m *Mapping) closedState(card *tracker.Card, d *Change) string {
 	return stateClosed
 }
 
-// stateOf returns the state that the card's mirror has; "" if the issue is open.
-func (m *Mapping) stateOf(card *tracker.Card) string {
-	facts := card.Upstream.Facts
-	if facts[fieldState].Value == stateClosed && m.NotPlannedColumn != "" {
-		return cmp.Or(facts[fieldReason].Value, stateClosed)
-	}
-	return facts[fieldState].Value
-}
-
-// storeFact stores a fact, and a state as stateOf reads it.
-func storeFact(up *tracker.Upstream, key string, f tracker.Fact) {
-	switch {
-	case key != fieldState:
-	case f.Value == stateNotPlanned:
-		up.Facts[fieldReason] = tracker.Fact{Value: stateNotPlanned, At: f.At}
-		f.Value = stateClosed
-	default:
-		delete(up.Facts, fieldReason)
-	}
-	up.Facts[key] = f
-}
+func storeFact(up *tracker.Upstream, key string, f tracker.Fact) { editplan.StoreFact(up, key, f) }
 
 // sentOf returns a write as a card notes it.
 func sentOf(w provider.Write) tracker.Sent {
@@ -59,10 +33,6 @@ func sentOf(w provider.Write) tracker.Sent {
 		return tracker.Sent{Field: w.Field, Off: w.Off}
 	}
 	return tracker.Sent{Field: w.Field, Value: w.Value, Off: w.Off}
-}
-
-func (m *Mapping) isNotPlanned(column string) bool {
-	return column != "" && column == m.NotPlannedColumn
 }
 
 // columnAfterState returns the column of a card whose issue has changed its state.
@@ -104,24 +74,4 @@ func (g *merge) columnAfterStatus(c *tracker.Card, status string) string {
 		return c.ColumnID // people change the label before they reopen an issue, which completes nothing
 	}
 	return column
-}
-
-// unsentNotPlanned is unsentMove for a card in the NotPlannedColumn. The write that tells the reason comes first,
-// so that the issue never looks completed.
-func (m *Mapping) unsentNotPlanned(card *tracker.Card, status, state string) []provider.Write {
-	statuses := cmp.Or(m.Project, &trigger.HookFollow{}).Statuses
-	own := slices.IndexFunc(statuses, func(s trigger.HookStatus) bool { return s.Column == card.ColumnID })
-	keepsState := KeepsState(*m, card)
-	hasReason := tracker.IsGitHub(card.External.Provider) && !keepsState
-	switch {
-	case keepsState && m.StatusIsLabel && state != stateNotPlanned: // the label would claim a closing
-		return nil
-	case hasReason && state != stateNotPlanned:
-		return []provider.Write{{Field: provider.WriteState, Value: stateNotPlanned}}
-	case own >= 0 && statuses[own].ID != status:
-		return []provider.Write{{Field: provider.WriteStatus, Value: statuses[own].ID}}
-	case m.StatusIsLabel && state == stateOpen:
-		return []provider.Write{{Field: provider.WriteState, Value: stateClosed}}
-	}
-	return nil
 }

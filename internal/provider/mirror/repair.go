@@ -29,7 +29,7 @@ func Repair(m Mapping, snapshot *Change, polledUntil time.Time) tracker.Changer 
 		if card == nil {
 			card = was.Clone()
 		}
-		if len(m.unsentMove(was)) > 0 {
+		if len(m.Plan().UnsentMove(was)) > 0 {
 			card.ColumnID = was.ColumnID
 			card.Upstream.Confirmed.Move = was.Upstream.Confirmed.Move
 		}

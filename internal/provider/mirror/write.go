@@ -11,7 +11,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 var (
@@ -43,7 +42,7 @@ func Unsent(m Mapping, card *tracker.Card) (out []provider.Write) {
 	if card == nil || card.External == nil {
 		return nil
 	}
-	out = append(out, m.unsentMove(card)...)
+	out = append(out, m.Plan().UnsentMove(card)...)
 	out = append(out, unsentList(card, provider.WriteLabel, card.Labels)...)
 	for i := range card.Upstream.Sent {
 		s := &card.Upstream.Sent[i]
@@ -123,87 +122,6 @@ func unsentList(card *tracker.Card, field string, values []string) (out []provid
 // sameField reports whether both writes change the same label or assignee, or both the column.
 func sameField(w provider.Write, s *tracker.Sent) bool {
 	return w.Field == s.Field && (!isList(w.Field) || tracker.Fold(w.Value) == tracker.Fold(s.Value))
-}
-
-// unsentMove returns how to bring the issue into the card's column: by the status that stands for
-// the column, or else by its state. A closed issue loses the label of any other column. It stays closed, and
-// keeps its reason, while its card is in a terminal column.
-func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
-	status, state := card.Upstream.Facts[m.statusKey()].Value, cmp.Or(m.stateOf(card), stateOpen)
-	closed := state == stateClosed && card.ColumnID == m.ClosedColumn
-	labelOutdated := m.StatusIsLabel && status != "" && m.statusColumn(status) != m.ClosedColumn
-	archived := state != stateOpen && card.ColumnID != m.ClosedColumn && slices.Contains(m.Terminals, card.ColumnID)
-	want := stateOpen
-	if card.ColumnID == m.ClosedColumn {
-		want = stateClosed
-	}
-	setState := []provider.Write{{Field: provider.WriteState, Value: want}}
-	switch {
-	case card.BoardID != m.BoardID:
-		return nil
-	case state == stateOpen && m.hidesClosing(card.ColumnID):
-		closing := *card
-		closing.ColumnID = m.ClosingColumn
-		return m.unsentMove(&closing)
-	case m.isNotPlanned(card.ColumnID):
-		return m.unsentNotPlanned(card, status, state)
-	case m.writesPullState(card) && want != state && !archived: // no status closes or reopens a pull request
-		return setState
-	case closed && labelOutdated:
-		return []provider.Write{{Field: provider.WriteStatus}}
-	case card.ColumnID == m.column(status, state):
-		return nil
-	case archived && (m.StatusIsLabel || m.statusColumn(status) == card.ColumnID): // a status label tells the reason
-		return nil
-	case archived && m.statusReopens(card.ColumnID):
-		return nil
-	case archived:
-		return m.statusFor(card.ColumnID)
-	}
-	if state == stateNotPlanned || (m.StatusIsLabel && want != state) {
-		return setState
-	}
-	if setStatus := m.statusFor(card.ColumnID); setStatus != nil {
-		return setStatus
-	}
-	switch {
-	case m.StatusIsLabel && card.ColumnID == m.OpenColumn:
-		return []provider.Write{{Field: provider.WriteStatus}}
-	case want == state || m.statusColumn(status) != "":
-		return nil
-	}
-	return setState
-}
-
-// hidesClosing reports whether a card has moved on from ClosingColumn to a terminal column that closes no issue.
-func (m *Mapping) hidesClosing(columnID string) bool {
-	if m.ClosingColumn == "" || m.Closes(columnID) {
-		return false
-	}
-	statusCloses := !m.StatusIsLabel && m.statusFor(columnID) != nil && !m.statusReopens(columnID)
-	return slices.Contains(m.Terminals, columnID) && !statusCloses
-}
-
-// statusReopens reports whether writing the status of a column would reopen a closed issue.
-func (m *Mapping) statusReopens(columnID string) bool {
-	return m.Project != nil && slices.ContainsFunc(m.Project.Statuses, func(s trigger.HookStatus) bool { return s.Column == columnID && s.Reopens })
-}
-
-// Closes reports whether a column is that of completed or not planned issues.
-func (m *Mapping) Closes(columnID string) bool {
-	return columnID == m.ClosedColumn || m.isNotPlanned(columnID)
-}
-
-// statusFor returns the write of the status that stands for a column; nil if there is none.
-func (m *Mapping) statusFor(columnID string) []provider.Write {
-	if m.Project != nil {
-		for _, s := range m.Project.Statuses {
-			if s.Column == columnID {
-				return []provider.Write{{Field: provider.WriteStatus, Value: s.ID}}
-			}
-		}
-	}
-	return nil
 }
 
 // Sending returns the tracker.Changer that notes a write on the card, before the request. It fails
@@ -373,7 +291,7 @@ func writeOf(key, from, to string) provider.Write {
 func (m *Mapping) isWritingStatus(card *tracker.Card, now time.Time) bool {
 	return slices.ContainsFunc(card.Upstream.Sent, func(s tracker.Sent) bool {
 		if s.Waits {
-			return s.Field == provider.WriteStatus && now.Before(s.At.Add(window.WriteWait)) && len(m.unsentMove(card)) > 0
+			return s.Field == provider.WriteStatus && now.Before(s.At.Add(window.WriteWait)) && len(m.Plan().UnsentMove(card)) > 0
 		}
 		return s.Field == provider.WriteStatus && s.Until.IsZero() && now.Before(s.At.Add(window.Request))
 	})

@@ -5,19 +5,19 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // withBoardOnly corrects the outcome of a row that has left a part of its change on the board.
 func (a *Attempt) withBoardOnly(outcome trigger.Outcome) trigger.Outcome {
-	change := writestate.ChangeOf(&a.Row.Event.BoardEvent)
-	moveLeft := a.columnNotShown && slices.Contains(change.Parts, writestate.Move)
+	change := editplan.ChangeOf(&a.Row.Event.BoardEvent)
+	moveLeft := a.columnNotShown && slices.Contains(change.Parts, editplan.Move)
 	commentWithdrawn := a.Row.Event.CommentID != "" && a.Row.Event.Comment == nil // by an undo
 	somethingLeft := moveLeft || a.lockNotShown || commentWithdrawn
-	if !somethingLeft && !writestate.Disables(a.Hook, &change) {
+	if !somethingLeft && !editplan.Disables(a.Hook, &change) {
 		return outcome
 	}
 	switch outcome {
@@ -44,7 +44,7 @@ func (a *Attempt) createStatus(ctx context.Context) error {
 		return err
 	}
 	column := board.Column(a.Card.ColumnID)
-	if column == nil || !writestate.CanHaveLabel(a.Hook, column.Title()) {
+	if column == nil || !editplan.CanHaveLabel(a.Hook, column.Title()) {
 		return nil
 	}
 	return creator.CreateStatus(ctx, a.Issue.Repo, column.Title())

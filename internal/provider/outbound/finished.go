@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -22,11 +22,11 @@ func (a *Attempt) completeMapping(ctx context.Context, m *mirror.Mapping, card *
 // mayChangePull reports whether the row may close or reopen its pull request. A row writes the column that the card
 // has by now, so it must not lend its right to a later move in the other direction.
 func (a *Attempt) mayChangePull(m *mirror.Mapping, card *tracker.Card) bool {
-	change := writestate.ChangeOf(&a.Row.Event.BoardEvent)
+	change := editplan.ChangeOf(&a.Row.Event.BoardEvent)
 	if change.Pull == nil || change.Pull.WhyStateStays(a.Hook) != "" {
 		return false
 	}
-	finished := func(columnID string) bool { return m.Closes(columnID) || slices.Contains(m.Terminals, columnID) }
+	finished := func(columnID string) bool { return m.Plan().Closes(columnID) || slices.Contains(m.Terminals, columnID) }
 	return finished(change.To) == finished(card.ColumnID)
 }
 
@@ -36,12 +36,12 @@ func (a *Attempt) readTerminals(ctx context.Context, m *mirror.Mapping, card *tr
 	if card == nil || m.Terminals != nil {
 		return nil
 	}
-	if card.BoardID != m.BoardID || m.Closes(card.ColumnID) {
+	if card.BoardID != m.BoardID || m.Plan().Closes(card.ColumnID) {
 		return nil
 	}
 	if mirror.IsOpen(card) {
 		e := &a.Row.Event
-		if !e.Moved() || e.Actor.Via != "" || !m.Closes(e.After.ColumnID) {
+		if !e.Moved() || e.Actor.Via != "" || !m.Plan().Closes(e.After.ColumnID) {
 			return nil
 		}
 		m.ClosingColumn = e.After.ColumnID
@@ -53,10 +53,6 @@ func (a *Attempt) readTerminals(ctx context.Context, m *mirror.Mapping, card *tr
 	if err != nil {
 		return err
 	}
-	for _, column := range board.Columns {
-		if column.Terminal {
-			m.Terminals = append(m.Terminals, column.ID)
-		}
-	}
+	m.Terminals = editplan.Terminals(board)
 	return nil
 }

@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 )
 
 // writeLock locks or unlocks the issue, if the row's event did so to the card, and the card has not changed back.
 func (a *Attempt) writeLock(ctx context.Context, locked bool) error {
 	e := &a.Row.Event
 	concerned := e.ChangesLock() && e.After.Locked == locked && e.Actor.Via == ""
-	if !concerned || !writestate.HasLocks(a.Hook) {
+	if !concerned || !trackercap.Of(a.Hook.Provider).Locks {
 		return nil
 	}
 	card, err := a.card(ctx)

@@ -218,7 +218,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 		next := a.next(m, known, card, left)
 		if next == nil {
 			stillThere := writesMove && card != nil && card.ColumnID == a.Row.Event.After.ColumnID
-			a.columnNotShown = stillThere && len(left) == 0 && !mirror.ShowsColumn(m, card)
+			a.columnNotShown = stillThere && len(left) == 0 && !m.Plan().ShowsColumn(card)
 			return outcome, refused
 		}
 		le := (*trigger.LaunchError)(nil)
@@ -307,7 +307,7 @@ func (a *Attempt) next(m mirror.Mapping, known bool, card *tracker.Card, left ma
 		case left[w], !a.concerns(card, w):
 		case label && a.Hook.Writes.Labels == trigger.Off:
 		case !label && (!known || a.Hook.Writes.Moves == trigger.Off):
-		case w.Field == provider.WriteState && mirror.KeepsState(m, card):
+		case m.Plan().Withholds(card, w):
 		default:
 			return &w
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -28,6 +29,7 @@ const (
 type Finder struct {
 	mu       sync.Mutex
 	spent    int
+	forms    map[Action][]Action
 	fired    map[pair]bool
 	matchers map[variant]*match.Matcher
 }
@@ -56,14 +58,14 @@ type variant struct {
 type Boards = map[string]*tracker.Board
 
 // Fires reports whether an action's edit, or the card that it creates, can fire a trigger or start its timer.
-func (f *Finder) Fires(boards Boards, a Action, target *trigger.Subscription) bool {
-	return f.editFires(boards, pair{a, target}) || f.creationFires(boards, pair{a, target})
+func (f *Finder) Fires(planner *editplan.Planner, a Action, target *trigger.Subscription) bool {
+	return f.editFires(planner, pair{a, target}) || f.creationFires(planner.Boards, pair{a, target})
 }
 
 // FiredBy returns those of the enabled triggers that an action can fire.
-func (f *Finder) FiredBy(boards Boards, a Action, triggers []*trigger.Subscription) (fired []*trigger.Subscription) {
+func (f *Finder) FiredBy(planner *editplan.Planner, a Action, triggers []*trigger.Subscription) (fired []*trigger.Subscription) {
 	for _, target := range triggers {
-		if !target.Disabled && f.Fires(boards, a, target) {
+		if !target.Disabled && f.Fires(planner, a, target) {
 			fired = append(fired, target)
 		}
 	}
@@ -72,25 +74,25 @@ func (f *Finder) FiredBy(boards Boards, a Action, triggers []*trigger.Subscripti
 
 // Loop returns the last trigger of a chain by which an action can fire its own trigger. That is the action's own
 // trigger if no other takes part, and nil if there is no loop.
-func (f *Finder) Loop(boards Boards, a Action, others []*trigger.Subscription) *trigger.Subscription {
-	if f.Fires(boards, a, a.Of) {
+func (f *Finder) Loop(planner *editplan.Planner, a Action, others []*trigger.Subscription) *trigger.Subscription {
+	if f.Fires(planner, a, a.Of) {
 		return a.Of
 	}
 	editors := slices.DeleteFunc(slices.Clone(others), func(s *trigger.Subscription) bool { return s.Disabled || !s.EditsCard() })
-	reached := f.FiredBy(boards, a, editors)
+	reached := f.FiredBy(planner, a, editors)
 	soleReaction := len(reached) == 1 // otherwise another reaction may change the card first
 	// A loop is cut for each card by itself, so the cards that the other triggers create don't count.
 	for i := 0; i < min(len(reached), loopLengthMax); i++ { //nolint:intrange // reached grows in the loop
 		for _, action := range reached[i].Actions() {
 			next := Action{action, reached[i]}
-			if soleReaction && i == 0 && a.leavesNothingFor(next) {
+			if soleReaction && i == 0 && f.leavesNothing(planner, a, next) {
 				continue
 			}
-			if f.editFires(boards, pair{next, a.Of}) {
+			if f.editFires(planner, pair{next, a.Of}) {
 				return reached[i]
 			}
 			for _, s := range editors {
-				if len(reached) < loopLengthMax && !slices.Contains(reached, s) && f.editFires(boards, pair{next, s}) {
+				if len(reached) < loopLengthMax && !slices.Contains(reached, s) && f.editFires(planner, pair{next, s}) {
 					reached = append(reached, s)
 				}
 			}
@@ -99,7 +101,7 @@ func (f *Finder) Loop(boards Boards, a Action, others []*trigger.Subscription) *
 	return nil
 }
 
-func (f *Finder) editFires(boards Boards, p pair) bool {
+func (f *Finder) editFires(planner *editplan.Planner, p pair) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	fires, known := f.fired[p]
@@ -109,7 +111,8 @@ func (f *Finder) editFires(boards Boards, p pair) bool {
 	if f.fired == nil {
 		f.fired = make(map[pair]bool)
 	}
-	f.fired[p] = !p.syncsLabel() && f.tryExamples(boards, p)
+	formFires := func(form Action) bool { return f.tryExamples(planner.Boards, pair{form, p.target}) }
+	f.fired[p] = !p.syncsLabel() && slices.ContainsFunc(f.executed(planner, p.action), formFires)
 	return f.fired[p]
 }
 

@@ -12,14 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-var boards = Boards{"work": {ID: "work", BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{
+var planner = &editplan.Planner{Boards: Boards{"work": {ID: "work", BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{
 	{ID: "todo"}, {ID: "doing"}, {ID: "done", Terminal: true},
-}}}}
+}}}}}
 
 // parse returns a valid trigger, by default on the board work.
 func parse(t testing.TB, name, fields string) *trigger.Subscription {
@@ -47,7 +48,7 @@ func loops(t *testing.T, first string, rest ...string) bool {
 		others = append(others, parse(t, fmt.Sprint("other", i), fields))
 	}
 	for _, action := range s.Actions() {
-		if new(Finder).Loop(boards, Action{action, s}, others) != nil {
+		if new(Finder).Loop(planner, Action{action, s}, others) != nil {
 			return true
 		}
 	}
@@ -160,7 +161,7 @@ func TestFiredBy(t *testing.T) {
 	t.Parallel()
 	sweep := parse(t, "sweep", `on: {schedule: "@daily"}, if: {labels_none: [pinned]}, do: {move: done, add_labels: [stale], comment: /archive}`)
 	var fired []string
-	for _, s := range new(Finder).FiredBy(boards, Action{sweep.Do, sweep}, []*trigger.Subscription{
+	for _, s := range new(Finder).FiredBy(planner, Action{sweep.Do, sweep}, []*trigger.Subscription{
 		sweep,
 		parse(t, "deploy", `on: {to: done}`),
 		parse(t, "left", `on: {from: doing}, if: {labels_any: [pinned, a, b], assignees: [mona]}`),
@@ -187,12 +188,12 @@ func TestTheSearchIsBounded(t *testing.T) {
 	echo := parse(t, "echo", `on: {kinds: [card.commented]}, do: {comment: Thanks}`)
 	action := Action{echo.Do, echo}
 	var f Finder
-	require.False(t, f.Fires(boards, action, wide))
+	require.False(t, f.Fires(planner, action, wide))
 	require.Less(t, f.spent, 5000, "there are a million combinations")
 
 	f.spent = examplesMax + 1
-	require.False(t, f.Fires(boards, action, parse(t, "listener", `on: {kinds: [card.commented]}`)))
-	require.True(t, f.Fires(boards, action, echo))
+	require.False(t, f.Fires(planner, action, parse(t, "listener", `on: {kinds: [card.commented]}`)))
+	require.True(t, f.Fires(planner, action, echo))
 }
 
 // BenchmarkLoops searches as apply does: each trigger is compared with those before it.
@@ -206,7 +207,7 @@ func BenchmarkLoops(b *testing.B) {
 			for b.Loop() {
 				var f Finder
 				for i, s := range triggers {
-					require.Nil(b, f.Loop(boards, Action{s.Do, s}, triggers[:i]))
+					require.Nil(b, f.Loop(planner, Action{s.Do, s}, triggers[:i]))
 				}
 			}
 		})

@@ -13,7 +13,7 @@ func (r *Tenant) warnOfMissingBlockers(w *warnings, s *trigger.Subscription) {
 	if !s.WaitForBlockers || s.Do == nil || board == nil {
 		return
 	}
-	if to := board.Column(s.Do.Move); to == nil || !to.Terminal {
+	if to, _ := destination(r.planner(), &s.SubscriptionSpec); to == nil || !to.Terminal {
 		return
 	}
 	if columns := requiredColumns(s); len(columns) == 0 || slices.Contains(columns, board.Columns[0].ID) {

@@ -3,6 +3,7 @@ package lint
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
@@ -10,17 +11,32 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// destination returns the column of its board to which a trigger's `do` moves each card, and the field that does so.
+// The column is nil if there is none.
+func destination(planner *editplan.Planner, s *trigger.SubscriptionSpec) (_ *tracker.Column, field string) {
+	board := planner.Boards[s.On.BoardID]
+	if s.Do == nil || board == nil {
+		return nil, ""
+	}
+	for _, action := range planner.Rewrites(board.ID, s.Do) {
+		if to := board.Column(action.Move); to != nil && len(action.From) == 0 {
+			return to, "do." + action.MoveField
+		}
+	}
+	return nil, ""
+}
+
 // MovesFinished reports whether a trigger's `do` can move a finished card, although nothing in the trigger asks for
-// that: to an open column, or after a `for` to another terminal one. board is the trigger's, and may be nil.
-func MovesFinished(s *trigger.SubscriptionSpec, board *tracker.Board) bool {
-	if s.Do == nil || board == nil || !overlooksFinished(s) {
+// that: to an open column, or after a `for` to another terminal one.
+func MovesFinished(planner *editplan.Planner, s *trigger.SubscriptionSpec) bool {
+	if !overlooksFinished(s) {
 		return false
 	}
-	to := board.Column(s.Do.Move)
+	to, _ := destination(planner, s)
 	if to == nil || (to.Terminal && s.Type() != ruletype.Timer) {
 		return false
 	}
-	return slices.ContainsFunc(board.Columns, func(c tracker.Column) bool { return c.Terminal && c.ID != to.ID })
+	return slices.ContainsFunc(planner.Boards[s.On.BoardID].Columns, func(c tracker.Column) bool { return c.Terminal && c.ID != to.ID })
 }
 
 // overlooksFinished reports whether a trigger fires for finished cards without mentioning them.
@@ -38,25 +54,14 @@ func overlooksFinished(s *trigger.SubscriptionSpec) bool {
 }
 
 func (r *Tenant) warnOfFinished(w *warnings, s *trigger.Subscription) {
-	board := r.board(s.On.BoardID)
-	if !MovesFinished(&s.SubscriptionSpec, board) {
+	if s.Do == nil || !MovesFinished(r.planner(), &s.SubscriptionSpec) {
 		return
 	}
+	to, field := destination(r.planner(), &s.SubscriptionSpec)
 	result := "reopens them"
-	if board.Column(s.Do.Move).Terminal {
+	if to.Terminal {
 		result = "changes how they ended"
 	}
-	w.add("do.move", `also moves finished cards, which %s: to skip them, add when: "!card.finished"`, result)
+	w.add(field, `also moves finished cards, which %s: to skip them, add when: "!card.finished"`, result)
 	w.offer("Only if it is open", func(s *trigger.SubscriptionSpec) { addTerm(s, phrasebook.Term{ID: phrasebook.Finished, Not: true}) })
-}
-
-// onlyFinished reports whether a trigger requires a finished card.
-func onlyFinished(s *trigger.Subscription, board *tracker.Board) bool {
-	isFinished := func(t phrasebook.Term) bool { return t.ID == phrasebook.Finished && !t.Not }
-	if slices.ContainsFunc(phrasebook.Read(s.When, phrasebook.ScopeOf(&s.SubscriptionSpec)).Terms, isFinished) {
-		return true
-	}
-	required := requiredColumns(s)
-	isOpen := func(c tracker.Column) bool { return !c.Terminal && slices.Contains(required, c.ID) }
-	return len(required) > 0 && !slices.ContainsFunc(board.Columns, isOpen)
 }

@@ -110,7 +110,7 @@ func (r *Tenant) commentFiring(from, s *trigger.Subscription) string {
 		s.On.Kinds = []tracker.Kind{tracker.KindCommented}
 	}
 	for path, a := range from.Actions() {
-		if a.Comment != "" && r.Chains.Fires(r.boardsByID(), chain.Action{CardAction: a, Of: from}, s) {
+		if a.Comment != "" && r.Chains.Fires(r.planner(), chain.Action{CardAction: a, Of: from}, s) {
 			return path
 		}
 	}

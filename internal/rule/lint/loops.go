@@ -10,7 +10,7 @@ import (
 func (r *Tenant) warnOfLoops(w *warnings, s *trigger.Subscription) {
 	const cut = "That is cut as a loop, so the trigger does not act or launch a second time"
 	for path, a := range s.Actions() {
-		switch last := r.Chains.Loop(r.boardsByID(), chain.Action{CardAction: a, Of: s}, r.others(s)); {
+		switch last := r.Chains.Loop(r.planner(), chain.Action{CardAction: a, Of: s}, r.others(s)); {
 		case last == nil:
 		case last == s:
 			w.add(path, "may fire this trigger again. %s", cut)

@@ -83,9 +83,8 @@ func outsiderEvent(kind tracker.Kind, rights provider.OutsiderRights) *trigger.E
 // followsOutsidersAction reports whether another action, which outsiders can cause, may fire the subscription. By
 // default, that is held.
 func (r *Tenant) followsOutsidersAction(s *trigger.Subscription, rights provider.OutsiderRights) bool {
-	boards := r.boardsByID()
 	for _, other := range r.others(s) {
-		if other.Disabled || other.Do == nil || !r.Chains.Fires(boards, chain.Action{CardAction: other.Do, Of: other}, s) {
+		if other.Disabled || other.Do == nil || !r.Chains.Fires(r.planner(), chain.Action{CardAction: other.Do, Of: other}, s) {
 			continue
 		}
 		plain := *other

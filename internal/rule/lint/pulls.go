@@ -68,8 +68,8 @@ func warnOfGlobs(w *warnings, s *trigger.Subscription) {
 // unscopedNamesMax limits the triggers that a warning names.
 const unscopedNamesMax = 50
 
-// HookWarnings names the triggers that act on a connection's pull requests only because they lack on.cards.
-func (r *Tenant) HookWarnings(h *trigger.Hook) []match.Warning {
+// warningsOfPulls names the triggers that act on a connection's pull requests only because they lack on.cards.
+func (r *Tenant) warningsOfPulls(h *trigger.Hook) []match.Warning {
 	if !h.PullRequests {
 		return nil
 	}

@@ -3,8 +3,10 @@ package lint
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -22,6 +24,8 @@ type Tenant struct {
 	HookState func(id string) (*trigger.HookState, error)
 	// Chains is shared by all triggers of a request.
 	Chains *chain.Finder
+	// Planner is optional. By default it is built from Boards, Hooks and HookState.
+	Planner *editplan.Planner
 }
 
 // board returns the board with an id, or nil.
@@ -32,12 +36,34 @@ func (r *Tenant) board(id string) *tracker.Board {
 	return nil
 }
 
-func (r *Tenant) boardsByID() chain.Boards {
-	boards := make(chain.Boards, len(r.Boards))
-	for _, b := range r.Boards {
-		boards[b.ID] = b
+// planner returns the planner for the tenant's cards. It lacks what can't be read.
+func (r *Tenant) planner() *editplan.Planner {
+	if r.Planner != nil {
+		return r.Planner
 	}
-	return boards
+	r.Planner = &editplan.Planner{Boards: make(chain.Boards), Follows: make(map[string]*trigger.HookFollow)}
+	for _, b := range r.Boards {
+		r.Planner.Boards[b.ID] = b
+	}
+	hooks, _ := r.Hooks()
+	for _, name := range slices.Sorted(maps.Keys(hooks)) {
+		hook := hooks[name]
+		r.Planner.Hooks = append(r.Planner.Hooks, *hook)
+		r.Planner.Follows[hook.ID] = r.follow(hook)
+	}
+	return r.Planner
+}
+
+// follow returns the statuses of a hook; nil if it has none, or they can't be read.
+func (r *Tenant) follow(hook *trigger.Hook) *trigger.HookFollow {
+	if r.HookState == nil || !editplan.HasStatuses(hook) {
+		return nil
+	}
+	state, err := r.HookState(trigger.HookFollowID(hook.ID))
+	if err != nil {
+		return nil
+	}
+	return state.Follow
 }
 
 // hasColumn reports whether the subscription's board has a column with the id. Without a board, any board counts.

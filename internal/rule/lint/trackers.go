@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
@@ -35,10 +36,7 @@ func (r *Tenant) TrackersOf(boardID string) (trackers []BoardTracker, known bool
 	return trackers, known
 }
 
-func hasAPI(h *trigger.Hook) bool {
-	_, hasClient := providers.Of(&h.HookSpec).(provider.Tracker)
-	return hasClient || h.IsGitHub()
-}
+func hasAPI(h *trigger.Hook) bool { return trackercap.Of(h.Provider).Writable }
 
 // withoutAPI says why triggerd can't call the tracker; "" if it can.
 func (t BoardTracker) withoutAPI() string {
@@ -118,17 +116,13 @@ func (r *Tenant) onlyPolls(h *trigger.Hook) bool {
 
 // warnOfStatusLabels warns of conditions on labels that stand for columns. Cards don't have those labels.
 func (r *Tenant) warnOfStatusLabels(w *warnings, s *trigger.Subscription, t BoardTracker) {
-	board := r.board(t.BoardID)
-	if t.StatusLabels == "" || board == nil {
+	if t.StatusLabels == "" {
 		return
 	}
+	n := r.planner().Connection(t.Hook)
 	check := func(field, label string) {
-		name, scoped := strings.CutPrefix(tracker.Fold(label), tracker.Fold(t.StatusLabels)+"/")
-		if !scoped {
-			return
-		}
-		if column, err := board.FindColumn("", name); err == nil {
-			w.add(field, "no card has the label %q, which stands for the column %s on %s: use on.to or if.columns", label, column.Title(), t.Title())
+		if column := n.LabelColumn(label); column != "" {
+			w.add(field, "no card has the label %q, which stands for the column %s on %s: use on.to or if.columns", label, n.Board.ColumnTitle(column), t.Title())
 		}
 	}
 	for _, label := range slices.Concat(s.If.LabelsAll, s.If.LabelsAny, s.If.LabelsNone) {

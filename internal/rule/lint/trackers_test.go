@@ -57,7 +57,7 @@ func setUp(t *testing.T, name string) *config.References {
 			TenantID: "acme", ID: trigger.HookDeliveriesID(h.ID), Revision: 1, Deliveries: []trigger.HookDelivery{{Status: trigger.DeliveryAccepted}},
 		}))
 	}
-	follow := &trigger.HookFollow{Statuses: []trigger.HookStatus{{Column: "todo"}, {Column: "doing"}, {Column: "done"}}}
+	follow := &trigger.HookFollow{Statuses: []trigger.HookStatus{{ID: "1", Column: "todo"}, {ID: "2", Column: "doing"}, {ID: "3", Column: "done"}}}
 	require.NoError(t, store.HookStates().Save(ctx, &trigger.HookState{TenantID: "acme", ID: trigger.HookFollowID(h.ID), Revision: 1, Follow: follow}))
 	refs.PlannedHooks = []trigger.Hook{h}
 	return refs

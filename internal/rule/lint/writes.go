@@ -2,13 +2,13 @@ package lint
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -16,56 +16,59 @@ import (
 // cardChange is a field of a subscription that changes the card.
 type cardChange struct {
 	field string
-	// option is the field of a connection's writes that takes the change to the issue.
-	option string
+	part  editplan.Part
 }
 
-func cardChanges(s *trigger.Subscription, t BoardTracker) (changes []cardChange) {
-	add := func(field string, used bool, option string) {
+func cardChanges(s *trigger.Subscription, t BoardTracker, n editplan.Connection) (changes []cardChange) {
+	add := func(field string, used bool, part editplan.Part) {
 		if used {
-			changes = append(changes, cardChange{field, option})
+			changes = append(changes, cardChange{field, part})
 		}
 	}
 	for path, a := range s.Actions() {
-		for _, f := range actionfield.Of(a) {
-			add(path+"."+f.Name, len(f.Values()) > 0 && (f.Writes != "" || f.Sets == history.Lock), f.Writes)
+		action := n.Rewrite(a)
+		for _, f := range actionfield.Of(action.CardAction) {
+			part := editplan.PartOf(f)
+			if part == editplan.Move {
+				f.Name = action.MoveField
+			}
+			add(path+"."+f.Name, len(f.Values()) > 0 && part != editplan.Due, part)
 		}
 	}
-	add("to_column", s.ToColumn != "", "moves")
+	add("to_column", s.ToColumn != "", editplan.Move)
 	// A connection without a token is set up to start bots by labels, and each label still fires once.
 	onlyListens := t.hasAPI && !t.HasToken()
-	add("consume", len(s.Consume) > 0 && !onlyListens, "labels")
+	add("consume", len(s.Consume) > 0 && !onlyListens, editplan.Labels)
 	return changes
 }
 
 // warnOfWrites warns of changes that a subscription makes to a card, and that its issue does not get.
 func (r *Tenant) warnOfWrites(w *warnings, s *trigger.Subscription, t BoardTracker) {
-	warnOfUnwritten(w, s, t)
+	n := r.planner().Connection(t.Hook)
+	issue := tracker.External{Provider: t.Provider}
+	warnOfUnwritten(w, s, t, n)
 	for path, a := range s.Actions() {
-		if a.Due != "" && !t.IsGitHub() {
+		if a.Due != "" && issue.OwnsDue() {
 			w.add(path+".due", "is skipped for issues on %s, whose due date is read-only in triggerd", t.Title())
 		}
 		if t.HasToken() {
-			r.warnOfMove(w, s, path+".move", a.Move, t)
+			action := n.Rewrite(a)
+			warnOfMove(w, s, path+"."+action.MoveField, action, n)
 			r.warnOfLock(w, path+".lock", a, t)
-			warnOfPullMove(w, s, path+".move", a.Move, t)
 			warnOfAssignees(w, path+".assign", a.Assign, t)
 		}
 	}
-	if t.HasToken() {
-		r.warnOfMove(w, s, "to_column", s.ToColumn, t)
-		warnOfPullMove(w, s, "to_column", s.ToColumn, t)
-	}
+	warnOfMove(w, s, "to_column", n.Rewrite(&trigger.CardAction{Move: s.ToColumn}), n)
 }
 
 // warnOfUnwritten gives one warning for each reason for which the connection does not write a change.
-func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker) {
+func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker, n editplan.Connection) {
 	var reasons []string
 	fields := make(map[string][]string)
-	for _, c := range cardChanges(s, t) {
+	for _, c := range cardChanges(s, t, n) {
 		why := t.withoutAPI()
-		if why == "" && actionfield.IsOff(t.Writes, c.option) {
-			why = fmt.Sprintf("the connection %s has writes.%s: off", t.Name(), c.option)
+		if why == "" && c.part != editplan.Lock { // see warnOfLock
+			why = n.WhyNotWritten(c.part)
 		}
 		if why != "" && fields[why] == nil {
 			reasons = append(reasons, why)
@@ -87,31 +90,6 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker) {
 
 // lastName returns the last name in a field's path.
 func lastName(field string) string { return field[strings.LastIndex(field, ".")+1:] }
-
-// warnOfMove warns of a move to a column that the tracker can't show.
-func (r *Tenant) warnOfMove(w *warnings, s *trigger.Subscription, field, columnID string, t BoardTracker) {
-	board := r.board(t.BoardID)
-	if board == nil || board.Column(columnID) == nil || columnID == t.Columns.Closed {
-		return
-	}
-	if columnID == t.Columns.NotPlanned && !t.info.Keys { // it closes the issue, also without a status
-		return
-	}
-	column := board.Column(columnID)
-	if hasStatuses := t.info.Keys || t.Project != ""; !hasStatuses {
-		if column.Terminal && !onlyFinished(s, board) {
-			w.add(field, "leaves the issue open on %s: only the column %s closes it, and the connection's column for issues that are not planned", t.Title(), board.ColumnTitle(t.Columns.Closed))
-		}
-		return
-	}
-	state, err := r.HookState(trigger.HookFollowID(t.ID))
-	if err != nil || state.Follow == nil || len(state.Follow.Statuses) == 0 { // the first poll reads them
-		return
-	}
-	if !slices.ContainsFunc(state.Follow.Statuses, func(s trigger.HookStatus) bool { return s.Column == columnID }) {
-		w.add(field, "changes only the card: no status on %s stands for the column %s", t.Title(), column.Title())
-	}
-}
 
 // warnOfAssignees warns of people that the tracker can't assign.
 func warnOfAssignees(w *warnings, field string, people []string, t BoardTracker) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -139,6 +140,7 @@ func fires(m *match.Matcher, e *trigger.Event, card *tracker.Card) bool {
 
 // consequences follows an event through the actions that it fires, and applies them to the card.
 func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishes, callsService bool) {
+	planner := editplan.Planner{Boards: map[string]*tracker.Board{is.Board.ID: is.Board}, Hooks: []trigger.Hook{*is.Hook}}
 	fired := make(map[*match.Matcher]bool)
 	for events := []*trigger.Event{first}; len(events) > 0; events = events[1:] {
 		finishes = finishes || is.Finishes(events[0].After.ColumnID)
@@ -154,7 +156,10 @@ func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishe
 			callsService = callsService || (s.Launches() && !is.launchesAgent(s))
 			edit := tracker.Edit{Column: s.ToColumn}
 			if s.Do != nil {
-				edit = actionfield.EditOf(s.Do)
+				var err error
+				if edit, err = planner.EditOf(card, s.Do); err != nil {
+					edit = actionfield.EditOf(s.Do) // its move may be an expression
+				}
 				if s.Do.Comment != "" {
 					edit.Comment = &tracker.Comment{Body: s.Do.Comment}
 				}

@@ -1,25 +1,24 @@
-// Package closing says whether an action closes or locks an issue, and whether the issue has had its warning. It does no I/O.
+// Package closing finds the connection through which an action closes or locks an issue, and says whether the issue has
+// had its warning. It does no I/O.
 package closing
 
 import (
-	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The stored names of some fields in tracker.Upstream.
-const (
-	stateField = "state"
-	labelField = "label"
-	lockField  = "lock"
-)
+// labelField begins the keys of labels in tracker.Upstream.
+const labelField = "label"
 
 // IsOpen reports whether a card follows an issue or a pull request that was open when triggerd last heard of it. card may be nil.
 func IsOpen(card *tracker.Card) bool {
-	if card == nil || card.External == nil {
-		return false
-	}
-	return card.Upstream.Facts[stateField].Value == ""
+	return card != nil && card.External != nil && editplan.IsOpen(card)
+}
+
+// writerOf returns the connection that gets the write-back rows of a card.
+func writerOf(hooks []trigger.Hook, card *tracker.Card) editplan.Connection {
+	return editplan.Connection{Hook: editplan.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)}
 }
 
 // Hook returns the connection that would close a card's issue; nil if none would, or the issue is closed.
@@ -27,39 +26,34 @@ func Hook(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
 	if !IsOpen(card) {
 		return nil
 	}
-	found := writestate.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)
-	if found == nil || found.Writes.Moves == trigger.Off {
-		return nil
+	if n := writerOf(hooks, card); n.WhyNotWritten(editplan.Move) == "" {
+		return n.Hook
 	}
-	return found
+	return nil
 }
 
 // ByMove returns the connection through which an action's move may close a card's issue, or nil. namesPulls is that of
-// the trigger's on.cards, and to may be nil. On a GitHub project, a workflow may close an issue in any terminal status.
-func ByMove(hooks []trigger.Hook, card *tracker.Card, to *tracker.Column, namesPulls bool) *trigger.Hook {
-	hook := Hook(hooks, card)
-	if hook == nil || to == nil {
+// the trigger's on.cards. It plans without the connection's statuses, so each terminal status may close the issue.
+func ByMove(hooks []trigger.Hook, card *tracker.Card, board *tracker.Board, columnID string, namesPulls bool) *trigger.Hook {
+	n := editplan.Connection{Hook: Hook(hooks, card), Board: board}
+	if n.Hook == nil {
 		return nil
 	}
-	pull := writestate.PullOf(card.Snapshot(), namesPulls)
-	if pull != nil {
-		pull.Merged = false // the card has yet to learn of the merge's close, which the look before closing finds
-	}
-	byWorkflow := pull == nil && hook.Project != "" && to.Terminal
-	if byWorkflow || writestate.Closes(hook, pull, to) {
-		return hook
+	open := *card
+	open.PullRequest.Merged = false // the card has yet to learn of the merge's close, which the look before closing finds
+	if n.PlanMove(&open, columnID, namesPulls).MayClose {
+		return n.Hook
 	}
 	return nil
 }
 
 // ByLock returns the connection that would lock a card's issue; nil if none would, or the issue is locked. card may be nil.
 func ByLock(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
-	if card == nil || card.External == nil || card.Upstream.Facts[lockField].Value != "" {
+	if card == nil {
 		return nil
 	}
-	found := writestate.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)
-	if found == nil || !writestate.HasLocks(found) {
-		return nil
+	if n := writerOf(hooks, card); n.WritesLock(card) {
+		return n.Hook
 	}
-	return found
+	return nil
 }

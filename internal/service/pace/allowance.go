@@ -5,8 +5,9 @@ package pace
 import (
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -60,15 +61,10 @@ var (
 	}
 )
 
-func allowanceOf(hook *trigger.Hook) allowance {
-	switch {
-	case hook.IsGitHub():
-		return gitHub
-	case hook.Provider == "linear":
-		return linear
-	}
-	return allowance{}
-}
+// allowances has the trackers with a known rate limit, by their titles.
+var allowances = map[string]allowance{"GitHub": gitHub, "Linear": linear}
+
+func allowanceOf(hook *trigger.Hook) allowance { return allowances[hook.Title()] }
 
 // Metered reports whether a connection's tracker has a known rate limit.
 func Metered(hook *trigger.Hook) bool { return allowanceOf(hook).usual != nil }
@@ -119,8 +115,8 @@ func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest
 		}
 		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
 	}
-	closes := writestate.IsClosingColumn(hook, action.Move) && hook.Writes.Moves != trigger.Off
-	locks := actionfield.Locks(action) && writestate.HasLocks(hook)
+	closes := editplan.IsClosingColumn(hook, action.Move) && hook.Writes.Moves != trigger.Off
+	locks := actionfield.Locks(action) && trackercap.Of(hook.Provider).Locks
 	if closes || locks {
 		pause += time.Duration(a.look) * a.cost[Read]
 	}

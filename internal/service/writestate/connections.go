@@ -1,133 +1,163 @@
+// Package writestate says what becomes of the changes of connected cards: they are written to the tracker, stay only
+// on the board, or fail. It reads what package editplan needs, compares the plan with write-back rows, and stores nothing.
 package writestate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// HookFor returns the usable hook of a card's board that is for the card's issue, or nil. Of several, it is always the same one.
-func HookFor(hooks []trigger.Hook, card *tracker.Snapshot, usable func(*trigger.Hook) bool) (found *trigger.Hook) {
-	for i := range hooks {
-		h := &hooks[i]
-		switch {
-		case h.BoardID != card.BoardID || !usable(h) || !h.Hosts(card.External):
-		case h.Follows(card.External.Repo):
-			return h
-		case found == nil: // the issue may be on its project, or the repository has another name now
-			found = h
-		}
-	}
-	return found
-}
-
-// Reader reads a tenant's connections for one request: each document once, and only when it is needed.
+// Reader fills a planner for one request. It reads each document once, and only when the answer depends on it.
 type Reader struct {
 	store    trigger.Tables
 	tenantID string
-	hooks    []trigger.Hook
 	listed   bool
-	boards   map[string]*tracker.Board
-	// statuses and locks are by the hook's id.
-	statuses map[string][]trigger.HookStatus
-	locks    map[string]*trigger.HookLocks
+	planner  editplan.Planner
 }
 
 // NewReader returns a Reader that has read nothing yet.
 func NewReader(store trigger.Tables, tenantID string) *Reader {
-	return &Reader{
-		store: store, tenantID: tenantID, boards: make(map[string]*tracker.Board),
-		statuses: make(map[string][]trigger.HookStatus), locks: make(map[string]*trigger.HookLocks),
-	}
-}
-
-// Notes returns a clause for each part of a new event that stays on the board.
-func (r *Reader) Notes(ctx context.Context, e *tracker.BoardEvent) ([]string, error) {
-	change := ChangeOf(e)
-	if len(change.Parts) == 0 {
-		return nil, nil
-	}
-	n, err := r.connectionOf(ctx, e.After, &change)
-	if err != nil {
-		return nil, err
-	}
-	return n.Notes(&change), nil
-}
-
-func (r *Reader) listHooks(ctx context.Context) (err error) {
-	if r.listed {
-		return nil
-	}
-	if r.hooks, err = r.store.Hooks().List(ctx, r.tenantID); err != nil {
-		return fmt.Errorf("list the connections: %w", err)
-	}
-	r.listed = true
-	return nil
-}
-
-func (r *Reader) connectionOf(ctx context.Context, card *tracker.Snapshot, c *Change) (Connection, error) {
-	if err := r.listHooks(ctx); err != nil {
-		return Connection{}, err
-	}
-	hook := HookFor(r.hooks, card, (*trigger.Hook).HasToken)
-	if hook == nil {
-		return Connection{Hook: HookFor(r.hooks, card, func(*trigger.Hook) bool { return true })}, nil
-	}
-	return r.connection(ctx, hook, c)
+	return &Reader{store: store, tenantID: tenantID, planner: editplan.Planner{
+		Boards: make(map[string]*tracker.Board), Follows: make(map[string]*trigger.HookFollow), Locks: make(map[string]*trigger.HookLocks),
+	}}
 }
 
 // UseBoard saves the read of a board that the request has read already.
-func (r *Reader) UseBoard(board *tracker.Board) { r.boards[board.ID] = board }
+func (r *Reader) UseBoard(board *tracker.Board) { r.planner.Boards[board.ID] = board }
 
-// connection returns a hook's Connection, with what a change needs of it.
-func (r *Reader) connection(ctx context.Context, hook *trigger.Hook, c *Change) (n Connection, err error) {
-	n.Hook = hook
-	if slices.Contains(c.Parts, Lock) {
-		if n.Locks, err = r.locksOf(ctx, hook); err != nil {
-			return n, err
+// ReadPlanner returns a planner for all cards of a board, or for "" of any board. boards has the tenant's, by id.
+func ReadPlanner(ctx context.Context, store trigger.Tables, tenantID, boardID string, boards map[string]*tracker.Board) (*editplan.Planner, error) {
+	r := NewReader(store, tenantID)
+	r.planner.Boards = boards
+	if _, err := r.Hooks(ctx); err != nil {
+		return nil, err
+	}
+	for _, n := range r.planner.Connections(boardID) {
+		if err := cmp.Or(r.readStatuses(ctx, n.Hook), r.readLocks(ctx, n.Hook)); err != nil {
+			return nil, err
 		}
 	}
-	if !slices.Contains(c.Parts, Move) || n.WhyOnlyOnBoard(c, Move) != "" {
-		return n, nil
-	}
-	if n.Board, err = r.boardOf(ctx, hook); err != nil {
-		return n, err
-	}
-	if n.WhyOnlyOnBoard(c, Move) != "" { // a status can make a move visible, but never hides one
-		n.Statuses, err = r.statusesOf(ctx, hook)
-	}
-	return n, err
+	return &r.planner, nil
 }
 
-// boardOf returns nil if the hook's board is not stored.
-func (r *Reader) boardOf(ctx context.Context, hook *trigger.Hook) (*tracker.Board, error) {
-	if board, found := r.boards[hook.BoardID]; found {
-		return board, nil
+// PlannerFor returns a planner that knows enough for the effective edit. It reads nothing for an edit without a scoped label.
+func (r *Reader) PlannerFor(ctx context.Context, card *tracker.Card, edit tracker.Edit) (*editplan.Planner, error) {
+	if !editplan.MayStandForColumn(card, edit) {
+		return &r.planner, nil
+	}
+	_, err := r.LabelConnection(ctx, card)
+	return &r.planner, err
+}
+
+// LabelConnection returns the connection whose status labels stand for a card's columns. It is zero if there is none.
+func (r *Reader) LabelConnection(ctx context.Context, card *tracker.Card) (editplan.Connection, error) {
+	hooks, err := r.Hooks(ctx)
+	hook := editplan.LabelHook(hooks, card)
+	if hook == nil || err != nil {
+		return editplan.Connection{}, err
+	}
+	return r.Connection(ctx, hook)
+}
+
+// Connection returns a hook with its board and its statuses.
+func (r *Reader) Connection(ctx context.Context, hook *trigger.Hook) (editplan.Connection, error) {
+	err := cmp.Or(r.readBoard(ctx, hook), r.readStatuses(ctx, hook))
+	return r.planner.Connection(hook), err
+}
+
+// Notes returns a clause for each part of a new event that the tracker won't show. card is the card after the event.
+func (r *Reader) Notes(ctx context.Context, card *tracker.Card, e *tracker.BoardEvent) ([]string, error) {
+	change := editplan.ChangeOf(e)
+	if len(change.Parts) == 0 {
+		return nil, nil
+	}
+	n, moves, err := r.plan(ctx, e.After, &change, func(editplan.Connection) []*tracker.Card { return []*tracker.Card{card} })
+	if err != nil {
+		return nil, err
+	}
+	return n.Notes(&change, moves), nil
+}
+
+// plan returns a card's connection with what a change needs of it, and the plan of the change's move for each of some cards.
+func (r *Reader) plan(ctx context.Context, card *tracker.Snapshot, c *editplan.Change, cards func(editplan.Connection) []*tracker.Card) (n editplan.Connection, _ []editplan.MovePlan, _ error) {
+	hooks, err := r.Hooks(ctx)
+	hook := editplan.HookOf(hooks, card)
+	if hook == nil || err != nil {
+		return n, nil, err
+	}
+	if slices.Contains(c.Parts, editplan.Lock) {
+		if err := r.readLocks(ctx, hook); err != nil {
+			return n, nil, err
+		}
+	}
+	if n = r.planner.Connection(hook); !slices.Contains(c.Parts, editplan.Move) || n.WhyNotWritten(editplan.Move) != "" {
+		return n, nil, nil
+	}
+	if err := r.readBoard(ctx, hook); err != nil {
+		return n, nil, err
+	}
+	n = r.planner.Connection(hook)
+	moves := n.PlanMoves(c, cards(n)...)
+	// An existing status label can make a move visible, but never hides one.
+	if !editplan.HasFixedStatuses(hook) && !slices.ContainsFunc(moves, editplan.MovePlan.IsHidden) {
+		return n, moves, nil
+	}
+	n, err = r.Connection(ctx, hook)
+	return n, n.PlanMoves(c, cards(n)...), err
+}
+
+// Hooks returns the tenant's hooks.
+func (r *Reader) Hooks(ctx context.Context) (_ []trigger.Hook, err error) {
+	if !r.listed {
+		if r.planner.Hooks, err = r.store.Hooks().List(ctx, r.tenantID); err != nil {
+			return nil, fmt.Errorf("list the connections: %w", err)
+		}
+		r.listed = true
+	}
+	return r.planner.Hooks, nil
+}
+
+// readBoard records nil if the hook's board is not stored.
+func (r *Reader) readBoard(ctx context.Context, hook *trigger.Hook) error {
+	if _, found := r.planner.Boards[hook.BoardID]; found {
+		return nil
 	}
 	board, err := r.store.Boards().Get(ctx, r.tenantID, hook.BoardID)
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-		return nil, fmt.Errorf("read the board of connection %s: %w", hook.Name(), err)
+		return fmt.Errorf("read the board of connection %s: %w", hook.Name(), err)
 	}
-	r.boards[hook.BoardID] = board
-	return board, nil
+	r.planner.Boards[hook.BoardID] = board
+	return nil
 }
 
-func (r *Reader) statusesOf(ctx context.Context, hook *trigger.Hook) ([]trigger.HookStatus, error) {
-	statuses, found := r.statuses[hook.ID]
-	if found {
-		return statuses, nil
+func (r *Reader) readStatuses(ctx context.Context, hook *trigger.Hook) error {
+	if _, found := r.planner.Follows[hook.ID]; found || !editplan.HasStatuses(hook) {
+		return nil
 	}
 	state, err := trigger.HookStateOf(ctx, r.store, r.tenantID, trigger.HookFollowID(hook.ID))
 	if err != nil {
-		return nil, fmt.Errorf("read the statuses of connection %s: %w", hook.Name(), err)
+		return fmt.Errorf("read the statuses of connection %s: %w", hook.Name(), err)
 	}
-	if state.Follow != nil {
-		statuses = state.Follow.Statuses
+	r.planner.Follows[hook.ID] = state.Follow
+	return nil
+}
+
+func (r *Reader) readLocks(ctx context.Context, hook *trigger.Hook) error {
+	if _, found := r.planner.Locks[hook.ID]; found || !trackercap.Of(hook.Provider).ChecksLocks {
+		return nil
 	}
-	r.statuses[hook.ID] = statuses
-	return statuses, nil
+	state, err := trigger.HookStateOf(ctx, r.store, r.tenantID, trigger.HookComparisonID(hook.ID))
+	if err != nil {
+		return fmt.Errorf("read whether connection %s can lock: %w", hook.Name(), err)
+	}
+	r.planner.Locks[hook.ID] = cmp.Or(state.Comparison, &trigger.HookComparison{}).Locks
+	return nil
 }

@@ -29,19 +29,37 @@ func (u *usedTables) HookStates() trigger.Table[trigger.HookState] {
 func TestAMoveReadsStatusesOnlyIfTheyMatter(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		to, statusLabels string
-		want             []string
-	}{{"done", "", nil}, {"doing", "status", nil}, {"doing", "", []string{"statuses"}}} {
-		hook := &trigger.Hook{ID: "issues", HookSpec: trigger.HookSpec{BoardID: "work", StatusLabels: c.statusLabels}}
+		provider, to, statusLabels string
+		want                       []string
+	}{
+		{"github", "done", "", nil},
+		{"github", "doing", "", nil},
+		{"gitea", "done", "status", nil},
+		{"gitea", "doing", "status", nil},
+		{"linear", "doing", "", []string{"statuses"}},
+	} {
+		hook := &trigger.Hook{TenantID: "acme", ID: "issues", Revision: 1, HookSpec: trigger.HookSpec{Provider: c.provider, BoardID: "work", StatusLabels: c.statusLabels}}
 		hook.Columns.Closed = "done"
 		*hook.TokenField() = "sealed"
 		store := &usedTables{Tables: boardmem.New()}
+		require.NoError(t, store.Hooks().Save(t.Context(), hook))
 		reader := NewReader(store, "acme")
 		reader.UseBoard(&tracker.Board{ID: "work", BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "doing"}, {ID: "done"}}}})
+		card := &tracker.Card{BoardID: "work", ColumnID: c.to, External: &tracker.External{Provider: c.provider, URL: hook.ServerURL() + "/octo/hello/issues/1"}}
+		moved := &tracker.BoardEvent{Kind: tracker.KindMoved, Before: &tracker.Snapshot{BoardID: "work"}, After: card.Snapshot()}
 		for range 2 {
-			_, err := reader.connection(t.Context(), hook, &Change{Parts: []Part{Move}, To: c.to})
+			_, err := reader.Notes(t.Context(), card, moved)
 			require.NoError(t, err)
 		}
 		require.Equal(t, c.want, store.used, c)
 	}
+}
+
+func TestAnEditWithoutAScopedLabelReadsNothing(t *testing.T) {
+	t.Parallel()
+	card := &tracker.Card{External: &tracker.External{Provider: "gitea"}}
+	require.NotPanics(t, func() {
+		_, err := NewReader(nil, "acme").PlannerFor(t.Context(), card, tracker.Edit{Column: "done", AddLabels: []string{"stale"}})
+		require.NoError(t, err)
+	})
 }

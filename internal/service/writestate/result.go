@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -19,8 +21,8 @@ type Result struct {
 
 // wholeChange and someOfChange stand for parts that a row does not tell apart.
 const (
-	wholeChange  Part = "the change"
-	someOfChange Part = "a part of the change"
+	wholeChange  editplan.Part = "the change"
+	someOfChange editplan.Part = "a part of the change"
 )
 
 // formerReason is for a change that the connection would write today.
@@ -34,11 +36,11 @@ func (r *Reader) Result(ctx context.Context, e *trigger.Event, write *trigger.Ef
 	if e.Source != trigger.SourceBoard {
 		return out, nil
 	}
-	change := ChangeOf(&e.BoardEvent)
-	var writable []Part
+	change := editplan.ChangeOf(&e.BoardEvent)
+	var writable []editplan.Part
 	for _, part := range change.Parts {
-		if why := change.whyNeverWritten(part); why != "" {
-			out.BoardOnly = append(out.BoardOnly, note(part, why))
+		if why := change.WhyNeverWritten(part); why != "" {
+			out.BoardOnly = append(out.BoardOnly, editplan.Note(part, why))
 		} else {
 			writable = append(writable, part)
 		}
@@ -51,37 +53,58 @@ func (r *Reader) Result(ctx context.Context, e *trigger.Event, write *trigger.Ef
 		return out, nil
 	}
 	change.Parts = writable
-	n, err := r.connectionOf(ctx, e.After, &change)
+	n, moves, err := r.plan(ctx, e.After, &change, func(n editplan.Connection) []*tracker.Card { return n.Examples(change.From, change.Pull) })
 	if err != nil {
 		return out, err
 	}
-	notes := n.Notes(&change)
-	unexplained := len(writable) - len(notes)
+	if write != nil || !unmatched {
+		moves = slices.DeleteFunc(moves, func(move editplan.MovePlan) bool { return contradicts(write, move, len(writable) == 1) })
+	}
+	notes := n.Notes(&change, moves)
+	toWrite := len(writable) - len(notes)
+	if slices.ContainsFunc(moves, editplan.MovePlan.IsHidden) && slices.ContainsFunc(moves, editplan.MovePlan.IsWritten) {
+		toWrite++ // the move has both a note and a write
+	}
 	switch {
 	case write == nil && unmatched:
-		out.Pending = unexplained > 0
+		out.Pending = toWrite > 0
 	case write == nil, write.Outcome == trigger.OutcomeBoardOnly:
 		notes = orFormerReason(notes, wholeChange)
 	case write.State.Parked():
 		out.Failed = true
 	case !write.State.Over():
-		out.Pending = unexplained > 0
+		out.Pending = toWrite > 0
 	case write.Outcome == trigger.OutcomePartlyWritten:
 		out.Written = true
 		notes = orFormerReason(notes, someOfChange)
 	case write.Outcome == trigger.OutcomeNoComments:
-		out.Written = unexplained > 1
-		notes = append(notes, note(Comment, "the tracker accepts no comments on this issue"))
+		out.Written = toWrite > 1
+		notes = append(notes, editplan.Note(editplan.Comment, "the tracker accepts no comments on this issue"))
 	default:
-		notes = []string{note(wholeChange, whyUnsent(write))}
+		notes = []string{editplan.Note(wholeChange, whyUnsent(write))}
 	}
 	out.BoardOnly = slices.Concat(notes, out.BoardOnly)
 	return out, nil
 }
 
-func orFormerReason(notes []string, part Part) []string {
+// contradicts reports whether a write-back row, or its absence, proves that a move has not gone as in a plan. alone is
+// set if the row had nothing else to write.
+func contradicts(write *trigger.Effect, move editplan.MovePlan, alone bool) bool {
+	switch {
+	case write == nil:
+		return move.IsWritten()
+	case write.Outcome == trigger.OutcomeBoardOnly:
+		return move.IsWritten() || (alone && !move.IsHidden())
+	case write.Outcome == trigger.OutcomePartlyWritten && alone:
+		retried := write.Attempts > 1 // a retry always counts as written
+		return !move.IsHidden() || (!move.IsWritten() && !retried)
+	}
+	return false
+}
+
+func orFormerReason(notes []string, part editplan.Part) []string {
 	if len(notes) == 0 {
-		return []string{note(part, formerReason)}
+		return []string{editplan.Note(part, formerReason)}
 	}
 	return notes
 }

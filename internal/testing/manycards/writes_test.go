@@ -90,8 +90,9 @@ func TestW32_TheHistorySaysHowEachChangeEnded(t *testing.T) {
 		const off = "the change of labels is only on the board: the connection tracker has writes.labels: off"
 		require.Contains(t, w.call(http.MethodPost, "apply", api.ApplyBody{File: sweepRule}), off, "the forecast")
 		w.sweep()
-		require.Equal(t, "board_only: "+off, w.latestWrite(card))
-		require.Equal(t, off, items[ops.LogEntry](w, "subscriptions/stale/log")[0].Write.Text)
+		partly := "partly written to " + title + "; " + off
+		require.Equal(t, "board_only: "+partly, w.latestWrite(card))
+		require.Equal(t, partly, items[ops.LogEntry](w, "subscriptions/stale/log")[0].Write.Text)
 		require.Contains(t, items[ops.Explanation](w, card+"/explain")[0].Short, off)
 		require.Equal(t, 1, w.writes(), "the comment")
 		w.reconnect(usualColumns)
@@ -144,7 +145,7 @@ func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 		require.NotContains(t, onlyPulls, "for a pull request, ", "the trigger sees no issue")
 		w.apply(rule)
 		w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{All: true})
-		require.Equal(t, "board_only: "+stays, w.latestWrite(w.firstCard()))
+		require.Equal(t, "board_only: partly written to GitHub; "+stays, w.latestWrite(w.firstCard()))
 		require.Equal(t, trigger.OutcomePartlyWritten, w.rows(trigger.JobWriteBack, trigger.StateDone)[0].Outcome)
 	})
 }

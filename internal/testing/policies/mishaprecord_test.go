@@ -142,7 +142,7 @@ func (e *ending) unwrittenEvents() []trigger.Event {
 	for _, item := range page.Items {
 		var entry struct{ Seq int64 }
 		require.NoError(t, json.Unmarshal(item, &entry))
-		if strings.Contains(strings.ToLower(string(item)), "only on the board") {
+		if strings.Contains(string(item), `"board_only":`) {
 			shown[entry.Seq] = true
 		}
 	}

@@ -174,7 +174,7 @@ func TestALockStaysOnTheBoardOfAServerWithoutTheAPI(t *testing.T) {
 		h.editHook(func(*trigger.Hook) {})
 		const why = "this version of Gitea has no API for locking"
 		require.Contains(t, h.rule(lockOld+"3s"), "changes only the card: "+why)
-		require.Equal(t, "board_only: the change of the lock is only on the board: "+why, h.lastWrite("one"))
+		require.Equal(t, "board_only: partly written to Gitea; the change of the lock is only on the board: "+why, h.lastWrite("one"))
 		time.Sleep(catchUp)
 		require.True(t, h.card("one").Locked)
 		require.Len(t, issue.comments(), 1)

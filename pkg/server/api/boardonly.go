@@ -53,12 +53,12 @@ func shareBoard(ctx context.Context, board *tracker.Board) {
 }
 
 // noteBoardOnly adds a stored change to the request's report, if it has one.
-func (a *API) noteBoardOnly(ctx context.Context, e *tracker.BoardEvent) {
+func (a *API) noteBoardOnly(ctx context.Context, changed tracker.Changed) {
 	report, asked := ctx.Value(boardOnlyKey{}).(*boardOnlyReport)
-	if !asked || e == nil {
+	if !asked || changed.Event == nil {
 		return
 	}
-	notes, err := report.reader.Notes(ctx, e)
+	notes, err := report.reader.Notes(ctx, changed.Card, changed.Event)
 	if err != nil { // the change is stored, so the request must succeed
 		a.Logger.Warn().Err(err).Msg("API: the response does not say whether a change stays on the board")
 	}

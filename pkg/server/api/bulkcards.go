@@ -203,7 +203,7 @@ func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []stri
 			out.Items = append(out.Items, a.cardResult(r))
 			if r.Err == nil && r.Written {
 				noteCard(ctx, before[r.CardID], r.Card)
-				a.noteBoardOnly(ctx, r.Event)
+				a.noteBoardOnly(ctx, r.Changed)
 			}
 		}
 	}

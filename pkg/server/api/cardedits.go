@@ -82,7 +82,7 @@ func (a *API) cardChange(ctx context.Context, in *CardInput, from *tracker.Card,
 		return changed, err
 	}
 	noteCard(ctx, before, changed.Card)
-	a.noteBoardOnly(ctx, changed.Event)
+	a.noteBoardOnly(ctx, changed)
 	return changed, nil
 }
 

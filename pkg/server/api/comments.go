@@ -164,6 +164,6 @@ func (a *API) addComment(ctx context.Context, in *CardInput, match *MatchInput, 
 	}
 	comment := tracker.Comment{ID: id, Actor: changed.Event.Actor, At: changed.Event.At, Body: changed.Event.Comment.Text}
 	noteChange(ctx, "comment", changed.Card.Name(), nil, newComment(comment))
-	a.noteBoardOnly(ctx, changed.Event)
+	a.noteBoardOnly(ctx, changed)
 	return &comment, nil
 }

@@ -33,7 +33,7 @@ type HookStatus struct {
 	// GitHub is read with a single hook only.
 	GitHub *HookGitHub `json:"github,omitempty" doc:"the state of the sync with the tracker, whichever it is, if there is a token. Omitted in lists"`
 
-	Warnings []match.Warning `json:"warnings,omitempty" doc:"with pull_requests: the triggers that lack on.cards"`
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards"`
 }
 
 // HookGitHub says how far the cards of a hook follow GitHub (docs/github.md).

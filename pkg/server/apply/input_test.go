@@ -16,7 +16,7 @@ func typed(lines ...string) string {
 	return `tenants:
   - id: acme
     boards:
-      - {name: work, columns: [{id: todo, name: To Do}, {id: ready, name: Ready}, {id: column, name: Готово}]}
+      - {name: work, columns: [{id: todo, name: To Do}, {id: ready, name: Ready}, {id: column, name: Готово, terminal: true}]}
       - {name: plan, columns: [{id: next, name: Up next}]}
     bots: [{name: me, kind: pull}]
     subscriptions:

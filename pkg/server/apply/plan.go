@@ -119,8 +119,8 @@ type tenantPlan struct {
 	// last are the steps that remove columns. They follow those of the resources that still
 	// refer to the columns.
 	last []step
-	// gainsPulls has the hooks whose changes turn on pull_requests. Their warnings depend on the planned triggers.
-	gainsPulls map[*Change]*trigger.Hook
+	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
+	boardChanges, hookChanges map[string]*Change
 }
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
@@ -145,13 +145,14 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		return slices.ContainsFunc(t.spec.Projections, func(s Projection) bool { return s.Name == p.Name() })
 	})
 	items := t.spec.items(t.path)
-	t.gainsPulls = make(map[*Change]*trigger.Hook)
+	t.boardChanges = make(map[string]*Change)
+	t.hookChanges = make(map[string]*Change)
 	err = errors.Join(
 		planKind(ctx, t, &config.Boards, items), planKind(ctx, t, &config.Bots, items), planKind(ctx, t, &config.Hooks, items),
 		planKind(ctx, t, &config.Subscriptions, items), planKind(ctx, t, &config.Projections, items),
 	)
-	for c, hook := range t.gainsPulls {
-		c.Warnings = append(c.Warnings, t.refs.HookWarnings(hook)...)
+	if err == nil {
+		err = t.warnOfHooks(ctx)
 	}
 	t.steps = append(t.steps, t.last...)
 	return err
@@ -277,6 +278,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		switch v := any(next).(type) {
 		case *tracker.Board:
 			t.refs.Boards[it.name] = v
+			t.boardChanges[v.ID] = c
 			if was != nil {
 				first, err := t.planColumns(ctx, path, c, any(was).(*tracker.Board), v)
 				if err != nil {
@@ -302,9 +304,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			t.refs.Planned = append(t.refs.Planned, *v)
 		case *trigger.Hook:
 			t.refs.PlannedHooks = append(t.refs.PlannedHooks, *v)
-			if v.PullRequests && (was == nil || !any(was).(*trigger.Hook).PullRequests) {
-				t.gainsPulls[c] = v
-			}
+			t.hookChanges[v.ID] = c
 		case *trigger.Projection:
 			t.refs.Projections = append(t.refs.Projections, *v)
 		}

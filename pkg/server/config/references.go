@@ -60,7 +60,7 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 		return subs
 	})
 	hooks := sync.OnceValues(func() ([]trigger.Hook, error) { return tables.Hooks().List(ctx, tenantID) })
-	hookState := func(id string) (*trigger.HookState, error) { return trigger.HookStateOf(ctx, tables, tenantID, id) }
+	hookState := hookStateReader(ctx, tables, tenantID)
 	_, connected := tables.(trigger.ConnectedHooks)
 	_, links := tables.(trigger.LinkIndex)
 	_, blockers := tables.(trigger.BlockerIndex)
@@ -69,6 +69,20 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 		Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
 		chains: new(chain.Finder), noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues,
 	}, err
+}
+
+// hookStateReader returns a function that reads each state once, because the warnings of each trigger need them.
+func hookStateReader(ctx context.Context, tables trigger.Tables, tenantID string) func(id string) (*trigger.HookState, error) {
+	var mu sync.Mutex
+	states := make(map[string]*trigger.HookState)
+	return func(id string) (_ *trigger.HookState, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if states[id] == nil {
+			states[id], err = trigger.HookStateOf(ctx, tables, tenantID, id)
+		}
+		return states[id], err
+	}
 }
 
 // ByName returns a map of resources by name.

@@ -18,7 +18,8 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	return r.tenant().Warnings(new(*s)) // the search for loops remembers the address, and the caller may change s
 }
 
-// HookWarnings names the triggers that see a hook's pull requests without asking for them.
+// HookWarnings names the triggers that see a hook's pull requests without asking for them, and the columns of
+// closed issues that are not terminal.
 func (r *References) HookWarnings(h *trigger.Hook) []match.Warning {
 	if r == nil {
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -222,7 +223,11 @@ func WritesBack(hooks []trigger.Hook, hook *trigger.Hook, e *trigger.Event) bool
 
 // LabelsAsMove returns the edit with a move in place of the labels that stand for columns on the card's tracker.
 func LabelsAsMove(ctx context.Context, tables trigger.Tables, card *tracker.Card, edit tracker.Edit) (tracker.Edit, error) {
-	return actions.LabelsAsMove(ctx, tables, card, edit)
+	planner, err := writestate.NewReader(tables, card.TenantID).PlannerFor(ctx, card, edit)
+	if err != nil {
+		return edit, err
+	}
+	return planner.LabelsAsMove(card, edit)
 }
 
 // AttributeNewIssue makes the creation of a card the action of the row that has opened its issue, and not that of

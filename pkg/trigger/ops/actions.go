@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -43,6 +45,18 @@ func compareRows(a, b *trigger.Effect) int {
 	return a.Cue.Compare(b.Cue)
 }
 
+// readPlanner sets f.planner. It reads the connections only if a label of the card can stand for a column.
+func (f *forecast) readPlanner(ctx context.Context) (err error) {
+	f.planner = &editplan.Planner{Boards: f.boardsByID}
+	changesLabels := func(m compiled) bool {
+		return m.sub.Do != nil && len(m.sub.Do.AddLabels)+len(m.sub.Do.RemoveLabels) > 0
+	}
+	if editplan.MayHaveStatusLabels(f.card) && slices.ContainsFunc(f.matchers, changesLabels) {
+		f.planner, err = writestate.ReadPlanner(ctx, f.store, f.card.TenantID, f.card.BoardID, f.boardsByID)
+	}
+	return err
+}
+
 // foreseeActions adds what the trigger's actions would do. Those of `then` depend on the run, so their
 // expressions are not evaluated.
 func (f *forecast) foreseeActions(r *fired) {
@@ -61,12 +75,12 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Assignees = after.Assignees
 	card.Due = after.Due
 	card.Locked = after.Locked
-	action, changes, err := tryDo(r.Matcher, r.row, card, board, nil)
-	if err != nil {
+	action := &trigger.CardAction{}
+	if tried, err := tryDo(f.planner, r.Matcher, r.row, card, nil); err != nil {
 		action = r.sub.Do
 		r.fail(err)
-	} else if len(changes) == 0 {
-		action = &trigger.CardAction{}
+	} else if len(tried.changes) > 0 {
+		action = tried.action
 	}
 	r.Does = wording.Does(action, board)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -23,8 +24,8 @@ func TestAPreviewKnowsWhetherADueDateChanges(t *testing.T) {
 		{"2027-03-31", "none", false},
 	} {
 		m := match.Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Due: c.action}}})
-		_, changes, err := tryDo(m, &trigger.Effect{}, &tracker.Card{Due: c.card}, nil, nil)
+		tried, err := tryDo(&editplan.Planner{}, m, &trigger.Effect{}, &tracker.Card{Due: c.card}, nil)
 		require.NoError(t, err)
-		require.Equal(t, c.unchanged, len(changes) == 0, c)
+		require.Equal(t, c.unchanged, len(tried.changes) == 0, c)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -136,18 +135,15 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	out := &DryRun{Verdicts: []DryRunVerdict{}, Notes: []string{
 		"The dry run ignores whether the trigger is disabled or paused.",
 	}}
-	var fires []string
-	if out.CanFire, fires, err = x.canFire(ctx, &draft, sim.boards); err != nil {
-		return nil, wrap(err)
-	}
-	if out.Forecast, err = writestate.NewReader(x.store, tenantID).Forecast(ctx, &draft); err != nil {
-		return nil, wrap(err)
-	}
-	out.Forecast = append(out.Forecast, fires...)
 	count, err := newChangeCount(ctx, x.store, sim.m, sim.boards)
 	if err != nil {
 		return nil, wrap(err)
 	}
+	var fires []string
+	if out.CanFire, fires, err = x.canFire(ctx, &draft, count.planner); err != nil {
+		return nil, wrap(err)
+	}
+	out.Forecast = append(boardOnlyLines(count.planner, &draft), fires...)
 	leadWith := func(lines []string) {
 		expectsCards := head.Seq > 0 || len(count.hooks) > 0
 		if expectsCards && p.CardID == "" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -94,11 +95,7 @@ func sweepTime(at, now time.Time) string {
 }
 
 func (x *Explainer) withChanges(ctx context.Context, lead string, t *changeCount) (string, error) {
-	states, err := x.stateChanges(ctx, t)
-	if err != nil {
-		return "", err
-	}
-	parts := append([]string{lead, t.String()}, states...)
+	parts := append([]string{lead, t.String()}, t.stateChanges()...)
 	if t.finished > 0 {
 		parts = append(parts, "this includes "+wording.Plural(t.finished, "finished card"))
 	}
@@ -125,17 +122,10 @@ func (x *Explainer) pacedTime(ctx context.Context, t *changeCount) (longest time
 		bot, err := x.store.Bots().Get(ctx, s.TenantID, s.BotID)
 		return pace.Estimate(pace.Work{Bot: bot, Cards: t.acting}), ignoreNotFound(err)
 	}
-	hooks, err := x.store.Hooks().List(ctx, s.TenantID)
-	for i := range hooks {
-		work := pace.Work{Hook: &hooks[i], Action: s.Do}
-		for _, issue := range t.issues[work.Hook.BoardID] {
-			if work.Hook.Serves(issue) {
-				work.Cards++
-			}
-		}
-		longest = max(longest, pace.Estimate(work))
+	for _, n := range t.planner.Connections(s.On.BoardID) {
+		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID]}))
 	}
-	return longest, err
+	return longest, nil
 }
 
 // scopeOf words how many cards a sweep looks at: "112 open cards".
@@ -170,7 +160,7 @@ func (x *Explainer) scopeOf(ctx context.Context, t *changeCount) (string, error)
 const canFireMax = 20
 
 // canFire returns the names of the other triggers that the trigger's actions can fire, and the line that lists them.
-func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards map[string]*tracker.Board) (names, line []string, _ error) {
+func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, planner *editplan.Planner) (names, line []string, _ error) {
 	if s.Do == nil && s.Then.IsZero() {
 		return nil, nil, nil
 	}
@@ -187,7 +177,7 @@ func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards
 	var finder chain.Finder
 	mentions := make(map[string]string) // by name
 	for _, action := range s.Actions() {
-		for _, fired := range finder.FiredBy(boards, chain.Action{CardAction: action, Of: s}, others) {
+		for _, fired := range finder.FiredBy(planner, chain.Action{CardAction: action, Of: s}, others) {
 			mentions[fired.Name()] = wording.Trigger(fired.Name(), fired.Title)
 		}
 	}

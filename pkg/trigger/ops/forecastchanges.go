@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -43,15 +45,16 @@ var leavesAlone = cardChange{rankNothing, "changes nothing on", ""}
 type changeCount struct {
 	m       *match.Matcher
 	boards  map[string]*tracker.Board
+	planner *editplan.Planner
 	checker *engine.Checker
 	hooks   connections
 	counts  map[cardChange]int
-	// acting is how many cards would get a change or a launch, and issues has their issues, by board.
+	// acting is how many cards would get a change or a launch, and issues how many of those each hook serves, by its id.
 	acting int
-	issues map[string][]*tracker.External
+	issues map[string]int
 	// finished is how many of the acting cards are in a terminal column that the trigger does not name.
 	finished int
-	moves    []issueMove
+	states   map[stateChange]int
 	// undecided is how many of the cards match only if the tracker confirms that (engine.Selected.Undecided).
 	undecided int
 	// err is the first error of add.
@@ -59,10 +62,15 @@ type changeCount struct {
 }
 
 func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, boards map[string]*tracker.Board) (*changeCount, error) {
-	hooks, err := readConnections(ctx, store, m.Subscription())
+	s := m.Subscription()
+	planner, err := writestate.ReadPlanner(ctx, store, s.TenantID, s.On.BoardID, boards)
+	if err != nil {
+		return nil, err
+	}
+	hooks, err := readConnections(ctx, store, planner.Hooks, s)
 	return &changeCount{
-		m: m, boards: boards, hooks: hooks, checker: engine.NewChecker(store),
-		counts: make(map[cardChange]int), issues: make(map[string][]*tracker.External),
+		m: m, boards: boards, planner: planner, hooks: hooks, checker: engine.NewChecker(store),
+		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err
 }
 
@@ -73,6 +81,7 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	if c.Undecided {
 		t.undecided++
 	}
+	hook := editplan.HookOf(t.planner.Hooks, c.Card.Snapshot())
 	var changes []cardChange
 	switch s := t.m.Subscription(); {
 	case c.Err != nil:
@@ -88,14 +97,13 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	case s.Do == nil:
 		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
 	default:
-		var action *trigger.CardAction
-		if action, changes, err = tryDo(t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, t.boards[c.Card.BoardID], s.Consume); err != nil {
+		if tried, err := tryDo(t.planner, t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, s.Consume); err != nil {
 			changes = []cardChange{{rankNothing, "fails for", ""}}
-		} else if len(changes) == 0 {
+		} else if len(tried.changes) == 0 {
 			changes = []cardChange{leavesAlone}
 		} else {
-			t.noteMove(c.Card, action)
-			changes = append(changes, t.hooks.replaced(c.Card, action)...)
+			t.countState(c.Card, tried.move)
+			changes = slices.Concat(tried.changes, t.hooks.replaced(hook, c.Card, tried.action))
 		}
 	}
 	for _, d := range changes {
@@ -106,35 +114,48 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 		if t.m.WithBoards(t.boards).Finished(c.Card.Snapshot()) {
 			t.finished++
 		}
-		if c.Card.External != nil {
-			t.issues[c.Card.BoardID] = append(t.issues[c.Card.BoardID], c.Card.External)
+		if hook != nil {
+			t.issues[hook.ID]++
 		}
 	}
 	return changes[0] == leavesAlone
 }
 
-// tryDo applies the trigger's `do` to a copy of the card without the consumed labels. It returns the evaluated action
-// and its changes. board may be nil.
-func tryDo(m *match.Matcher, row *trigger.Effect, card *tracker.Card, board *tracker.Board, consumed []string) (_ *trigger.CardAction, changes []cardChange, _ error) {
+// triedDo is what a trigger's `do` would do to one card.
+type triedDo struct {
+	// action is evaluated, and has a move in place of status labels.
+	action  *trigger.CardAction
+	move    editplan.MovePlan
+	changes []cardChange
+}
+
+// tryDo plans the trigger's `do` for the card without the consumed labels.
+func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, card *tracker.Card, consumed []string) (*triedDo, error) {
+	s := m.Subscription()
+	board := planner.Boards[card.BoardID]
 	row.Event.CurrentBoard = board
-	action, err := m.Action(m.Subscription().Do, &row.Event, card, nil)
+	action, err := m.Action(s.Do, &row.Event, card, nil)
 	if err == nil {
-		err = m.Subscription().ResolveDue(action, row, card)
+		err = s.ResolveDue(action, row, card)
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	edit := actionfield.EditOf(action)
-	if action.Move != "" && board != nil {
-		column, err := board.FindColumn("move", action.Move)
-		if err != nil {
-			return nil, nil, err
-		}
-		edit.Column = column.ID
+	before := card.Clone()
+	before.RemoveLabels(consumed)
+	plan, err := planner.Plan(before, action, s.On.Cards)
+	if err != nil {
+		return nil, err
 	}
-	after := card.Clone()
-	after.RemoveLabels(consumed)
-	_, err = edit.Apply(after)
+	effective := *action
+	effective.Move = plan.Edit.Column
+	effective.AddLabels = plan.Edit.AddLabels
+	effective.RemoveLabels = plan.Edit.RemoveLabels
+	return &triedDo{&effective, plan.Move, changesBy(&effective, card, plan.After, board)}, nil
+}
+
+// changesBy words the changes that an action has made to a card. board may be nil.
+func changesBy(action *trigger.CardAction, card, after *tracker.Card, board *tracker.Board) (changes []cardChange) {
 	differences := history.Differences(card.Snapshot(), after.Snapshot())
 	for _, f := range actionfield.Of(action) {
 		if f.Sets == "" && len(f.Values()) > 0 {
@@ -149,7 +170,7 @@ func tryDo(m *match.Matcher, row *trigger.Effect, card *tracker.Card, board *tra
 	if action.Create != nil {
 		changes = append(changes, cardChange{rankOther, "creates a card for", ""})
 	}
-	return action, changes, err
+	return changes
 }
 
 // changeBy words the change that a field of an action makes with a value.

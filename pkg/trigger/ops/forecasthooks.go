@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,11 +24,7 @@ type connection struct {
 type connections []connection
 
 // readConnections returns the connections of a trigger's boards.
-func readConnections(ctx context.Context, store trigger.Store, s *trigger.Subscription) (found connections, _ error) {
-	hooks, err := store.Hooks().List(ctx, s.TenantID)
-	if err != nil {
-		return nil, err
-	}
+func readConnections(ctx context.Context, store trigger.Store, hooks []trigger.Hook, s *trigger.Subscription) (found connections, _ error) {
 	for i := range hooks {
 		c := connection{Hook: &hooks[i]}
 		onBoard := s.On.BoardID == "" || s.On.BoardID == c.BoardID
@@ -79,12 +76,12 @@ func (all connections) historyLines(after time.Time) (lines []string) {
 }
 
 // replaced returns the changes that a card's tracker adds to an evaluated action. An issue keeps only one label of a
-// group, and on Linear only one assignee.
-func (all connections) replaced(card *tracker.Card, action *trigger.CardAction) (changes []cardChange) {
-	if card.External == nil {
+// group, and on Linear only one assignee. hook is the card's, or nil.
+func (all connections) replaced(hook *trigger.Hook, card *tracker.Card, action *trigger.CardAction) (changes []cardChange) {
+	if hook == nil {
 		return nil
 	}
-	at := slices.IndexFunc(all, func(c connection) bool { return c.BoardID == card.BoardID && c.Serves(card.External) })
+	at := slices.IndexFunc(all, func(c connection) bool { return c.ID == hook.ID })
 	if at < 0 {
 		return nil
 	}
@@ -97,12 +94,12 @@ func (all connections) replaced(card *tracker.Card, action *trigger.CardAction) 
 			lost.RemoveLabels = append(lost.RemoveLabels, without(kept, outside)...)
 		}
 	}
-	if all[at].Provider == "linear" && len(without(action.Assign, card.Assignees)) > 0 {
+	if trackercap.Of(hook.Provider).OneAssignee && len(without(action.Assign, card.Assignees)) > 0 {
 		lost.Unassign = without(card.Assignees, action.Unassign)
 	}
 	for _, field := range actionfield.Of(&lost) {
 		for _, value := range field.Values() {
-			if !actionfield.IsOff(all[at].Writes, field.Writes) {
+			if !actionfield.IsOff(hook.Writes, field.Writes) {
 				changes = append(changes, changeBy(field, value, nil))
 			}
 		}

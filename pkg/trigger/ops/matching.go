@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/planned"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -68,7 +67,7 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	_, fires, err := x.canFire(ctx, sub, boards)
+	_, fires, err := x.canFire(ctx, sub, t.planner)
 	if err != nil {
 		return nil, err
 	}
@@ -76,9 +75,8 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	boardOnly, err := writestate.NewReader(x.store, sub.TenantID).Forecast(ctx, sub)
-	found.Forecast = slices.Concat([]string{line}, incomplete, boardOnly, fires, skippedWait(sub))
-	return found, err
+	found.Forecast = slices.Concat([]string{line}, incomplete, boardOnlyLines(t.planner, sub), fires, skippedWait(sub))
+	return found, nil
 }
 
 // matchingCards returns the cards that a sweep would fire for, and adds them to t. cardID, if set, selects one.

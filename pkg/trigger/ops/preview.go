@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -75,6 +76,9 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if f.boardsByID, err = readBoards(ctx, x.store, card.TenantID); err != nil {
 		return nil, wrap(err)
 	}
+	if err := f.readPlanner(ctx); err != nil {
+		return nil, wrap(err)
+	}
 	if err := f.readOpenRows(ctx); err != nil {
 		return nil, wrap(err)
 	}
@@ -128,6 +132,7 @@ type forecast struct {
 	pauses     []trigger.Pause
 	bots       map[string]*capacity
 	boardsByID map[string]*tracker.Board
+	planner    *editplan.Planner
 	rows       []trigger.Effect // of the card, newest first
 }
 

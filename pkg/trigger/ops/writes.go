@@ -57,6 +57,8 @@ func (w *writeResults) of(ctx context.Context, e *trigger.Event) (*WriteResult, 
 	case result.Pending:
 		out.State = WritePending
 		lead = []string{"not written to " + e.After.External.Tracker() + " yet"}
+	case len(result.BoardOnly) > 0 && result.Written:
+		lead = []string{"partly written to " + e.After.External.Tracker()}
 	case len(result.BoardOnly) > 0:
 	case result.Written:
 		out.State = WriteDone

@@ -128,6 +128,10 @@ func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, st
 
 // printStep prints a step, and what to do about it.
 func printStep(a *call.APIClient, s *connect.Step) error {
+	if s.Name == "columns" {
+		a.Note("%s", s.Text)
+		return nil
+	}
 	mark, colour := "✓", "32"
 	switch s.State {
 	case connect.Waits:

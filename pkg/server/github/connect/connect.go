@@ -39,7 +39,7 @@ type Connector struct {
 
 // Step is a part of a connection, and how it is.
 type Step struct {
-	Name  string `json:"name" enum:"token,app,permissions,repositories,project,webhook,socket,deliveries,import,writes,limit" doc:"what was checked"`
+	Name  string `json:"name" enum:"token,app,permissions,repositories,project,columns,webhook,socket,deliveries,import,writes,limit" doc:"what was checked"`
 	State State  `json:"state" enum:"ok,waits,failed" doc:"waits: nothing is wrong, but something is still pending"`
 	Text  string `json:"text" doc:"the result"`
 	Do    string `json:"do,omitempty" doc:"what to do"`

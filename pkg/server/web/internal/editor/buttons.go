@@ -84,7 +84,7 @@ func (b *Builder) repair(warning string) {
 
 func (b *Builder) repairs() []lint.Repair {
 	tenant := lint.Tenant{
-		Boards: b.boardsByName(), Bots: make(map[string]*trigger.Bot), Triggers: b.subscriptions, Chains: &chain.Finder{},
+		Boards: b.boardsByName(), Bots: make(map[string]*trigger.Bot), Triggers: b.subscriptions, Chains: &chain.Finder{}, Planner: b.planner(),
 		Hooks: func() (map[string]*trigger.Hook, bool) { return nil, false }, // no warning about a connection has a repair
 	}
 	for i := range b.Bots {

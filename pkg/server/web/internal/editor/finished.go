@@ -23,7 +23,7 @@ func (b *Builder) suggestOpen() {
 		d.Phrases = slices.Delete(slices.Clone(d.Phrases), place, place+1)
 		b.apply()
 	}
-	d.OpenSuggested = b.allows(open.row()) && lint.MovesFinished(&b.Spec, b.boardsByName()[b.Spec.On.BoardID])
+	d.OpenSuggested = b.allows(open.row()) && lint.MovesFinished(b.planner(), &b.Spec)
 	if d.OpenSuggested {
 		d.Phrases = slices.Insert(d.Phrases, place, open)
 		b.apply()

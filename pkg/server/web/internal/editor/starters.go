@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
@@ -58,14 +59,23 @@ func (d *Draft) setPeopleOnly(checked bool) {
 	}
 }
 
+// planner returns a planner that knows which labels stand for columns.
+func (v *Vocabulary) planner() *editplan.Planner {
+	planner := &editplan.Planner{Boards: v.boardsByName()}
+	for i := range v.Hooks {
+		planner.Hooks = append(planner.Hooks, trigger.Hook{ID: v.Hooks[i].Name, HookSpec: v.Hooks[i].HookSpec})
+	}
+	return planner
+}
+
 // StartedBy returns the names of the other enabled triggers whose actions can fire a trigger, or start its timer.
 func (v *Vocabulary) StartedBy(name string, s *trigger.SubscriptionSpec) (names []string) {
 	var finder chain.Finder
-	boards := v.boardsByName()
+	planner := v.planner()
 	target := &trigger.Subscription{ID: name, SubscriptionSpec: *s}
 	for _, other := range v.subscriptions() {
 		for _, action := range other.Actions() {
-			if other.ID != name && !other.Disabled && finder.Fires(boards, chain.Action{CardAction: action, Of: other}, target) {
+			if other.ID != name && !other.Disabled && finder.Fires(planner, chain.Action{CardAction: action, Of: other}, target) {
 				names = append(names, other.ID)
 				break
 			}

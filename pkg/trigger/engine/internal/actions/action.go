@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
@@ -97,16 +99,9 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if action, err = x.withoutDecided(ctx, row, sub, action, card); err != nil {
 		return w, err
 	}
-	edit := actionfield.EditOf(action)
-	if x.Tables != nil {
-		if edit, err = LabelsAsMove(ctx, x.Tables, card, edit); err != nil {
-			return w, err
-		}
-	}
-	if to := cmp.Or(action.Move, edit.Column); to != "" {
-		if edit.Column, w.skipped, err = x.planMove(ctx, row, sub, to, card); err != nil {
-			return w, err
-		}
+	var edit tracker.Edit
+	if edit, w.skipped, err = x.editOf(ctx, row, sub, action, card); err != nil {
+		return w, err
 	}
 	if w.event, err = edit.Apply(card); err != nil {
 		return w, rows.Permanent("the card can't take the change: %v", err)
@@ -132,16 +127,39 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	return w, nil
 }
 
+// editOf returns the effective edit of an evaluated action. Its Column is empty if the card stays.
+func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (edit tracker.Edit, skipped *trigger.SkippedMove, _ error) {
+	planner, err := x.plannerFor(ctx, action, card)
+	if err != nil {
+		return edit, nil, err
+	}
+	if edit, err = planner.EditOf(card, action); err != nil || edit.Column == "" {
+		return edit, nil, err
+	}
+	board := planner.Boards[card.BoardID]
+	edit.Column, skipped, err = x.planMove(ctx, row, sub, board.Column(edit.Column), card, board)
+	return edit, skipped, err
+}
+
+// plannerFor reads what the effective edit of an evaluated action depends on.
+func (x *Executor) plannerFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card) (_ *editplan.Planner, err error) {
+	planner := &editplan.Planner{Boards: make(map[string]*tracker.Board)}
+	if x.Tables != nil {
+		if planner, err = writestate.NewReader(x.Tables, card.TenantID).PlannerFor(ctx, card, actionfield.EditOf(action)); err != nil {
+			return nil, err
+		}
+	}
+	if action.Move != "" && planner.Boards[card.BoardID] == nil {
+		planner.Boards[card.BoardID], err = x.board(ctx, card.TenantID, card.BoardID)
+	}
+	return planner, err
+}
+
 // planMove returns the id of the column that an action moves the card to, or why it does not (A3,
 // people win).
-func (x *Executor) planMove(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, to string, card *tracker.Card) (string, *trigger.SkippedMove, error) {
-	board, err := x.board(ctx, row.TenantID, card.BoardID)
-	if err != nil {
-		return "", nil, err
-	}
-	column, err := board.FindColumn("move", to)
-	if err != nil || column.ID == card.ColumnID {
-		return "", nil, err
+func (x *Executor) planMove(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, column *tracker.Column, card *tracker.Card, board *tracker.Board) (_ string, _ *trigger.SkippedMove, err error) {
+	if column.ID == card.ColumnID {
+		return "", nil, nil
 	}
 	m := sub.OverridingMove(row, card, board)
 	if m == nil && !column.Terminal {

@@ -1,7 +1,6 @@
 package actions
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -54,15 +53,11 @@ func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
 	if err != nil {
 		return nil, err
 	}
-	edit, err := LabelsAsMove(ctx, c.Store, c.Card, actionfield.EditOf(action))
-	to := cmp.Or(action.Move, edit.Column)
-	if err == nil && to != "" {
-		to, _, err = c.planMove(ctx, c.Row, c.Sub, to, c.Card)
-	}
+	edit, _, err := c.editOf(ctx, c.Row, c.Sub, action, c.Card)
 	if err != nil {
 		return nil, failedPlan(err).Err
 	}
-	if to == "" {
+	if edit.Column == "" {
 		return nil, nil
 	}
 	board, err := c.board(ctx, c.Row.TenantID, c.Card.BoardID)
@@ -70,7 +65,7 @@ func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
 		return nil, failedPlan(err).Err
 	}
 	hooks, err := c.Store.Hooks().List(ctx, c.Row.TenantID)
-	return closing.ByMove(hooks, c.Card, board.Column(to), c.Sub.On.Cards.NamesPulls()), rows.Lookup(err)
+	return closing.ByMove(hooks, c.Card, board, edit.Column, c.Sub.On.Cards.NamesPulls()), rows.Lookup(err)
 }
 
 // lockingHook is closingHook for a lock.

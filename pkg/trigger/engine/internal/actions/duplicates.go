@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -81,6 +83,7 @@ func (x *Executor) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tr
 	if err != nil {
 		return false, err
 	}
+	reader := writestate.NewReader(x.Tables, row.TenantID)
 	for i := range ofCard {
 		o := &ofCard[i]
 		paused := o.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), o.Reason)
@@ -91,8 +94,13 @@ func (x *Executor) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tr
 		case errors.Is(err, tracker.ErrNotFound):
 		case err != nil:
 			return false, err
-		case sub.Do != nil && sub.Do.Move != "":
+		case sub.Do == nil:
+		case sub.Do.Move != "":
 			return true, nil
+		case x.Tables != nil && editplan.MayMoveByLabel(card, sub.Do):
+			if n, err := reader.LabelConnection(ctx, card); err != nil || n.Rewrite(sub.Do).Move != "" {
+				return err == nil, err
+			}
 		}
 	}
 	return false, nil

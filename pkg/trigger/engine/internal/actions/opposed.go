@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -23,13 +25,14 @@ const opposedStep = 50 * time.Millisecond
 
 // CheckOpposed lets a `do` wait for the opposing actions of the card's earlier events.
 func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
-	if c.Foreseen || c.Card == nil || !isOrdinaryDo(c.Row) || !c.mayBeOpposed(c.Sub) {
+	if c.Foreseen || c.Card == nil || !isOrdinaryDo(c.Row) || !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
 	}
 	now := c.Board.Clock.Now()
 	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}, States: []trigger.State{trigger.StatePending, trigger.StateClaimed}}
 	var opposing *trigger.Effect // the earliest
 	var queued time.Duration
+	reader := writestate.NewReader(c.Tables, c.Row.TenantID)
 	for other, err := range rows.Each(ctx, c.Outbox, q.Select(trigger.ViewSummary)) {
 		if err != nil {
 			return nil, rows.Lookup(err)
@@ -45,11 +48,11 @@ func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
 			opposing = new(*other)
 			continue
 		}
-		sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), other)
+		opposed, err := c.isOpposedBy(ctx, reader, other)
 		if err != nil {
 			return nil, err
 		}
-		if sub != nil && oppose(sub.Do, c.Sub.Do) {
+		if opposed {
 			opposing = new(*other)
 		}
 	}
@@ -57,6 +60,36 @@ func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	return postpone(min(waitFor(opposing, now)+min(queued, rows.TurnWaitMax), window.Opposed)), nil
+}
+
+// isOpposedBy reports whether the action of another row opposes the candidate's, as written or through status labels.
+func (c *Candidate) isOpposedBy(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
+	sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), other)
+	switch {
+	case sub == nil || err != nil:
+		return false, err
+	case oppose(sub.Do, c.Sub.Do):
+		return true, nil
+	case c.Tables == nil || !mayOpposeByLabel(c.Card, c.Sub, sub):
+		return false, nil
+	}
+	n, err := reader.LabelConnection(ctx, c.Card)
+	return oppose(n.Rewrite(sub.Do).CardAction, n.Rewrite(c.Sub.Do).CardAction), rows.Lookup(err)
+}
+
+// mayOpposeByLabel reports whether two triggers may both move a card, at least one of them with a status label.
+func mayOpposeByLabel(card *tracker.Card, a, b *trigger.Subscription) bool {
+	if a.Do == nil || b.Do == nil {
+		return false
+	}
+	if a.ID == b.ID && !slices.ContainsFunc(a.Do.AddLabels, match.HasExpression) {
+		return false
+	}
+	byLabel := func(s *trigger.Subscription) bool { return editplan.MayMoveByLabel(card, s.Do) }
+	if byLabel(a) {
+		return byLabel(b) || b.Do.Move != ""
+	}
+	return a.Do.Move != "" && byLabel(b)
 }
 
 // waitFor returns how long to wait for a live row: until it is due, or else a share of the time for which it has been
@@ -86,11 +119,13 @@ func isAboutToAct(row *trigger.Effect, now time.Time) bool {
 
 // mayBeOpposed reports whether any of the tenant's actions opposes that of sub, which may be nil. It asks the tail's
 // cache, so that other actions cost no read.
-func (x *Executor) mayBeOpposed(sub *trigger.Subscription) bool {
+func (x *Executor) mayBeOpposed(sub *trigger.Subscription, card *tracker.Card) bool {
 	if sub == nil || !sub.Do.EditsCard() {
 		return false
 	}
-	opposes := func(other *trigger.Subscription) bool { return oppose(sub.Do, other.Do) }
+	opposes := func(other *trigger.Subscription) bool {
+		return oppose(sub.Do, other.Do) || mayOpposeByLabel(card, sub, other)
+	}
 	return guardsCreation(sub) || x.Evaluator.MayHaveTrigger(sub, opposes)
 }
 

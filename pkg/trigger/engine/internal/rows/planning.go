@@ -1,8 +1,7 @@
 package rows
 
 import (
-	"slices"
-
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -10,6 +9,5 @@ import (
 // CanCompletePlanning reports whether an attempt can learn the planning fields that a snapshot lacks: from the card
 // if an older replica has left them out, or else from the tracker.
 func CanCompletePlanning(hooks []trigger.Hook, s *tracker.Snapshot) bool {
-	asks := func(h trigger.Hook) bool { return h.BoardID == s.BoardID && h.HasToken() && h.Hosts(s.External) }
-	return !s.PlanningUnknown || slices.ContainsFunc(hooks, asks)
+	return !s.PlanningUnknown || editplan.HookFor(hooks, s, (*trigger.Hook).HasToken) != nil
 }

@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/pace"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -26,7 +27,7 @@ func HookFor(hooks []trigger.Hook, e *trigger.Event) *trigger.Hook {
 	if !rows.ComesFromOutside(*e) {
 		return nil
 	}
-	return writestate.HookFor(hooks, e.After, func(h *trigger.Hook) bool { return h.Serving(e) })
+	return editplan.HookFor(hooks, e.After, func(h *trigger.Hook) bool { return h.Serving(e) })
 }
 
 // WritesChange reports whether the event changed something here that the hook writes, is a command, or
@@ -37,7 +38,7 @@ func WritesChange(hook *trigger.Hook, e *trigger.Event) bool {
 		return e.Kind == tracker.KindCommand || leavesStatusLabel(hook, e)
 	}
 	return e.Moved() && hook.Writes.Moves != trigger.Off || !sameLabels(b, a) && hook.Writes.Labels != trigger.Off ||
-		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e) || (e.ChangesLock() && writestate.HasLocks(hook))
+		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e) || (e.ChangesLock() && trackercap.Of(hook.Provider).Locks)
 }
 
 // leavesStatusLabel reports whether the event has closed or reopened an issue that may still have the label of its last column.

@@ -33,6 +33,17 @@ func (w *policyWorld) converse(asked, answered trigger.CardAction, delay time.Du
 	require.Equal(w.t, 1, delayed)
 }
 
+// useStatusLabels gives the card a connection without a token, on which status/doing stands for a column.
+func (w *policyWorld) useStatusLabels() {
+	w.t.Helper()
+	spec := trigger.HookSpec{Provider: "gitea", Server: "https://git.example.com", BoardID: "work", StatusLabels: "status"}
+	require.NoError(w.t, w.Store.Hooks().Save(w.t.Context(), &trigger.Hook{TenantID: enginetest.Tenant, ID: "hook", Revision: 1, HookSpec: spec}))
+	w.Change(w.t, enginetest.Tenant, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card.External.URL = spec.Server + "/octo/hello/issues/1"
+		return card, nil, nil
+	})
+}
+
 func TestA2_OpposingActionsFollowTheirEvents(t *testing.T) {
 	t.Parallel()
 	waiting := []string{"waiting"}
@@ -51,6 +62,24 @@ func TestA2_OpposingActionsFollowTheirEvents(t *testing.T) {
 			w.converse(trigger.CardAction{Move: "doing"}, trigger.CardAction{Move: "todo"}, time.Second)
 			w.ends("asked applied", "answered applied")
 			require.Equal(t, "todo", w.card().ColumnID)
+		},
+		"a status label and a column": func(t *testing.T, w *policyWorld) {
+			w.useStatusLabels()
+			w.converse(trigger.CardAction{AddLabels: []string{"status/doing"}}, trigger.CardAction{Move: "todo"}, time.Second)
+			w.ends("asked applied", "answered applied")
+			require.Equal(t, "todo", w.card().ColumnID)
+		},
+		"two status labels": func(t *testing.T, w *policyWorld) {
+			w.useStatusLabels()
+			w.converse(trigger.CardAction{AddLabels: []string{"status/doing"}}, trigger.CardAction{AddLabels: []string{"status/todo"}}, time.Second)
+			w.ends("asked applied", "answered applied")
+			require.Equal(t, "todo", w.card().ColumnID)
+		},
+		"a move doesn't wait for a label of another scope": func(t *testing.T, w *policyWorld) {
+			w.useStatusLabels()
+			w.converse(trigger.CardAction{AddLabels: []string{"kind/todo"}}, trigger.CardAction{Move: "doing"}, 30*time.Second)
+			w.run(time.Second)
+			require.Equal(t, "doing", w.card().ColumnID)
 		},
 		"an old action follows its predecessor at once": func(t *testing.T, w *policyWorld) {
 			w.converse(trigger.CardAction{AddLabels: waiting}, trigger.CardAction{RemoveLabels: waiting}, time.Minute+time.Second)
