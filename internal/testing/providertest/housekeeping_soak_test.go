@@ -9,10 +9,11 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 )
 
-func TestSoakGiteaClosesAndLocks(t *testing.T) {
-	t.Parallel()
+// keepHouseOnRealGitea starts a server, and returns the function that runs a story on it.
+func keepHouseOnRealGitea(t *testing.T) func(name string, story housekeepingStory, feeds ...feed) {
+	t.Helper()
 	server := giteatest.StartGitea(t)
-	run := func(name string, story housekeepingStory, feeds ...feed) {
+	return func(name string, story housekeepingStory, feeds ...feed) {
 		for _, f := range feeds {
 			t.Run(name+" by "+string(f), func(t *testing.T) {
 				t.Parallel()
@@ -31,6 +32,19 @@ func TestSoakGiteaClosesAndLocks(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestSoakGiteaDoesWhatWasSaid(t *testing.T) {
+	t.Parallel()
+	run := keepHouseOnRealGitea(t)
+	for name, story := range editStories {
+		run(name, story, byPolls)
+	}
+}
+
+func TestSoakGiteaClosesAndLocks(t *testing.T) {
+	t.Parallel()
+	run := keepHouseOnRealGitea(t)
 	run("a quiet pull request", closesQuietPull, byPolls, byWebhooks)
 	run("a merged pull request", sparesMergedPull, byPolls, byWebhooks)
 	run("a closed issue", locksClosedIssue, byPolls, byWebhooks)
