@@ -155,6 +155,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/loop
             - github.com/google/uuid
@@ -168,6 +169,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/pace
@@ -200,6 +202,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/rule
+            - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/service/planned

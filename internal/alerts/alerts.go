@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -46,12 +47,13 @@ type Params struct {
 type Watcher struct {
 	*loop.Loop
 	p      Params
+	store  *capability.Store
 	screen screenState
 }
 
 // New returns a watcher that is ready to Start.
 func New(p Params) *Watcher {
-	w := &Watcher{p: p}
+	w := &Watcher{p: p, store: capability.Adapt(p.Store)}
 	// The delay lets polls and runners catch up after a restart.
 	w.Loop = loop.New(loop.Config{Logger: p.Logger, Interval: interval, Delay: interval, Failed: "alerts: a round failed; will retry"}, w.round)
 	return w
@@ -59,7 +61,7 @@ func New(p Params) *Watcher {
 
 // round checks those of the tenants that may have a problem, and returns the first error.
 func (w *Watcher) round(ctx context.Context) error {
-	tenants, err := w.tenants(ctx)
+	tenants, err := w.store.TenantsAlerted(ctx)
 	if err != nil {
 		return fmt.Errorf("list the tenants with alerts: %w", err)
 	}
@@ -79,17 +81,6 @@ func (w *Watcher) round(ctx context.Context) error {
 		})
 	}
 	return cmp.Or(suspectsErr, checks.Wait())
-}
-
-func (w *Watcher) tenants(ctx context.Context) (ids []string, err error) {
-	if index, ok := w.p.Store.(trigger.AlertIndex); ok {
-		return index.TenantsAlerted(ctx)
-	}
-	all, err := w.p.Store.Tenants().List(ctx, "")
-	for i := range all {
-		ids = append(ids, all[i].ID)
-	}
-	return ids, err
 }
 
 // check announces what has changed in a tenant. It reads the ledger before the problems, so that an older view

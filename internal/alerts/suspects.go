@@ -35,8 +35,8 @@ type screenState struct {
 
 // suspects returns those of the tenants that need a check. It sends no command for an idle, healthy tenant (T6).
 func (w *Watcher) suspects(ctx context.Context, tenants []string) ([]string, error) {
-	index, ok := w.p.Store.(trigger.SuspectIndex)
-	if !ok || len(tenants) == 0 {
+	index := w.store.Suspects
+	if index == nil || len(tenants) == 0 {
 		w.screen = screenState{}
 		return tenants, nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -95,8 +96,8 @@ func (t *trace) isCanceled(row *trigger.Effect) bool {
 // countReleased lists the launches that began because a caused move had finished their blocker. Those that have not
 // begun wait for the restored blocker again.
 func (p *page) countReleased(ctx context.Context, out *Summary) error {
-	index, indexed := p.Store.(trigger.BlockerIndex)
-	if !indexed || !slices.ContainsFunc(p.subs, func(s trigger.Subscription) bool { return s.WaitForBlockers }) {
+	index := capability.Of(p.Store).Blockers
+	if index == nil || !slices.ContainsFunc(p.subs, func(s trigger.Subscription) bool { return s.WaitForBlockers }) {
 		return nil
 	}
 	blockers := make(map[string]*trace)

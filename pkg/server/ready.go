@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/storeformat"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -26,11 +27,6 @@ const (
 )
 
 var errNoHeartbeat = errors.New("the heartbeat is not being written: check the log, and the database user's role")
-
-// sharedStore is a store whose format and secrets other processes can change.
-type sharedStore interface {
-	CheckFormat(ctx context.Context) error
-}
 
 // readiness checks in the background whether the replica can work, so that probes need not.
 type readiness struct {
@@ -96,7 +92,7 @@ func (r *readiness) record(err error) error {
 
 func (r *readiness) check(ctx context.Context) error {
 	store := r.p.Store
-	if shared, ok := store.(sharedStore); ok {
+	if shared := capability.Of(store).Format; shared != nil {
 		if err := shared.CheckFormat(ctx); err != nil {
 			return err
 		}

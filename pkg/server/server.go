@@ -28,6 +28,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/socket"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -205,9 +206,7 @@ func New(p Params) (*Server, error) {
 		p: p, log: p.Logger, failed: make(chan error, 1), meters: newMeters(),
 		base: strings.TrimRight(p.PublicURL, "/"), sleep: time.Sleep,
 	}
-	if store, ok := p.Store.(interface {
-		ObserveCommands(f func(name string, took time.Duration, ok bool))
-	}); ok {
+	if store := capability.Of(p.Store).Commands; store != nil {
 		store.ObserveCommands(s.meters.command)
 		s.observed = true
 	}

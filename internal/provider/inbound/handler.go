@@ -19,8 +19,8 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -317,8 +317,8 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 // the delivery may have been compared with a card that an unconfirmed write has changed (E1).
 func (h *Handler) confirmUnchanged(ctx context.Context, d *Request, answer *Answer) error {
 	wrote := answer.Status == trigger.DeliveryAccepted && (answer.Event != "" || answer.Effect != "")
-	store, replicated := h.Store.(majority.Store)
-	if wrote || !replicated {
+	store := capability.Of(h.Store).Majority
+	if wrote || store == nil {
 		return nil
 	}
 	if err := store.MajorityAwait(ctx, d.Hook.TenantID); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -189,7 +190,7 @@ func (s *Scheduler) next(ctx context.Context) (*entry, error) {
 // list updates s.hooks to those that can be polled. A new or edited hook is due now.
 func (s *Scheduler) list(ctx context.Context, now time.Time) error {
 	list := s.Store.HooksWithToken
-	if all, ok := s.Store.(trigger.ConnectedHooks); ok && s.Trackers != nil {
+	if all := capability.Of(s.Store).Connected; all != nil && s.Trackers != nil {
 		list = all.HooksConnected
 	}
 	refs, err := list(ctx)

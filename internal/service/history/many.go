@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -12,17 +13,11 @@ import (
 // togetherMax is how many events of several cards one command reads.
 const togetherMax = 5000
 
-// manyLister is an optional interface of a trigger.EventLog whose commands are costly.
-type manyLister interface {
-	// EventListByCards returns up to limit events of some cards with seq > after. Each card's newest event comes first.
-	EventListByCards(ctx context.Context, tenantID string, cardIDs []string, after int64, limit int) ([]trigger.Event, error)
-}
-
 // ByCard returns the events of some cards with seq > after, newest first. It may leave out a card's older events once
 // it has enough of them. It takes one command, unless the cards have very many events.
 func ByCard(ctx context.Context, log trigger.EventLog, tenantID string, cardIDs []string, after int64, enough int) (map[string][]trigger.Event, error) {
 	byCard := make(map[string][]trigger.Event, len(cardIDs))
-	if many, ok := log.(manyLister); ok && len(cardIDs) > 1 {
+	if many := capability.Of(log).Histories; many != nil && len(cardIDs) > 1 {
 		events, err := many.EventListByCards(ctx, tenantID, cardIDs, after, togetherMax)
 		if err != nil {
 			return nil, err

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -26,7 +27,7 @@ func (s *Sealer) KeyIDs() string {
 
 // CheckReplicas returns a *trigger.RefusedError if a running replica could not open what s seals.
 func (s *Sealer) CheckReplicas(ctx context.Context, store trigger.Store) error {
-	if _, shared := store.(secretIndex); !shared {
+	if capability.Of(store).SingleProcess {
 		return nil // no replica runs while this process has the file
 	}
 	replicas, err := store.Replicas().List(ctx, "")

@@ -9,17 +9,13 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // tenantPage is how many tenants are read at once.
 const tenantPage = 200
-
-// secretIndex is a store that finds the tenants with secrets without reading every tenant.
-type secretIndex interface {
-	TenantsWithSecrets(ctx context.Context) ([]string, error)
-}
 
 // tenants yields the ids of the tenants that may have secrets. It ends after an error.
 func tenants(ctx context.Context, store trigger.Tables) iter.Seq2[string, error] {
@@ -30,7 +26,7 @@ func tenants(ctx context.Context, store trigger.Tables) iter.Seq2[string, error]
 		}
 		return ids, err
 	}
-	if index, ok := store.(secretIndex); ok {
+	if index := capability.Of(store).Secrets; index != nil {
 		next = func(after string) ([]string, error) {
 			if after != "" {
 				return nil, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -146,9 +147,9 @@ type MoveBody struct {
 
 // cardAndBoard reads a card in one command with the board of the tenant's previous move. Either may be nil.
 func (a *API) cardAndBoard(ctx context.Context, in *CardInput) (*tracker.Card, *tracker.Board, error) {
-	store, ok := a.Store.(trigger.CombinedReader)
+	store := capability.Of(a.Store).Combined
 	boardID, moved := a.lastBoards.Get(in.Tenant)
-	if !ok || !moved {
+	if store == nil || !moved {
 		return nil, nil, nil
 	}
 	move := chain.MoveOf(ctx)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -19,7 +20,7 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 		return body, nil
 	}
 	explained := *problem
-	if store, ok := a.Store.(majority.Store); ok && store.MajorityUnreachable() {
+	if store := capability.Of(a.Store).Majority; store != nil && store.MajorityUnreachable() {
 		explained.Detail = majority.ErrMissing.Error()
 		explained.Code = majority.Code
 	}
@@ -31,8 +32,8 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 
 // checkHealth runs a health check, and puts a missing majority first.
 func (a *API) checkHealth(ctx context.Context, health *ops.Health, tenantID string) (*ops.HealthReport, error) {
-	store, replicated := a.Store.(majority.Store)
-	if !replicated || !store.MajorityMissing(ctx) {
+	store := capability.Of(a.Store).Majority
+	if store == nil || !store.MajorityMissing(ctx) {
 		return health.Check(ctx, tenantID)
 	}
 	health.Served = true // no heartbeat is confirmed, so running replicas look stopped

@@ -4,17 +4,17 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // runOutput returns the log of all runs of the row; "" if there is none.
 func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error) {
-	outputs, ok := a.Store.(trigger.RunOutputs)
-	if !ok || !row.Job().ForBot() {
+	if !row.Job().ForBot() {
 		return "", nil
 	}
-	output, err := outputs.RunOutputGet(ctx, row.TenantID, row.ID)
+	output, err := capability.Of(a.Store).RunOutputGet(ctx, row.TenantID, row.ID)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return "", nil
 	}

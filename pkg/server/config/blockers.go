@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // refreshAfterCrash is longer than the save of a board takes.
@@ -17,8 +17,8 @@ const refreshAfterCrash = time.Minute
 // refreshBlocked has the scheduler check the tenant's blocked launches after a delay. No event
 // reports that a column has become terminal, although that finishes its cards.
 func (w BoardWriter) refreshBlocked(ctx context.Context, tenantID string, delay time.Duration) error {
-	schedules, ok := w.Store.(trigger.Schedules)
-	if !ok {
+	schedules := capability.Behind(w.Store).Schedules
+	if schedules == nil {
 		return nil
 	}
 	for range retry.Attempts(ctx) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -16,7 +17,7 @@ import (
 // and returns a *trigger.RefusedError instead. That is checked before the write and again after
 // it; if a card or a hook was added in between, the columns are restored.
 type BoardWriter struct {
-	// Store also has CardCount, as every trigger.Store does, unless it stores no cards.
+	// Store or Clock also has CardCount, as every trigger.Store does, unless the store has no cards.
 	Store trigger.Tables
 	Clock trigger.Clock
 }
@@ -117,10 +118,8 @@ func (w BoardWriter) checkUnused(ctx context.Context, board *tracker.Board, colu
 
 // CheckEmpty rejects the removal of a column that has cards. The column "" stands for the whole board.
 func (w BoardWriter) CheckEmpty(ctx context.Context, board *tracker.Board, column string) error {
-	counter, ok := w.Store.(interface {
-		CardCount(ctx context.Context, tenantID, boardID, columnID string) (int, error)
-	})
-	if !ok {
+	counter := capability.Behind(w.Store, w.Clock).Cards
+	if counter == nil {
 		return nil
 	}
 	n, err := counter.CardCount(ctx, board.TenantID, board.ID, column)

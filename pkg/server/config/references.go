@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -61,13 +62,11 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 	})
 	hooks := sync.OnceValues(func() ([]trigger.Hook, error) { return tables.Hooks().List(ctx, tenantID) })
 	hookState := hookStateReader(ctx, tables, tenantID)
-	_, connected := tables.(trigger.ConnectedHooks)
-	_, links := tables.(trigger.LinkIndex)
-	_, blockers := tables.(trigger.BlockerIndex)
-	_, queues := tables.(trigger.QueueIndex)
+	optional := capability.Of(tables)
 	return &References{
 		Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
-		chains: new(chain.Finder), noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues,
+		chains: new(chain.Finder), noConnectedHooks: optional.Connected == nil, noLinkIndex: optional.Links == nil,
+		noBlockerIndex: optional.Blockers == nil, noQueueIndex: optional.Queues == nil,
 	}, err
 }
 

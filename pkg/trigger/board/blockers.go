@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -24,7 +25,7 @@ type Blockers struct {
 }
 
 // ReadBlockers reads the blockers of the cards, and theirs, up to depth steps away. It reads nothing
-// if the cards have none.
+// if the cards have none. Blockers.NotPlanned needs a store that also implements trigger.Tables.
 func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.Table[tracker.Board], depth int, cards ...*tracker.Card) (*Blockers, error) {
 	b := &Blockers{cards: make(map[string]*tracker.Card)}
 	if !slices.ContainsFunc(cards, func(c *tracker.Card) bool { return len(c.BlockedBy) > 0 }) {
@@ -54,7 +55,7 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 		b.boards, err = boards.List(ctx, tenantID)
 	}
 	if err == nil {
-		b.abandoned, err = readAbandoned(ctx, store, tenantID)
+		b.abandoned, err = readAbandoned(ctx, capability.Behind(store), tenantID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read blockers of %s: %w", tenantID, err)

@@ -7,22 +7,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// hookStore is the part of a trigger.Store that has the hooks.
-type hookStore interface {
-	Hooks() trigger.Table[trigger.Hook]
-}
-
-// readHooks returns a tenant's hooks; none if the store has only cards.
-func readHooks(ctx context.Context, store tracker.CardReader, tenantID string) ([]trigger.Hook, error) {
-	if tables, ok := store.(hookStore); ok {
-		return tables.Hooks().List(ctx, tenantID)
-	}
-	return nil, nil
-}
 
 // isNotPlanned reports whether a column is the columns.not_planned of one of the hooks.
 func isNotPlanned(hooks []trigger.Hook, boardID, columnID string) bool {
@@ -31,8 +19,8 @@ func isNotPlanned(hooks []trigger.Hook, boardID, columnID string) bool {
 
 // readAbandoned returns each columns.not_planned of a tenant, and the columns of those hooks' other statuses for abandoned issues.
 // Their columns.closed have the value false.
-func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID string) (map[columnKey]bool, error) {
-	hooks, err := readHooks(ctx, store, tenantID)
+func readAbandoned(ctx context.Context, store capability.Whole, tenantID string) (map[columnKey]bool, error) {
+	hooks, err := store.Hooks(ctx, tenantID)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +34,7 @@ func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID strin
 			columns[closed] = false
 		}
 		columns[columnKey{tenantID, hook.BoardID, hook.Columns.NotPlanned}] = true
-		statuses, err := readStatuses(ctx, store, hook)
+		statuses, err := store.Statuses(ctx, hook)
 		if err != nil {
 			return nil, err
 		}
@@ -57,19 +45,6 @@ func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID strin
 		}
 	}
 	return columns, nil
-}
-
-// readStatuses returns the known statuses of a hook's tracker; none if the store lacks the states of hooks.
-func readStatuses(ctx context.Context, store tracker.CardReader, hook *trigger.Hook) ([]trigger.HookStatus, error) {
-	tables, ok := store.(trigger.Tables)
-	if !ok {
-		return nil, nil
-	}
-	state, err := trigger.HookStateOf(ctx, tables, hook.TenantID, trigger.HookFollowID(hook.ID))
-	if err != nil || state.Follow == nil {
-		return nil, err
-	}
-	return state.Follow.Statuses, nil
 }
 
 // NotPlanned reports whether one of a card's blockers has ended in a column for issues that are not planned.
@@ -113,7 +88,7 @@ func (r *Relay) requireNotPlanned(ctx context.Context, events []trigger.Event) e
 			}
 			if !read {
 				var err error
-				if hooks, err = readHooks(ctx, r.Cards, e.TenantID); err != nil {
+				if hooks, err = r.store().Hooks(ctx, e.TenantID); err != nil {
 					return fmt.Errorf("read the connections of moved cards: %w", err)
 				}
 				read = true
@@ -126,4 +101,15 @@ func (r *Relay) requireNotPlanned(ctx context.Context, events []trigger.Event) e
 		}
 	}
 	return nil
+}
+
+// store returns the store behind the relay's ports.
+func (r *Relay) store() capability.Whole {
+	r.wholeOnce.Do(func() {
+		r.whole = capability.Behind(r.Cards, r.Heads, r.Log)
+		if !r.whole.HasHooks() {
+			capability.Warn(&r.Logger, "trigger.Tables behind the relay's ports", "keeping older replicas from the moves of columns.not_planned")
+		}
+	})
+	return r.whole
 }

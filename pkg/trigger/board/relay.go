@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -14,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -47,6 +49,9 @@ type Relay struct {
 	logged  cache.Map[string, int64] // the seqs of the latest card events that this relay has inserted, by eid
 	lifted  cache.Map[string, bool]  // tenants whose heads this relay has lifted
 	cleanup cleanup
+	// whole is the store behind the ports.
+	whole     capability.Whole
+	wholeOnce sync.Once
 	// plainUntil has the columns that were no columns.not_planned, and when to check them again.
 	plainUntil cache.Map[columnKey, time.Time]
 	// These are the state of the relay's Board, which programs may copy and compare.

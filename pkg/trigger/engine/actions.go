@@ -16,9 +16,10 @@ import (
 
 func (v *Evaluator) actions() *actions.Executor {
 	x := &actions.Executor{Board: v.Board, Outbox: v.Outbox, Config: v.Config, Screen: v.screen(), Evaluator: actionsPort{v}, Outward: v.Outward}
-	x.Tables, _ = v.root().Config.(trigger.Tables)
-	x.Store, _ = v.root().Config.(trigger.Store)
-	x.Issues, _ = v.root().Outward.(issueReader)
+	resolved := v.capabilities()
+	x.Tables = resolved.tables
+	x.Store = resolved.store
+	x.Issues = resolved.issues
 	if v.Tail != nil {
 		x.Finder = v.Tail.finder
 		x.Heads = v.Tail.Heads
@@ -67,7 +68,7 @@ func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *tr
 // timer that an earlier version has started.
 func (v *Evaluator) moveToBulkLane(ctx context.Context, row *trigger.Effect) Evaluation {
 	var hook *trigger.Hook
-	if tables, ok := v.root().Config.(trigger.Tables); ok && rows.ComesFromOutside(row.Event) {
+	if tables := v.capabilities().tables; tables != nil && rows.ComesFromOutside(row.Event) {
 		hooks, err := tables.Hooks().List(ctx, row.TenantID)
 		if err != nil {
 			return Evaluation{Err: rows.Lookup(err)}

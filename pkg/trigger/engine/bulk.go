@@ -45,8 +45,8 @@ func pacesMessages(bot *trigger.Bot) bool { return bot != nil && bot.Kind == tri
 
 // admitBulk returns how many rows of a paced lane may begin now, up to most. If none may, it returns when to look again.
 func (w *EffectWorker) admitBulk(ctx context.Context, key rows.Lane, most int) (n int, again time.Time, err error) {
-	store, ok := w.Outbox.(trigger.Store)
-	if !ok {
+	store := w.store()
+	if store == nil {
 		return most, time.Time{}, nil
 	}
 	lane := bulkwork.ParseLane(key.Name)
@@ -76,9 +76,9 @@ func jitter(most time.Duration) time.Duration { return rand.N(most) } //nolint:g
 // keepAdmitted hands back the claimed bulk actions for which there is no room after all, because another replica has
 // claimed some at the same time. It returns the other rows.
 func (w *EffectWorker) keepAdmitted(run *workerRun, key rows.Lane, claimed []trigger.Effect, claimedAt time.Time) []trigger.Effect {
-	store, ok := w.Outbox.(trigger.Store)
+	store := w.store()
 	lane := bulkwork.ParseLane(key.Name)
-	if !ok || lane.Kind != bulkwork.Actions || len(claimed) == 0 {
+	if store == nil || lane.Kind != bulkwork.Actions || len(claimed) == 0 {
 		return claimed
 	}
 	kept := 0 // after an error, which the next round reports
@@ -93,7 +93,7 @@ func (w *EffectWorker) keepAdmitted(run *workerRun, key rows.Lane, claimed []tri
 
 // claimMessage claims the oldest row of a Slack bot if a bulk message may be sent, and otherwise returns when one may.
 func (w *EffectWorker) claimMessage(run *workerRun, lane trigger.Lane, bot *trigger.Bot) (again time.Time, err error) {
-	if store, ok := w.Outbox.(trigger.Store); ok {
+	if store := w.store(); store != nil {
 		if n, again, err := pace.AdmitMessage(run.loop, store, bot); n == 0 {
 			return again, err
 		}

@@ -286,7 +286,7 @@ func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {
 	if c.card == nil || !c.row.AwaitsBlockers(c.sub) {
 		return nil, nil
 	}
-	blockers, err := board.ReadBlockers(ctx, c.v.Board.Cards, c.v.Config.Boards(), 1, c.card)
+	blockers, err := board.ReadBlockers(ctx, c.v.capabilities().cards, c.v.Config.Boards(), 1, c.card)
 	if err == nil && len(blockers.Open(c.card)) == 0 && blockers.NotPlanned(c.card) {
 		return suspend(trigger.StateHeld, trigger.ReasonNotPlanned), nil
 	}
@@ -311,7 +311,7 @@ func (c *candidate) checkLane(context.Context) (*Obstacle, error) {
 }
 
 func (c *candidate) checkRounds(ctx context.Context) (*Obstacle, error) {
-	verdict, err := rounds.Check(ctx, c.v.Outbox, c.row, c.sub, c.foreseen)
+	verdict, err := rounds.Check(ctx, c.v.capabilities().store, c.row, c.sub, c.foreseen)
 	if err != nil || verdict.State == "" {
 		return nil, rows.Lookup(err)
 	}

@@ -91,6 +91,12 @@
 // card with its board (boardmongo/combined.go). An event's writer has priority (ADR 3) in matching it
 // (engine/writerturn.go). Both use optional interfaces of the store, which a wrapper that embeds trigger.Store hides.
 //
+// # Custom and wrapped stores
+//
+// New logs a warning for each missing optional interface that a feature or a guard needs. Some guards need more of the
+// store than the fields of an Evaluator or an EffectWorker declare. At its first use, each looks for a trigger.Store
+// behind its ports, and keeps it. If there is none, it logs which guards are off (engine/capabilities.go).
+//
 // # Payloads
 //
 // The webhook handler puts a connection's payload into the request's context (tracker.WithWebhook), and a look-up row

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -70,13 +71,15 @@ type Engine struct {
 // New wires an engine on a store. Nothing runs before Start.
 func New(p Params) *Engine {
 	s, t, log := p.Store, p.Timing, p.Logger
+	optional := capability.Of(s)
+	optional.LogMissing(&log)
 	// The parts wake each other in a ring, so the addresses of these come first. Each is assigned once.
 	e, tail, worker, evaluator := new(Engine), new(Tail), new(EffectWorker), new(Evaluator)
 	wakeAnnouncer := func() { e.Announcer.Wake() }
 
 	streams := &Streams{Store: s, Logger: log}
 	relay := &Relay{
-		Cards: s, Log: reservingLog{s, &tail.handover}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
+		Cards: s, Log: reservingLog{s, optional.Reserver, &tail.handover}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
 		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
 			return tail.handover.begin(tenantID, s.Epoch())
 		},
@@ -124,7 +127,7 @@ func New(p Params) *Engine {
 		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
 		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
-	worker.restPoller, _ = s.(restPoller)
+	worker.restPoller = optional.RestPoller
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
 		Events:    Events{Store: s, Board: cards},

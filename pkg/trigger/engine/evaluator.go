@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -95,6 +96,10 @@ type Evaluator struct {
 	handOut func(trigger.LaunchRequest)
 	// routing is that of the instance that fetches.
 	routing *trigger.Routing
+
+	// resolved is set by the first call of capabilities.
+	resolved    capabilities
+	resolveOnce sync.Once
 
 	matchers Matchers
 	bots     rows.Compiled[*match.Bot]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -62,8 +63,8 @@ type Fetched struct {
 // Fetch waits until there are launches for an instance, or ctx ends. The rows are claimed for it,
 // with a slot of the bot as for any launch. Two launches of one card never run at the same time.
 func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]Fetched, error) {
-	switch _, routes := w.Outbox.(trigger.QueueIndex); {
-	case routes:
+	switch {
+	case capability.Of(w.Outbox).Queues != nil:
 	case len(f.For) > 0:
 		return nil, tracker.Fieldf("for", "needs a store that implements trigger.QueueIndex")
 	case len(f.Repositories) > 0:

@@ -22,9 +22,9 @@ type issueReader interface {
 
 // issueReader returns the reader of the card's issue, if there is one. A preview has none.
 func (c *candidate) issueReader() (issueReader, bool) {
-	reader, ok := c.v.root().Outward.(issueReader)
+	reader := c.v.capabilities().issues
 	isIssue := c.card != nil && c.card.External != nil && !c.card.Deleted
-	return reader, ok && isIssue
+	return reader, reader != nil && isIssue
 }
 
 // lendSlot lets others use the attempt's slot while a tracker is slow (W9, fair shares). Call done after the read.

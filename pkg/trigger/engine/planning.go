@@ -25,7 +25,7 @@ func (c *candidate) completePlanning(ctx context.Context) (*Obstacle, error) {
 	if c.card == nil || !event.After.LacksPlanning() || !rows.ReadsAny(c.sub, exprtext.PlanningPaths...) {
 		return nil, nil
 	}
-	if reader, ok := c.v.root().Outward.(planningReader); ok && c.card.LacksPlanning() && !c.card.Deleted {
+	if reader := c.v.capabilities().planning; reader != nil && c.card.LacksPlanning() && !c.card.Deleted {
 		card, err := reader.ReadPlanning(ctx, c.card)
 		if err != nil {
 			return c.unreadPlanning(err)

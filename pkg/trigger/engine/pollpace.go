@@ -2,11 +2,9 @@ package engine
 
 import (
 	"cmp"
-	"context"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -41,11 +39,6 @@ func (p *pollPace) next() time.Duration {
 		return loop.Jitter(p.interval)
 	}
 	return restPoll
-}
-
-// restPoller is an optional interface of a store that can answer both polls of an idle worker with one command.
-type restPoller interface {
-	PausesAndAnyLaneDue(ctx context.Context, now time.Time) (pauses []trigger.Pause, due bool, err error)
 }
 
 // staysAtRest is the round of a worker at rest. It returns false if a whole round is needed, which also reports errors.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -118,7 +119,7 @@ const likelyBotsMax = 8
 
 // readConfig reads the configuration for a batch. Only a store that needs one command for it returns bots.
 func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuery) (config trigger.MatchConfig, err error) {
-	if combined, ok := store.(trigger.CombinedReader); ok {
+	if combined := capability.Of(store).Combined; combined != nil {
 		return combined.MatchConfigGet(ctx, q)
 	}
 	config.Refs, err = store.SubscriptionRefs(ctx, q.TenantID)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -21,8 +22,8 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 	}
 	defer run.leave()
 	lane := rows.LaneOf(left)
-	index, ok := w.Outbox.(trigger.QueueIndex)
-	if !ok || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease || !run.mayClaim(lane, w.Clock.Now()) {
+	index := capability.Of(w.Outbox).Queues
+	if index == nil || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease || !run.mayClaim(lane, w.Clock.Now()) {
 		return false
 	}
 	bot := w.bots.of(ctx, w.Evaluator, lane)

@@ -13,11 +13,11 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
@@ -228,11 +228,7 @@ func (t *Tail) run(ctx context.Context) {
 // gather waits while the database is overloaded. The tenants that are woken meanwhile are then drained
 // together: they share their commands, and each batch has more events.
 func (t *Tail) gather(ctx context.Context) {
-	timed, ok := t.Log.(batch.Timed)
-	if !ok {
-		return
-	}
-	if delay := timed.SharingDelay(); delay > 0 {
+	if delay := capability.Of(t.Log).SharingDelay(); delay > 0 {
 		_ = retry.Sleep(ctx, delay)
 	}
 }

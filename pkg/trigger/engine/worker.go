@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -70,7 +71,10 @@ type EffectWorker struct {
 	pulls    rows.Signals // sent when there may be launches to fetch
 	stats    workerStats
 
-	restPoller restPoller // nil unless the store is one
+	restPoller capability.RestPoller // nil unless the store is one
+	// whole is set by the first call of store.
+	whole     trigger.Store
+	wholeOnce sync.Once
 
 	passed    cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
@@ -164,7 +168,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	size := cmp.Or(w.Slots, SlotsDefault)
 	base, limit := w.retries()
 	w.pool = admission.NewPool(size, base/3, limit/10)
-	w.pool.Store, _ = w.Outbox.(batch.Timed)
+	w.pool.Store = capability.Of(w.Outbox).Timed
 	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
 	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
 	w.epoch = -1

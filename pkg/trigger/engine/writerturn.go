@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -32,17 +33,17 @@ type seqRange struct{ first, last int64 }
 // reservingLog is the log of a relay whose replica has a tail.
 type reservingLog struct {
 	trigger.EventLog
+	reserver trigger.SeqReserver // or nil
 	handover *handover
 }
 
 // SeqAllocate implements trigger.EventLog. While the tail runs, it reserves the seqs for that.
 func (l reservingLog) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
-	reserver, ok := l.EventLog.(trigger.SeqReserver)
 	hold, allocated := l.Reserve(tenantID)
-	if !ok || allocated == nil {
+	if l.reserver == nil || allocated == nil {
 		return l.EventLog.SeqAllocate(ctx, tenantID, n, lost)
 	}
-	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, hold)
+	first, cursor, err := l.reserver.SeqReserve(ctx, tenantID, n, lost, hold)
 	if err != nil {
 		return 0, err
 	}
@@ -99,7 +100,7 @@ func (t *Tail) nextTurn(head *trigger.Head, full bool) time.Duration {
 // tenant is woken when the other's batch should have ended, or later if reading the head took long (T6, fair between tenants).
 func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 	later, next := t.handover.turn(head)
-	_, reserves := t.Log.(trigger.SeqReserver)
+	reserves := capability.Of(t.Log).Reserver != nil
 	// A longer wait is no turn, but follows an error or a hole.
 	left := head.DrainAfter.Sub(t.Clock.Now())
 	if next || !reserves || left <= clockMargin || left > othersHold.On(t.Log)+clockMargin {

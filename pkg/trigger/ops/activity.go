@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -71,7 +72,9 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		return recent
 	}
 	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows}.Select(trigger.ViewStatus)
-	if a.counter, a.complete = store.(trigger.LaunchCounter); a.counter == nil {
+	a.counter = capability.Of(store).Launches
+	a.complete = a.counter != nil
+	if a.counter == nil {
 		return a, a.readLatest(ctx, store, q, keep)
 	}
 	q.State = trigger.StateDone
@@ -236,7 +239,7 @@ func (a *activity) launches(ctx context.Context, botID string, after, until time
 
 // usage sums the usage of the launches that were created within the span of readActivity.
 func (a *activity) usage(ctx context.Context, span time.Duration) (sum *trigger.UsageSum, err error) {
-	if summer, ok := a.counter.(trigger.UsageSummer); ok {
+	if summer := capability.Of(a.counter).Usage; summer != nil {
 		return summer.UsageSum(ctx, a.tenantID, a.now.Add(-span), activityUsage)
 	}
 	if a.counter != nil { // latest has only some of the rows

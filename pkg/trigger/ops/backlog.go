@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -79,7 +80,7 @@ func (b *keptBacklogs) keep(tenantID string, backlog keptBacklog) {
 // newRepeatedHealth is newHealth for a check that repeats in the background.
 func (c *Health) newRepeatedHealth() *health {
 	h := c.newHealth()
-	h.backlogIndex, _ = c.Store.(BacklogIndex)
+	h.backlogIndex = capability.Of(c.Store).Backlog
 	return h
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -65,8 +66,8 @@ func (c budgetCheck) count(ctx context.Context, b *trigger.Bulk, row *trigger.Ef
 
 // uncountedBudgets returns a trouble for each bot whose latest runs have reported nothing that its budget counts.
 func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []Trouble, err error) {
-	index, ok := h.Store.(trigger.RunIndex)
-	if !ok {
+	index := capability.Of(h.Store).Runs
+	if index == nil {
 		return nil, nil
 	}
 	bots, err := h.Bots().List(ctx, tenantID)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -175,8 +176,8 @@ func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (*trigger.Bu
 // resolveKeys replaces the idempotency keys among the selected ids by their rows' ids. An unknown
 // key stays, and selects nothing.
 func (dl *DeadLetters) resolveKeys(ctx context.Context, p *BulkParams) error {
-	store, ok := dl.Outbox.(trigger.KeyResolver)
-	if !ok {
+	store := capability.Behind(dl.Outbox, dl.Tables, dl.Lanes, dl.Heads).Keys
+	if store == nil {
 		return nil
 	}
 	p.Only.IDs = slices.Clone(p.Only.IDs)

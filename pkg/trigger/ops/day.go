@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -93,7 +94,7 @@ func (d *TriggerDay) countLaunches(ctx context.Context, store trigger.Store, sin
 
 // listChanges is trigger.ChangeIndex for any store. Without that index, it returns those of the newest events.
 func listChanges(ctx context.Context, store trigger.Store, s *trigger.Subscription, after time.Time, limit int) (rows []trigger.Effect, _ error) {
-	if index, ok := store.(trigger.ChangeIndex); ok {
+	if index := capability.Of(store).Changes; index != nil {
 		return index.ChangesList(ctx, s.TenantID, s.ID, after, limit)
 	}
 	filter := trigger.EffectFilter{State: trigger.StateDone, SubscriptionID: s.ID, UpdatedFrom: after}

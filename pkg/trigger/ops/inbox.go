@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -214,10 +215,7 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 			reported[done[i].CardID] = url
 		}
 	}
-	var followed []tracker.Card
-	if index, ok := r.store.(trigger.OpenPullIndex); ok {
-		followed, err = index.CardsWithOpenPulls(ctx, r.tenantID, inboxPulls)
-	}
+	followed, err := capability.Of(r.store).CardsWithOpenPulls(ctx, r.tenantID, inboxPulls)
 	if err != nil || len(ids)+len(followed) == 0 {
 		return nil, err
 	}

@@ -4,14 +4,15 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // OutboxTroubles returns the rejected documents of the event outbox, by cause: a tenant's or, if tenantID is
 // empty, all. An admin also gets those that belong to no tenant.
 func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, admin bool) (out []Trouble, err error) {
-	outbox, ok := store.(trigger.EventOutbox)
-	if !ok {
+	outbox := capability.Of(store).Outbox
+	if outbox == nil {
 		return nil, nil
 	}
 	var tenants []string

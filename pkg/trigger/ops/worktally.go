@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -27,7 +28,7 @@ const (
 func ReadWorkStats(ctx context.Context, store trigger.Store, tenantID string, period time.Duration) (*WorkStats, error) {
 	now := store.Now()
 	t := &tally{
-		store: store, tenantID: tenantID, out: WorkStats{From: now.Add(-period), Until: now, Bots: []BotStats{}},
+		store: store, index: capability.Adapt(store), tenantID: tenantID, out: WorkStats{From: now.Add(-period), Until: now, Bots: []BotStats{}},
 		bots: make(map[string]*botTally), days: make(map[string]*dayTally), pulls: make(map[string]reportedPull),
 	}
 	for _, read := range []func(context.Context) error{t.readBots, t.readRuns, t.readPulls} {
@@ -41,6 +42,7 @@ func ReadWorkStats(ctx context.Context, store trigger.Store, tenantID string, pe
 // tally adds up the runs of a tenant.
 type tally struct {
 	store    trigger.Store
+	index    *capability.Store
 	tenantID string
 	out      WorkStats
 	bots     map[string]*botTally    // by name
@@ -112,7 +114,7 @@ func (t *tally) readBots(ctx context.Context) error {
 func (t *tally) readRuns(ctx context.Context) error {
 	before := ""
 	for range tallyRowsMax / tallyPage {
-		rows, err := t.page(ctx, before)
+		rows, err := t.index.RunsList(ctx, t.tenantID, before, tallyPage)
 		for i := range rows {
 			if rows[i].Run != nil {
 				t.addRun(&rows[i])
@@ -125,13 +127,6 @@ func (t *tally) readRuns(ctx context.Context) error {
 	}
 	t.out.AtLeast = true
 	return nil
-}
-
-func (t *tally) page(ctx context.Context, beforeID string) ([]trigger.Effect, error) {
-	if index, ok := t.store.(trigger.RunIndex); ok {
-		return index.RunsList(ctx, t.tenantID, "", beforeID, tallyPage)
-	}
-	return t.store.EffectList(ctx, trigger.EffectQuery{TenantID: t.tenantID, Newest: true, AfterID: beforeID, Limit: tallyPage}.Select(trigger.ViewRecord))
 }
 
 func (t *tally) addRun(row *trigger.Effect) {
@@ -182,10 +177,6 @@ func (t *tally) addRun(row *trigger.Effect) {
 
 // readPulls finds the fate of each reported pull request on its card.
 func (t *tally) readPulls(ctx context.Context) error {
-	readCards := t.store.CardsGet
-	if index, ok := t.store.(trigger.RunIndex); ok {
-		readCards = index.CardLinksGet
-	}
 	maps.DeleteFunc(t.pulls, func(_ string, pull reportedPull) bool { return pull.existed })
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(t.pulls)), tallyPage) {
 		var ids []string
@@ -194,7 +185,7 @@ func (t *tally) readPulls(ctx context.Context) error {
 				ids = append(ids, id)
 			}
 		}
-		cards, err := readCards(ctx, t.tenantID, ids)
+		cards, err := t.index.CardLinksGet(ctx, t.tenantID, ids)
 		if err != nil {
 			return err
 		}

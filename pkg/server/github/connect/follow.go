@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -92,9 +93,8 @@ func (f *Follow) SameServer(hook *trigger.HookSpec) bool {
 // have is the stored hook or nil, and token is its new token or "". Without any token it may: its
 // webhook or App is still to be created, with what linking needs.
 func (c *Connector) MayLink(ctx context.Context, have *trigger.Hook, spec *trigger.HookSpec, token string) bool {
-	_, indexed := c.Store.(trigger.LinkIndex)
 	switch {
-	case !indexed:
+	case capability.Of(c.Store).Links == nil:
 		return false
 	case token == "" && (have == nil || have.Token == ""):
 		return true

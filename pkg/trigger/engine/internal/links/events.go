@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -240,7 +241,7 @@ func (f Finder) Find(ctx context.Context, tenantID, text string, seq int64) (*tr
 			return card, err
 		}
 	}
-	if _, ok := f.Store.(trigger.LinkIndex); !ok {
+	if capability.Of(f.Store).Links == nil {
 		return nil, tracker.Fieldf("card", "no card has this name or id, and this store can't find cards by their links")
 	}
 	cards, err := Links{Store: f.Store, Board: f.Board}.Cards(ctx, tenantID, text)
@@ -274,7 +275,6 @@ func (f Finder) FindAgain(ctx context.Context, e *trigger.Event, commentID strin
 
 // HasLines reports whether the store has the indexes that the lines of links need.
 func (f Finder) HasLines() bool {
-	_, links := f.Store.(trigger.LinkIndex)
-	_, queues := f.Store.(trigger.QueueIndex)
-	return links && queues
+	optional := capability.Of(f.Store)
+	return optional.Links != nil && optional.Queues != nil
 }

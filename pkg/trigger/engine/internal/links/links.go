@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -42,10 +43,7 @@ type Links struct {
 
 // Cards returns the cards that have a link. It finds none in a store without trigger.LinkIndex.
 func (l Links) Cards(ctx context.Context, tenantID, link string) ([]*tracker.Card, error) {
-	index, ok := l.Store.(trigger.LinkIndex)
-	if !ok {
-		return nil, nil
-	}
+	index := capability.Of(l.Store)
 	key := tracker.LinkKey(link)
 	ids, err := index.CardsLinked(ctx, tenantID, key)
 	if err != nil {

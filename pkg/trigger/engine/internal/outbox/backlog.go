@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 )
@@ -27,7 +28,7 @@ type backlog struct {
 
 // measure counts the tenant's documents if an outage has ended at readAt.
 func (b *backlog) measure(ctx context.Context, outbox trigger.EventOutbox, tenantID string, readAt time.Time) (err error) {
-	if counter, ok := outbox.(trigger.OutboxCounter); ok && readAt.Sub(b.servedAt) >= outageMin {
+	if counter := capability.Of(outbox).OutboxCounter; counter != nil && readAt.Sub(b.servedAt) >= outageMin {
 		b.left, err = counter.OutboxCount(ctx, tenantID)
 	}
 	return err

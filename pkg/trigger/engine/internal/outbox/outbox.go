@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
@@ -50,7 +51,7 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	r := &Reader{events: events, logger: logger, slots: make(chan struct{}, slots), busy: make(map[string]bool)}
 	r.backlogs = make(map[string]*backlog)
 	var rounds []func(context.Context) error
-	if outbox, ok := events.Store.(trigger.EventOutbox); ok {
+	if outbox := capability.Of(events.Store).Outbox; outbox != nil {
 		r.outbox = outbox
 		rounds = append(rounds, r.poll)
 	}

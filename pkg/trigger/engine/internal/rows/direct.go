@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -17,8 +18,8 @@ import (
 // InsertsWithSlots reports whether the store's EffectMaterialize fails for a row whose slot is taken. Only then
 // may a row be inserted with a slot (W13, limits).
 func InsertsWithSlots(outbox trigger.EffectOutbox) bool {
-	store, ok := outbox.(interface{ InsertsWithSlots() bool })
-	return ok && store.InsertsWithSlots()
+	store := capability.Of(outbox).Slots
+	return store != nil && store.InsertsWithSlots()
 }
 
 // SpareSlots returns the slots of a bot that a direct claim may take. There are none while rows of its lane are

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -28,11 +29,7 @@ const (
 
 // ReadLine returns the first two rows of a line.
 func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderKey string) ([]trigger.Effect, error) {
-	index, ok := outbox.(trigger.QueueIndex)
-	if !ok {
-		return nil, errors.New("order needs a store that implements trigger.QueueIndex")
-	}
-	return index.EffectsInLine(ctx, tenantID, orderKey, 2)
+	return capability.Of(outbox).EffectsInLine(ctx, tenantID, orderKey, 2)
 }
 
 // JoinLine makes a new row that would be pending wait for its turn.

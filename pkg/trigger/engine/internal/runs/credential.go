@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -48,8 +49,8 @@ func (c *Credential) Attribute(e *tracker.BoardEvent, card *tracker.Card) {
 // store does not implement trigger.RunOutputs.
 func (r *Runs) SaveOutput(ctx context.Context, output trigger.RunOutput, claim string) error {
 	fail := func(err error) error { return fmt.Errorf("save the output of %s: %w", output.EffectID, err) }
-	outputs, ok := r.Outbox.(trigger.RunOutputs)
-	if !ok {
+	outputs := capability.Of(r.Outbox).Outputs
+	if outputs == nil {
 		return fail(errors.ErrUnsupported)
 	}
 	row, bot, err := r.readRun(ctx, output.TenantID, output.EffectID)

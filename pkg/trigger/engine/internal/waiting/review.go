@@ -2,7 +2,6 @@ package waiting
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -158,9 +158,5 @@ func (w *Waits) blockedBy(ctx context.Context, tenantID string, cardIDs []string
 	if len(cardIDs) == 0 {
 		return nil, nil
 	}
-	index, ok := w.Store.(trigger.BlockerIndex)
-	if !ok {
-		return nil, errors.New("wait_for_blockers needs a store that implements trigger.BlockerIndex")
-	}
-	return index.CardsBlockedBy(ctx, tenantID, cardIDs)
+	return capability.Of(w.Store).CardsBlockedBy(ctx, tenantID, cardIDs)
 }
