@@ -11,13 +11,14 @@ import (
 	"log"
 	"os"
 
+	"github.com/rs/zerolog"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/seal"
-	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -44,16 +45,9 @@ func run(ctx context.Context, uri, appDatabase, triggersDatabase string, out io.
 	if err != nil {
 		return err
 	}
-	if err := configure(ctx, store); err != nil {
-		return err
-	}
-	sealer, err := seal.New(seal.NewKey()) // keep the key if your bots have secrets
-	if err != nil {
-		return err
-	}
 	launched := make(shipper, 1)
-	triggers := engine.New(engine.Params{Store: store, Sealer: sealer, Launcher: launched, Name: "ownboard-1"})
-	if err := triggers.Start(ctx); err != nil {
+	triggers, err := start(ctx, store, launched, os.Stderr)
+	if err != nil {
 		return err
 	}
 	defer triggers.Stop()
@@ -132,32 +126,36 @@ func (s shipper) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 	}
 }
 
-// configure creates triggerd's collections, and a tenant with a bot and a trigger.
-func configure(ctx context.Context, store *boardmongo.Store) error {
-	if err := store.SchemaApply(ctx); err != nil {
-		return err
-	}
-	return errors.Join(
-		create(ctx, store.Tenants(), &trigger.Tenant{ID: "home", Name: "Home", Revision: 1}),
-		create(ctx, store.Bots(), &trigger.Bot{
-			TenantID: "home", ID: "shipper", Revision: 1,
-			BotSpec: trigger.BotSpec{Replay: trigger.ReplaySafe},
-		}),
-		create(ctx, store.Subscriptions(), &trigger.Subscription{
-			TenantID: "home", ID: "ship", Revision: 1,
-			SubscriptionSpec: trigger.SubscriptionSpec{
-				On:    trigger.EventFilter{Kinds: []tracker.Kind{"ticket.moved"}},
-				When:  `event.data.column == "ready"`,
-				BotID: "shipper",
-			},
-		}),
-	)
-}
+// rules is a triggers.yaml. Its bot has no URL, because the launcher is Go code.
+const rules = `
+bots:
+  - name: shipper
+triggers:
+  - name: ship
+    on: {kinds: [ticket.moved]}
+    when: event.data.column == "ready"
+    bot: shipper
+    max_per_minute: 0 # by default, more than 100 matches in a minute pause the trigger
+`
 
-// create saves revision 1 of a resource. A conflict means that an earlier start has created it.
-func create[T any](ctx context.Context, table trigger.Table[T], resource *T) error {
-	if err := table.Save(ctx, resource); !errors.Is(err, tracker.ErrConflict) {
-		return err
+// start creates triggerd's collections, applies the rules to the tenant home, and starts the engine.
+func start(ctx context.Context, store *boardmongo.Store, launcher trigger.Launcher, warnings io.Writer) (*engine.Engine, error) {
+	if err := store.SchemaApply(ctx); err != nil {
+		return nil, err
 	}
-	return nil
+	sealer, err := seal.New(seal.NewKey()) // keep the key if your bots have secrets
+	if err != nil {
+		return nil, err
+	}
+	file, err := apply.ParseWithGoBots("rules", []byte(rules))
+	if err != nil {
+		return nil, err
+	}
+	params := apply.Params{Store: store, Sealer: sealer, Clock: store, Getenv: os.LookupEnv, ReadFile: os.ReadFile}
+	if _, err := apply.Apply(ctx, file, params); err != nil {
+		return nil, err
+	}
+	logger := zerolog.New(warnings).Level(zerolog.WarnLevel).With().Timestamp().Logger()
+	triggers := engine.New(engine.Params{Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: "ownboard-1"})
+	return triggers, triggers.Start(ctx)
 }

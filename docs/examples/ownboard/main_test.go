@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,6 +11,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestACommitLaunchesAndARollbackDoesNot(t *testing.T) {
@@ -28,4 +31,50 @@ func TestACommitLaunchesAndARollbackDoesNot(t *testing.T) {
 	launches, err := store.Database().Collection("trigger_effects").CountDocuments(ctx, bson.D{})
 	require.NoError(t, err)
 	require.EqualValues(t, 1, launches)
+}
+
+// sendMoves starts the example's engine, and inserts the events of cards that became ready.
+func sendMoves(t *testing.T, cards int, launcher trigger.Launcher, warnings logLines) {
+	t.Helper()
+	store := testdb.Store(t)
+	triggers, err := start(t.Context(), store, launcher, warnings)
+	require.NoError(t, err)
+	t.Cleanup(triggers.Stop)
+	for i := range cards {
+		event := boardmongo.OutboxEvent{TenantID: "home", Kind: "ticket.moved", Data: card{ID: strconv.Itoa(i), Column: "ready"}}
+		require.NoError(t, boardmongo.InsertEvent(t.Context(), store.Database(), event))
+	}
+}
+
+func TestMoreEventsThanTheDefaultStormLimitLaunch(t *testing.T) {
+	t.Parallel()
+	const cards = 230
+	launched := make(shipper, cards)
+	sendMoves(t, cards, launched, nil)
+	seen := make(map[string]bool)
+	for len(seen) < cards {
+		seen[wait.Receive(t, "a launch", launched).ID] = true
+	}
+}
+
+func TestALaunchersPanicIsLogged(t *testing.T) {
+	t.Parallel()
+	closed := make(shipper)
+	close(closed)
+	warnings := make(logLines, 100)
+	sendMoves(t, 1, closed, warnings)
+	for line := ""; !strings.Contains(line, "panic"); {
+		line = wait.Receive(t, "the warning about the panic", warnings)
+	}
+}
+
+// logLines is a log that drops the lines for which it has no room.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	select {
+	case l <- string(line):
+	default:
+	}
+	return len(line), nil
 }

@@ -35,6 +35,8 @@ type File struct {
 	topLevel *Tenant
 	// lines has the line of each field that was read, by path.
 	lines map[string]int
+	// hasGoBots is set by ParseWithGoBots.
+	hasGoBots bool
 }
 
 // These are the format of a file: what people set of each resource, and where the texts of
@@ -179,7 +181,12 @@ func (f *File) errorf(path, format string, args ...any) Error {
 // document, aliases, fields that are unknown, missing, given twice or of a
 // wrong type, names that are malformed or taken, and what is past a limit.
 func Parse(name string, data []byte) (*File, error) {
-	p := &parser{file: &File{name: name, lines: make(map[string]int)}, failed: make(map[string]bool)}
+	return parseInto(&File{name: name}, data)
+}
+
+func parseInto(file *File, data []byte) (*File, error) {
+	file.lines = make(map[string]int)
+	p := &parser{file: file, failed: make(map[string]bool)}
 	if root := p.document(data); root != nil {
 		p.read(root)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -240,7 +241,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if t.checked.expressions > match.ExpressionsMaxBytes && k.Name == config.Subscriptions.Name {
 			continue // the file is rejected, and Set would parse more expressions
 		}
-		t.refuse(path, config.Set(t.refs, k, next, it.spec))
+		bot, _ := it.spec.(*trigger.BotSpec)
+		faults := config.Set(t.refs, k, next, it.spec)
+		t.refuse(path, slices.DeleteFunc(faults, func(fault tracker.FieldError) bool { return t.file.excuses(bot, &fault) }))
 		var details []string
 		var warnings []match.Warning
 		if board, ok := any(next).(*tracker.Board); ok && was != nil {
@@ -260,7 +263,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			ofToken = t.planSecret(path, it.token, k.Token(cmp.Or(was, new(T)), next), was == nil)
 		}
 		if k.Secret != nil {
-			details = slices.Concat(details, t.planSecret(path, it.secret, k.Secret(next), was == nil), ofToken)
+			secret := k.Secret(next)
+			secret.Optional = secret.Optional || t.file.isGoBot(bot)
+			details = slices.Concat(details, t.planSecret(path, it.secret, secret, was == nil), ofToken)
 		}
 		k.Edited(next, t.now)
 		if s, ok := any(next).(*trigger.Subscription); ok {
@@ -291,6 +296,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if was != nil {
 				c.Warnings = removedLimits(any(was).(*trigger.Bot), v)
 			}
+			c.Warnings = append(c.Warnings, lint.BotWarnings(&v.BotSpec)...)
 		case *trigger.Subscription:
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)

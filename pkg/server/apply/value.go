@@ -237,7 +237,7 @@ func (p *parser) names() {
 			case *tracker.BoardSpec:
 				found = append(found, (&tracker.Board{ID: it.name, BoardSpec: *spec}).Validate())
 			case *trigger.BotSpec:
-				found = launch.Check(spec)
+				found = slices.DeleteFunc(launch.Check(spec), func(err error) bool { return p.file.excuses(spec, err) })
 			case *trigger.SubscriptionSpec:
 				if fault := match.MissingBot(spec); fault != nil {
 					found = append(found, fault)

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/seal"
@@ -48,6 +50,7 @@ func launchOnce(ctx context.Context, store trigger.Store, sealKey string) (resul
 	settled := make(chan trigger.Settle, 1)
 	e := engine.New(engine.Params{
 		Store: store, Sealer: sealer, Launcher: agent{}, Name: "replica-1",
+		Logger: zerolog.New(os.Stderr).Level(zerolog.WarnLevel),
 		Settled: func(row trigger.Effect, s trigger.Settle) {
 			if row.CardID == cardID && s.To.Over() {
 				settled <- s
@@ -89,7 +92,10 @@ func configure(ctx context.Context, store trigger.Store) error {
 		}),
 		create(ctx, store.Subscriptions(), &trigger.Subscription{
 			TenantID: "home", ID: "ship", Revision: 1,
-			SubscriptionSpec: trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: "work", To: "ready"}, BotID: "fixer"},
+			SubscriptionSpec: trigger.SubscriptionSpec{
+				On: trigger.EventFilter{BoardID: "work", To: "ready"}, BotID: "fixer",
+				MaxPerMinute: new(0), // by default, more than 100 matches in a minute pause the trigger
+			},
 		}),
 	)
 }
