@@ -2,11 +2,13 @@ package bots
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/internal/text/botanswer"
 )
 
 // BotsCmd is `triggerd bots`.
@@ -36,6 +38,8 @@ type botFlags struct {
 	Header []string `sep:"none" env:"-" help:"A custom request header. $${secret} in it is replaced with the secret." placeholder:"NAME: VALUE"`
 	Body   string   `field:"body" env:"-" help:"A custom request body: JSON or a string. $${card.title} in it is replaced with the card's title." placeholder:"JSON"`
 
+	AnswerStatuses *string `env:"-" help:"With --kind http: further HTTP statuses that count like 2xx, such as 302,409. Empty for none." placeholder:"LIST"`
+
 	Exchange   *string `field:"amqp.exchange" env:"-" help:"With --kind amqp: the exchange to publish to." placeholder:"NAME"`
 	RoutingKey *string `field:"amqp.routing_key" env:"-" help:"With --kind amqp: the routing key, or without an exchange the queue." placeholder:"KEY"`
 
@@ -61,6 +65,13 @@ func (f *botFlags) Set(body output.Item) error {
 	}
 	output.Given(body, "headers", headers, len(headers) > 0)
 	resource.SetFields(body, f)
+	if f.AnswerStatuses != nil {
+		statuses, err := botanswer.Parse(*f.AnswerStatuses)
+		if err != nil {
+			return fmt.Errorf("--answer-statuses: %w", err)
+		}
+		body.Merge(output.Item{"answer": output.Item{"statuses": statuses}})
+	}
 	return f.setBudget(body)
 }
 

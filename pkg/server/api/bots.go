@@ -8,9 +8,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // Bot is a bot (docs/bots.md).
@@ -24,11 +26,13 @@ type Bot struct {
 // BotStatus is the status of a bot.
 type BotStatus struct {
 	Status
-	RotatingSince time.Time `json:"rotating_since,omitempty,omitzero" doc:"when the rotation of the secret began; until it ends, two secrets sign the launches"`
+	RotatingSince time.Time       `json:"rotating_since,omitempty,omitzero" doc:"when the rotation of the secret began; until it ends, two secrets sign the launches"`
+	Warnings      []match.Warning `json:"warnings,omitempty" doc:"settings that can't take effect"`
 }
 
 func newBot(b *trigger.Bot) Bot {
-	return Bot{Named: config.Named{Name: b.Name()}, BotSpec: config.ShowBot(b.BotSpec), BotStatus: BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince}}
+	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, lint.BotWarnings(&b.BotSpec)}
+	return Bot{Named: config.Named{Name: b.Name()}, BotSpec: config.ShowBot(b.BotSpec), BotStatus: status}
 }
 
 func botResource(a *API) *resource[trigger.Bot, Bot] {

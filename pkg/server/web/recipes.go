@@ -7,10 +7,12 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/text/botanswer"
 	"github.com/triggerd/triggerd/internal/text/nesting"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/launch"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -61,6 +63,12 @@ func bodyText(body trigger.Template) string {
 // Methods returns the choices for an HTTP bot's method.
 func (*botForm) Methods() []string { return launch.Methods() }
 
+// StatusesText returns the bot's answer.statuses as the form shows them.
+func (f *botForm) StatusesText() string { return botanswer.Format(f.Answer.FurtherStatuses()) }
+
+// Advice returns the bot's warnings as sentences.
+func (b *botRow) Advice() []editor.Advice { return editor.WarningWords(b.Warnings) }
+
 // readRequest sets the bot's `method`, `body` and `answer` from the fields that the form has.
 func readRequest(form url.Values, b *trigger.BotSpec) error {
 	if form.Has("http_method") { // an input named method would hide that property of the form from scripts
@@ -71,6 +79,13 @@ func readRequest(form url.Values, b *trigger.BotSpec) error {
 		if form.Has(name) && form.Get(name) != strings.ReplaceAll(*field, "\n", "") {
 			*field = strings.TrimSpace(form.Get(name))
 		}
+	}
+	if form.Has("answer.statuses") {
+		statuses, err := botanswer.Parse(form.Get("answer.statuses"))
+		if err != nil {
+			return wrong("answer.statuses", err.Error())
+		}
+		b.Answer.Statuses = &statuses
 	}
 	typed := strings.ReplaceAll(form.Get("body"), "\r\n", "\n")
 	switch trimmed := strings.TrimSpace(typed); {

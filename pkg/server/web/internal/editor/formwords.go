@@ -30,7 +30,7 @@ var fieldLabels = map[string]string{
 	"daily_budget": "Daily budget", "daily_budget.cost": "Daily budget", "daily_budget.currency": "Currency", "daily_budget.tokens": "Daily budget of tokens",
 	"amqp.exchange": "Exchange", "amqp.routing_key": "Routing key", "github.repository": "Repository", "github.workflow": "Workflow",
 	"github.ref": "Branch", "github.id_input": "Input for the launch’s id", "github.event": "Dispatch event",
-	"answer.accepted": "Accepted if", "answer.run_id": "Run’s id", "answer.run_url": "Run’s link",
+	"answer.statuses": "Further statuses", "answer.accepted": "Accepted if", "answer.run_id": "Run’s id", "answer.run_url": "Run’s link",
 
 	"blocked_by": "Blocker", "add": "What you added", "id": "Name", "ttl": "Expiry", "note": "Reason", "follow": "What should become cards",
 	"app_id": "App ID", "link_pull_requests": "Link pull requests", "pull_requests": "Cards for pull requests",
