@@ -326,6 +326,8 @@ type Effect struct {
 	// Rendered is the request body as first sent. Later attempts send the same bytes
 	// (W12, same key, same bytes). It is empty if the body is in Plan.
 	Rendered string `json:"rendered,omitempty"`
+	// ArgsDigest identifies the args that the latest body was rendered with (SetArgs).
+	ArgsDigest string `json:"args_digest,omitempty"`
 	// URLValues belong to the body in Rendered or Plan, and are replaced with it.
 	URLValues URLValues `json:"url_values,omitempty"`
 	// Received names the reviews, failed checks and conflicts that the latest body has (W23, rounds).
@@ -345,7 +347,7 @@ type Effect struct {
 	Reason  Reason  `json:"reason,omitempty"`
 	RunID   string  `json:"run_id,omitempty"`
 	Run     *Run    `json:"run,omitempty"`
-	// MadeGoodBy is set on a failed row once a later run of its subscription and card has succeeded.
+	// MadeGoodBy is set on a failed row once a later run of the same request has succeeded (MakesGood).
 	// It is the id of that run's row.
 	MadeGoodBy string `json:"made_good_by,omitempty"`
 	// Retries counts the runs that retry_runs has started since a person last decided about the row.

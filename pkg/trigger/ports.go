@@ -198,6 +198,8 @@ type Settle struct {
 	FailingSince time.Time
 	// Rendered, if set, is stored on the row for later attempts.
 	Rendered string
+	// ArgsDigest, if set, is the row's new Effect.ArgsDigest.
+	ArgsDigest string
 	// HandBack returns a row that was not tried: the attempt does not count. It is not
 	// applied if DeliveryStartedAt is set.
 	HandBack bool

@@ -229,6 +229,7 @@ var updates = map[string]trigger.Step{
 	"FreeSlotStep":           trigger.FreeSlotStep(at),
 	"HookLaneStep":           trigger.HookLaneStep("hook"),
 	"Step.InLane":            trigger.HookLaneStep("hook").InLane("other"),
+	"Step.WithArgsDigest":    trigger.RenderStep("").WithArgsDigest("none"),
 	"MadeGoodStep":           trigger.MadeGoodStep("later"),
 	"PlanStep":               trigger.PlanStep(&trigger.LaunchPlan{}),
 	"PostedStep":             trigger.PostedStep(trigger.Posted{Head: "abc"}),

@@ -230,6 +230,7 @@ func (s *Settle) Step() Step {
 	if s.Rendered != "" {
 		step.Set["rendered"] = s.Rendered
 	}
+	step = step.WithArgsDigest(s.ArgsDigest)
 	if s.FreesSlot {
 		step.Set["slot"], step.Set["doubt_until"] = "", time.Time{}
 	}

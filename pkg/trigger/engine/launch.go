@@ -42,7 +42,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	}
 	if bot.Kind == trigger.BotPull {
 		if rendered != "" && row.Rendered == "" {
-			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered)); err != nil {
+			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithArgsDigest(row.ArgsDigest)); err != nil {
 				return Evaluation{Err: rows.Lookup(err)}
 			}
 		}
@@ -65,7 +65,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		row.Replay = trigger.ReplayUnsafe // even if the bot becomes safe again
 		at := v.Board.Clock.Now()
 		row.DeliveryStartedAt = at
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered))
+		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered).WithArgsDigest(row.ArgsDigest))
 		switch {
 		case errors.Is(err, trigger.ErrFenceLost):
 			return Evaluation{Err: err}
@@ -137,7 +137,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if len(WantedLabels(row)) > 0 {
 		stored = "" // the plan will have it
 	}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored)); err != nil {
+	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored).WithArgsDigest(row.ArgsDigest)); err != nil {
 		return "", rows.Lookup(err)
 	}
 	row.Received = received
@@ -162,6 +162,7 @@ func (v *Evaluator) renderBody(
 	conversation.Command = event.ParseCommand()
 	if b.Body != "" {
 		launch.Conversation = (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
+		row.SetArgs(launch.Args, nil)
 		return v.renderTemplate(ctx, row, s, b, launch)
 	}
 	body := newLaunchBody(row, s, b, launch)
@@ -169,6 +170,7 @@ func (v *Evaluator) renderBody(
 	if body.Vars, err = v.matcher(s).LaunchVars(event, card); err != nil {
 		return "", rows.Permanent("%v", err)
 	}
+	row.SetArgs(launch.Args, body.Vars)
 	if len(body.Vars) == 0 && v.sharedWithOldVersion(row) {
 		body.Vars = nil
 	}
