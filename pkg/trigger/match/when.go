@@ -46,6 +46,8 @@ const (
 type expression struct {
 	program cel.Program
 	out     *types.Type
+	// traced compiles the expression again, to explain a failed evaluation.
+	traced func() (*tracedProgram, error)
 	// loops is set if the expression has loops, so that it may need an interrupt.
 	loops bool
 	// constant is set if the expression does not use the card or the event. card is set if
@@ -185,6 +187,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		opts = append(opts, cel.InterruptCheckFrequency(whenIterationsMax))
 	}
 	opts = append(opts, cel.CostTracking(charges))
+	x.traced = sync.OnceValues(func() (*tracedProgram, error) { return newTracedProgram(e, source, opts) })
 	if x.program, err = e.Program(checked, opts...); err != nil {
 		return nil, &exprError{message: tracker.Clip(err.Error(), WhenErrorMax)}
 	}
@@ -361,23 +364,26 @@ func (x *expression) eval(vars any) (out ref.Val, err error) {
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()
+	v, _, err := x.run(x.program, vars)
+	if err != nil {
+		return v, x.withOperandTypes(x.plainError(err), vars)
+	}
+	return v, nil
+}
+
+func (x *expression) run(program cel.Program, vars any) (ref.Val, *cel.EvalDetails, error) {
 	if !x.loops {
-		v, _, err := x.program.Eval(vars)
-		return v, x.plainError(err)
+		return program.Eval(vars)
 	}
 	// CEL first looks at the context after whenIterationsMax iterations, so one that has already ended is a counter.
 	ctx, cancel := context.WithCancelCause(context.Background())
 	cancel(errIterations)
-	v, _, err := x.program.ContextEval(ctx, vars)
-	return v, x.plainError(err)
+	return program.ContextEval(ctx, vars)
 }
 
 // plainError shortens the error of an evaluation. CEL appends a missing key to its message, after a
 // colon. A computed one is cut off, because errors are logged and the text of cards must not be.
 func (x *expression) plainError(err error) error {
-	if err == nil {
-		return nil
-	}
 	message := err.Error()
 	cancelled := errors.As(err, new(interpreter.EvalCancelledError))
 	if x.computedKey && !cancelled && !strings.HasPrefix(message, "index out of bounds") { // the index of a list is a number

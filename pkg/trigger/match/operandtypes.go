@@ -1,0 +1,86 @@
+package match
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/interpreter"
+)
+
+// noOverload begins CEL's error for operands of the wrong types. CEL has no code for that error.
+const noOverload = "no such overload"
+
+// tracedProgram is a program that records the value of each node. That is too slow for ordinary evaluations.
+type tracedProgram struct {
+	cel.Program
+	calls []ast.NavigableExpr
+}
+
+func newTracedProgram(env *cel.Env, source string, opts []cel.ProgramOption) (*tracedProgram, error) {
+	checked, issues := env.Compile(source)
+	if err := issues.Err(); err != nil {
+		return nil, err
+	}
+	program, err := env.Program(checked, append(slices.Clone(opts), cel.EvalOptions(cel.OptTrackState))...)
+	return &tracedProgram{program, ast.MatchDescendants(ast.NavigateAST(checked.NativeRep()), ast.KindMatcher(ast.CallKind))}, err
+}
+
+// withOperandTypes adds the operator and the types to an error about the types of operands, which only event data
+// can cause. It names no value, because errors are logged. It returns other errors unchanged.
+func (x *expression) withOperandTypes(failure error, vars any) error {
+	if !strings.HasPrefix(failure.Error(), noOverload) {
+		return failure
+	}
+	traced, err := x.traced()
+	if err != nil {
+		return failure
+	}
+	_, details, err := x.run(traced.Program, vars)
+	origin, ok := errors.AsType[*types.Err](err)
+	if !ok || details == nil {
+		return failure
+	}
+	i := slices.IndexFunc(traced.calls, func(call ast.NavigableExpr) bool { return call.ID() == origin.NodeID() })
+	if i < 0 {
+		return failure
+	}
+	names := operandTypes(traced.calls[i], details.State())
+	if names == nil {
+		return failure
+	}
+	function := traced.calls[i].AsCall().FunctionName()
+	operator, _ := operators.FindReverse(function)
+	advice := ""
+	hasNumber := slices.Contains(names, "int") || slices.Contains(names, "double")
+	if operator != "" && hasNumber && slices.Contains(names, "string") {
+		advice = ". If the string is a number, convert it with double()"
+	}
+	return fmt.Errorf("%s: '%s' can't be applied to %s%s", noOverload, cmp.Or(operator, function), strings.Join(names, " and "), advice)
+}
+
+// operandTypes returns the types of a failed call's operands, or nil if they are unknown.
+func operandTypes(e ast.Expr, state interpreter.EvalState) (names []string) {
+	if result, ok := state.Value(e.ID()); !ok || !types.IsError(result) { // a later iteration of a loop has replaced the values
+		return nil
+	}
+	call := e.AsCall()
+	operands := call.Args()
+	if call.IsMemberFunction() {
+		operands = append([]ast.Expr{call.Target()}, operands...)
+	}
+	for _, operand := range operands {
+		value, ok := state.Value(operand.ID())
+		if !ok || types.IsError(value) {
+			return nil
+		}
+		names = append(names, strings.TrimSuffix(value.Type().TypeName(), "_type")) // null_type
+	}
+	return names
+}
