@@ -15,7 +15,7 @@ import (
 // indexes, the configuration and a cache are. It is safe for concurrent use.
 //
 // It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.ChangeIndex],
-// [trigger.ConnectedHooks], [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
+// [trigger.ConnectedHooks], [trigger.FleetIndex], [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
 // [trigger.RunOutputs], [trigger.SuspectIndex] and [trigger.UsageSummer]. It has two more:
 //
 //	Close() error
@@ -38,6 +38,7 @@ type ports interface {
 	trigger.BlockerIndex
 	trigger.ChangeIndex
 	trigger.ConnectedHooks
+	trigger.FleetIndex
 	trigger.LaunchCounter
 	trigger.LinkIndex
 	trigger.OpenPullIndex

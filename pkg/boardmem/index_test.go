@@ -144,6 +144,8 @@ func calls(now time.Time) map[string][][]any {
 		"HooksWithToken":     {{}},
 		"TenantsAlerted":     {{}},
 		"TenantsSuspect":     {{trigger.SuspectQuery{Since: now.Add(time.Hour)}}},
+		"TenantsSurvey":      {{trigger.SuspectQuery{Since: now.Add(time.Hour)}}},
+		"EffectsOfFleet":     {{trigger.EffectFilter{State: trigger.StateFailed}, "a", 3}},
 		"HooksConnected":     {{}},
 		"TenantsDeleting":    {{}},
 		"TenantPurge":        {{"none", 10}, {"z", 3}},

@@ -10,7 +10,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// suspectIndexes are the indexes of tables that only TenantsSuspect uses.
+// suspectIndexes are the indexes of tables that only TenantsSuspect and TenantsSurvey use.
 type suspectIndexes struct {
 	subscriptions *index[trigger.Subscription]
 	ledgers       *index[trigger.Receipt]
@@ -77,15 +77,19 @@ func (s *store) TenantsSuspect(_ context.Context, q trigger.SuspectQuery) (trigg
 	}, nil
 }
 
-// firstKeys returns the first key of each tenant in an index whose terms have no fields.
-func firstKeys[T any](ix *index[T]) iter.Seq[key] {
+// firstKeys returns the first key of each tenant that has exactly the term with these fields.
+func firstKeys[T any](ix *index[T], fields ...string) iter.Seq[key] {
 	return func(yield func(key) bool) {
-		for rest := everything; ; {
+		rest := everything
+		if len(fields) > 0 {
+			rest = prefixed(fields...)
+		}
+		for {
 			first := take(ix.keys(rest, false), 1)
 			if len(first) == 0 || !yield(first[0]) {
 				return
 			}
-			rest.from = ofTenant(first[0].tenant).to
+			rest.from = ofTenant(first[0].tenant, fields...).to
 		}
 	}
 }

@@ -187,6 +187,9 @@ func TestQueriesOfTheOpsDocs(t *testing.T) {
 		return out
 	}
 	poison := trigger.PoisonID(trigger.EventID("acme", 4))
+	failedOf := func(tenant string) []string {
+		return []string{id(tenant, 1), id(tenant, 2), id(tenant, 3), trigger.PoisonID(trigger.EventID(tenant, 4)), id(tenant, 16)}
+	}
 	type want struct {
 		lines   []string
 		ordered bool
@@ -194,6 +197,7 @@ func TestQueriesOfTheOpsDocs(t *testing.T) {
 	}
 	wants := map[string]want{
 		"Failed rows":                {append(acme(16, 3, 1, 2), poison), true, []string{"event", "errors"}},
+		"Failed rows of all tenants": {slices.Concat(failedOf("acme"), failedOf("other")), true, []string{"tenant_id", "reason"}},
 		"Failed rows by reason":      {[]string{"exhausted 2", "permanent 1", "poison 1", "run_failed 1"}, false, []string{"oldest"}},
 		"Failed rows by bot":         {[]string{"b1 s1 2", "billing~xbgzxy s2 1", "billing-eu~k3m2aa s1 1", "  1"}, false, nil},
 		"Failed rows by error":       {[]string{"503 status 503 2", "422 status 422 1", "no disk space 1", "undecodable 1"}, false, []string{"said"}},

@@ -23,9 +23,8 @@ const (
 	fieldRejected = "_rejected"
 	fieldCause    = "_cause"
 
-	// outboxPage is how many documents one command reads, and outboxPages how many commands OutboxRejected sends.
-	outboxPage  = 100
-	outboxPages = 50
+	// outboxPage is how many documents one command reads.
+	outboxPage = 100
 	// outboxCountMax keeps OutboxCount from timing out.
 	outboxCountMax = 1_000_000
 
@@ -114,7 +113,7 @@ func (s *Store) OutboxReject(ctx context.Context, entry *trigger.OutboxEntry, te
 // OutboxRejected implements trigger.EventOutbox. It reads at most one page of each tenant.
 func (s *Store) OutboxRejected(ctx context.Context, tenantIDs []string) (out []trigger.OutboxRejection, err error) {
 	from := bson.E{Key: "$gte", Value: ""}
-	for range outboxPages {
+	for {
 		tenants := bson.D{from}
 		if tenantIDs != nil {
 			tenants = append(tenants, in(tenantIDs)...)

@@ -22,9 +22,10 @@ var (
 	// troubledRows leaves out the live rows, which indexLive has: a launch without trouble must not pay for an index.
 	troubledRows = bson.D{{Key: "$or", Value: bson.A{
 		bson.D{{Key: "state", Value: in([]trigger.State{trigger.StateRunning, trigger.StateReconcile})}},
-		bson.D{{Key: "state", Value: trigger.StateFailed}, {Key: "made_good_by", Value: nil}},
+		openFailures,
 		bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonBlocked}},
 	}}}
+	openFailures         = bson.D{{Key: "state", Value: trigger.StateFailed}, {Key: "made_good_by", Value: nil}}
 	unwarnedRows         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonUnwarned}}
 	doneRuns             = bson.D{{Key: "run", Value: exists}, {Key: "state", Value: trigger.StateDone}}
 	failingSubscriptions = bson.D{{Key: "failing", Value: exists}}
@@ -37,7 +38,7 @@ var (
 	}}}
 )
 
-// suspectIndexes returns the indexes that only TenantsSuspect uses.
+// suspectIndexes returns the indexes that only TenantsSuspect and TenantsSurvey use.
 func suspectIndexes() []index {
 	return []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
@@ -52,31 +53,34 @@ func suspectIndexes() []index {
 	}
 }
 
-// suspectBranch finds the documents of a collection that make their tenant a suspect.
+// suspectBranch finds the documents of a collection that add their tenant to a list. A nested pipeline takes no
+// hint, so each filter implies that of its index, and has a condition on the index's first key.
 type suspectBranch struct {
-	coll     string
-	filter   bson.D
-	troubled bool // otherwise changed
+	coll   string
+	filter bson.D
+	list   *[]string
 }
 
-// suspectBranches returns all conditions except those on the states of rows. A nested pipeline takes no hint, so
-// each filter implies that of its index, and has a condition on the index's first key.
-func suspectBranches(q trigger.SuspectQuery) []suspectBranch {
-	recent := bson.D{{Key: "$gte", Value: q.Since}}
-	guards := in([]string{trigger.StormGuard, trigger.PausedByTriggerd})
-	with := func(filter bson.D, more ...bson.E) bson.D { return slices.Concat(filter, more) }
-	return []suspectBranch{
-		{collSubscriptions, bson.D{{Key: "failing", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$gt", Value: ""}}}}, true},
-		{collSubscriptions, bson.D{{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}}, {Key: "paused_by", Value: guards}}, true},
-		{collReceipts, with(ledgersWithProblems, anyTenant), true},
-		{collAudit, bson.D{{Key: "at", Value: recent}}, false},
-		{collEffects, unwarnedRows, true},
-		{collEffects, with(doneRuns, bson.E{Key: "updated_at", Value: recent}), false},
-		{collHookStates, with(failedPolls, anyTenant), false},
-		{collHookStates, bson.D{{Key: "follow.next_at", Value: upTo(q.OverdueBefore)}}, false},
-		{collHookStates, with(hookFaults, bson.E{Key: "at", Value: recent}), false},
+// The filters of the branches that TenantsSuspect and TenantsSurvey share.
+var (
+	anyFailingTrigger = bson.D{{Key: "failing", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$gt", Value: ""}}}}
+	anyGuardedTrigger = bson.D{
+		{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}},
+		{Key: "paused_by", Value: in([]string{trigger.StormGuard, trigger.PausedByTriggerd})},
 	}
+	anyFailedPoll = narrowed(failedPolls, anyTenant)
+)
+
+func overduePolls(q trigger.SuspectQuery) bson.D {
+	return bson.D{{Key: "follow.next_at", Value: upTo(q.OverdueBefore)}}
 }
+
+func recentHookFaults(q trigger.SuspectQuery) bson.D {
+	return narrowed(hookFaults, bson.E{Key: "at", Value: bson.D{{Key: "$gte", Value: q.Since}}})
+}
+
+// narrowed returns a copy of a filter with further conditions.
+func narrowed(filter bson.D, more ...bson.E) bson.D { return slices.Concat(filter, more) }
 
 // byTenantID leaves one document for each tenant, with its id as the _id.
 var byTenantID = bson.D{{Key: "$group", Value: bson.D{{Key: "_id", Value: "$tenant_id"}}}}
@@ -92,7 +96,23 @@ func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (out
 		return out, fmt.Errorf("list the tenants with troubled rows: %w", err)
 	}
 	out.Troubled = slices.Concat(live, troubled)
-	branches := suspectBranches(q)
+	recent := bson.D{{Key: "$gte", Value: q.Since}}
+	err = s.addTenants(ctx, []suspectBranch{
+		{collSubscriptions, anyFailingTrigger, &out.Troubled},
+		{collSubscriptions, anyGuardedTrigger, &out.Troubled},
+		{collReceipts, narrowed(ledgersWithProblems, anyTenant), &out.Troubled},
+		{collAudit, bson.D{{Key: "at", Value: recent}}, &out.Changed},
+		{collEffects, unwarnedRows, &out.Troubled},
+		{collEffects, narrowed(doneRuns, bson.E{Key: "updated_at", Value: recent}), &out.Changed},
+		{collHookStates, anyFailedPoll, &out.Changed},
+		{collHookStates, overduePolls(q), &out.Changed},
+		{collHookStates, recentHookFaults(q), &out.Changed},
+	})
+	return out, err
+}
+
+// addTenants fills the lists of the branches with one command, and leaves each sorted and without repeats.
+func (s *Store) addTenants(ctx context.Context, branches []suspectBranch) error {
 	var union mongo.Pipeline
 	for i, b := range branches {
 		union = append(union, branch(i, b.coll, mongo.Pipeline{{{Key: "$match", Value: b.filter}}, byTenantID})...)
@@ -101,18 +121,17 @@ func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (out
 		return c.Aggregate(ctx, union, options.Aggregate().SetBatchSize(findBatch))
 	})
 	if err != nil {
-		return out, fmt.Errorf("list the suspect tenants: %w", err)
+		return fmt.Errorf("list the suspect tenants: %w", err)
 	}
 	for _, raw := range docs {
-		if branches[branchOf(raw, len(branches))].troubled {
-			out.Troubled = append(out.Troubled, textOf(raw, "_id"))
-		} else {
-			out.Changed = append(out.Changed, textOf(raw, "_id"))
-		}
+		list := branches[branchOf(raw, len(branches))].list
+		*list = append(*list, textOf(raw, "_id"))
 	}
-	slices.Sort(out.Troubled)
-	slices.Sort(out.Changed)
-	return trigger.Suspects{Troubled: slices.Compact(out.Troubled), Changed: slices.Compact(out.Changed)}, nil
+	for _, b := range branches {
+		slices.Sort(*b.list)
+		*b.list = slices.Compact(*b.list)
+	}
+	return nil
 }
 
 // tenantsPage is how many index keys tenantsIn reads with one command.

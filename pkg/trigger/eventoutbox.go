@@ -16,7 +16,8 @@ type EventOutbox interface {
 	// OutboxReject marks a document as rejected, if it is still as it was read. tenantID is the tenant that
 	// may see it. If that is empty, only admins may.
 	OutboxReject(ctx context.Context, entry *OutboxEntry, tenantID, cause string) error
-	// OutboxRejected counts the rejected documents of some tenants, or with nil of all. Its cost has a limit.
+	// OutboxRejected counts the rejected documents of some tenants, or with nil of all. It omits no tenant, and its cost
+	// for each has a limit.
 	OutboxRejected(ctx context.Context, tenantIDs []string) ([]OutboxRejection, error)
 }
 

@@ -21,6 +21,7 @@ type Set struct {
 	// Features and guards need these. LogMissing names them.
 	Blockers  trigger.BlockerIndex
 	Connected trigger.ConnectedHooks
+	Fleet     trigger.FleetIndex
 	Format    FormatChecker
 	Links     trigger.LinkIndex
 	Majority  majority.Store
@@ -58,6 +59,7 @@ type Set struct {
 func Of(store any) (s Set) {
 	s.Blockers, _ = store.(trigger.BlockerIndex)
 	s.Connected, _ = store.(trigger.ConnectedHooks)
+	s.Fleet, _ = store.(trigger.FleetIndex)
 	s.Format, _ = store.(FormatChecker)
 	s.Links, _ = store.(trigger.LinkIndex)
 	s.Majority, _ = store.(majority.Store)
@@ -93,6 +95,7 @@ func (s Set) LogMissing(log *zerolog.Logger) {
 	}{
 		{s.Blockers != nil, "trigger.BlockerIndex", "wait_for_blockers"},
 		{s.Connected != nil, "trigger.ConnectedHooks", "tokens for trackers other than GitHub"},
+		{s.Fleet != nil, "trigger.FleetIndex", "listing the worst tenants first in the status of more than 50 tenants"},
 		{s.Format != nil || s.SingleProcess, "CheckFormat", "the readiness checks of the data's format and of the seal key"},
 		{s.Links != nil, "trigger.LinkIndex", "link_pull_requests, finding a card by its link, the guard against two cards for one link, and the order of alerts"},
 		{s.Majority != nil || s.SingleProcess, "MajorityAwait, MajorityMissing and MajorityUnreachable", "noticing that a replicated database can't confirm writes"},

@@ -37,6 +37,18 @@ func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (tri
 	return s.Store.(trigger.SuspectIndex).TenantsSuspect(ctx, q)
 }
 
+// TenantsSurvey implements trigger.FleetIndex.
+func (s *Store) TenantsSurvey(ctx context.Context, q trigger.SuspectQuery) (trigger.Survey, error) {
+	return s.Store.(trigger.FleetIndex).TenantsSurvey(ctx, q)
+}
+
+// EffectsOfFleet implements trigger.FleetIndex, and can be made to fail.
+func (s *Store) EffectsOfFleet(ctx context.Context, filter trigger.EffectFilter, afterTenant string, limit int) ([]trigger.Effect, error) {
+	return ask(ctx, s, "EffectsOfFleet", func() ([]trigger.Effect, error) {
+		return s.Store.(trigger.FleetIndex).EffectsOfFleet(ctx, filter, afterTenant, limit)
+	})
+}
+
 // HooksConnected implements trigger.ConnectedHooks.
 func (s *Store) HooksConnected(ctx context.Context) ([]trigger.HookRef, error) {
 	return s.Store.(trigger.ConnectedHooks).HooksConnected(ctx)
