@@ -1,6 +1,7 @@
 # Alert rules for Prometheus: add this file to rule_files. docs/reference/metrics.md describes the metrics.
 # Fleet metrics are the same on every replica, so the rules use max. triggerd_fleet_problems counts what
 # `triggerd status` lists: critical problems page, warnings open a ticket, and the rest raises no alert.
+# The rules for failed launches, unconfirmed launches and storms also read plain counts, which need no health check.
 groups:
   - name: triggerd
     rules:
@@ -26,7 +27,6 @@ groups:
             `triggerd status` names the tenants and the cause. Give every replica the seal key that the secrets were stored with. If
             the key is lost, see docs/ops/security.md.
 
-      # The count also covers tenants beyond the 50 that the health check reads.
       - alert: TriggerdReconcile
         expr: max(triggerd_fleet_effects{state="reconcile"}) > 0 or max(triggerd_fleet_problems{kind="reconcile"}) > 0
         labels:
@@ -113,13 +113,14 @@ groups:
             may retry a 503 with the same idempotency key.
 
       - alert: TriggerdDeadLettersGrow
-        expr: max(triggerd_fleet_problems{kind="failed"}) > 0
+        expr: max(triggerd_fleet_effects{state="failed"}) > 0 or max(triggerd_fleet_problems{kind="failed"}) > 0
         for: 1m
         labels:
           severity: ticket
         annotations:
           summary: Launches or other rows have failed permanently, and no later run has made that good.
           action: >-
+            `triggerd launches ls --all-tenants --state failed` lists them, and
             `triggerd status` groups them by cause. Fix the cause, then run `triggerd launches retry`, or `triggerd launches
             discard`. A retry keeps the idempotency key, unless the bot's run failed or was lost. See docs/troubleshooting.md.
 
@@ -136,7 +137,9 @@ groups:
             passed.
 
       - alert: TriggerdStormGuard
-        expr: max(triggerd_fleet_problems{kind="subscription_paused", severity="warning"}) > 0
+        expr: >-
+          max(triggerd_fleet_paused_subscriptions{by="storm_guard"}) > 0
+          or max(triggerd_fleet_problems{kind="subscription_paused", severity="warning"}) > 0
         labels:
           severity: ticket
         annotations:
@@ -171,7 +174,7 @@ groups:
 
       - alert: TriggerdFleetNumbersOld
         expr: >-
-          min(triggerd_fleet_age_seconds) > 120
+          min(triggerd_fleet_age_seconds) > 120 or min(triggerd_fleet_problems_age_seconds) > 120
           or (absent(triggerd_fleet_problems) and on() count(triggerd_worker_slots) > 0)
         for: 5m
         labels:
@@ -180,3 +183,4 @@ groups:
           summary: The fleet statistics are missing or more than two minutes old, so alerts based on them are unreliable.
           action: >-
             The log says why ("fleet: a round failed"): the database is slow, or an index is missing (`triggerd schema check`).
+            If only triggerd_fleet_problems_age_seconds is high, the health check is slow, and failures and storms still raise their alerts.

@@ -41,9 +41,10 @@ type FleetWatch struct {
 	Every time.Duration // FleetEveryDefault if 0
 	// Prefers, if set, reports whether this replica is the preferred one.
 	Prefers func(key string) bool
-	// Health, if set, runs the health check with each count.
+	// Health, if set, is the health check whose latest result each count includes.
 	Health func(ctx context.Context) (trigger.FleetHealth, error)
 
+	checks  healthChecks
 	latest  atomic.Pointer[trigger.Fleet]
 	counted atomic.Int64
 }
@@ -52,8 +53,9 @@ type FleetWatch struct {
 func NewFleetWatch(s trigger.Store, m *Membership, every time.Duration) *FleetWatch {
 	w := &FleetWatch{Store: s, Clock: s, Name: m.Name, Every: every, Prefers: m.Prefers}
 	w.Loop = loop.New(loop.Config{
-		Logger: m.Logger, Interval: cmp.Or(every, FleetEveryDefault), Failed: "fleet: a round failed; will retry", Rests: true,
-	}, w.Look)
+		Logger: m.Logger, Interval: cmp.Or(every, FleetEveryDefault), Failed: "fleet: a round failed; will retry",
+		Last: func(context.Context) { w.checks.running.Wait() },
+	}, func(ctx context.Context) error { return w.look(ctx, w.checkInBackground) })
 	return w
 }
 
@@ -71,8 +73,10 @@ func (w *FleetWatch) Latest() (*trigger.FleetNumbers, time.Duration) {
 func (w *FleetWatch) Counted() int64 { return w.counted.Load() }
 
 // Look reads the numbers, and counts them if it is this replica's turn. It may be
-// called at any time.
-func (w *FleetWatch) Look(ctx context.Context) error {
+// called at any time. Unlike the loop, it waits for the health check.
+func (w *FleetWatch) Look(ctx context.Context) error { return w.look(ctx, w.check) }
+
+func (w *FleetWatch) look(ctx context.Context, check func(context.Context) error) error {
 	now := w.Clock.Now()
 	have, err := w.Store.Fleet().Get(ctx, "", trigger.FleetID)
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
@@ -86,7 +90,8 @@ func (w *FleetWatch) Look(ctx context.Context) error {
 	next := &trigger.Fleet{}
 	if have != nil {
 		// Numbers of a replica that does not check health would silence the alerts: count again.
-		if w.Health == nil || have.CountedAt.IsZero() || have.Numbers.Problems != nil {
+		checksHealth := have.Numbers.Problems != nil || have.Numbers.Check != nil
+		if w.Health == nil || have.CountedAt.IsZero() || checksHealth {
 			w.latest.Store(have)
 			if have.TakenAt.After(before) {
 				return nil
@@ -101,8 +106,12 @@ func (w *FleetWatch) Look(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("take the turn to collect fleet statistics: %w", err)
 	}
+	var checkErr error // it must not withhold the counts (W30, alerts)
+	if w.Health != nil {
+		checkErr = check(ctx)
+	}
 	counted := &trigger.Fleet{Revision: next.Revision + 1, TakenAt: now, TakenBy: w.Name, CountedAt: now}
-	if counted.Numbers, err = w.count(ctx, now); err != nil {
+	if counted.Numbers, err = w.count(ctx, now, next); err != nil {
 		return err
 	}
 	w.counted.Add(1)
@@ -110,10 +119,10 @@ func (w *FleetWatch) Look(ctx context.Context) error {
 		return fmt.Errorf("save fleet statistics: %w", err)
 	}
 	w.latest.Store(counted)
-	return nil
+	return checkErr
 }
 
-func (w *FleetWatch) count(ctx context.Context, now time.Time) (trigger.FleetNumbers, error) {
+func (w *FleetWatch) count(ctx context.Context, now time.Time, previous *trigger.Fleet) (trigger.FleetNumbers, error) {
 	pauses, err := trigger.ReadPauses(ctx, w.Store.Pauses(), now)
 	if err != nil {
 		return trigger.FleetNumbers{}, err
@@ -131,18 +140,15 @@ func (w *FleetWatch) count(ctx context.Context, now time.Time) (trigger.FleetNum
 		}
 	}
 	if err == nil && w.Health != nil {
-		err = w.addHealth(ctx, &n, now, pauses)
+		err = w.addHealth(ctx, &n, w.latestHealth(previous), now, pauses)
 	}
 	return n, err
 }
 
 // addHealth adds the result of the health check, and moves the rows that wait for a limit out of the ready ones.
-func (w *FleetWatch) addHealth(ctx context.Context, n *trigger.FleetNumbers, now time.Time, pauses []trigger.Pause) error {
-	health, err := w.Health(ctx)
-	if err != nil {
-		return err
-	}
-	n.Problems = health.Problems
+func (w *FleetWatch) addHealth(ctx context.Context, n *trigger.FleetNumbers, health *trigger.FleetHealth, now time.Time, pauses []trigger.Pause) error {
+	n.Problems = withCounted(health.Problems, n)
+	n.Check = &health.Check
 	n.UnloggedEvents = health.UnloggedEvents
 	if health.Partial {
 		n.Capped = append(n.Capped, trigger.FleetProblems)

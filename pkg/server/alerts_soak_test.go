@@ -73,6 +73,11 @@ func TestSoakAlertRules(t *testing.T) {
 			`triggerd_fleet_problems{kind="paused",severity="warning"}`:   strings.Repeat("0 1 ", 7) + "0",
 			`triggerd_fleet_problems{kind="retrying",severity="warning"}`: strings.Repeat("1 0 ", 7) + "1",
 		}), "TriggerdBotFailing ticket"),
+		ruleTest("a failure and a storm beside a slow health check", with(map[string]string{
+			`triggerd_fleet_effects{state="failed"}`:                "1+0x15",
+			`triggerd_fleet_paused_subscriptions{by="storm_guard"}`: "1+0x15",
+			"triggerd_fleet_problems_age_seconds":                   "0+60x15",
+		}), "TriggerdDeadLettersGrow ticket", "TriggerdStormGuard ticket", "TriggerdFleetNumbersOld ticket"),
 		ruleTest("a hook fails", with(map[string]string{`triggerd_fleet_problems{kind="hook_failing",severity="warning"}`: "1+0x15"}), "TriggerdConfigurationBroken ticket"),
 		ruleTest("claims are slow", with(map[string]string{
 			`triggerd_claim_seconds_bucket{le="10"}`: "0+9x15", `triggerd_claim_seconds_bucket{le="+Inf"}`: "0+9x15",

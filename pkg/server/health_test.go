@@ -216,7 +216,7 @@ func situations() []situation {
 		},
 		{
 			name: "many tenants with approvals don't hide a stalled one", alerts: []string{"TriggerdReadyRowsWait page"},
-			problems: append(slices.Repeat([]string{"held info"}, 49), "waiting critical"),
+			problems: append([]string{"waiting critical"}, slices.Repeat([]string{"held info"}, 49)...),
 			metrics:  map[string]float64{`triggerd_fleet_capped{what="problems"}`: 1},
 			arrange: func(s *scene) {
 				for i := range 60 {

@@ -242,6 +242,12 @@ func (s *Server) fleetFamilies() []family {
 					}
 				}
 			}),
+		fleet("triggerd_fleet_problems_age_seconds", "Age of the health check that found the problems.", nil,
+			func(n *trigger.FleetNumbers, add func(float64, ...string)) {
+				if n.Check != nil && !n.Check.At.IsZero() {
+					add(max(0, s.engine.Fleet.Clock.Now().Sub(n.Check.At).Seconds()))
+				}
+			}),
 		number("triggerd_fleet_unlogged_events", "Events that are stored on their cards, but are not in the log yet.",
 			func(n *trigger.FleetNumbers) float64 { return float64(n.UnloggedEvents) }),
 		by("triggerd_fleet_effects", "Effects in the database.", "state", func(n *trigger.FleetNumbers) map[string]int64 { return n.Effects }),

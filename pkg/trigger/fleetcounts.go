@@ -91,6 +91,19 @@ type FleetNumbers struct {
 	// Problems has the number of problems that the health check found, by kind and severity. It is nil
 	// if the replica that counted does not check health.
 	Problems map[string]map[string]int64 `json:"problems,omitempty"`
+	// Check describes the health check that found the Problems. It is nil up to version 0.8.0.
+	Check *FleetCheck `json:"check,omitempty"`
+}
+
+// FleetCheck is what one health check of the fleet leaves for the next. A check reads only some tenants.
+type FleetCheck struct {
+	// At is when the check began; zero if none has ended yet.
+	At time.Time `json:"at,omitempty,omitzero"`
+	// Alerting has one tenant for each kind and severity of problem that raises an alert. The next check reads
+	// these tenants again, so that the alert continues.
+	Alerting []string `json:"alerting,omitempty"`
+	// After is the busy tenant after which the next check continues.
+	After string `json:"after,omitempty"`
 }
 
 // FleetHealth is what the health check contributes to FleetNumbers.
@@ -101,6 +114,7 @@ type FleetHealth struct {
 	Limited []Pause
 	// Partial is set if the check stopped at one of its limits.
 	Partial bool
+	Check   FleetCheck
 }
 
 // Alive reports whether the replica counts as running, given the interval of heartbeats.

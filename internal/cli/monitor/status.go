@@ -93,6 +93,10 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
 	c.notImplied = c.Tenant != "" && !a.ImpliesTenant(ctx, c.Tenant)
+	rest, err := c.sayUrgent(a, report.Troubles)
+	if err != nil {
+		return err
+	}
 	for _, p := range report.Progress {
 		name := cmp.Or(p.Title, p.Subscription, "connection "+p.Hook)
 		if p.Tenant != c.Tenant {
@@ -102,9 +106,13 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 			return err
 		}
 	}
-	others, err := c.sayInboxes(ctx, a, report.Troubles)
+	others, err := c.sayInboxes(ctx, a, rest)
 	if err != nil {
 		return err
+	}
+	defer noteOmitted(a, report)
+	if report.MoreTenants {
+		where = "the tenants that were checked"
 	}
 	if len(report.Troubles) == 0 {
 		return a.Say("No problems in %s.", where)
@@ -116,9 +124,6 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 		if _, err := fmt.Fprintln(a.Out, "A retry by cause skips finished cards, and failures that a later run has made good."); err != nil {
 			return err
 		}
-	}
-	if report.MoreTenants {
-		a.Note("There may be more: only the first tenants with problems were checked.")
 	}
 	return nil
 }

@@ -27,15 +27,25 @@ const (
 // listedKinds are printed one by one. The others are among the troubles, once for each cause.
 var listedKinds = []ops.InboxKind{ops.InboxQuestion, ops.InboxHold, ops.InboxReview}
 
-// tenants returns those that the command covers.
-func (c *StatusCmd) tenants(ctx context.Context, a *call.APIClient) (ids []string, err error) {
+// tenants returns those whose inboxes the command prints. In a large fleet, the tenants with troubles come first.
+func (c *StatusCmd) tenants(ctx context.Context, a *call.APIClient, troubles []ops.Trouble) (ids []string, err error) {
 	if c.Tenant != "" && !c.Fleet {
 		return []string{c.Tenant}, nil
 	}
 	var page api.Page[ops.TenantStatus]
 	_, err = a.Get(ctx, client.Path("tenants"), url.Values{"limit": {strconv.Itoa(inboxTenants)}}, &page)
+	add := func(id string) {
+		if id != "" && len(ids) < inboxTenants && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	if page.Next != "" {
+		for i := range troubles {
+			add(troubles[i].Tenant)
+		}
+	}
 	for i := range page.Items {
-		ids = append(ids, page.Items[i].TenantID)
+		add(page.Items[i].TenantID)
 	}
 	return ids, err
 }
@@ -43,7 +53,7 @@ func (c *StatusCmd) tenants(ctx context.Context, a *call.APIClient) (ids []strin
 // sayInboxes prints the questions, holds and pull requests that the web UI lists, and returns the troubles that
 // say something else. An inbox that can't be read must not hide those.
 func (c *StatusCmd) sayInboxes(ctx context.Context, a *call.APIClient, troubles []ops.Trouble) ([]ops.Trouble, error) {
-	tenants, err := c.tenants(ctx, a)
+	tenants, err := c.tenants(ctx, a, troubles)
 	if err != nil {
 		a.Note("The inboxes can't be read: %v", err)
 	}

@@ -17,6 +17,7 @@ import (
 
 type effectsLsCmd struct {
 	call.TenantFlag
+	AllTenants bool `env:"-" help:"List the launches of all tenants instead, by tenant and oldest first. It needs an admin, and --state failed, reconcile or held."`
 	filterFlags
 	Card string `env:"-" help:"Only launches of this card." placeholder:"CARD"`
 	All  bool   `env:"-" help:"Also list timers, write-backs, webhooks and other background work in the table."`
@@ -28,6 +29,9 @@ type effectsLsCmd struct {
 func (c *effectsLsCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := errors.Join(c.check(), c.Check()); err != nil {
 		return err
+	}
+	if c.AllTenants {
+		return c.listFleet(ctx, std)
 	}
 	query := c.query()
 	if c.Card != "" {

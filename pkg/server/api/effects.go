@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -284,7 +285,7 @@ func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor stri
 			return nil, err
 		}
 		for i := range rows {
-			if !wanted.Accepts(&rows[i]) {
+			if !listsRow(wanted, &rows[i]) {
 				continue
 			}
 			if len(page.Items) == limit {
@@ -303,6 +304,15 @@ func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor stri
 	return page, nil
 }
 
+// listsRow reports whether a list with the filter has the row. The row of an event for which a trigger could not be
+// evaluated lacks the trigger's id, but counts as that trigger's.
+func listsRow(filter trigger.EffectFilter, row *trigger.Effect) bool {
+	if id, _, ok := engine.FailedEvaluation(row); ok && id == filter.SubscriptionID {
+		filter.SubscriptionID = ""
+	}
+	return filter.Accepts(row)
+}
+
 // readEffectCursor returns the id in a cursor of a list of effects; "" if the cursor is
 // empty.
 func readEffectCursor(list, tenantID, cursor string) (string, error) {
@@ -314,6 +324,9 @@ func readEffectCursor(list, tenantID, cursor string) (string, error) {
 }
 
 func (a *API) registerEffects(api *routeTable) {
+	onGet(api, "/v1/effects", a.fleetEffects,
+		named("list-fleet-effects", "List the failed, unconfirmed or held effects of all tenants, by tenant and oldest event first. For admins."), forAdmins)
+
 	onGet(api, "/v1/tenants/{tenant}/effects", func(ctx context.Context, in *struct {
 		TenantInput
 		FilterInput

@@ -164,6 +164,13 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 		"list-effects":      {path: acme + "/effects", key: "id", row: effect, touch: replayed},
 		"log-subscriptions": {path: acme + "/subscription-log", key: "id", row: effect, touch: replayed},
 		"list-card-effects": {path: acme + "/cards/of-effects/effects", key: "id", row: effect, touch: replayed},
+		"list-fleet-effects": {path: "/v1/effects", key: "id", row: func(i int) string {
+			tenant := []string{"a", "a-b", "b"}[i%3]
+			row := trigger.Effect{ID: trigger.EffectID(trigger.EventID(tenant, 1), name(i)), TenantID: tenant, State: trigger.StateFailed}
+			_, err := mem.EffectMaterialize(ctx, tenant, []trigger.Effect{row})
+			ok(err)
+			return row.ID
+		}},
 		"list-comments": {path: acme + "/cards/" + servertest.IssueCard() + "/comments", key: "id", row: func(i int) string {
 			_, err := b.engine.Board.Comment(ctx, "acme", servertest.IssueCard(), tracker.Comment{ID: name(i)}, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 				return c, &tracker.BoardEvent{Kind: tracker.KindCommented}, c.AddComment("x")

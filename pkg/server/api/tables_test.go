@@ -73,7 +73,7 @@ func adminCalls() map[string]string {
 	return map[string]string{
 		"list-tenants": "/v1/tenants", "list-all-pauses": "/v1/pauses", "list-fleet-audit": "/v1/audit", "list-audit": "/v1/tenants/acme/audit",
 		"list-tokens": "/v1/tokens", "get-token": "/v1/tokens/tok-1", "get-fleet-status": "/v1/status", "list-replicas": "/v1/replicas",
-		"list-people": "/v1/people",
+		"list-people": "/v1/people", "list-fleet-effects": "/v1/effects",
 	}
 }
 
@@ -131,7 +131,7 @@ func TestTheTablesKnowEveryOperation(t *testing.T) {
 			}
 			params++
 			require.True(t, have[id+" "+p.Name], "%s %s", id, p.Name)
-			if p.Name == "state" {
+			if p.Name == "state" && id != "list-fleet-effects" { // an index has only some states of all tenants
 				require.Len(t, p.Schema.Enum, len(trigger.States()))
 				for _, state := range trigger.States() {
 					require.Contains(t, p.Schema.Enum, string(state))
@@ -246,6 +246,12 @@ func badParameters() []badParameter {
 		{"check-hook", "tenant", "/v1/tenants/" + at + "/hooks/x/check", "path.tenant"},
 		{"check-hook", "name", "/v1/tenants/acme/hooks/" + at + "/check", "path.name"},
 		{"check-hook", "lately", "/v1/tenants/acme/hooks/" + servertest.HookID + "/check?lately=" + in, "query.lately"},
+		{"list-fleet-effects", "state", "/v1/effects?state=" + in, "query.state"},
+		{"list-fleet-effects", "reason", "/v1/effects?reason=" + in, "query.reason"},
+		{"list-fleet-effects", "older_than", "/v1/effects?older_than=" + in, "query.older_than"},
+		{"list-fleet-effects", "newer_than", "/v1/effects?newer_than=" + in, "query.newer_than"},
+		{"list-fleet-effects", "after", "/v1/effects?after=" + in, "query.after"},
+		{"list-fleet-effects", "limit", "/v1/effects?limit=" + in, "query.limit"},
 		{"list-replicas", "after", "/v1/replicas?after=" + in, "query.after"},
 		{"list-replicas", "limit", "/v1/replicas?limit=" + in, "query.limit"},
 		{"list-cards", "tenant", "/v1/tenants/" + at + "/cards?bot=x", "path.tenant"},

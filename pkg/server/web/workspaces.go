@@ -38,13 +38,25 @@ func (c *call) workspaces() (list api.Page[ops.TenantStatus], err error) {
 	return list, err
 }
 
-// workspaces shows an admin the workspaces, and makes a new one.
+// workspacesData has a page of the tenants, and one of the failed launches of all tenants.
+type workspacesData struct {
+	api.Page[ops.TenantStatus]
+	Failed api.Page[api.FleetEffect]
+}
+
+// workspaces shows an admin the workspaces and their failed launches, and makes a new one.
 func (p *Pages) workspaces(c *call) (*page, error) {
 	if c.Me.Role != trigger.RoleAdmin {
 		return redirect("/"), nil
 	}
-	list, err := c.workspaces()
-	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Data: list}, err
+	var data workspacesData
+	var err error
+	if data.Page, err = c.workspaces(); err != nil {
+		return nil, err
+	}
+	query := url.Values{"limit": {"20"}, "after": {c.URL.Query().Get("failed")}}
+	_, err = c.api.Get(c.Context(), client.Path("effects"), query, &data.Failed)
+	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Data: &data}, err
 }
 
 func (p *Pages) workspaceCreate(c *call) (string, error) {

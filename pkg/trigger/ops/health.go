@@ -15,13 +15,8 @@ import (
 
 // Limits of a Health call.
 const (
-	// healthLanes is how many lanes it reads, and healthHorizon how far in the future they may be due.
-	healthLanes   = 1000
-	healthHorizon = time.Hour
 	// healthCards is how many cards with pending events it reads.
 	healthCards = 100
-	// healthTenants is how many tenants it looks at.
-	healthTenants = 50
 	// healthPatience is how long work may wait before it counts as a trouble.
 	healthPatience = time.Minute
 )
@@ -114,11 +109,14 @@ type HealthReport struct {
 	Troubles []Trouble  `json:"troubles" doc:"the worst first; empty if there are no problems"`
 	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
-	MoreTenants bool `json:"more_tenants,omitempty"`
+	MoreTenants    bool `json:"more_tenants,omitempty"`
+	OmittedTenants int  `json:"omitted_tenants,omitempty" doc:"how many tenants with unfinished work or a problem were not checked"`
+	OmittedFailing int  `json:"omitted_failing,omitempty" doc:"how many of those have failed or unconfirmed effects, a failing trigger or connection, or a storm"`
+	OmittedAtLeast bool `json:"omitted_at_least,omitempty" doc:"there may be more than these numbers"`
 }
 
 // Health looks for what is not all right. Its cost has a limit: it reads at most the latest
-// 1000 effects of each state and tenant, and looks at 50 tenants.
+// 1000 effects of each state and tenant, and looks at the worst 50 to 60 tenants.
 type Health struct {
 	Store trigger.Store
 	// Served is set if a replica asks, so that one runs.
@@ -138,6 +136,9 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 		return nil, err
 	}
 	sortTroubles(h.out.Troubles)
+	if tenantID == "" {
+		sortBySeverity(h.out.Troubles)
+	}
 	for _, id := range h.withBulk {
 		progress, err := ReadProgress(ctx, c.Store, id)
 		if err != nil {
@@ -189,6 +190,8 @@ type health struct {
 	besideInbox bool
 	// backlogIndex is set if the check may use the rows of an earlier one.
 	backlogIndex BacklogIndex
+	// forMetrics is set for Totals, which continues where the previous check has stopped.
+	forMetrics bool
 }
 
 func (h *health) look(ctx context.Context, tenantID string) error {
@@ -201,12 +204,6 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 	}
 	if h.pauses, err = trigger.ReadPauses(ctx, h.Pauses(), h.now); err != nil {
 		return err
-	}
-	tenants := []string{tenantID}
-	if tenantID == "" {
-		if tenants, err = h.tenants(ctx); err != nil {
-			return err
-		}
 	}
 	for i := range h.pauses {
 		p := &h.pauses[i]
@@ -222,14 +219,13 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 		}
 		h.out.Troubles = append(h.out.Troubles, paused)
 	}
-	for _, id := range tenants {
-		err := h.tenant(ctx, id)
-		if err != nil && (tenantID != "" || ctx.Err() != nil) {
-			return err
-		}
-		if err != nil { // it must not hide the troubles of the others
-			h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
-		}
+	if tenantID == "" {
+		err = h.worstTenants(ctx)
+	} else {
+		err = h.tenant(ctx, tenantID)
+	}
+	if err != nil {
+		return err
 	}
 	rejected, err := OutboxTroubles(ctx, h.Store, tenantID, h.Admin)
 	if err != nil {
@@ -237,55 +233,6 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 	}
 	h.out.Troubles = append(h.out.Troubles, rejected...)
 	return h.unlogged(ctx, tenantID)
-}
-
-// tenants returns the tenants to check: all, if there are few. Otherwise it takes them in turns from those
-// with a log that is not read, with effects that wait for a person, and with live effects (longest due first),
-// so that many problems of one kind don't hide another kind.
-func (h *health) tenants(ctx context.Context) ([]string, error) {
-	few, err := h.Tenants().Page(ctx, "", "", healthTenants+1)
-	if err != nil {
-		return nil, err
-	}
-	parked, err := h.TenantsParked(ctx, healthTenants+1)
-	if err != nil {
-		return nil, err
-	}
-	lanes, err := h.LanesDue(ctx, h.now.Add(healthHorizon), healthLanes)
-	if err != nil {
-		return nil, err
-	}
-	heads, err := h.HeadsDirty(ctx, h.now.Add(healthHorizon), healthTenants+1)
-	if err != nil {
-		return nil, err
-	}
-	var ids []string
-	for i := range max(len(few), len(parked), len(lanes), len(heads)) {
-		if i < len(few) && len(few) <= healthTenants {
-			ids = append(ids, few[i].ID)
-		}
-		if i < len(parked) {
-			ids = append(ids, parked[i])
-		}
-		if i < len(lanes) {
-			ids = append(ids, lanes[i].TenantID)
-		}
-		if i < len(heads) {
-			ids = append(ids, heads[i].TenantID)
-		}
-	}
-	var chosen []string
-	for _, id := range ids {
-		if slices.Contains(chosen, id) {
-			continue
-		}
-		if len(chosen) == healthTenants {
-			h.out.MoreTenants = true
-			break
-		}
-		chosen = append(chosen, id)
-	}
-	return chosen, nil
 }
 
 // unlogged reports events that have stayed on their cards for too long, and counts all that are there.

@@ -82,7 +82,7 @@ func TestHealth(t *testing.T) {
 	waits := row("late", trigger.StatePending, time.Hour, nil)
 	require.NoError(t, store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: "late", Lane: trigger.LaneBot("fixer~aaaaaa"), Due: now.Add(-time.Hour)}}))
 	late := ops.Trouble{Kind: ops.TroubleWaiting, Tenant: "late", Bot: "fixer", Count: 1, Effect: waits, Card: "work-1"}
-	require.Equal(t, append(want, late), look(""))
+	require.Equal(t, append([]ops.Trouble{late}, want...), look(""), "a critical problem comes first")
 	require.NoError(t, store.Pauses().Save(ctx, &trigger.Pause{TenantID: "late", By: "ops", Note: "maintenance", At: now, Revision: 1}))
 	paused := ops.Trouble{Kind: ops.TroublePaused, Tenant: "late", Cause: "by ops: maintenance"}
 	require.Equal(t, append(want, paused), look(""), "the pause says why it waits")

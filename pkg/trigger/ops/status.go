@@ -88,6 +88,12 @@ const (
 	SeverityInfo Severity = "info"
 )
 
+// sortBySeverity puts the most urgent first, and otherwise keeps the order.
+func sortBySeverity(troubles []Trouble) {
+	order := []Severity{SeverityCritical, SeverityWarning, SeverityInfo}
+	slices.SortStableFunc(troubles, func(a, b Trouble) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })
+}
+
 // severities returns the severities that a kind can have. The first one is the default.
 func (k TroubleKind) severities() []Severity {
 	switch k {
@@ -107,6 +113,7 @@ func (k TroubleKind) severities() []Severity {
 // Totals runs Check for all tenants, and returns its result as numbers for the metrics.
 func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 	h := c.newRepeatedHealth()
+	h.forMetrics = true
 	if err := h.run(ctx, ""); err != nil {
 		return trigger.FleetHealth{}, err
 	}
@@ -121,7 +128,12 @@ func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 	}
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
-		h.fleet.Problems[string(t.Kind)][string(t.Severity)]++
+		counts := h.fleet.Problems[string(t.Kind)]
+		counts[string(t.Severity)]++
+		isFirst := counts[string(t.Severity)] == 1
+		if isFirst && t.Severity != SeverityInfo && t.Tenant != "" {
+			h.fleet.Check.Alerting = append(h.fleet.Check.Alerting, t.Tenant)
+		}
 	}
 	return h.fleet, nil
 }

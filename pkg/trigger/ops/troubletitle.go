@@ -46,6 +46,8 @@ func (t *Trouble) Title() string {
 		return of("event") + " not in the log yet"
 	case TroubleFailed:
 		switch {
+		case t.Reason == trigger.ReasonPoison && t.Subscription != "":
+			return of("event") + " could not be processed by trigger " + t.shownTrigger()
 		case t.Reason == trigger.ReasonPoison:
 			return of("event") + " could not be processed"
 		case t.Webhooks:

@@ -1,0 +1,211 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Limits of the health check of a fleet.
+const (
+	// healthTenants is how many tenants it checks. Failing tenants may take all these places, so it adds busy
+	// tenants until it has healthBusyMin of those.
+	healthTenants = 50
+	healthBusyMin = 10
+	// healthLanes is how many lanes and heads it reads, and healthHorizon how far in the future they may be due.
+	healthLanes   = 50_000
+	healthHorizon = time.Hour
+	// healthRecent is how long a rejected webhook or a vanished label makes its tenant a candidate.
+	healthRecent = 15 * time.Minute
+	// healthAtOnce is how many tenants it checks concurrently for a caller who waits.
+	healthAtOnce = 8
+)
+
+// worstTenants checks the tenants that are most likely to have a serious problem.
+func (h *health) worstTenants(ctx context.Context) error {
+	ids, err := h.chooseTenants(ctx)
+	if err != nil {
+		return err
+	}
+	slots := make(chan struct{}, healthAtOnce)
+	if h.forMetrics {
+		slots = make(chan struct{}, 1)
+	}
+	parts := make([]health, len(ids))
+	var checks sync.WaitGroup
+	for i, id := range ids {
+		part := &parts[i]
+		*part = *h
+		part.out = &HealthReport{}
+		slots <- struct{}{}
+		checks.Go(func() {
+			defer func() { <-slots }()
+			if err := loop.Safely(func() error { return part.tenant(ctx, id) }); err != nil { // it must not hide the others
+				part.out.Troubles = append(part.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
+			}
+		})
+	}
+	checks.Wait()
+	for i := range parts {
+		h.out.Troubles = append(h.out.Troubles, parts[i].out.Troubles...)
+		h.withBulk = append(h.withBulk, parts[i].withBulk...)
+		h.fleet.Limited = append(h.fleet.Limited, parts[i].fleet.Limited...)
+	}
+	return ctx.Err()
+}
+
+// fleetCandidates has the tenants that may have something to report. Each list has the most urgent first, and no
+// tenant of an earlier list.
+type fleetCandidates struct {
+	// failing tenants are known to have a problem that raises an alert.
+	failing []string
+	// busy tenants have work in progress. Only a check can tell whether that work is late.
+	busy []string
+	// quiet tenants have only holds, or belong to a fleet that is small enough to be checked whole.
+	quiet []string
+	// partial is set if a list stopped at a limit.
+	partial bool
+}
+
+// chooseTenants returns the tenants to check, and counts the omitted ones (W30, alerts).
+func (h *health) chooseTenants(ctx context.Context) ([]string, error) {
+	c, err := h.readCandidates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := slices.Concat(c.failing, c.busy, c.quiet)
+	if len(all) <= healthTenants && !c.partial {
+		return all, nil
+	}
+	previous, err := h.previousCheck(ctx)
+	if err != nil {
+		return nil, err
+	}
+	chosen := firstTenants(otherTenants(slices.Concat(previous.Alerting, c.failing)), healthTenants)
+	room := max(healthTenants-len(chosen), healthBusyMin)
+	chosen = append(chosen, h.chooseBusy(otherTenants(c.busy, chosen), room, previous.After)...)
+	chosen = append(chosen, firstTenants(otherTenants(c.quiet, chosen), healthTenants-len(chosen))...)
+
+	h.out.OmittedTenants = len(otherTenants(all, chosen))
+	h.out.OmittedFailing = len(otherTenants(c.failing, chosen))
+	h.out.OmittedAtLeast = c.partial
+	h.out.MoreTenants = c.partial || h.out.OmittedTenants > 0
+	return chosen, nil
+}
+
+// chooseBusy returns the busy tenants that have waited longest. Those may all wait for a harmless limit, so the check
+// for the metrics uses most of its room to go through all busy tenants by id.
+func (h *health) chooseBusy(busy []string, room int, after string) []string {
+	if !h.forMetrics || len(busy) <= room {
+		return firstTenants(busy, room)
+	}
+	longest := busy[:room/5]
+	rest := slices.Sorted(slices.Values(busy[len(longest):]))
+	start := max(0, slices.IndexFunc(rest, func(id string) bool { return id > after }))
+	chosen := slices.Concat(longest, rest[start:], rest[:start])[:room]
+	h.fleet.Check.After = chosen[room-1]
+	return chosen
+}
+
+// previousCheck returns what the latest check for the metrics has left, on whichever replica it ran.
+func (h *health) previousCheck(ctx context.Context) (*trigger.FleetCheck, error) {
+	fleet, err := h.Fleet().Get(ctx, "", trigger.FleetID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		return &trigger.FleetCheck{}, nil
+	case err != nil:
+		return nil, err
+	}
+	return cmp.Or(fleet.Numbers.Check, &trigger.FleetCheck{}), nil
+}
+
+func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err error) {
+	tenants, err := h.Tenants().Page(ctx, "", "", healthTenants+1)
+	if err != nil {
+		return c, err
+	}
+	survey, err := h.survey(ctx)
+	if err != nil {
+		return c, err
+	}
+	lanes, err := h.LanesDue(ctx, h.now.Add(healthHorizon), healthLanes)
+	if err != nil {
+		return c, err
+	}
+	heads, err := h.HeadsDirty(ctx, h.now.Add(healthHorizon), healthLanes)
+	if err != nil {
+		return c, err
+	}
+	var due, postponed, behind, few []string
+	for _, lane := range lanes {
+		if lane.DueAt.After(h.now) { // as after a failed attempt
+			postponed = append(postponed, lane.TenantID)
+		} else {
+			due = append(due, lane.TenantID)
+		}
+	}
+	for i := range heads {
+		behind = append(behind, heads[i].TenantID)
+	}
+	if len(tenants) <= healthTenants {
+		for i := range tenants {
+			few = append(few, tenants[i].ID)
+		}
+	}
+	failed := slices.SortedFunc(maps.Keys(survey.Failed), func(a, b string) int {
+		return cmp.Or(survey.Failed[b]-survey.Failed[a], cmp.Compare(a, b))
+	})
+	c.failing = otherTenants(interleave(survey.Unconfirmed, failed, survey.Triggers, survey.Connections))
+	c.busy = otherTenants(interleave(behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
+	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy)
+	c.partial = survey.Partial || max(len(lanes), len(heads)) == healthLanes
+	return c, nil
+}
+
+func (h *health) survey(ctx context.Context) (trigger.Survey, error) {
+	if index := capability.Of(h.Store).Fleet; index != nil {
+		return index.TenantsSurvey(ctx, trigger.SuspectQuery{Since: h.now.Add(-healthRecent), OverdueBefore: h.now.Add(-healthPatience)})
+	}
+	parked, err := h.TenantsParked(ctx, healthTenants+1)
+	return trigger.Survey{Unclear: parked, Partial: len(parked) > healthTenants}, err
+}
+
+// interleave takes one tenant from each list, then the next, so that many problems of one kind don't hide another kind.
+func interleave(lists ...[]string) (ids []string) {
+	longest := slices.MaxFunc(lists, func(a, b []string) int { return len(a) - len(b) })
+	for i := range longest {
+		for _, list := range lists {
+			if i < len(list) {
+				ids = append(ids, list[i])
+			}
+		}
+	}
+	return ids
+}
+
+// otherTenants returns the ids that are in none of the lists, each once and in their order.
+func otherTenants(ids []string, lists ...[]string) (others []string) {
+	seen := make(map[string]bool)
+	for _, id := range slices.Concat(lists...) {
+		seen[id] = true
+	}
+	for _, id := range ids {
+		if !seen[id] {
+			seen[id] = true
+			others = append(others, id)
+		}
+	}
+	return others
+}
+
+// firstTenants returns up to n ids; none if n is negative.
+func firstTenants(ids []string, n int) []string { return ids[:max(0, min(len(ids), n))] }

@@ -1,0 +1,89 @@
+package ops_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// addTenants creates tenants whose ids begin with a prefix, each with some copies of a row.
+func addTenants(t *testing.T, store trigger.Store, prefix string, tenants int, copies int64, row trigger.Effect) {
+	t.Helper()
+	row.Lane = trigger.LaneEvents
+	for i := range tenants {
+		row.TenantID = fmt.Sprint(prefix, i)
+		require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: row.TenantID, Revision: 1}))
+		for seq := range copies {
+			row.ID = trigger.EffectID(trigger.EventID(row.TenantID, seq+1), "s")
+			_, err := store.EffectMaterialize(t.Context(), row.TenantID, []trigger.Effect{row})
+			require.NoError(t, err)
+		}
+		if row.State == trigger.StatePending {
+			require.NoError(t, store.LaneMarkMany(t.Context(), []trigger.LaneMark{{TenantID: row.TenantID, Lane: row.Lane, Due: row.NotBefore}}))
+		}
+	}
+}
+
+// fleetStatus returns the report for all tenants, and its troubles as "tenant kind".
+func fleetStatus(t *testing.T, store trigger.Store) (report *ops.HealthReport, troubles []string) {
+	t.Helper()
+	report, err := health(t.Context(), store, "")
+	require.NoError(t, err)
+	for _, trouble := range report.Troubles {
+		troubles = append(troubles, trouble.Tenant+" "+string(trouble.Kind))
+	}
+	return report, troubles
+}
+
+func TestW30_TheWorstTenantsComeFirst(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	failed := trigger.Effect{State: trigger.StateFailed}
+	addTenants(t, store, "approval", 1000, 1, trigger.Effect{State: trigger.StateHeld, Reason: trigger.ReasonApproval})
+	addTenants(t, store, "good", 60, 3, trigger.Effect{State: trigger.StateFailed, MadeGoodBy: "later"})
+	addTenants(t, store, "worst", 1, 2, failed)
+	report, troubles := fleetStatus(t, store)
+	require.Equal(t, []string{"worst0 failed", "approval0 held"}, troubles[:2])
+	require.Equal(t, 951, report.OmittedTenants)
+	require.Zero(t, report.OmittedFailing)
+
+	addTenants(t, store, "failed", 60, 1, failed)
+	addTenants(t, store, "unconfirmed", 1, 1, trigger.Effect{State: trigger.StateReconcile})
+	addTenants(t, store, "stalled", 1, 1, trigger.Effect{State: trigger.StatePending, NotBefore: store.Now().Add(-time.Hour)})
+	storm := &trigger.Subscription{TenantID: "storm", ID: "s", Revision: 1, Paused: true, PausedBy: trigger.StormGuard}
+	require.NoError(t, store.Subscriptions().Save(t.Context(), storm))
+	report, troubles = fleetStatus(t, store)
+	require.Equal(t, []string{"unconfirmed0 reconcile", "stalled0 waiting", "worst0 failed"}, troubles[:3])
+	require.Equal(t, "storm subscription_paused", troubles[len(troubles)-1], "failures hide no other kind, and holds displace no failure")
+	require.Equal(t, 1013, report.OmittedTenants)
+	require.Equal(t, 13, report.OmittedFailing)
+}
+
+func TestW30_TheChecksReachEveryBusyTenant(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	row := trigger.Effect{State: trigger.StatePending, NotBefore: store.Now().Add(30 * time.Minute)}
+	addTenants(t, store, "harmless", 120, 1, row)
+	row.FailingSince = store.Now().Add(-time.Hour)
+	addTenants(t, store, "outage", 1, 1, row)
+	var retrying []int64
+	for range 6 {
+		check := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
+		replica := &engine.FleetWatch{Store: store, Clock: store, Every: time.Nanosecond, Health: check.Totals}
+		require.NoError(t, replica.Look(t.Context()))
+		numbers, _ := replica.Latest()
+		retrying = append(retrying, numbers.Problems["retrying"]["warning"])
+	}
+	require.Equal(t, []int64{0, 1}, slices.Compact(retrying), "a later check finds it, and none loses it")
+	_, troubles := fleetStatus(t, store)
+	require.Equal(t, []string{"outage0 retrying"}, troubles)
+}
