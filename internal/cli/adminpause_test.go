@@ -14,6 +14,7 @@ func TestPauseAdminOnly(t *testing.T) {
 	for _, pause := range [][]string{{"pause", "--tenant", "acme", "--admin-only"}, {"tenants", "pause", "acme", "--admin-only"}} {
 		require.Contains(t, o.run(t, pause...).err, "Only an admin can resume")
 		require.Contains(t, o.ok(t, "pauses"), "tenant acme (admin only)")
+		require.Contains(t, o.run(t, "status", "-o", "json").out, "only an admin can resume")
 		o.ok(t, "resume", "--tenant", "acme")
 		require.NotContains(t, o.ok(t, "pauses"), "acme")
 	}

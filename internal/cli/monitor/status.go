@@ -61,7 +61,7 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 		}
 		path, where = call.TenantPath(c.Tenant, "status"), "tenant "+c.Tenant
 	}
-	return c.With(ctx, std, func(a *call.APIClient) error {
+	err := c.With(ctx, std, func(a *call.APIClient) error {
 		var text json.RawMessage
 		_, err := a.Get(ctx, path, nil, &text)
 		switch {
@@ -89,6 +89,7 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 		}
 		return err
 	})
+	return c.reportNoMajority(std, err)
 }
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {

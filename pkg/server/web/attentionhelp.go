@@ -9,6 +9,7 @@ import (
 
 // troubleSections has the manual's section for each kind of problem.
 var troubleSections = map[ops.TroubleKind]string{
+	ops.TroubleNoMajority:         "docs/troubleshooting.md#the-database-has-no-majority",
 	ops.TroubleNoReplica:          "docs/ops/deploy.md#health-checks-and-shutdown",
 	ops.TroubleSecret:             "docs/ops/security.md#the-seal-key",
 	ops.TroubleLog:                "docs/troubleshooting.md#events-are-not-matched",

@@ -62,7 +62,7 @@ func troubleKinds() []TroubleKind {
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -211,6 +211,9 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 			continue
 		}
 		paused := Trouble{Kind: TroublePaused, Tenant: p.TenantID, Bot: tracker.NameOf(p.BotID), Cause: "by " + wording.Who(p.By) + wording.Colon(p.Note), Since: &p.At}
+		if p.AdminOnly {
+			paused.Cause += " (only an admin can resume)"
+		}
 		if !p.Until.IsZero() {
 			paused.Until = &p.Until
 		}
