@@ -127,6 +127,7 @@
 // This package has the tail, the worker and a launch. The other subjects are in internal/:
 //
 //   - actions: do, then and promotions, with the checks that only a do needs. engine/actions.go connects it.
+//   - digests: The cards of a digest at the time of its launch.
 //   - outsiders: Whether an outsider's event or text holds a row; approvals of a card's text.
 //   - projections: The rows that move and create mirrors.
 //   - writeback: Which events are written to a tracker, and the rows that call one.

@@ -2,15 +2,12 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/digests"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -86,47 +83,11 @@ func (c *candidate) checkDigest(ctx context.Context) (*Obstacle, error) {
 	if c.foreseen || !isDigest(c.row) || !yetToBegin(c.row) {
 		return nil, nil
 	}
-	switch list, err := c.v.digestCards(ctx, c.row, c.sub); {
-	case err != nil || list.total > 0:
+	outcome, err := c.v.digests(c.sub).Outcome(ctx, c.row)
+	if outcome == "" {
 		return nil, err
-	case list.left > 0:
-		return endAs(trigger.OutcomeNoLongerMatches), nil
 	}
-	return endAs(trigger.OutcomeCardGone), nil
-}
-
-// digestList is a digest's listed cards and its total, without the listed cards that were deleted or have left.
-type digestList struct {
-	cards []*tracker.Card
-	// left counts the listed cards that were finished, or no longer meet `if`.
-	total, left int
-}
-
-// digestCards returns the cards of a digest as they are now.
-func (v *Evaluator) digestCards(ctx context.Context, row *trigger.Effect, s *trigger.Subscription) (list digestList, _ error) {
-	var found waiting.Digest
-	if err := json.Unmarshal([]byte(row.Event.Payload), &found); err != nil {
-		return list, rows.Permanent("read the cards of the digest: %v", err)
-	}
-	if found.Error != "" {
-		return list, rows.Permanent("evaluate trigger %s: %s", s.Name(), found.Error)
-	}
-	cards, err := board.ReadCards(ctx, v.Board.Cards, row.TenantID, found.CardIDs)
-	if err != nil {
-		return list, rows.Lookup(err)
-	}
-	slices.SortFunc(cards, func(a, b *tracker.Card) int {
-		return slices.Index(found.CardIDs, a.ID) - slices.Index(found.CardIDs, b.ID)
-	})
-	boards, err := v.boards(ctx, row.TenantID)
-	if err != nil {
-		return list, rows.Lookup(err)
-	}
-	m := v.matcher(s).WithBoards(boards)
-	list.cards = slices.DeleteFunc(cards, func(card *tracker.Card) bool { return !m.MayHold(card) })
-	list.left = len(cards) - len(list.cards)
-	list.total = found.Total - (len(found.CardIDs) - len(list.cards))
-	return list, nil
+	return endAs(outcome), nil
 }
 
 // digest returns the cards of a digest's launch as they are now; nil for any other launch.
@@ -134,34 +95,9 @@ func (v *Evaluator) digest(ctx context.Context, row *trigger.Effect, s *trigger.
 	if !isDigest(row) {
 		return nil, nil
 	}
-	list, err := v.digestCards(ctx, row, s)
-	if err != nil {
-		return nil, err
-	}
-	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: list.total}
-	for _, card := range list.cards {
-		title, err := v.digestTitle(ctx, row, s, b, card)
-		if err != nil {
-			return nil, rows.Lookup(fmt.Errorf("check the title of %s: %w", card.Name(), err))
-		}
-		digest.Cards = append(digest.Cards, trigger.DigestCard{
-			Name: card.Name(), Title: title, URL: card.URL(v.pagesURL()), Due: card.Due, Assignees: new(append([]string{}, card.Assignees...)),
-		})
-	}
-	return digest, nil
+	return v.digests(s).Read(ctx, row, b)
 }
 
-// digestTitle returns a card's title, or "" if it is an outsider's unapproved text that the bot must not get (W15,
-// outsiders).
-func (v *Evaluator) digestTitle(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
-	if s.Outsiders == trigger.OutsidersAllow || (s.Outsiders == "" && b.Kind == trigger.BotSlack) {
-		return card.Title, nil
-	}
-	m := v.matcher(s)
-	// A release of the digest's own row approves no title.
-	check := v.screen().NewTextCheck(&trigger.Effect{TenantID: row.TenantID, Event: m.SweepEvent(&trigger.Sweep{At: row.Event.At}, card)}, m, card)
-	if withheld, err := check.Withholds(ctx); withheld || err != nil {
-		return "", err
-	}
-	return card.Title, nil
+func (v *Evaluator) digests(s *trigger.Subscription) digests.Reader {
+	return digests.Reader{Matcher: v.matcher(s), Cards: v.Board.Cards, Boards: v.boards, Screen: v.screen(), PagesURL: v.pagesURL()}
 }
