@@ -2,7 +2,11 @@ package capability_test
 
 import (
 	"bytes"
+	"io/fs"
+	"os"
+	"path"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -56,4 +60,35 @@ func TestBehindTakesEachPartFromTheFirstPortThatHasIt(t *testing.T) {
 	require.Same(t, tables, whole.Tables)
 	require.Same(t, store, whole.Store)
 	require.Zero(t, capability.Behind(struct{ trigger.Lanes }{store}))
+}
+
+func TestOnlyThisPackageAssertsTheTypeOfAStore(t *testing.T) {
+	t.Parallel()
+	var assertions []string
+	for _, resolved := range []reflect.Type{reflect.TypeFor[capability.Set](), reflect.TypeFor[capability.Whole]()} {
+		for field := range resolved.Fields() {
+			if field.Type.Kind() == reflect.Interface {
+				assertions = append(assertions, ".("+field.Type.String()+")")
+			}
+		}
+	}
+	module := os.DirFS("../../..")
+	for _, root := range []string{"internal", "pkg"} {
+		require.NoError(t, fs.WalkDir(module, root, func(name string, _ fs.DirEntry, err error) error {
+			switch name {
+			case "internal/service/capability", "internal/testing", "internal/tools", "pkg/trigger/storetest":
+				return fs.SkipDir
+			}
+			if err != nil || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
+				return err
+			}
+			source, err := fs.ReadFile(module, name)
+			for _, assertion := range assertions {
+				if bytes.Contains(source, []byte(assertion)) {
+					t.Errorf("%s has %s: use capability.Of or capability.Behind", name, assertion)
+				}
+			}
+			return err
+		}))
+	}
 }

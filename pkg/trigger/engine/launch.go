@@ -122,7 +122,7 @@ func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigg
 func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (body string, err error) {
 	var feedback []trigger.LaunchFeedback
 	var received []string
-	if store, ok := v.Outbox.(trigger.Store); ok && card != nil && b.Kind != trigger.BotSlack {
+	if store := v.capabilities().store; store != nil && card != nil && b.Kind != trigger.BotSlack {
 		if feedback, received, err = rounds.Feedback(ctx, store, row, card); err != nil {
 			return "", rows.Lookup(err)
 		}
