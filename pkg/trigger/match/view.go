@@ -14,10 +14,14 @@ func (m *Matcher) Seen(f *Facts) *Facts {
 	f.commanded = m.sub.On.Command
 	single := f.e.Action == nil && len(f.e.Contains) == 0
 	asStored := single && f.e.Earlier == nil && !m.onActivity
-	if asStored || len(m.Kinds) == 0 {
+	initial := m.addedAtCreation(f.e)
+	if (asStored && len(initial) == 0) || len(m.Kinds) == 0 {
 		return f
 	}
 	changes := append([]tracker.BoardEvent{f.e.BoardEvent}, f.e.Also()...)
+	if len(initial) > 0 {
+		changes[0].Added = initial
+	}
 	if m.onActivity && postponesIdle(f.e) && f.e.Before != nil {
 		changes = append(changes, asActivity(f.e.BoardEvent))
 	}
@@ -39,6 +43,20 @@ func (m *Matcher) Seen(f *Facts) *Facts {
 		}
 	}
 	return seen
+}
+
+// addedAtCreation returns the labels and the assignees of a new card, each if the subscription names their kind.
+func (m *Matcher) addedAtCreation(e *trigger.Event) (added []string) {
+	if e.Kind != tracker.KindCreated || e.After == nil {
+		return nil
+	}
+	if slices.Contains(m.Kinds, tracker.KindLabeled) {
+		added = append(added, e.After.Labels...)
+	}
+	if slices.Contains(m.Kinds, tracker.KindAssigned) {
+		added = append(added, e.After.Assignees...)
+	}
+	return added
 }
 
 // postponesIdle reports whether the event is activity on its card.
