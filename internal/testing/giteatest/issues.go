@@ -141,6 +141,7 @@ func (s *standIn) issueRoutes() {
 	s.labelRoutes()
 	s.commentRoutes()
 	s.lockRoutes()
+	s.timelineRoutes()
 	s.assetRoutes()
 	s.milestoneRoutes()
 }

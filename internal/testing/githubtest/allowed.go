@@ -113,6 +113,11 @@ var fieldNeeds = byName(map[string][]string{
 		within("ClosedEvent.", "createdAt actor"),
 		within("ReopenedEvent.", "createdAt actor"),
 		within("RenamedTitleEvent.", "createdAt actor currentTitle previousTitle"),
+		whoAndWhen(`AddedToMergeQueue AddedToStack AutoMergeDisabled AutoMergeEnabled AutoRebaseEnabled AutoSquashEnabled BaseRefChanged
+			BlockedByAdded BlockedByRemoved BlockingAdded BlockingRemoved CommentDeleted Connected ConvertToDraft ConvertedToDiscussion
+			Disconnected HeadRefDeleted HeadRefForcePushed HeadRefRestored IssueCommentPinned IssueCommentUnpinned MarkedAsDuplicate
+			ParentIssueAdded ParentIssueRemoved Pinned ReadyForReview RemovedFromMergeQueue RemovedFromStack ReviewDismissed
+			ReviewRequestRemoved ReviewRequested SubIssueAdded SubIssueRemoved Transferred UnmarkedAsDuplicate Unpinned UserBlocked`),
 	),
 	permProjects: slices.Concat(
 		within("Mutation.", "addProjectV2ItemById updateProjectV2ItemFieldValue clearProjectV2ItemFieldValue"),
@@ -138,6 +143,14 @@ var fieldNeeds = byName(map[string][]string{
 func within(prefix, names string) (out []string) {
 	for name := range strings.FieldsSeq(names) {
 		out = append(out, prefix+name)
+	}
+	return out
+}
+
+// whoAndWhen returns the fields that all events of a timeline have, for some types without their suffix.
+func whoAndWhen(events string) (out []string) {
+	for name := range strings.FieldsSeq(events) {
+		out = append(out, within(name+"Event.", "createdAt actor")...)
 	}
 	return out
 }

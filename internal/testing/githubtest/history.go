@@ -67,3 +67,23 @@ func (r *Repo) OpenFromForm(by string, spec IssueSpec) (issue *Issue, finish fun
 		})
 	}
 }
+
+// TimelineEvents returns the types that GitHub's schema has for the events of an issue or a pull request.
+func TimelineEvents(ofPull bool) []string {
+	union := "IssueTimelineItems"
+	if ofPull {
+		union = "PullRequestTimelineItems"
+	}
+	schema := graphQLSchema()
+	return slices.DeleteFunc(slices.Clone(schema.Types[union].Types), func(kind string) bool {
+		return schema.Types[kind].Fields.ForName("actor") == nil
+	})
+}
+
+// Record adds one of TimelineEvents to the history, and updates the issue. It changes no field, and sends no webhook.
+func (i *Issue) Record(by, kind string) {
+	i.locked(by, func(by *account) {
+		i.touch()
+		i.remember(&past{kind: kind, by: by})
+	})
+}

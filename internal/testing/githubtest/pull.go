@@ -84,8 +84,10 @@ func (i *Issue) SetDraft(by string, draft bool) {
 		i.pull.draft = draft
 		i.touch()
 		if draft {
+			i.remember(&past{kind: "ConvertToDraftEvent", by: by})
 			i.emit(by, "converted_to_draft", nil)
 		} else {
+			i.remember(&past{kind: "ReadyForReviewEvent", by: by})
 			i.emit(by, "ready_for_review", nil)
 		}
 	})
@@ -99,6 +101,7 @@ func (i *Issue) Retarget(by, branch string) {
 	i.locked(by, func(by *account) {
 		from := object{"ref": object{"from": i.pull.base}, "sha": object{"from": sha(i.Repo.ID)}}
 		i.pull.base = branch
+		i.remember(&past{kind: "BaseRefChangedEvent", by: by})
 		i.touch()
 		i.emit(by, "edited", object{"changes": object{"base": from}})
 	})

@@ -96,6 +96,7 @@ func (r *Review) Submit(state string) {
 func (r *Review) Dismiss(by string) {
 	r.issue.locked(by, func(by *account) {
 		r.state = "dismissed"
+		r.issue.remember(&past{kind: "ReviewDismissedEvent", by: by})
 		r.emit(by, "dismissed", nil)
 	})
 }

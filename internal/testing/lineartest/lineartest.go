@@ -196,6 +196,12 @@ func (s *Server) update(issue, input Object) *Failure {
 		maps.Copy(entry, Object{"fromDueDate": issue["dueDate"], "toDueDate": date})
 		issue["dueDate"] = date
 	}
+	for _, field := range []string{"cycleId", "estimate", "parentId", "projectId"} {
+		if value, ok := input[field]; ok {
+			from[field] = issue[field]
+			issue[field] = value
+		}
+	}
 	plan(issue, input, entry, from)
 	if issue["updatedAt"] = now; now.Sub(issue["createdAt"].(time.Time)) > 3*time.Minute {
 		add(issue, "history", entry)
