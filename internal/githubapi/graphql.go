@@ -23,6 +23,9 @@ var statusEvents = lazyregexp.MustCompile(`(?m)^.*# (status event|recent schema)
 // fieldEvents matches the lines about issue fields, which a server may lack, or deny to a token.
 var fieldEvents = lazyregexp.MustCompile(`(?m)^.*# issue fields\n`)
 
+// newestEvents matches the lines about events that only the newest servers have.
+var newestEvents = lazyregexp.MustCompile(`(?m)^.*# newest schema\n`)
+
 // readsOnly marks the context of a GraphQL query that changes nothing.
 type readsOnly struct{}
 
@@ -30,6 +33,10 @@ type readsOnly struct{}
 // and no error.
 func query[T any](ctx context.Context, c *Client, text string, variables map[string]any) (T, error) {
 	data, _, err := ask[T](ctx, c, text, variables)
+	if hasStatus(err, http.StatusUnprocessableEntity) && newestEvents.MatchString(text) {
+		text = newestEvents.ReplaceAllString(text, "")
+		data, _, err = ask[T](ctx, c, text, variables)
+	}
 	rejected := hasStatus(err, http.StatusUnprocessableEntity) || (hasStatus(err, http.StatusForbidden) && Denied(err))
 	if rejected && fieldEvents.MatchString(text) {
 		text = fieldEvents.ReplaceAllString(text, "")

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/address"
@@ -70,7 +71,7 @@ func issuePath(repo string, number int64) string {
 // Past is a change of an issue.
 type Past struct {
 	// Action is as in webhooks: labeled, unlabeled, closed, reopened, assigned, unassigned, locked, unlocked; or renamed,
-	// status or planned.
+	// status or planned; or one for which IsOther holds.
 	Action string
 	// Field is what was planned: milestone or type. Value and Was are a milestone's titles. A type's name is
 	// not read, because types belong to the organization, which a token may not see.
@@ -86,15 +87,19 @@ type Past struct {
 	Project string
 	// By is zero if the account is deleted.
 	By Account
-	At time.Time
+	// ByAnybody is set if the entry may need no access to the repository.
+	ByAnybody bool
+	At        time.Time
 }
 
-const historyQuery = `query($owner: String!, $name: String!, $number: Int!, $since: DateTime, $after: String) {
+var historyQuery = sync.OnceValue(func() string { return withOtherEvents(historyTemplate) })
+
+const historyTemplate = `query($owner: String!, $name: String!, $number: Int!, $since: DateTime, $after: String) {
   repository(owner: $owner, name: $name) { issue: issueOrPullRequest(number: $number) {
-    ... on Issue { history: timelineItems(first: 100, after: $after, since: $since, itemTypes: [` + historyTypes + `]) {
+    ... on Issue { history: timelineItems(first: 100, after: $after, since: $since, itemTypes: [` + historyTypes + `<issue events>]) {
       pageInfo { hasNextPage endCursor } nodes { ...past }
     } }
-    ... on PullRequest { history: timelineItems(first: 100, after: $after, since: $since, itemTypes: [` + historyTypes + `]) {
+    ... on PullRequest { history: timelineItems(first: 100, after: $after, since: $since, itemTypes: [` + historyTypes + `<pull events>]) {
       pageInfo { hasNextPage endCursor } nodes { ...past }
     } }
   } }
@@ -104,6 +109,7 @@ const historyQuery = `query($owner: String!, $name: String!, $number: Int!, $sin
 const pastFragment = `
 fragment past on Node {
   __typename
+  <event fields>
   ... on LabeledEvent { createdAt actor { ...who } label { name } }
   ... on UnlabeledEvent { createdAt actor { ...who } label { name } }
   ... on ClosedEvent { createdAt actor { ...who } }
@@ -171,7 +177,7 @@ func (e *pastEvent) past() *Past {
 		return p.planned("type", "", "")
 	case "IssueFieldAddedEvent", "IssueFieldChangedEvent", "IssueFieldRemovedEvent":
 		if !IsPriority(e.IssueField.Name) {
-			return nil
+			return p.other(e.Type)
 		}
 		return p.planned("priority", e.PreviousValue, cmp.Or(e.Value, e.NewValue))
 	case "RenamedTitleEvent":
@@ -184,7 +190,7 @@ func (e *pastEvent) past() *Past {
 		}
 		return p
 	default:
-		return nil
+		return p.other(e.Type)
 	}
 	p.Action = strings.ToLower(strings.TrimSuffix(e.Type, "Event"))
 	return p
@@ -225,7 +231,7 @@ func (c *Client) History(ctx context.Context, repo string, number int64, project
 			Issue struct{ History history }
 		}
 	}
-	text := historyQuery
+	text := historyQuery()
 	if projectID == "" {
 		text = withoutProjects(text)
 	}

@@ -3,6 +3,7 @@ package githubapi
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -20,16 +21,18 @@ type Recent struct {
 	Item *Item
 }
 
-const recentQuery = `query($ids: [ID!]!, $since: DateTime) {
+var recentQuery = sync.OnceValue(func() string { return withOtherEvents(recentTemplate) })
+
+const recentTemplate = `query($ids: [ID!]!, $since: DateTime) {
   nodes(ids: $ids) {
     ... on Issue {
       number repository { nameWithOwner } lastEditedAt editor { ...who }
-      history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `]) { pageInfo { hasNextPage } nodes { ...past } }
+      history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `<issue events>]) { pageInfo { hasNextPage } nodes { ...past } }
       projectItems(first: 20) { nodes { ...item } } # project
     }
     ... on PullRequest {
       number repository { nameWithOwner } lastEditedAt editor { ...who }
-      history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `]) { pageInfo { hasNextPage } nodes { ...past } }
+      history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `<pull events>]) { pageInfo { hasNextPage } nodes { ...past } }
       projectItems(first: 20) { nodes { ...item } } # project
     }
   }
@@ -48,9 +51,9 @@ func (c *Client) Recent(ctx context.Context, nodeIDs []string, projectID string,
 		History      history
 		ProjectItems struct{ Nodes [20]*projectItem }
 	}
-	text := recentQuery + itemFragment
+	text := recentQuery() + itemFragment
 	if projectID == "" {
-		text = withoutProjects(recentQuery)
+		text = withoutProjects(recentQuery())
 	}
 	got, err := query[struct{ Nodes [RecentMax]*issue }](ctx, c, text, map[string]any{"ids": nodeIDs, "since": before(since)})
 	if err != nil {

@@ -36,6 +36,11 @@ type Report struct {
 	// Actions are the changes that a webhook reports, or the issue's history, oldest first. They may be
 	// incomplete: a difference that only the snapshot shows is an unknown person's change.
 	Actions []Action
+	// Others are the history's entries that change no field of the issue, oldest first. Leave out mentions,
+	// subscriptions, reactions and references from elsewhere: all the rest can be activity.
+	Others []Action `json:",omitempty"`
+	// ListsBases is set if Others is sure to have an entry for each choice of a pull request's base.
+	ListsBases bool `json:"-"`
 	// Comments may include triggerd's own, which are recognized by their Marker.
 	Comments []Comment
 	// Revisions is nil if nothing is known of edits and deletions. A Partial webhook with it reports nothing else.
@@ -66,6 +71,8 @@ type Period struct {
 	InferMove    bool
 	// CommentsSince is the time before which comments fire nothing.
 	CommentsSince time.Time
+	// Withheld, if set, is the time of the first entry that is left to a later report. No review or push overtakes it.
+	Withheld time.Time
 }
 
 // DatedStatus is the status of an issue at a time.
@@ -209,6 +216,16 @@ const (
 	Unblocked Kind = "unblocked" // likewise
 	// PullChanged is a change that only Issue.Pull shows.
 	PullChanged Kind = "pull_changed"
+)
+
+// The kinds in Report.Others.
+const (
+	Pushed     Kind = "pushed"     // Value.ID is the new head. At is the time of the push, never that of a commit
+	Reviewed   Kind = "reviewed"   // Value.ID is the review's id
+	Retargeted Kind = "retargeted" // a new base
+	Drafted    Kind = "drafted"    // a new draft state
+	Touched    Kind = "touched"    // anything else that triggerd never does; Value.Name is the tracker's name for it
+	Unnamed    Kind = "updated"    // an entry that does not say what has changed
 )
 
 // Action is one change of one field.

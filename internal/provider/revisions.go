@@ -1,8 +1,11 @@
 package provider
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
-// Revisions is what a report says about comments that a card may already have. It adds no comment, and fires nothing.
+// Revisions is what a report says about comments that a card may already have. It adds no comment.
 type Revisions struct {
 	// Texts has the edit that a webhook reports, or the comments that a request has listed.
 	Texts   []Revision
@@ -12,6 +15,11 @@ type Revisions struct {
 	CompleteAfter time.Time
 	// OmitsCommands is set if a command may be from an inline comment, which has the same kind of id, but is not listed.
 	OmitsCommands bool
+}
+
+// HasEdits reports whether any of the comments was edited. r may be nil.
+func (r *Revisions) HasEdits() bool {
+	return r != nil && slices.ContainsFunc(r.Texts, func(text Revision) bool { return !text.EditedAt.IsZero() })
 }
 
 // Revision is a comment with its text as of Comment.EditedAt.

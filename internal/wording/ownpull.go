@@ -21,9 +21,11 @@ func PullFields(p tracker.PullFields) string {
 	return text
 }
 
-// PullChange names what a tracker.KindPlanningChanged with a notice reports about a pull request.
+// PullChange names what a tracker.KindPlanningChanged with a notice reports: a change of a pull request, or minor activity.
 func PullChange(n *tracker.Notice) string {
 	switch {
+	case n.Result == tracker.MinorActivity:
+		return "activity (" + n.Name + ")"
 	case n.Review != "":
 		return "a review"
 	case n.Commit != "":

@@ -9,8 +9,18 @@ import (
 // was edited before it was read.
 const KindActivity Kind = "card.activity"
 
+// MinorActivity is the Notice.Result of a KindPlanningChanged that reports an entry of an issue's history for which the
+// card has no other event, such as a request for review. Versions up to 0.8.0 take it for no activity, and fire nothing.
+const MinorActivity = "minor_activity"
+
+// IsMinor reports whether the event is MinorActivity, or an action's response to that. Neither launches a bot.
+func (e *BoardEvent) IsMinor() bool {
+	return e.FollowsMinor || (e.Notice != nil && e.Notice.Result == MinorActivity)
+}
+
 // IsActivity reports whether the event postpones a trigger with idle: a change or comment by a person or a run, or
 // the linking of a pull request, and a push or review on it. On a pull request's own card, so is a new draft state or base.
+// So is MinorActivity.
 func (e *BoardEvent) IsActivity() bool {
 	switch e.Kind {
 	case "", KindReordered, KindProjected, KindImported, KindDeleted:
@@ -20,7 +30,7 @@ func (e *BoardEvent) IsActivity() bool {
 		return false // another event reports the activity, whether or not a trigger wants this one
 	}
 	if e.Kind == KindPlanningChanged && e.Notice != nil {
-		return e.Notice.Result == PullUpdated
+		return e.Notice.Result == PullUpdated || e.Notice.Result == MinorActivity
 	}
 	if e.Notice != nil && (e.NewPull || e.Notice.Review != "" || e.Notice.Result == PullUpdated) {
 		return true

@@ -151,7 +151,8 @@ type BoardEvent struct {
 	// Entry is set if the change was made on the external tracker.
 	Entry Entry `json:"-" bson:"entry,omitempty"`
 	// OvertakenBy has the card's revisions with the changes that were made on the tracker after the event's comment,
-	// and arrived before it. Earlier is the card without such changes, if that differs (T12, comments in order).
+	// review, push or minor activity, and arrived before it.
+	// Earlier is the card without such changes, if that differs (T12, comments in order).
 	OvertakenBy []int64   `json:"-" bson:"overtaken_by,omitempty"`
 	Earlier     *Snapshot `json:"-" bson:"earlier,omitempty"`
 
@@ -203,6 +204,8 @@ type BoardEvent struct {
 	// NamesPulls is set if a pull request's card was moved by the action of a trigger whose on.cards includes pull
 	// requests, or by its undo.
 	NamesPulls bool `json:"-" bson:"names_pulls,omitempty"`
+	// FollowsMinor is set if MinorActivity has led to the change, and no timer was in between.
+	FollowsMinor bool `json:"-" bson:"follows_minor,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

@@ -249,12 +249,19 @@ func (t translator) comment(e *entry) provider.Comment {
 
 // addTimeline adds an issue's history and comments to its report.
 func (t translator) addTimeline(r *provider.Report, timeline []entry) {
+	r.ListsBases = true
 	for _, e := range timeline {
 		if e.Type == "comment" {
 			r.Comments = append(r.Comments, t.comment(&e))
 		}
 		a := t.action(&e)
-		if a.Kind == "" || r.Partial {
+		if r.Partial {
+			continue
+		}
+		if a.Kind == "" {
+			if other := t.other(&e); other.Kind != "" {
+				r.Others = append(r.Others, other)
+			}
 			continue
 		}
 		// An exclusive label removes the previous one, in the entry before its own. That is one move.

@@ -28,6 +28,25 @@ type Comment struct {
 	Mapping mirror.Mapping
 }
 
+// commentEntries returns the report's comments. now is its snapshot, and before the card's last edit before the report.
+func (a *applier) commentEntries(now *mirror.Change, before tracker.TextEdit) (entries []entry) {
+	for _, c := range a.report.Comments {
+		apply := func(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
+			a.otherText = card.AuthorEdit != before
+			hasSnapshot := a.news == nil && !a.report.Partial // a webhook has the text of its moment
+			if hasSnapshot || a.amidChanges {
+				a.otherText = a.otherText || card.Title != now.Issue.Title || card.Body != now.Issue.Body
+			}
+			if a.commentErr == nil {
+				a.commentErr = a.addComments(ctx, card, []provider.Comment{c})
+			}
+			return card, nil
+		}
+		entries = append(entries, entry{Entry: tracker.Entry{At: c.At, Seq: c.Seq}, apply: apply})
+	}
+	return entries
+}
+
 // addComments adds the comments that a card lacks.
 func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments []provider.Comment) error {
 	if !a.Hook.ReadsComments() || len(comments) == 0 {
@@ -66,6 +85,7 @@ func (a *applier) comment(c *provider.Comment) Comment {
 	out.URL = cmp.Or(out.URL, a.Hook.ServerURL())
 	out.Quiet = a.news != nil && c.At.Before(duration.Later(a.news.CommentsSince, a.Follow.CommentsSince))
 	out.BeforeEdit = a.otherText
+	out.Unrelayed = a.amidChanges
 	if !out.Quiet || !out.ByOutsider() { // an import does not look up the whole public
 		out.Trust = a.Trust
 	}
@@ -110,14 +130,14 @@ func (comment Comment) AddTo(ctx context.Context, c *Cards, card *tracker.Card) 
 			event.OccurredAt = comment.At
 		}
 		mirror.ApplyEarlyEdit(card, event.NewComment)
-		return c.rewind(ctx, card, event, &comment)
+		moment := mirror.Moment{Entry: tracker.Entry{At: comment.At, Seq: comment.Seq}, Sender: comment.Sender, History: comment.History, Mapping: comment.Mapping}
+		return c.rewind(ctx, card, event, moment)
 	}
 	return c.Board.AddTrackerComment(ctx, card.TenantID, card.ID, comment.TrackerComment)
 }
 
-// rewind gives a comment's event the card as it was when the comment was written (T12, comments in order).
-func (c *Cards) rewind(ctx context.Context, card *tracker.Card, event *tracker.BoardEvent, comment *Comment) error {
-	moment := mirror.Moment{Entry: tracker.Entry{At: comment.At, Seq: comment.Seq}, Sender: comment.Sender, History: comment.History, Mapping: comment.Mapping}
+// rewind gives an entry's event the card as it was at the entry's moment (T12, comments in order).
+func (c *Cards) rewind(ctx context.Context, card *tracker.Card, event *tracker.BoardEvent, moment mirror.Moment) error {
 	if event.Kind == "" || !moment.MayBeOvertaken(card) {
 		return nil
 	}

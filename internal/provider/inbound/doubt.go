@@ -144,6 +144,7 @@ func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tr
 	issue.wanted = why == doubtCard
 	if why == doubtNeighbours {
 		issue.news.Until = at.Add(-time.Millisecond)
+		issue.news.Withheld = at
 	}
 	lookUp := tracker.EditWebhook(InLookUp(ctx), func(w *tracker.Webhook) {
 		w.Sender = tracker.Clip(sender.Login, tracker.AssigneeMaxBytes)

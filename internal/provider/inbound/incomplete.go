@@ -148,6 +148,6 @@ func (w *Watcher) completeCard(ctx context.Context, id string) error {
 	if err := o.prepare(ctx, card); err != nil {
 		return err
 	}
-	err = o.track(ctx, card, o.change.AfterIssue)
+	err = applyEntries(ctx, card, o.entries(card))
 	return cmp.Or(err, o.unread)
 }

@@ -5,14 +5,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // ownPull applies a pull request to the card that it is.
@@ -42,7 +40,17 @@ func (a *applier) applyOwnPull(ctx context.Context, changes plan) error {
 	if err := o.prepare(ctx, card); err != nil {
 		return err
 	}
-	if err := o.track(ctx, card, o.change.BeforeIssue); err != nil {
+	if a.news != nil {
+		if card != nil && o.change.OwnPull != nil {
+			o.readFiles(ctx, card) // not between two changes
+		}
+		a.pullEntries = o.entries(card)
+		err := a.applyIssue(ctx, changes)
+		return cmp.Or(err, o.unread)
+	}
+	// A webhook is one change of the issue. It has no history that could order the rest.
+	earlier := slices.DeleteFunc(o.entries(card), func(e entry) bool { return !e.At.IsZero() && !e.beforeClose })
+	if err := applyEntries(ctx, card, earlier); err != nil {
 		return err
 	}
 	if err := a.applyIssue(ctx, changes); err != nil {
@@ -56,7 +64,7 @@ func (a *applier) applyOwnPull(ctx context.Context, changes plan) error {
 			return err
 		}
 	}
-	err = o.track(ctx, card, o.change.AfterIssue)
+	err = applyEntries(ctx, card, o.entries(card))
 	return cmp.Or(err, o.unread)
 }
 
@@ -69,6 +77,8 @@ func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 	}
 	if o.news != nil {
 		o.change.Since = o.news.Since
+		o.change.HasHistory = true
+		o.change.History = o.report.Others
 	}
 	if o.needsReading(card) {
 		o.readWhole(ctx, card)
@@ -82,6 +92,7 @@ func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 	if o.change.OwnPull == nil {
 		return nil
 	}
+	o.change.ListsBases = o.report.ListsBases && !o.change.UpdatedAt.After(issue.UpdatedAt) // the history was read first
 	subs, err := pullTriggersOf(ctx, o.Store, o.Hook)
 	if err != nil {
 		return err
@@ -178,32 +189,42 @@ func latestReply(all, trusted []tracker.Review, author tracker.Actor) (latest tr
 	return latest
 }
 
-// track applies a part of the change to a card, which may be nil. It first reads the files that the card lacks.
-func (o *ownPull) track(ctx context.Context, card *tracker.Card, part func() tracker.Changer) error {
-	if card == nil || o.change.OwnPull == nil {
+// entries returns the parts of the change, oldest first. card may be nil.
+func (o *ownPull) entries(card *tracker.Card) (entries []entry) {
+	if o.change.OwnPull == nil {
 		return nil
 	}
+	for _, part := range o.change.Entries(card) {
+		apply := func(ctx context.Context, card *tracker.Card) (*tracker.Card, error) { return o.track(ctx, card, part) }
+		entries = append(entries, entry{Entry: part.Entry, apply: apply, beforeClose: part.BeforeClose, needsClose: part.IsEnd && !part.BeforeClose})
+	}
+	return inOrder(entries)
+}
+
+// track applies a part of the change to a card. It first reads the files that the card lacks.
+func (o *ownPull) track(ctx context.Context, card *tracker.Card, part mirror.PullEntry) (*tracker.Card, error) {
 	o.readFiles(ctx, card)
 	if !o.change.Asked.IsZero() {
 		ctx = InLookUp(ctx)
 	}
-	next := part()
-	step := func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		card, event, err := next(card, now)
-		if event != nil && event.Actor.Kind == tracker.ActorBot { // the change may have followed from a launch
-			event.Cause, err = engine.InheritedCause(ctx, o.Store, card.TenantID, card.BoardID, card.ID, now)
-		}
-		return card, event, err
+	var moment mirror.Moment
+	if !part.IsEnd {
+		moment = o.momentAfter(part.Entry)
 	}
-	changed, err := o.Board.EditFrom(ctx, card, step)
-	for err == nil && changed.Event != nil {
+	for {
+		if next, _, err := part.Apply(card.Clone(), o.Store.Now()); next == nil { // which saves reading the card
+			return card, err
+		}
+		changed, err := o.writeEntry(ctx, card.ID, moment, part.Apply)
+		if err != nil || changed.Event == nil {
+			return changed.Card, err
+		}
+		card = changed.Card
 		if changed.Event.Kind != tracker.KindImported {
 			o.Events++
 			o.Kind = cmp.Or(o.Kind, changed.Event.Kind)
 		}
-		changed, err = o.Board.Edit(ctx, card.TenantID, card.ID, step)
 	}
-	return err
 }
 
 // pullTriggers are the enabled triggers that can see the pull requests of a hook.

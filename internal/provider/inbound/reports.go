@@ -80,6 +80,14 @@ type applier struct {
 	wanted bool
 	// history is that of the issue, if the tracker was asked.
 	history []provider.Action
+	// pullEntries are the parts of the pull request that the card is, if the tracker was asked.
+	pullEntries []entry
+	// entries are still to be applied. amidChanges is set while changes are to follow, and unrelayed if an entry has
+	// then left its event on the card.
+	entries                []entry
+	amidChanges, unrelayed bool
+	// commentErr is the error of a comment. It holds up the later comments, but no change.
+	commentErr error
 
 	// lastEID identifies the last event.
 	lastEID string
@@ -112,6 +120,9 @@ func (f Feed) applier(r *provider.Report) *applier {
 	markBot(&r.Issue.Author)
 	for i := range r.Actions {
 		markBot(&r.Actions[i].By)
+	}
+	for i := range r.Others {
+		markBot(&r.Others[i].By)
 	}
 	for i := range r.Comments {
 		markBot(&r.Comments[i].By)
@@ -161,7 +172,7 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 	if err != nil {
 		return err
 	}
-	if r.Single && ChangesIssue(r) {
+	if r.Single && ChangesIssue(r) && !isReopenedByBot(r) {
 		if err := a.applyUnlessInDoubt(ctx, now); !errors.Is(err, errDoubt) {
 			return err
 		}
@@ -174,6 +185,13 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 	if card != nil {
 		a.CardID = card.ID
 	}
+	edits, err := a.editsOfComments(ctx, card)
+	if err == nil && a.onlyRevises() { // first, because a retry finds no edit once the card has the text
+		err = applyEntries(ctx, card, edits)
+	}
+	if err != nil {
+		return err
+	}
 	if err := a.revise(ctx, card); err != nil || a.onlyRevises() {
 		return err
 	}
@@ -182,18 +200,14 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 			return err
 		}
 	}
-	if card, err = a.change(ctx, card, changes(now, card, deleted)); err != nil || card == nil {
+	planned := changes(now, card, deleted)
+	a.entries = inOrder(a.commentEntries(now, before), a.otherEntries(card, deleted, planned), edits)
+	if card, err = a.change(ctx, card, planned); err != nil || card == nil {
 		return err
 	}
 	a.CardID = card.ID
-	if err := a.noteReopening(ctx, card); err != nil {
-		return err
-	}
-	a.otherText = card.AuthorEdit != before
-	if a.news == nil && !r.Partial { // a webhook has the text of its moment
-		a.otherText = a.otherText || card.Title != now.Issue.Title || card.Body != now.Issue.Body
-	}
-	return a.addComments(ctx, card, r.Comments)
+	err = applyEntries(ctx, card, a.entries)
+	return cmp.Or(err, a.commentErr)
 }
 
 // change applies the blockers and the changes, relays their events, and returns the card; nil if there is none.
@@ -209,14 +223,14 @@ func (a *applier) change(ctx context.Context, card *tracker.Card, changes []*mir
 		err = a.applyBlockers(ctx, card) // a concurrent report may have created the card
 	}
 	mayRepeat := err == nil && a.report.Single && len(changes) > 0 // an earlier attempt may have left its event
-	if a.Kind != "" || mayRepeat {
+	if a.Kind != "" || a.unrelayed || mayRepeat {
 		seqs, _ := a.Board.Relay.Card(ctx, a.Hook.TenantID, a.scope().ID) // after an error, the sweeper relays the events
 		a.Seq = seqs[a.lastEID]
 	}
 	return card, err
 }
 
-// merge applies the changes in order, and returns the card; nil if there is none.
+// merge applies the changes and the entries between them in order, and returns the card; nil if there is none.
 func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
 	write := a.Merge
 	if write == nil {
@@ -225,6 +239,9 @@ func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirr
 		}
 	}
 	for _, d := range changes {
+		if err := a.applyEntriesBefore(ctx, card, d); err != nil {
+			return nil, err
+		}
 		d.Polled = a.polled
 		if a.Hook.Blockers {
 			d.FirstBlockers = a.report.Blockers

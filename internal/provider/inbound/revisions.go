@@ -73,10 +73,14 @@ func (a *applier) isOutsider(ctx context.Context, account tracker.Account) (bool
 	return trust == tracker.Outsider, err
 }
 
-// storedComments returns a card's comments, without another read if revise has read them.
+// storedComments returns a card's comments, without another read if they were read for this report.
 func (a *applier) storedComments(ctx context.Context, card *tracker.Card) ([]tracker.Comment, error) {
 	if stored, ok := a.stored[card.Incarnation]; ok {
 		return stored, nil
 	}
-	return a.Store.CardComments(ctx, card.TenantID, card.ID)
+	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
+	if err == nil {
+		a.stored = map[string][]tracker.Comment{card.Incarnation: stored}
+	}
+	return stored, err
 }

@@ -286,6 +286,9 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 		actions[n].By = p.User.person()
 	}
 	r := provider.Report{Issue: i, Actions: actions}
+	if len(actions) == 0 {
+		r.Others = p.others()
+	}
 	switch c := &p.Comment; { // Data Center has a new or edited comment here
 	case c.ID == "" || c.Created.at.IsZero():
 	case c.Updated.at.After(c.Created.at):
@@ -294,6 +297,17 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 		r.Comments = p.comments(x)
 	}
 	return r
+}
+
+// others returns provider.Report.Others for an update that changes no field of a card.
+func (p *payload) others() []provider.Action {
+	for _, c := range p.Changelog.Items {
+		fromElsewhere := strings.HasPrefix(c.Field, "Remote") && strings.HasSuffix(c.Field, "Link")
+		if c.Field != "Rank" && !fromElsewhere {
+			return []provider.Action{{Kind: provider.Touched, Value: provider.Named{Name: c.Field}, By: p.User.person()}}
+		}
+	}
+	return nil
 }
 
 // status identifies a status by its name, so that projects share their columns.

@@ -79,3 +79,11 @@ func TestCheck(t *testing.T) {
 	require.Equal(t, trigger.HookSpec{Provider: "jira", Server: site, Repositories: []string{"WEB", "ENG", "OPS"}}, spec)
 	require.Equal(t, "server", Provider{}.Check(&trigger.HookSpec{Provider: "jira", Repositories: []string{"ENG"}})[0].Field)
 }
+
+func TestOtherFieldsAreEntriesOfTheHistory(t *testing.T) {
+	for field, entries := range map[string]int{"Sprint": 1, "environment": 1, "summary": 0, "Rank": 0, "RemoteIssueLink": 0} {
+		r := report(t, `{"webhookEvent": "jira:issue_updated", "user": {"accountId": "a", "displayName": "Alice"}, `+anIssue+`,
+			"changelog": {"items": [{"field": "`+field+`"}]}}`)
+		require.Len(t, r.Others, entries, field)
+	}
+}

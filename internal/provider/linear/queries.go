@@ -30,7 +30,7 @@ fragment history on Issue {
     nodes {
       createdAt updatedAt actorId actor { ...user } botActor { type name }
       fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
-      fromTitle toTitle fromDueDate toDueDate updatedDescription trashed
+      fromTitle toTitle fromDueDate toDueDate updatedDescription trashed attachmentId
       fromPriority toPriority fromProjectMilestone { name } toProjectMilestone { name }
     }
   }

@@ -117,6 +117,7 @@ type entry struct {
 	FromAssigneeID, ToAssigneeID   string
 	FromTitle, ToTitle             string
 	FromDueDate, ToDueDate         string
+	AttachmentID                   string
 	UpdatedDescription, Trashed    bool
 
 	FromPriority, ToPriority                 priority
@@ -257,6 +258,7 @@ func (i *issue) report(hook *trigger.Hook) provider.Report {
 		if e.Trashed {
 			trashedBy = by
 		}
+		earlier := len(r.Actions)
 		// With the entry's later time, a change that a webhook has reported would look like another one.
 		for _, a := range e.changes(hook) {
 			a.By = by
@@ -280,6 +282,9 @@ func (i *issue) report(hook *trigger.Hook) provider.Report {
 		}
 		if e.UpdatedDescription {
 			r.Actions = append(r.Actions, provider.Action{Kind: provider.Edited, By: i.editor(by), At: e.UpdatedAt})
+		}
+		if len(r.Actions) == earlier && e.AttachmentID == "" { // an attachment is a reference from elsewhere
+			r.Others = append(r.Others, provider.Action{Kind: provider.Unnamed, By: by, At: e.UpdatedAt})
 		}
 	}
 	if i.Trashed {

@@ -47,6 +47,8 @@ type payload struct {
 		LabelIDs                                         provider.Field[[]string]
 		Priority                                         provider.Field[priority]
 		ProjectMilestoneID                               provider.Field[string]
+		// No card has these, but the history lists their changes.
+		CycleID, DelegateID, Estimate, ParentID, ProjectID, TeamID json.RawMessage
 	}
 	WebhookTimestamp float64
 }
@@ -129,6 +131,9 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 		return errPayload
 	}
 	r := provider.Report{Issue: i.snapshot(hook), Actions: p.changes(hook, &i)}
+	if len(r.Actions) == 0 && p.changesOtherField() {
+		r.Others = []provider.Action{{Kind: provider.Unnamed, By: p.sender()}}
+	}
 	r.Issue.Omitted.Author = i.ExternalUserCreator.Name == ""
 	if omitted := r.Issue.Omitted; omitted.Labels || omitted.Assignees || i.omitsMilestone() {
 		d.LookUp = []tracker.External{i.external()}
@@ -146,6 +151,12 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 	}
 	d.Reports = []provider.Report{r}
 	return nil
+}
+
+// changesOtherField reports whether an update has an entry in the history, unlike a new subscriber or position.
+func (p *payload) changesOtherField() bool {
+	was := &p.UpdatedFrom
+	return len(slices.Concat(was.CycleID, was.DelegateID, was.Estimate, was.ParentID, was.ProjectID, was.TeamID)) > 0
 }
 
 // changes returns the actions of an update. The move is last, so that its event has the new labels.

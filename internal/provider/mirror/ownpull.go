@@ -28,6 +28,9 @@ type PullChange struct {
 	Asked, Since time.Time
 	// Yields is set for a webhook that a reading replaces if its order is unknown.
 	Yields bool
+	// HasHistory is set unless a webhook has brought the change. History and ListsBases are then as in provider.Report.Others.
+	HasHistory, ListsBases bool
+	History                []provider.Action
 	// Files is set if the paths were read. With AwaitsFiles, no push is emitted without them.
 	Files       *tracker.PullFiles
 	AwaitsFiles bool
@@ -156,25 +159,6 @@ func (p *PullChange) store(card *tracker.Card, fields tracker.PullFields) {
 // pullStep changes a card, and returns the event for that, if there is one.
 type pullStep func(*tracker.Card) *tracker.BoardEvent
 
-// BeforeIssue returns the tracker.Changer for what precedes the changes of the pull request's issue: the fields, so
-// that conditions on those changes see them, and whatever came before a close. Repeat it while it has an event.
-func (p *PullChange) BeforeIssue() tracker.Changer {
-	if p.State == tracker.PullOpen {
-		return p.changer(p.trackFields)
-	}
-	return p.changer(append(p.untilEnd(), p.trackMerged)...)
-}
-
-// AfterIssue is BeforeIssue for the whole report.
-func (p *PullChange) AfterIssue() tracker.Changer {
-	return p.changer(append(p.untilEnd(), p.trackMerged, p.emitEnd)...)
-}
-
-func (p *PullChange) untilEnd() []pullStep {
-	all := func(*tracker.Review) bool { return true }
-	return []pullStep{p.trackFields, p.trackReviewed, p.trackReply, p.emitReviews(p.Feedback.Outdates), p.emitPush, p.emitReviews(all)}
-}
-
 // newsSince returns when the news begins for a card's first report. An import in batches reads the fields without a
 // report, and the webhook of a review may have been lost since.
 func (p *PullChange) newsSince(card *tracker.Card) time.Time {
@@ -226,19 +210,25 @@ func (p *PullChange) trackFields(card *tracker.Card) *tracker.BoardEvent {
 		return &tracker.BoardEvent{Kind: tracker.KindImported, Actor: Importer(p.HookID)} // timers need an event
 	}
 	next.Merged = had.Merged
+	chosen := p.changesTarget(card)
 	p.store(card, next)
-	event := p.event(tracker.KindPlanningChanged, provider.Person{}.Actor(p.HookID), tracker.PullUpdated)
-	event.Account = card.Author
+	event := p.fieldsEvent(card)
 	switch {
 	case pushed:
 		event.Actor = p.Author
 		event.Notice.Commit = card.OwnPull.Head
 	case next == had:
 		return nil
-	case next.Draft == had.Draft && next.Base == had.Base: // the base branch has moved
+	case !chosen: // the base branch has moved, or was renamed
 		event.Actor.Kind = tracker.ActorSystem
 		event.Notice.Result = pullChanged
 	}
+	return event
+}
+
+func (p *PullChange) fieldsEvent(card *tracker.Card) *tracker.BoardEvent {
+	event := p.event(tracker.KindPlanningChanged, provider.Person{}.Actor(p.HookID), tracker.PullUpdated)
+	event.Account = card.Author
 	return event
 }
 
@@ -274,11 +264,15 @@ func (p *PullChange) ownLink(card *tracker.Card) *tracker.Link {
 	return card.Link(p.URL)
 }
 
-// trackReviewed reports the next review as activity.
-func (p *PullChange) trackReviewed(card *tracker.Card) *tracker.BoardEvent {
+// trackReviewed returns the step that reports the next of some reviews as activity.
+func (p *PullChange) trackReviewed(reviews []tracker.Review) pullStep {
+	return func(card *tracker.Card) *tracker.BoardEvent { return p.nextReviewed(card, reviews) }
+}
+
+func (p *PullChange) nextReviewed(card *tracker.Card, reviews []tracker.Review) *tracker.BoardEvent {
 	mark, link := &card.OwnPull, p.ownLink(card)
-	for i := range p.Feedback.Reviews {
-		r := &p.Feedback.Reviews[i]
+	for i := range reviews {
+		r := &reviews[i]
 		if r.At.Before(mark.Since) || !r.At.After(mark.ReviewedAt) {
 			continue
 		}
@@ -325,10 +319,9 @@ func (p *PullChange) emitPush(card *tracker.Card) *tracker.BoardEvent {
 }
 
 // emitReviews returns the step for the events of some reviews.
-func (p *PullChange) emitReviews(meant func(*tracker.Review) bool) pullStep {
-	reviews := slices.DeleteFunc(slices.Clone(p.Feedback.Reviews), func(r tracker.Review) bool {
-		afterEnd := p.State != tracker.PullOpen && r.At.After(p.Feedback.ClosedAt)
-		return afterEnd || !meant(&r)
+func (p *PullChange) emitReviews(reviews []tracker.Review) pullStep {
+	reviews = slices.DeleteFunc(slices.Clone(reviews), func(r tracker.Review) bool {
+		return p.State != tracker.PullOpen && r.At.After(p.Feedback.ClosedAt)
 	})
 	for i := range reviews {
 		reviews[i].ByAuthor = false // only in an agent's rounds does the author's comment request changes

@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// A poll stores an issue's comments after its changes, and a comment's webhook may arrive after that of a later
+// A poll has no event for a change that was undone, and a comment's webhook may arrive after that of a later
 // change. This file finds the card as it was when the comment was written (T12, comments in order).
 
 // entry returns the place of the change in its issue's history.
@@ -25,7 +25,12 @@ func (d *Change) entry() tracker.Entry {
 	return entry
 }
 
-// Moment is when a comment was written.
+// Follows reports whether the change is known to be later than an entry of its issue's history.
+func (d *Change) Follows(other tracker.Entry) bool {
+	return order.OfEntries(other, d.entry()) == order.Before
+}
+
+// Moment is when a comment was written. Reviews, pushes and minor activity are treated like comments.
 type Moment struct {
 	tracker.Entry
 	// Sender is the id of the comment's author, if Seq is only a DeliveryOrder.

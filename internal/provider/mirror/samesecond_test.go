@@ -17,7 +17,7 @@ func TestAWebhookOfTheSameSecondRevertsNoPush(t *testing.T) {
 	for yields, want := range map[bool]string{true: "stored", false: "delivered"} {
 		card := &tracker.Card{PullRequest: fields, OwnPull: tracker.OwnPullMark{Head: "stored", UpdatedAt: at}}
 		change := PullChange{OwnPull: &provider.OwnPull{PullRequest: pull, Fields: fields}, Yields: yields}
-		_, _, err := change.BeforeIssue()(card, at)
+		_, _, err := change.Entries(card)[0].Apply(card, at)
 		require.NoError(t, err)
 		require.Equal(t, want, card.OwnPull.Head)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEditsAndDeletionsReachTheCardAndFireNothing(t *testing.T) {
+func TestEditsAndDeletionsReachTheCardAndLaunchNothing(t *testing.T) {
 	t.Parallel()
 	onEachFeed(t, func(t *testing.T, w *virtualWorld) {
 		w.connect()
@@ -20,6 +20,7 @@ func TestEditsAndDeletionsReachTheCardAndFireNothing(t *testing.T) {
 		issue.comment("thanks")
 		time.Sleep(2 * time.Minute)
 		logged, active := len(w.Events(t)), w.card("one").LastActive()
+		edit := logged
 
 		issue.editComment("use users_old", "/fix users_new")
 		issue.deleteComment("the password")
@@ -29,14 +30,15 @@ func TestEditsAndDeletionsReachTheCardAndFireNothing(t *testing.T) {
 			time.Sleep(soon)
 			logged++
 		} else {
-			require.Equal(t, active, w.card("one").LastActive())
+			require.True(t, w.card("one").LastActive().After(active))
 		}
 
 		require.Equal(t, []string{writer + ": /fix users_new", writer + ": thanks"}, w.conversation("one"))
 		require.Equal(t, 2, w.card("one").CommentCount)
 		time.Sleep(catchUp)
 		require.Empty(t, w.fired())
-		require.Len(t, w.Events(t), logged)
+		require.Len(t, w.Events(t), logged+1)
+		require.True(t, w.Events(t)[edit].IsMinor())
 	})
 }
 

@@ -70,6 +70,7 @@ func (f *Found) Report(tenantID string, m Mapping, details githubapi.Details) *p
 	r.Single = false
 	r.Card.OnlyExisting = m.OnlyExisting
 	r.Actions = f.Actions(&m)
+	r.Others = f.others()
 	r.News = &provider.Period{Since: f.Since, Until: f.Until, InferMove: f.InferMove, CommentsSince: f.Since}
 	r.Blockers = BlockerCardIDs(tenantID, f.Repository.HTMLURL, details.Blockers)
 	for i := range details.Comments {
@@ -99,6 +100,8 @@ func (f *Found) Actions(m *Mapping) (actions []provider.Action) {
 		by.ID = p.By.ID
 		a := provider.Action{Kind: provider.Kind(p.Action), Value: provider.Named{Name: p.Value}, From: p.Was, By: by.person(), At: p.At}
 		switch {
+		case p.IsOther():
+			continue
 		case a.Kind == provider.Renamed && by.Login == "":
 			continue // without the entry, the edit counts as the author's
 		case a.Kind == provider.Assigned || a.Kind == provider.Unassigned:
@@ -118,6 +121,20 @@ func (f *Found) Actions(m *Mapping) (actions []provider.Action) {
 		actions = append(actions, a)
 	}
 	return actions
+}
+
+// others returns provider.Report.Others. Most entries prove that their actor has access, or is the author.
+func (f *Found) others() (entries []provider.Action) {
+	for _, p := range f.History {
+		if p.IsOther() && p.By.Login != "" {
+			by := new(userOf(p.By)).person()
+			if p.ByAnybody {
+				by.Presumed = presume("NONE", repositoryOf(&f.Repository))
+			}
+			entries = append(entries, provider.Action{Kind: provider.Kind(p.Action), Value: provider.Named{Name: p.Value}, By: by, At: p.At})
+		}
+	}
+	return entries
 }
 
 // statusID returns the id of the project's status with this name. For one that was renamed or deleted it

@@ -35,6 +35,8 @@ type TrackerComment struct {
 	BeforeEdit bool
 	// OccurredAt is when the comment was written, if At is only when it arrived.
 	OccurredAt time.Time
+	// Unrelayed leaves the event on the card, as Board.Change does.
+	Unrelayed bool
 	// Complete, if set, can change the comment's event within the card's write.
 	Complete func(card *tracker.Card, event *tracker.BoardEvent) error
 }
@@ -46,7 +48,11 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 	c.At = c.At.Truncate(time.Millisecond)
 	word, addressed := tracker.OwnCommand(c.Body)
 	c.Command = c.Commands && addressed
-	return b.Edit(ctx, tenantID, cardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	write := b.Edit
+	if c.Unrelayed {
+		write = b.Change
+	}
+	return write(ctx, tenantID, cardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
 			return nil, nil, tracker.ErrNotFound
 		}

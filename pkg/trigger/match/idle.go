@@ -53,7 +53,7 @@ func (m *Matcher) holdsPlace(s *tracker.Snapshot) bool {
 
 // Restarts reports whether the event starts an idle timer for its card, provided that none is waiting.
 func (m *Matcher) Restarts(e *trigger.Event) bool {
-	if !m.sub.IdleTimed() || !postponesIdle(e) {
+	if !m.sub.IdleTimed() || !postponesIdle(e) || !m.acceptsMinor(e) {
 		return false
 	}
 	holds, _ := m.HoldsFor(e, e.After) // Fires reports a failed evaluation

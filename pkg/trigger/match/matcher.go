@@ -173,7 +173,7 @@ func (m *Matcher) acceptsCard(e *trigger.Event) bool {
 // accepts reports whether the event passes the event filters.
 func (m *Matcher) accepts(f *Facts) bool {
 	return m.acceptsKind(f.e) && m.acceptsFrom(f.e) && m.acceptsTo(f.e) && m.acceptsBoard(f.e) &&
-		m.acceptsSource(f.e) && m.acceptsCommand(f) && m.acceptsActor(f) && m.acceptsUndo(f.e) && m.acceptsOwnPull(f.e)
+		m.acceptsSource(f.e) && m.acceptsCommand(f) && m.acceptsActor(f) && m.acceptsUndo(f.e) && m.acceptsOwnPull(f.e) && m.acceptsMinor(f.e)
 }
 
 func (m *Matcher) acceptsCommand(f *Facts) bool {

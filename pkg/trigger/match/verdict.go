@@ -152,6 +152,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		v.add("snapshot", false, "an event that shows the card", found, short)
 	}
 	m.describeUndo(v, e)
+	m.describeMinor(v, e)
 	if len(on.Kinds) > 0 || !m.acceptsKind(e) {
 		kinds := make([]string, len(m.Kinds))
 		for i, k := range m.Kinds {

@@ -29,7 +29,11 @@ func (t *turn) apply(ctx context.Context, f *github.Found, details githubapi.Det
 	}
 	report := f.Report(t.Hook.TenantID, t.mapping(t.repository(f.Repository.ID), f), details)
 	report.News.CommentsSince = since
-	report.Comments = slices.DeleteFunc(report.Comments, func(c provider.Comment) bool { return c.At.After(until) })
+	withheld := func(c provider.Comment) bool { return c.At.After(until) }
+	if first := slices.IndexFunc(report.Comments, withheld); first >= 0 {
+		report.News.Withheld = report.Comments[first].At
+	}
+	report.Comments = slices.DeleteFunc(report.Comments, withheld)
 	if narrow != nil {
 		narrow(report)
 	}

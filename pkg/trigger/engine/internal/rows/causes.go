@@ -204,7 +204,9 @@ func InheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
 
 // InheritOccurrence makes the storm guard count an event that a row causes like the row's own event, so that
 // working off a backlog is no storm for the next trigger. From the second pass of a loop on, events count at their own time.
+// The response to minor activity is minor too.
 func InheritOccurrence(e *tracker.BoardEvent, row *trigger.Effect) {
+	e.FollowsMinor = row.Event.IsMinor() && row.Timer == ""
 	for _, link := range row.Event.Cause.Chain {
 		if link.SubscriptionID == row.SubscriptionID {
 			return
