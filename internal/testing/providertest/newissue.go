@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -205,7 +207,8 @@ type openingFaults struct {
 func isOpening() bool { return bytes.Contains(debug.Stack(), []byte(").openIssue(")) }
 
 func (s *openingFaults) EffectUpdate(ctx context.Context, fence trigger.Fence, step trigger.Step) error {
-	if !isOpening() {
+	lane, _ := step.Set["lane"].(string)
+	if entersLane := strings.HasPrefix(lane, bulkwork.IssuesLane("")); !entersLane && !isOpening() {
 		return s.Store.EffectUpdate(ctx, fence, step)
 	}
 	f := s.current.Load()
