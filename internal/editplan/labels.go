@@ -26,6 +26,33 @@ func MayMoveByLabel(card *tracker.Card, action *trigger.CardAction) bool {
 	return MayHaveStatusLabels(card) && MayStandForColumn(card, tracker.Edit{AddLabels: action.AddLabels, RemoveLabels: action.RemoveLabels})
 }
 
+// StatusScopes has the scopes of a tenant's status labels. A nil pointer stands for unknown scopes.
+type StatusScopes struct{ prefixes []string }
+
+// StatusScopesOf returns the scopes of the hooks.
+func StatusScopesOf(hooks []trigger.Hook) *StatusScopes {
+	var s StatusScopes
+	for i := range hooks {
+		if scope := hooks[i].StatusLabels; scope != "" {
+			s.prefixes = append(s.prefixes, tracker.Fold(scope)+"/")
+		}
+	}
+	return &s
+}
+
+// MayApplyTo reports whether an action may name a label of one of the scopes.
+func (s *StatusScopes) MayApplyTo(action *trigger.CardAction) bool {
+	if s == nil {
+		return true
+	}
+	for _, label := range slices.Concat(action.AddLabels, action.RemoveLabels) {
+		if slices.ContainsFunc(s.prefixes, func(prefix string) bool { return strings.HasPrefix(tracker.Fold(label), prefix) }) {
+			return true
+		}
+	}
+	return false
+}
+
 // LabelHook returns the hook whose status labels stand for the columns of a card, or nil.
 func LabelHook(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
 	return HookFor(hooks, card.Snapshot(), func(h *trigger.Hook) bool { return h.StatusLabels != "" && h.Follows(card.External.Repo) })
@@ -106,14 +133,19 @@ type Rewritten struct {
 	MoveField string
 	// From has the columns whose labels the action removes, if it moves only the cards in those columns.
 	From []string
+	// SeveralColumns is set if the action adds the labels of several columns, and so fails for each card.
+	SeveralColumns bool
+	// Overridden is the column of a status label that has no effect, because the action also has a move.
+	Overridden string
 }
 
 // Rewrite is Planner.EditOf for any card of the connection, and an action that is not evaluated. A status label with
-// an expression becomes a move with an expression. An action without status labels keeps its address.
+// an expression becomes a move with an expression. An action without status labels is returned unchanged.
 func (n Connection) Rewrite(action *trigger.CardAction) Rewritten {
 	out := Rewritten{CardAction: action, MoveField: "move"}
 	edit, err := n.labelsAsMove(&tracker.Card{}, tracker.Edit{AddLabels: action.AddLabels, RemoveLabels: action.RemoveLabels})
-	if err != nil { // the action fails for each card
+	if err != nil {
+		out.SeveralColumns = true
 		return out
 	}
 	if i := slices.IndexFunc(edit.AddLabels, n.isComputedStatus); i >= 0 {
@@ -128,6 +160,9 @@ func (n Connection) Rewrite(action *trigger.CardAction) Rewritten {
 	out.RemoveLabels = edit.RemoveLabels
 	switch {
 	case action.Move != "":
+		if edit.Column != action.Move {
+			out.Overridden = edit.Column
+		}
 	case edit.Column != "":
 		out.Move = edit.Column
 		out.MoveField = "add_labels"

@@ -21,13 +21,17 @@ type Capabilities struct {
 	ChecksLocks bool
 	// OneAssignee is set if an issue can't have several.
 	OneAssignee bool
+	// BlockerWebhooks is set if webhooks report blockers, so that a connection needs no token for them.
+	BlockerWebhooks bool
+	// Notices is set if webhooks report the kinds of tracker.NoticeKinds.
+	Notices bool
 }
 
 // Of returns the capabilities for the provider field of a hook or an issue.
 func Of(provider string) Capabilities {
 	switch provider {
 	case "", "github":
-		return Capabilities{Writable: true, Projects: true, CloseReason: true, Locks: true}
+		return Capabilities{Writable: true, Projects: true, CloseReason: true, Locks: true, BlockerWebhooks: true, Notices: true}
 	case "gitea", "forgejo":
 		return Capabilities{Writable: true, StatusIsLabel: true, Locks: true, ChecksLocks: true}
 	case "linear":

@@ -24,3 +24,14 @@ func TestAStatusLabelGetsTheWarningsOfItsMove(t *testing.T) {
 		assert.Equal(t, strings.ReplaceAll(ofMove, "do.move", "do.add_labels"), warnings("add_labels: [status/"+c.column+"]"))
 	}
 }
+
+func TestStatusLabelsThatDontWorkAsTheirMove(t *testing.T) {
+	t.Parallel()
+	warnings := func(rule string) string {
+		return strings.Join(objections(setUp(t, "gitea"), specOfYAML(t, whenCreated+rule)), "\n")
+	}
+	assert.Contains(t, warnings("do: {add_labels: [status/doing, status/done]}"), "the action fails")
+	assert.Contains(t, warnings("do: {move: doing, add_labels: [status/done]}"), "is ignored")
+	assert.NotContains(t, warnings("do: {move: doing, add_labels: [status/doing]}"), "is ignored")
+	assert.Contains(t, warnings("bot: agent, then: {started: {add_labels: [status/doing]}}"), "write move instead")
+}

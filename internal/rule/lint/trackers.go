@@ -74,7 +74,7 @@ func (t BoardTracker) unseenComments() string {
 
 // withoutBlockers says why the tracker's blockers don't reach the cards; "" if they do.
 func (t BoardTracker) withoutBlockers() string {
-	if why := t.withoutAPI(); why != "" && !t.IsGitHub() { // only GitHub has a webhook for them
+	if why := t.withoutAPI(); why != "" && !t.info.BlockerWebhooks {
 		return why
 	}
 	if !t.Blockers {
@@ -87,7 +87,7 @@ func (t BoardTracker) withoutBlockers() string {
 func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t BoardTracker) {
 	for i, kind := range s.On.Kinds {
 		field := fmt.Sprintf("on.kinds[%d]", i)
-		notice := t.IsGitHub() && slices.Contains(tracker.NoticeKinds(), kind)
+		notice := t.info.Notices && slices.Contains(tracker.NoticeKinds(), kind)
 		switch {
 		case (kind == tracker.KindCommented || kind == tracker.KindActivity) && !t.Comments && s.Type() != ruletype.Command:
 			w.add(field, "%s", t.unseenComments())

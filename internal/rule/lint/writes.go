@@ -54,11 +54,25 @@ func (r *Tenant) warnOfWrites(w *warnings, s *trigger.Subscription, t BoardTrack
 		if t.HasToken() {
 			action := n.Rewrite(a)
 			warnOfMove(w, s, path+"."+action.MoveField, action, n)
+			warnOfStatusLabels(w, path, action)
 			r.warnOfLock(w, path+".lock", a, t)
 			warnOfAssignees(w, path+".assign", a.Assign, t)
 		}
 	}
 	warnOfMove(w, s, "to_column", n.Rewrite(&trigger.CardAction{Move: s.ToColumn}), n)
+}
+
+// warnOfStatusLabels warns of status labels that don't work as the move for which they stand.
+func warnOfStatusLabels(w *warnings, path string, action editplan.Rewritten) {
+	field := path + ".add_labels"
+	switch {
+	case action.SeveralColumns:
+		w.add(field, "has the labels of several columns, so the action fails: keep one")
+	case action.Overridden != "":
+		w.add(field, "has the label of the column %s, which is ignored because the action also has a move: remove the label", action.Overridden)
+	case path == "then.started" && action.MoveField == "add_labels":
+		w.add(field, "moves the card with a status label, so the run has no working column: write move instead")
+	}
 }
 
 // warnOfUnwritten gives one warning for each reason for which the connection does not write a change.

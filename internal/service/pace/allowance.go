@@ -61,10 +61,10 @@ var (
 	}
 )
 
-// allowances has the trackers with a known rate limit, by their titles.
-var allowances = map[string]allowance{"GitHub": gitHub, "Linear": linear}
+// allowances has the trackers with a known rate limit, by the provider field of a hook.
+var allowances = map[string]allowance{"": gitHub, "github": gitHub, "linear": linear}
 
-func allowanceOf(hook *trigger.Hook) allowance { return allowances[hook.Title()] }
+func allowanceOf(hook *trigger.Hook) allowance { return allowances[hook.Provider] }
 
 // Metered reports whether a connection's tracker has a known rate limit.
 func Metered(hook *trigger.Hook) bool { return allowanceOf(hook).usual != nil }

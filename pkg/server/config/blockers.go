@@ -17,7 +17,7 @@ const refreshAfterCrash = time.Minute
 // refreshBlocked has the scheduler check the tenant's blocked launches after a delay. No event
 // reports that a column has become terminal, although that finishes its cards.
 func (w BoardWriter) refreshBlocked(ctx context.Context, tenantID string, delay time.Duration) error {
-	schedules := capability.Behind(w.Store).Schedules
+	schedules := capability.Behind(w.Store, w.Clock).Schedules
 	if schedules == nil {
 		return nil
 	}

@@ -48,7 +48,7 @@ func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) 
 		}
 	}
 	hook, _, fault := c.IssueTarget(hooks, c.BoardID)
-	if fault == nil && c.Due != "" && !hook.IsGitHub() {
+	if fault == nil && c.Due != "" && (&tracker.External{Provider: hook.Provider}).OwnsDue() {
 		return &tracker.FieldError{Field: "create.due", Want: "can't be set for an issue on this tracker, where the card's date follows the issue"}
 	}
 	if fault != nil || hook.StatusLabels == "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -111,6 +112,16 @@ func (p actionsPort) Recheck(ctx context.Context, action *actions.Candidate) (*a
 		}
 	}
 	return nil, nil
+}
+
+func (p actionsPort) StatusScopes(tenantID string) *editplan.StatusScopes {
+	if p.v.Tail == nil {
+		return nil
+	}
+	if set, _ := p.v.Tail.cache.tenants.Get(tenantID); set != nil {
+		return set.statusScopes.Load()
+	}
+	return nil
 }
 
 // MayHaveTrigger asks the tail's cache, provided that the cache has this revision of sub.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -119,6 +120,9 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	})
 	if err == nil {
 		targets.subs, err = t.cache.load(ctx, t.Config, tenantID, targets.Refs)
+	}
+	if err == nil && len(targets.Hooks) > 0 {
+		targets.subs.statusScopes.Store(editplan.StatusScopesOf(targets.Hooks))
 	}
 	if err == nil && targets.subs.needsBoards && t.waits != nil {
 		targets.boards, err = rows.ReadBoards(ctx, t.waits.Store.Boards(), tenantID)

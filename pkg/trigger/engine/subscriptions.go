@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -43,6 +45,8 @@ type compiledSet struct {
 	refs []trigger.SubscriptionRef
 	// unknown is set when a subscription needs a feature of a newer version.
 	unknown error
+	// statusScopes is from the latest batch that has read the hooks; nil before that.
+	statusScopes atomic.Pointer[editplan.StatusScopes]
 }
 
 // forKind calls f once for each subscription that may match the event by its kinds.

@@ -16,6 +16,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -62,6 +63,8 @@ type Evaluator interface {
 	// MayHaveTrigger reports whether a trigger of sub's tenant may pass the test. It reads nothing, and reports true
 	// in doubt.
 	MayHaveTrigger(sub *trigger.Subscription, test func(*trigger.Subscription) bool) bool
+	// StatusScopes returns the tenant's scopes without a read; nil if they are unknown.
+	StatusScopes(tenantID string) *editplan.StatusScopes
 	// LendSlot lets others use the attempt's slot while a tracker is slow (W9, fair shares). Call done after the read.
 	LendSlot() (done func())
 }

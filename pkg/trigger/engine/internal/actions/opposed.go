@@ -70,7 +70,7 @@ func (c *Candidate) isOpposedBy(ctx context.Context, reader *writestate.Reader, 
 		return false, err
 	case oppose(sub.Do, c.Sub.Do):
 		return true, nil
-	case c.Tables == nil || !mayOpposeByLabel(c.Card, c.Sub, sub):
+	case c.Tables == nil || !c.mayOpposeByLabel(c.Card, c.Sub, sub):
 		return false, nil
 	}
 	n, err := reader.LabelConnection(ctx, c.Card)
@@ -78,14 +78,16 @@ func (c *Candidate) isOpposedBy(ctx context.Context, reader *writestate.Reader, 
 }
 
 // mayOpposeByLabel reports whether two triggers may both move a card, at least one of them with a status label.
-func mayOpposeByLabel(card *tracker.Card, a, b *trigger.Subscription) bool {
+func (x *Executor) mayOpposeByLabel(card *tracker.Card, a, b *trigger.Subscription) bool {
 	if a.Do == nil || b.Do == nil {
 		return false
 	}
 	if a.ID == b.ID && !slices.ContainsFunc(a.Do.AddLabels, match.HasExpression) {
 		return false
 	}
-	byLabel := func(s *trigger.Subscription) bool { return editplan.MayMoveByLabel(card, s.Do) }
+	byLabel := func(s *trigger.Subscription) bool {
+		return editplan.MayMoveByLabel(card, s.Do) && x.Evaluator.StatusScopes(s.TenantID).MayApplyTo(s.Do)
+	}
 	if byLabel(a) {
 		return byLabel(b) || b.Do.Move != ""
 	}
@@ -124,7 +126,7 @@ func (x *Executor) mayBeOpposed(sub *trigger.Subscription, card *tracker.Card) b
 		return false
 	}
 	opposes := func(other *trigger.Subscription) bool {
-		return oppose(sub.Do, other.Do) || mayOpposeByLabel(card, sub, other)
+		return oppose(sub.Do, other.Do) || x.mayOpposeByLabel(card, sub, other)
 	}
 	return guardsCreation(sub) || x.Evaluator.MayHaveTrigger(sub, opposes)
 }
