@@ -180,7 +180,20 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	}
 	refused := h.answerError(req.URL.Host, resp, counts, unclear)
 	refused.Said = said(resp.Header, body, &r)
+	if !counts && resp.StatusCode/100 == 3 {
+		explainRedirect(refused, resp, &r)
+	}
 	return trigger.Launched{}, refused
+}
+
+// explainRedirect adds the other remedy, and where the redirect leads. It omits the path, which may have a secret.
+func explainRedirect(refused *trigger.LaunchError, resp *http.Response, r *trigger.LaunchRequest) {
+	if r.Bot.KindOf() == trigger.BotHTTP {
+		refused.Message += fmt.Sprintf(", or add %d to answer.statuses if it means success", resp.StatusCode)
+	}
+	if target, err := resp.Location(); err == nil && refused.Said == "" {
+		refused.Said = Excerpt("redirects to a path on "+target.Scheme+"://"+target.Host, r)
+	}
 }
 
 // TypeTest is the type of a launch by which a person tries whether a bot answers. The bot starts

@@ -42,4 +42,7 @@ func TestFurtherStatusesCountLike2xx(t *testing.T) {
 	}
 	_, err := send(http.StatusNotFound, nil)
 	require.True(t, launchError(t, err).Permanent)
+	_, err = send(http.StatusSeeOther, nil)
+	require.ErrorContains(t, err, "add 303 to answer.statuses")
+	require.Regexp(t, `^redirects to a path on http://127.0.0.1:\d+$`, launchError(t, err).Said)
 }

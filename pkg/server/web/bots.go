@@ -178,6 +178,8 @@ type botData struct {
 	Server string
 	// NewSecret is a secret that is shown once.
 	NewSecret string
+	// OwnPause is false if only a pause of the tenant or of the fleet holds the bot.
+	OwnPause bool
 }
 
 type namedTrigger struct {
@@ -191,6 +193,7 @@ func (p *Pages) bot(c *call) (*page, error) { return p.botShown(c, c.PathValue("
 func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	data := &botData{Server: p.server(c), NewSecret: secret}
 	var latest api.Page[api.Effect]
+	var pauses api.PausesPage
 	for _, read := range []struct {
 		path  string
 		query url.Values
@@ -199,12 +202,14 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 		{c.path("bots", name), nil, &data.Bot},
 		{c.path("bots", name, "health"), nil, &data.Health},
 		{c.path("effects"), url.Values{"bot": {name}, "limit": {"8"}}, &latest},
+		{c.path("pauses"), nil, &pauses},
 	} {
 		if _, err := c.api.Get(c.Context(), read.path, read.query, read.to); err != nil {
 			return nil, err
 		}
 	}
 	data.Latest = latest.Items
+	data.OwnPause = slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool { return pause.Bot == name })
 	boards, err := c.boards()
 	if err != nil {
 		return nil, err

@@ -48,6 +48,11 @@ func TestAnAdminOnlyPause(t *testing.T) {
 	shown := editor.get(t, "/w/acme/overview").Body
 	require.Contains(t, shown, "Only an admin can resume them.")
 	require.NotContains(t, shown, ">Resume<")
+	editor.post(t, "/w/acme/bots/new", "kind", "echo", "name", "greeter")
+	shown = editor.get(t, "/w/acme/bots/greeter").Body
+	require.Contains(t, shown, "Pause…")
+	require.NotContains(t, shown, ">Resume<", "that button can't end a tenant's pause")
+	require.Contains(t, admin.get(t, "/workspaces").Body, "<td>paused</td>")
 	require.NotContains(t, admin.post(t, "/w/acme/resume").Body, "unpaid")
 }
 

@@ -149,12 +149,22 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 	return h.out, nil
 }
 
-// sortTroubles puts the worst first.
+// sortTroubles puts the worst first. Within a kind, the tenant with the highest total comes first.
 func sortTroubles(troubles []Trouble) {
 	order := troubleKinds()
+	type group struct {
+		kind   TroubleKind
+		tenant string
+	}
+	totals := make(map[group]int)
+	for i := range troubles {
+		totals[group{troubles[i].Kind, troubles[i].Tenant}] += troubles[i].Count
+	}
 	slices.SortStableFunc(troubles, func(a, b Trouble) int {
-		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)), cmp.Compare(b.Count, a.Count),
-			cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Bot+a.Subscription+a.Projection+a.Hook, b.Bot+b.Subscription+b.Projection+b.Hook), cmp.Compare(a.Cause, b.Cause))
+		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)),
+			cmp.Compare(totals[group{b.Kind, b.Tenant}], totals[group{a.Kind, a.Tenant}]),
+			cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(b.Count, a.Count),
+			cmp.Compare(a.Bot+a.Subscription+a.Projection+a.Hook, b.Bot+b.Subscription+b.Projection+b.Hook), cmp.Compare(a.Cause, b.Cause))
 	})
 }
 
