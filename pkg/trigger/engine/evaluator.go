@@ -259,6 +259,9 @@ func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigg
 	if err != nil {
 		return Evaluation{Err: err}
 	}
+	if err := v.recordArgs(ctx, row, sub, bot, plan); err != nil {
+		return Evaluation{Err: err}
+	}
 	return v.followPlan(ctx, row, sub, bot, &plan)
 }
 

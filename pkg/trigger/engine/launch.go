@@ -92,6 +92,19 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	return ev
 }
 
+// recordArgs stores the digest of a launch's args before the launch is sent (W14, runs). A report can precede the
+// settle, which then changes nothing. Launches without args cost no write.
+func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, plan trigger.LaunchPlan) error {
+	hasArgs := len(sub.Args)+len(sub.Vars) > 0
+	if !hasArgs || plan.Body == "" || !bot.KnowsRuns() {
+		return nil
+	}
+	if storedWithBody := row.Rendered != "" || bot.Kind == trigger.BotPull || bot.Unsafe(); storedWithBody {
+		return nil
+	}
+	return rows.Lookup(v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithArgsDigest(row.ArgsDigest)))
+}
+
 // args returns the subscription's args for the row's event and its card, which may be nil.
 func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
 	args, err := v.matcher(s).LaunchArgs(v.eventFor(row, s, card), card)

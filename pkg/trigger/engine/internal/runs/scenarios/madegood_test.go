@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -34,6 +35,35 @@ func TestW14_ARunWithOtherArgsHidesNoFailure(t *testing.T) {
 	}
 	enginetest.InLeaveWorld(t, "the standard body", scenario)
 	enginetest.InLeaveWorld(t, "the bot's own body", scenario, func(s *trigger.BotSpec) { s.Body = `{"to": "${args.branch}"}` })
+}
+
+// A report that precedes the settle ends the claim, so the digest must be stored before the launch.
+func TestW14_AnEarlyReportKeepsTheArgs(t *testing.T) {
+	args := map[string]string{"branch": "v1"}
+	var want trigger.Effect
+	want.SetArgs(args, nil)
+	for name, c := range map[string]struct {
+		early, inResponse trigger.RunState
+		launch            string
+	}{
+		"running before the response": {early: trigger.RunGoing, launch: "running"},
+		"ended before the response":   {early: trigger.RunFailed, launch: "run_failed"},
+		"ended in the response":       {inResponse: trigger.RunSucceeded, launch: "succeeded"},
+	} {
+		enginetest.InLeaveWorld(t, name, func(t *testing.T, w *enginetest.LeaveWorld) {
+			w.Replica = enginetest.NewReplica(w.Store, "r1", func(ctx context.Context, r trigger.LaunchRequest) (_ trigger.Launched, err error) {
+				if c.early != "" {
+					_, err = w.Runs.Report(ctx, enginetest.Tenant, r.EffectID, 0, &trigger.Report{State: c.early})
+				}
+				return trigger.Launched{State: c.inResponse}, err
+			})
+			w.Subscribe(t, enginetest.Tenant, "s", "bot", "bug", func(s *trigger.Subscription) { s.Args = args })
+			w.StartAll(t)
+			w.CreateCard(t, enginetest.Tenant, "c2", "bug")
+			w.RequireLaunches(c.launch)
+			require.Equal(t, want.ArgsDigest, w.First().ArgsDigest)
+		})
+	}
 }
 
 // No worker settles a fetched launch, so the step that stores its body must store the digest.
