@@ -13,7 +13,7 @@ func TestAnswerStatusesFlag(t *testing.T) {
 	in, _ := newInstallation(t)
 	defer in.stop(t)
 	edit := func(typed string) []int {
-		bot := parsed[api.Bot](t, in.ok(t, "bots", "edit", "deployer", "--answer-statuses", typed, "-o", "json"))
+		bot := parsed[api.Bot](t, in.ok(t, "bots", "edit", "deployer", "--answer-statuses", typed, "-o", "json").out)
 		return bot.Answer.FurtherStatuses()
 	}
 	require.Equal(t, []int{302, 409}, edit("302,409"))

@@ -16,6 +16,7 @@ func TestFields_Janitor(t *testing.T) {
 			eids = append(eids, trigger.ReportPrefix(trigger.KindEffectFailed)+row.ID+":1")
 			rows = append(rows, trigger.EffectSeq{ID: row.ID, EventSeq: row.EventSeq})
 			row.ID = trigger.PoisonID(row.Event.ID())
+			row.Slot = ""
 			_, err := w.Store.EffectMaterialize(t.Context(), partialrows.Tenant, []trigger.Effect{row})
 			see(nil, err)
 		}

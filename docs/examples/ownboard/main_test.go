@@ -11,7 +11,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
-	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -33,16 +32,16 @@ func TestACommitLaunchesAndARollbackDoesNot(t *testing.T) {
 	require.EqualValues(t, 1, launches)
 }
 
-// sendMoves starts the example's engine, and inserts the events of cards that became ready.
+// sendMoves starts the example's engine, and moves cards to ready.
 func sendMoves(t *testing.T, cards int, launcher trigger.Launcher, warnings logLines) {
 	t.Helper()
 	store := testdb.Store(t)
 	triggers, err := start(t.Context(), store, launcher, warnings)
 	require.NoError(t, err)
 	t.Cleanup(triggers.Stop)
+	app := board{cards: store.Database().Client().Database(testdb.Name(t)).Collection("cards"), triggers: store.Database()}
 	for i := range cards {
-		event := boardmongo.OutboxEvent{TenantID: "home", Kind: "ticket.moved", Data: card{ID: strconv.Itoa(i), Column: "ready"}}
-		require.NoError(t, boardmongo.InsertEvent(t.Context(), store.Database(), event))
+		require.NoError(t, app.move(t.Context(), card{ID: strconv.Itoa(i), Column: "ready", Owner: "mona"}))
 	}
 }
 

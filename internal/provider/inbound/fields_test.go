@@ -13,6 +13,7 @@ func TestFields_LookUps(t *testing.T) {
 		h.Store = w.Store
 		for _, row := range w.Rows {
 			row.ID += "-webhook"
+			row.Slot = ""
 			row.Kind = trigger.KindProjection
 			row.HookID = "tracker"
 			row.Event.Kind = trigger.KindDelivery
