@@ -894,7 +894,7 @@ components:
       additionalProperties: false
       properties:
         accepted:
-          description: "a CEL expression: whether a 2xx response means that the service accepted the launch; by default it does"
+          description: "a CEL expression: whether a response with 2xx or one of statuses means that the service accepted the launch; by default it does"
           format: multiline
           maxLength: 4096
           type: string
@@ -908,6 +908,13 @@ components:
           format: multiline
           maxLength: 4096
           type: string
+        statuses:
+          description: "further HTTP statuses that count like 2xx, such as 302 or 409: any 3xx or 4xx except 401, 403, 408, 425 and 429. No redirect is followed"
+          items:
+            format: int64
+            type: integer
+          maxItems: 50
+          type: array
       type: object
     BotHealth:
       additionalProperties: false
@@ -1065,6 +1072,12 @@ components:
           format: date-time
           maxLength: 1000
           type: string
+        warnings:
+          description: settings that can't take effect
+          items:
+            $ref: "#/components/schemas/Warning"
+          maxItems: 1000
+          type: array
       required:
         - revision
         - updated_at
@@ -3535,6 +3548,169 @@ components:
         - effect
         - at
       type: object
+    FleetEffect:
+      additionalProperties: false
+      properties:
+        accepted_at:
+          description: when the bot accepted the launch
+          format: date-time
+          type: string
+        attempts:
+          format: int64
+          type: integer
+        behind:
+          description: "waiting: the id of the earlier launch that must be sent first"
+          type: string
+        blockers:
+          description: "waiting: the names of the unfinished cards that block its card"
+          items:
+            type: string
+          type: array
+        bot:
+          type: string
+        card:
+          description: the name that the card had at the event, such as octo/hello#12 or work-7
+          type: string
+        card_id:
+          type: string
+        changed:
+          description: "in a list with changes: what the action has changed, while the event is kept"
+          type: string
+        consume:
+          items:
+            type: string
+          type: array
+        consumed:
+          type: boolean
+        created_at:
+          format: date-time
+          type: string
+        decided:
+          $ref: "#/components/schemas/Decided"
+          description: the latest decision of an operator
+        delivery_started_at:
+          description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
+          format: date-time
+          type: string
+        done_at:
+          format: date-time
+          type: string
+        errors:
+          items:
+            $ref: "#/components/schemas/AttemptError"
+          type: array
+        event_kind:
+          type: string
+        event_seq:
+          format: int64
+          type: integer
+        exceeds_budget:
+          description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
+          type: boolean
+        generation:
+          format: int64
+          type: integer
+        hook:
+          description: the hook whose effect writes to GitHub
+          type: string
+        id:
+          type: string
+        idle:
+          description: the trigger's idle, if activity on the card postpones the launch
+          type: string
+        ignored_blockers:
+          description: the tracker's blockers that the launch did not wait for, because they had no card
+          items:
+            type: string
+          type: array
+        key:
+          description: the idempotency key; every call that takes the id accepts it too
+          type: string
+        kind:
+          type: string
+        launch:
+          description: the launch that the effect reports on GitHub, or whose then it applies
+          type: string
+        left:
+          $ref: "#/components/schemas/Departure"
+          description: the change of the card for which the launch was cancelled or stopped
+        made_good_by:
+          description: "failed: the launch whose later run has succeeded, so that this one needs no attention"
+          type: string
+        not_before:
+          description: "pending: the time of the next attempt; waiting: when it is due; claimed: when the lease expires; running: when the run counts as lost without another report"
+          format: date-time
+          type: string
+        order_key:
+          description: launches with the same key are sent in order
+          type: string
+        outcome:
+          type: string
+        over_budget:
+          description: "pending: it waits for its bot's daily budget"
+          type: boolean
+        person:
+          description: the person who caused it, and whose worker fetches it
+          type: string
+        projection:
+          type: string
+        reason:
+          type: string
+        replay:
+          description: whether a launch may be sent to the bot twice
+          type: string
+        repository:
+          description: the repository whose worker fetches it
+          type: string
+        retries:
+          description: how often retry_runs has started the run again
+          format: int64
+          type: integer
+        run:
+          $ref: "#/components/schemas/Run"
+          description: what the bot reported about its run
+        run_id:
+          type: string
+        runner_absent:
+          description: "running: its unattended runner has stopped reporting"
+          type: boolean
+        skipped:
+          $ref: "#/components/schemas/SkippedMove"
+          description: why an action did not move the card
+        state:
+          type: string
+        subscription:
+          type: string
+        tenant:
+          type: string
+        then:
+          description: "of an action of then: its key, such as succeeded"
+          type: string
+        title:
+          description: the title that the card had at the event
+          type: string
+        updated_at:
+          format: date-time
+          type: string
+        worker:
+          type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
+      required:
+        - tenant
+        - id
+        - key
+        - kind
+        - state
+        - event_seq
+        - event_kind
+        - card_id
+        - attempts
+        - generation
+        - created_at
+        - updated_at
+      type: object
     Foreseen:
       additionalProperties: false
       properties:
@@ -3672,6 +3848,17 @@ components:
       properties:
         more_tenants:
           type: boolean
+        omitted_at_least:
+          description: there may be more than these numbers
+          type: boolean
+        omitted_failing:
+          description: how many of those have failed or unconfirmed effects, a failing trigger or connection, or a storm
+          format: int64
+          type: integer
+        omitted_tenants:
+          description: how many tenants with unfinished work or a problem were not checked
+          format: int64
+          type: integer
         progress:
           description: bulk work that is under way, which is no problem
           items:
@@ -4070,7 +4257,7 @@ components:
           maxLength: 1000
           type: string
         warnings:
-          description: "with pull_requests: the triggers that lack on.cards"
+          description: the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards
           items:
             $ref: "#/components/schemas/Warning"
           maxItems: 1000
@@ -5392,6 +5579,18 @@ components:
       required:
         - items
       type: object
+    PageFleetEffect:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/FleetEffect"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PageHook:
       additionalProperties: false
       properties:
@@ -5599,6 +5798,9 @@ components:
     Pause:
       additionalProperties: false
       properties:
+        admin_only:
+          description: only an admin can end or replace the pause
+          type: boolean
         at:
           format: date-time
           type: string
@@ -5794,7 +5996,7 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. address_denied: the tracker's address is outside --bot-networks"
+          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks"
           type: string
         detail:
           type: string
@@ -7363,6 +7565,7 @@ components:
             - permissions
             - repositories
             - project
+            - columns
             - webhook
             - socket
             - deliveries
@@ -8192,6 +8395,17 @@ components:
         - created_at
         - updated_at
       type: object
+    TenantPauseBody:
+      additionalProperties: false
+      properties:
+        admin_only:
+          description: replace the tenant's pause with one that only an admin can end or replace. For admins
+          type: boolean
+        note:
+          description: the reason, in one line of at most 1000 bytes; it is stored
+          maxLength: 1000
+          type: string
+      type: object
     TenantStatus:
       additionalProperties: false
       properties:
@@ -8773,6 +8987,7 @@ components:
           type: string
         kind:
           enum:
+            - no_majority
             - no_replica
             - secret_sealed
             - log_not_read
@@ -9303,6 +9518,102 @@ paths:
       summary: Stream a backup of all tenants, for `triggerd restore`. Secrets stay encrypted. For admins.
       tags:
         - backup
+      x-roles:
+        - admin
+  /v1/effects:
+    get:
+      operationId: list-fleet-effects
+      parameters:
+        - description: the state of the effects
+          explode: false
+          in: query
+          name: state
+          schema:
+            default: failed
+            description: the state of the effects
+            enum:
+              - failed
+              - reconcile
+              - held
+            type: string
+        - description: only effects that failed, are held or are waiting for this reason
+          explode: false
+          in: query
+          name: reason
+          schema:
+            description: only effects that failed, are held or are waiting for this reason
+            enum:
+              - not_due
+              - blocked
+              - order
+              - unwarned
+              - exhausted
+              - permanent
+              - lease_exhausted
+              - poison
+              - run_failed
+              - run_lost
+              - paused
+              - storm
+              - disabled
+              - deleted
+              - changed
+              - approval
+              - card_limit
+              - rounds
+              - outsider
+              - outsider_edit
+              - not_planned
+            type: string
+        - description: only effects that have not changed for this long, such as 90m or 24h
+          explode: false
+          in: query
+          name: older_than
+          schema:
+            description: only effects that have not changed for this long, such as 90m or 24h
+            maxLength: 20
+            type: string
+        - description: only effects that changed within this time, such as 90m or 24h
+          explode: false
+          in: query
+          name: newer_than
+          schema:
+            description: only effects that changed within this time, such as 90m or 24h
+            maxLength: 20
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 500
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageFleetEffect"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the failed, unconfirmed or held effects of all tenants, by tenant and oldest event first. For admins.
+      tags:
+        - effects
       x-roles:
         - admin
   /v1/invitation:
@@ -13860,7 +14171,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Resume the tenant's launches.
+      summary: Resume the tenant's launches. Only an admin can end an admin-only pause.
       tags:
         - pauses
       x-roles:
@@ -13880,7 +14191,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/NoteBody"
+              $ref: "#/components/schemas/TenantPauseBody"
       responses:
         "200":
           content:
