@@ -72,9 +72,9 @@ func TestRewriteTurnsStatusLabelsIntoAMove(t *testing.T) {
 		action trigger.CardAction
 		want   Rewritten
 	}{
-		{trigger.CardAction{AddLabels: []string{"status/done"}}, Rewritten{&trigger.CardAction{Move: "done"}, "add_labels", nil}},
-		{trigger.CardAction{Move: "doing", AddLabels: []string{"status/done"}}, Rewritten{&trigger.CardAction{Move: "doing"}, "move", nil}},
-		{trigger.CardAction{RemoveLabels: []string{"status/doing"}}, Rewritten{&trigger.CardAction{Move: "todo"}, "remove_labels", []string{"doing"}}},
+		{trigger.CardAction{AddLabels: []string{"status/done"}}, Rewritten{CardAction: &trigger.CardAction{Move: "done"}, MoveField: "add_labels"}},
+		{trigger.CardAction{Move: "doing", AddLabels: []string{"status/done"}}, Rewritten{CardAction: &trigger.CardAction{Move: "doing"}, MoveField: "move", Overridden: "done"}},
+		{trigger.CardAction{RemoveLabels: []string{"status/doing"}}, Rewritten{CardAction: &trigger.CardAction{Move: "todo"}, MoveField: "remove_labels", From: []string{"doing"}}},
 	} {
 		assert.Equal(t, c.want, n.Rewrite(&c.action))
 	}

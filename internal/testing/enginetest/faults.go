@@ -259,7 +259,7 @@ func (f *Faults) LaneReschedule(ctx context.Context, lane trigger.Lane, due time
 	return ok, err
 }
 
-// EffectUpdate is a point for each kind of step: "EffectUpdate plan".
+// EffectUpdate is a point for each kind of step: "EffectUpdate consume_marked".
 func (f *Faults) EffectUpdate(ctx context.Context, fence trigger.Fence, step trigger.Step) error {
 	return f.write("EffectUpdate "+kindOf(step), func() error { return f.Store.EffectUpdate(ctx, fence, step) })
 }

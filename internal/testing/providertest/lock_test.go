@@ -70,6 +70,7 @@ func TestALockIsWrittenLastAndAnUnlockFirst(t *testing.T) {
 		time.Sleep(soon)
 		require.Len(t, issue.comments(), 1)
 		h.failing.Store(nil)
+		time.Sleep(engine.RetryCapDefault) // the backoff is random
 		h.until("the comment", func() bool { return len(issue.comments()) == 2 })
 		require.False(t, issue.locked())
 
