@@ -11,15 +11,14 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/interpreter"
 )
-
-// noOverload begins CEL's error for operands of the wrong types. CEL has no code for that error.
-const noOverload = "no such overload"
 
 // tracedProgram is a program that records the value of each node. That is too slow for ordinary evaluations.
 type tracedProgram struct {
 	cel.Program
+	env   *cel.Env
 	calls []ast.NavigableExpr
 }
 
@@ -29,13 +28,15 @@ func newTracedProgram(env *cel.Env, source string, opts []cel.ProgramOption) (*t
 		return nil, err
 	}
 	program, err := env.Program(checked, append(slices.Clone(opts), cel.EvalOptions(cel.OptTrackState))...)
-	return &tracedProgram{program, ast.MatchDescendants(ast.NavigateAST(checked.NativeRep()), ast.KindMatcher(ast.CallKind))}, err
+	return &tracedProgram{program, env, ast.MatchDescendants(ast.NavigateAST(checked.NativeRep()), ast.KindMatcher(ast.CallKind))}, err
 }
 
 // withOperandTypes adds the operator and the types to an error about the types of operands, which only event data
-// can cause. It names no value, because errors are logged. It returns other errors unchanged.
-func (x *expression) withOperandTypes(failure error, vars any) error {
-	if !strings.HasPrefix(failure.Error(), noOverload) {
+// can cause. It names no value, because errors are logged. For other errors, it is plainError.
+func (x *expression) withOperandTypes(original error, vars any) error {
+	failure := x.plainError(original)
+	var ofEvaluation *types.Err // a limit of cost or time is none
+	if !errors.As(original, &ofEvaluation) {
 		return failure
 	}
 	traced, err := x.traced()
@@ -51,22 +52,36 @@ func (x *expression) withOperandTypes(failure error, vars any) error {
 	if i < 0 {
 		return failure
 	}
-	names := operandTypes(traced.calls[i], details.State())
-	if names == nil {
+	function := traced.calls[i].AsCall().FunctionName()
+	values := operandValues(traced.calls[i], details.State())
+	if values == nil || traced.hasOverload(function, values) {
 		return failure
 	}
-	function := traced.calls[i].AsCall().FunctionName()
+	var names []string
+	for _, value := range values {
+		names = append(names, strings.TrimSuffix(value.Type().TypeName(), "_type")) // null_type
+	}
 	operator, _ := operators.FindReverse(function)
 	advice := ""
 	hasNumber := slices.Contains(names, "int") || slices.Contains(names, "double")
 	if operator != "" && hasNumber && slices.Contains(names, "string") {
 		advice = ". If the string is a number, convert it with double()"
 	}
-	return fmt.Errorf("%s: '%s' can't be applied to %s%s", noOverload, cmp.Or(operator, function), strings.Join(names, " and "), advice)
+	return fmt.Errorf("no such overload: '%s' can't be applied to %s%s", cmp.Or(operator, function), strings.Join(names, " and "), advice)
 }
 
-// operandTypes returns the types of a failed call's operands, or nil if they are unknown.
-func operandTypes(e ast.Expr, state interpreter.EvalState) (names []string) {
+// hasOverload reports whether a function is declared for the types of the values.
+func (p *tracedProgram) hasOverload(function string, values []ref.Val) bool {
+	for _, overload := range p.env.Functions()[function].OverloadDecls() {
+		if slices.EqualFunc(overload.ArgTypes(), values, (*types.Type).IsAssignableRuntimeType) {
+			return true
+		}
+	}
+	return false
+}
+
+// operandValues returns a failed call's operands, or nil if they are unknown.
+func operandValues(e ast.Expr, state interpreter.EvalState) (values []ref.Val) {
 	if result, ok := state.Value(e.ID()); !ok || !types.IsError(result) { // a later iteration of a loop has replaced the values
 		return nil
 	}
@@ -80,7 +95,7 @@ func operandTypes(e ast.Expr, state interpreter.EvalState) (names []string) {
 		if !ok || types.IsError(value) {
 			return nil
 		}
-		names = append(names, strings.TrimSuffix(value.Type().TypeName(), "_type")) // null_type
+		values = append(values, value)
 	}
-	return names
+	return values
 }

@@ -366,7 +366,7 @@ func (x *expression) eval(vars any) (out ref.Val, err error) {
 	}()
 	v, _, err := x.run(x.program, vars)
 	if err != nil {
-		return v, x.withOperandTypes(x.plainError(err), vars)
+		return v, x.withOperandTypes(err, vars)
 	}
 	return v, nil
 }
