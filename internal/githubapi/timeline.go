@@ -11,6 +11,7 @@ import (
 // issue, except for these:
 //
 //   - mentions, subscriptions and references from elsewhere;
+//   - a force-push, which has its own event;
 //   - deployments, and what happens to a pull request's base branch;
 //   - the events of projects, which a token may not see, and which triggerd's own writes cause.
 
@@ -23,7 +24,7 @@ var otherEvents = []struct {
 }{
 	{names: "CommentDeleted Connected ConvertedToDiscussion Disconnected MarkedAsDuplicate Pinned Transferred UnmarkedAsDuplicate Unpinned UserBlocked"},
 	{onlyPulls: true, names: `AutoMergeDisabled AutoMergeEnabled AutoRebaseEnabled AutoSquashEnabled BaseRefChanged ConvertToDraft HeadRefDeleted
-		HeadRefForcePushed HeadRefRestored ReadyForReview ReviewDismissed ReviewRequestRemoved ReviewRequested`},
+		HeadRefRestored ReadyForReview ReviewDismissed ReviewRequestRemoved ReviewRequested`},
 	{onlyPulls: true, names: "AddedToMergeQueue RemovedFromMergeQueue", mark: "# recent schema"},
 	{names: "ParentIssueAdded ParentIssueRemoved SubIssueAdded SubIssueRemoved", mark: "# recent schema"},
 	{names: "BlockedByAdded BlockedByRemoved BlockingAdded BlockingRemoved IssueCommentPinned IssueCommentUnpinned", mark: "# newest schema"},

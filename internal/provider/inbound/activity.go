@@ -58,9 +58,21 @@ func (a *applier) activityEntries(actions []provider.Action) (entries []entry) {
 		apply := func(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
 			return a.noteActivity(ctx, card, &action)
 		}
-		entries = append(entries, entry{Entry: tracker.Entry{At: action.At, Seq: action.Seq}, apply: apply, beforeSnapshot: true})
+		entries = append(entries, entry{Entry: a.placeOfMinor(&action), apply: apply, beforeSnapshot: true})
 	}
 	return entries
+}
+
+// placeOfMinor puts minor activity after its author's last comment, which then stands for both. Otherwise a rule
+// would respond to the minor activity first, and that response could launch no bot.
+func (a *applier) placeOfMinor(action *provider.Action) tracker.Entry {
+	place := tracker.Entry{At: action.At, Seq: action.Seq}
+	for i := range a.report.Comments {
+		if c := &a.report.Comments[i]; c.By.Login == action.By.Login && !c.At.Before(place.At) {
+			place = tracker.Entry{At: c.At}
+		}
+	}
+	return place
 }
 
 // noteActivity gives the card an event of minor activity, unless another event has reported the entry.

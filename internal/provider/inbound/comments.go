@@ -29,7 +29,7 @@ type Comment struct {
 }
 
 // commentEntries returns the report's comments. now is its snapshot, and before the card's last edit before the report.
-func (a *applier) commentEntries(now *mirror.Change, before tracker.TextEdit) (entries []entry) {
+func (a *applier) commentEntries(now *mirror.Change, before tracker.TextEdit, editsBody bool) (entries []entry) {
 	for _, c := range a.report.Comments {
 		apply := func(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
 			a.otherText = card.AuthorEdit != before
@@ -42,7 +42,7 @@ func (a *applier) commentEntries(now *mirror.Change, before tracker.TextEdit) (e
 			}
 			return card, nil
 		}
-		entries = append(entries, entry{Entry: tracker.Entry{At: c.At, Seq: c.Seq}, apply: apply})
+		entries = append(entries, entry{Entry: tracker.Entry{At: c.At, Seq: c.Seq}, apply: apply, needsSnapshot: editsBody})
 	}
 	return entries
 }

@@ -25,6 +25,8 @@ type entry struct {
 	needsClose bool
 	// beforeSnapshot is set if the entry is no news once the card has the report's snapshot.
 	beforeSnapshot bool
+	// needsSnapshot is set if the entry's conditions have to see a new body. No history says when a body was edited.
+	needsSnapshot bool
 }
 
 // precedes reports whether the entry is applied before a change. What only a snapshot shows has no time, and comes as
@@ -69,6 +71,10 @@ func (a *applier) applyEntriesBefore(ctx context.Context, card *tracker.Card, d 
 	count := len(a.entries)
 	for count > 0 && !a.entries[count-1].precedes(d) {
 		count--
+	}
+	waiting := slices.IndexFunc(a.entries[:count], func(e entry) bool { return e.needsSnapshot })
+	if waiting >= 0 && !slices.ContainsFunc(a.entries[waiting:count], func(e entry) bool { return e.beforeClose }) {
+		count = waiting
 	}
 	due := a.entries[:count]
 	a.entries = a.entries[count:]

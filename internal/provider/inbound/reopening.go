@@ -12,7 +12,7 @@ import (
 )
 
 // noteReopening records a person's reopening in the history as activity. If triggerd has not seen the close
-// either, the card is unchanged, and no event does that.
+// either, and has had a later snapshot, no event does that.
 func (a *applier) noteReopening(ctx context.Context, card *tracker.Card) error {
 	reopen := provider.Write{Field: provider.WriteState, Value: "open"}
 	var at time.Time

@@ -200,14 +200,17 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 			return err
 		}
 	}
+	editsBody := card != nil && card.Body != now.Issue.Body
 	planned := changes(now, card, deleted)
-	a.entries = inOrder(a.commentEntries(now, before), a.otherEntries(card, deleted, planned), edits)
+	a.entries = inOrder(a.commentEntries(now, before, editsBody), a.otherEntries(card, deleted, planned), edits)
 	if card, err = a.change(ctx, card, planned); err != nil || card == nil {
 		return err
 	}
 	a.CardID = card.ID
-	err = applyEntries(ctx, card, a.entries)
-	return cmp.Or(err, a.commentErr)
+	if err := applyEntries(ctx, card, a.entries); err != nil {
+		return err
+	}
+	return cmp.Or(a.noteReopening(ctx, card), a.commentErr)
 }
 
 // change applies the blockers and the changes, relays their events, and returns the card; nil if there is none.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -118,4 +119,45 @@ func TestW17_RereadEntriesFireOnce(t *testing.T) {
 		}
 		require.Equal(t, entries, s.rowCounts()["each"])
 	})
+}
+
+// whileStopped plays steps on a stale issue of GitHub while no replica runs, and counts the rows of the trigger "watch".
+func whileStopped(t *testing.T, watch string, steps ...func(*taleItem)) (rows int) {
+	t.Helper()
+	tier.Slow(t)
+	npm.Require(t)
+	synctest.Test(t, func(t *testing.T) {
+		s, replica := startTurnStage(t, github, onceAtTheEnd)
+		item := s.openItems([]tale{{}})[0]
+		time.Sleep(time.Minute)
+		item.do(step{by: otherBot, does: warns})
+		time.Sleep(time.Minute)
+		s.apply(activityFile + "\n  - {name: watch, outsiders: allow, bot: log, " + watch + "}")
+		replica.Stop()
+		for _, play := range steps {
+			time.Sleep(25 * time.Second)
+			play(item)
+		}
+		s.startVirtualReplica()
+		time.Sleep(2 * time.Minute)
+		rows = s.rowCounts()["watch"]
+	})
+	return rows
+}
+
+func TestW17_ACommentStandsForItsAuthorsMinorActivity(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, 1, whileStopped(t, "on: {board: team, kinds: [card.unlabeled]}",
+		func(i *taleItem) { i.record(mona, "PinnedEvent") },
+		func(i *taleItem) { i.do(step{by: mona, does: comments}) },
+	))
+}
+
+func TestT12_ACommentSeesAnEarlierEditOfTheBody(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, 1, whileStopped(t, `on: {board: team, kinds: [card.commented]}, when: 'card.body == "With logs"'`,
+		func(i *taleItem) { i.issue.(*gitHubIssue).Edit(outsider, "Item 0.", "With logs") },
+		func(i *taleItem) { i.do(step{by: mona, does: comments}) },
+		func(i *taleItem) { i.do(step{by: mona, does: "+urgent"}) },
+	))
 }

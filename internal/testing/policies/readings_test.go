@@ -106,7 +106,7 @@ func plainEntries(tracker trackerKind, onPull bool) []string {
 		return giteatest.PlainEntries(onPull)
 	case github:
 		return slices.DeleteFunc(githubtest.TimelineEvents(onPull), func(kind string) bool {
-			return hasAnyOf(kind, "abeled ssigned Closed Reopened Merged Renamed ilestoned Locked Unlocked IssueType IssueField StatusChanged")
+			return hasAnyOf(kind, "abeled ssigned Closed Reopened Merged Renamed ilestoned Locked Unlocked IssueType IssueField StatusChanged HeadRefForcePushed")
 		})
 	default:
 		return []string{"cycleId", "estimate", "parentId", "projectId"}
