@@ -37,8 +37,9 @@ type fleetCase struct {
 	roundTrip          time.Duration
 }
 
-// warmUp precedes the cases, and takes all cards out of their columns.
-var warmUp = fleetCase{id: "warm", workload: "plain"}
+// A warm-up precedes the cases, and takes all cards out of their columns. Runs alternate between two, because a card
+// that no case has moved is still in the column of the last warm-up.
+var warmUps = []fleetCase{{id: "warm0", workload: "plain"}, {id: "warm1", workload: "plain"}}
 
 func parseFleet(text string) (cases []fleetCase, err error) {
 	for i, name := range strings.Split(text, ",") {
@@ -61,7 +62,7 @@ func parseFleet(text string) (cases []fleetCase, err error) {
 
 func fleetTriggers(cases []fleetCase) []byte {
 	var columns, bots, triggers strings.Builder
-	for _, c := range append([]fleetCase{warmUp}, cases...) {
+	for _, c := range slices.Concat(warmUps, cases) {
 		w := workloads[c.workload]
 		fmt.Fprintf(&columns, ", {id: %s}", c.id)
 		fmt.Fprintf(&bots, "\n      - {name: %s, url: \"http://%s%s\", secret: {env: SECRET}, %s}", c.id, address(0), w.path, w.bot)
@@ -80,12 +81,12 @@ func (c *comparison) compareFleet(ctx context.Context, cases []fleetCase) error 
 		return errors.New("-fleet needs -moves, and measures only triggerd on MongoDB")
 	}
 	trials := make([][][]result, len(c.systems)) // by system, run and case
-	for range max(1, *runs) {
+	for run := range max(1, *runs) {
 		for i, s := range c.systems {
 			if time.Now().After(c.end) {
 				return errBudget
 			}
-			results, err := s.fleetTurn(ctx, c.bot, cases)
+			results, err := s.fleetTurn(ctx, c.bot, warmUps[run%len(warmUps)], cases)
 			if err != nil {
 				return fmt.Errorf("%s: %w\n%s", s.name, err, s.logTail())
 			}
@@ -111,7 +112,7 @@ func (c *comparison) compareFleet(ctx context.Context, cases []fleetCase) error 
 }
 
 // fleetTurn starts the servers, makes a trial of each case, and stops them.
-func (s *system) fleetTurn(ctx context.Context, b *bot, cases []fleetCase) (results []result, err error) {
+func (s *system) fleetTurn(ctx context.Context, b *bot, warmUp fleetCase, cases []fleetCase) (results []result, err error) {
 	defer s.stop()
 	if err := s.start(ctx, max(*moves, lineLength**tenants)); err != nil {
 		return nil, err
