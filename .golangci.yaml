@@ -256,6 +256,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/service/chain
+            - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/service/bsondoc
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/service/storeformat

@@ -122,7 +122,7 @@ func (a *applier) activeAccount(ctx context.Context, card *tracker.Card, by prov
 	if !unknown && !outsider {
 		account.Presumed = tracker.Trusted
 	}
-	return account, unknown || !outsider, nil
+	return account, unknown || !outsider, nil //nolint:nilerr // see unknown
 }
 
 // isReopenedByBot reports whether a webhook with one change is also minor activity.

@@ -23,16 +23,18 @@ func TestSoakFailoverWithoutAMajority(t *testing.T) {
 	server := "http://" + w.serve(chaos.Binary, "one").Addr
 	expect := func(status int, text, method, path, body string) {
 		req, err := http.NewRequestWithContext(t.Context(), method, server+"/v1/tenants/acme/"+path, strings.NewReader(body))
-		if !assert.NoError(t, err) {
+		if err != nil {
+			t.Error(err)
 			return
 		}
 		req.Header.Set("Authorization", "Bearer "+w.token)
 		req.Header.Set("Content-Type", "application/json")
 		resp, err := client.Do(req)
-		if !assert.NoError(t, err) {
+		if err != nil {
+			t.Error(err)
 			return
 		}
-		defer resp.Body.Close()
+		defer func() { _ = resp.Body.Close() }()
 		got, _ := io.ReadAll(resp.Body)
 		assert.Equal(t, status, resp.StatusCode, "%s %s", path, body)
 		assert.Contains(t, string(got), text, "%s %s", path, body)

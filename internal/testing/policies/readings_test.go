@@ -73,11 +73,11 @@ type tale struct {
 }
 
 func (t tale) String() string {
-	text := fmt.Sprintf("pull request: %t", t.onPull)
+	parts := []string{fmt.Sprintf("pull request: %t", t.onPull)}
 	for _, s := range t.steps {
-		text += fmt.Sprintf("; %s: %s", s.by, s.does)
+		parts = append(parts, s.by+": "+s.does)
 	}
-	return text
+	return strings.Join(parts, "; ")
 }
 
 // isAbandoned reports whether nobody has answered a warning.
@@ -118,8 +118,12 @@ func tales(tracker trackerKind) *rapid.Generator[tale] {
 	return rapid.Custom(func(t *rapid.T) tale {
 		onPull := tracker != linear && rapid.Bool().Draw(t, "pull request")
 		turns := story{
-			{by: mona, does: "/author"}, {by: mona, does: "+urgent"}, {by: outsider, does: "/ready"}, {by: mona, does: "/lgtm"},
-			{by: mona, does: "+approved"}, {by: otherBot, does: "+feature"},
+			{by: mona, does: "/author"},
+			{by: mona, does: "+urgent"},
+			{by: outsider, does: "/ready"},
+			{by: mona, does: "/lgtm"},
+			{by: mona, does: "+approved"},
+			{by: otherBot, does: "+feature"},
 		}
 		entry := records + oneOf(t, plainEntries(tracker, onPull)...)
 		endings := []story{

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -68,8 +67,9 @@ func TestADelayedResumeEndsNoAdminOnlyPause(t *testing.T) {
 		b.Store.On("PauseDelete", func(ctx context.Context) error {
 			b.Store.Heal()
 			if resumesFirst {
-				_, err := b.api.Dead.Resume(ctx, "acme", "")
-				assert.NoError(t, err)
+				if _, err := b.api.Dead.Resume(ctx, "acme", ""); err != nil {
+					return err
+				}
 			}
 			_, err := b.api.Dead.Pause(ctx, trigger.Pause{TenantID: "acme", By: "root", AdminOnly: true})
 			return err

@@ -104,8 +104,8 @@ func (x *Executor) AppliedBeforeDeletion(ctx context.Context, row *trigger.Effec
 		rerunSince := slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionRerun && h.At.After(e.At) })
 		return e.Action != nil && e.Action.Effect == row.ID && !consumption && !rerunSince
 	}
-	applied := len(cards) > 0 && slices.ContainsFunc(cards[0].Pending, byAction) ||
-		slices.ContainsFunc(logged, func(e trigger.Event) bool { return byAction(e.BoardEvent) })
+	unrelayed := len(cards) > 0 && slices.ContainsFunc(cards[0].Pending, byAction)
+	applied := unrelayed || slices.ContainsFunc(logged, func(e trigger.Event) bool { return byAction(e.BoardEvent) })
 	switch {
 	case !applied:
 		return "", err

@@ -34,11 +34,11 @@ func ScreenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matche
 	_, approves := row.TextApproval()
 	textMayHold := !approves && rows.ComesFromOutside(row.Event) && sub.Outsiders != trigger.OutsidersAllow
 	botID, inBotLane := trigger.BotOf(row.Lane)
-	if account.IsZero() && !textMayHold || row.State.Over() || !inBotLane {
+	if (account.IsZero() && !textMayHold) || row.State.Over() || !inBotLane {
 		return
 	}
 	bot := readBot(botID)
-	if bot == nil || !textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow {
+	if bot == nil || (!textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow) {
 		return
 	}
 	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
@@ -57,7 +57,7 @@ func (s Screen) ReplacedWhileHeld(ctx context.Context, row *trigger.Effect) (boo
 		return false, nil
 	}
 	release := row.History[n-1]
-	if release.Action != trigger.ActionRelease || release.Reason != trigger.ReasonOutsider && release.Reason != trigger.ReasonOutsiderEdit {
+	if release.Action != trigger.ActionRelease || (release.Reason != trigger.ReasonOutsider && release.Reason != trigger.ReasonOutsiderEdit) {
 		return false, nil
 	}
 	found, err := s.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: rows.RecentMax}.Select(trigger.ViewStatus))
@@ -125,7 +125,7 @@ func (s Screen) Fate(ctx context.Context, c Candidate, text *TextCheck) (trigger
 // authorChoosesColumn reports whether the card's tracker lets outsiders choose the column. Cards and events of
 // 0.3.0 don't record that, and of its trackers only GitHub does not.
 func authorChoosesColumn(card *tracker.Card) bool {
-	return card.Author.ChoosesColumn || card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider)
+	return card.Author.ChoosesColumn || (card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider))
 }
 
 // IsOutsider reports whether an account is an outsider's. It asks the tracker if it can.
@@ -188,7 +188,7 @@ func (s Screen) VerifyAuthors(ctx context.Context, tenantID string, comments []t
 // written on the board. If the tracker can't be asked, the trust that it has reported applies.
 func (s Screen) AuthorOf(ctx context.Context, card *tracker.Card) *trigger.Author {
 	for _, account := range []tracker.Account{card.Author, card.AuthorEdit.By} {
-		if outsider, err := s.IsOutsider(ctx, card.TenantID, account); outsider || err != nil && account.Presumed == tracker.Outsider {
+		if outsider, err := s.IsOutsider(ctx, card.TenantID, account); outsider || (err != nil && account.Presumed == tracker.Outsider) {
 			return &trigger.Author{Name: account.Login, Outsider: true}
 		}
 	}

@@ -37,7 +37,9 @@ func WritesChange(hook *trigger.Hook, e *trigger.Event) bool {
 	if e.Source != trigger.SourceBoard || e.Actor.Via != "" || b == nil || e.Kind == tracker.KindDeleted {
 		return e.Kind == tracker.KindCommand || leavesStatusLabel(hook, e)
 	}
-	return e.Moved() && hook.Writes.Moves != trigger.Off || !sameLabels(b, a) && hook.Writes.Labels != trigger.Off ||
+	moves := e.Moved() && hook.Writes.Moves != trigger.Off
+	labels := !sameLabels(b, a) && hook.Writes.Labels != trigger.Off
+	return moves || labels ||
 		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e) || (e.ChangesLock() && trackercap.Of(hook.Provider).Locks)
 }
 

@@ -40,7 +40,7 @@ func (w *policyWorld) connectUnreadable() {
 		Columns: trigger.HookColumns{Open: "todo", Closed: "done", NotPlanned: "dropped"},
 	}}
 	*hook.TokenField() = "token"
-	w.issue.External.URL = hook.Server + "/octo/hello/issues/1"
+	w.issue.URL = hook.Server + "/octo/hello/issues/1"
 	w.change(maintainer, provider.Labeled, "connected")()
 	require.True(w.t, hook.Hosts(w.card().External))
 	require.NoError(w.t, w.Store.Hooks().Save(w.t.Context(), hook))
