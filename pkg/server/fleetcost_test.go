@@ -59,7 +59,7 @@ func BenchmarkFleet(b *testing.B) {
 				tenantWithRow(b, store, fmt.Sprint("held-", i), trigger.StateHeld, trigger.ReasonApproval)
 			}
 			tenantWithRow(b, store, "zoo", trigger.StateFailed, trigger.ReasonPermanent)
-			s, err := New(Params{Store: store, Sealer: seal.Missing{}, Launcher: servertest.LaunchFunc(nil), Logger: zerolog.Nop(), Listen: "127.0.0.1:0", Name: "one"})
+			s, err := New(Params{Store: store, Sealer: seal.Missing{}, Launcher: servertest.LaunchFunc(nil), Logger: zerolog.Nop(), Listen: "127.0.0.1:0", Name: "one", Timing: TimingDefault()})
 			require.NoError(b, err)
 			fleet := s.engine.Fleet
 			fleet.Every = time.Nanosecond

@@ -128,7 +128,7 @@ func situations() []situation {
 			arrange: func(s *scene) { s.editBot(trigger.BotSpec{Kind: trigger.BotPull}); s.launch(pending) },
 		},
 		{
-			name: "a limit does not hide a stalled bot", problems: []string{"waiting info", "waiting critical"}, alerts: []string{"TriggerdReadyRowsWait page"},
+			name: "a limit does not hide a stalled bot", problems: []string{"waiting critical", "waiting info"}, alerts: []string{"TriggerdReadyRowsWait page"},
 			metrics: map[string]float64{ready: 1, limited: 1},
 			arrange: func(s *scene) {
 				s.runsWithLimit(2)

@@ -2,6 +2,7 @@ package policies
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -121,8 +122,8 @@ func TestW17_RereadEntriesFireOnce(t *testing.T) {
 	})
 }
 
-// whileStopped plays steps on a stale issue of GitHub while no replica runs, and counts the rows of the trigger "watch".
-func whileStopped(t *testing.T, watch string, steps ...func(*taleItem)) (rows int) {
+// whileStopped plays steps on a stale issue of GitHub while no replica runs, and returns the kinds of the resulting events.
+func whileStopped(t *testing.T, steps ...func(*taleItem)) (kinds []tracker.Kind) {
 	t.Helper()
 	tier.Slow(t)
 	npm.Require(t)
@@ -132,22 +133,25 @@ func whileStopped(t *testing.T, watch string, steps ...func(*taleItem)) (rows in
 		time.Sleep(time.Minute)
 		item.do(step{by: otherBot, does: warns})
 		time.Sleep(time.Minute)
-		s.apply(activityFile + "\n  - {name: watch, outsiders: allow, bot: log, " + watch + "}")
 		replica.Stop()
+		earlier := len(s.Events(t))
 		for _, play := range steps {
 			time.Sleep(25 * time.Second)
 			play(item)
 		}
+		time.Sleep(time.Minute) // a poll leaves very recent entries to the next one
 		s.startVirtualReplica()
 		time.Sleep(2 * time.Minute)
-		rows = s.rowCounts()["watch"]
+		for _, e := range s.Events(t)[earlier:] {
+			kinds = append(kinds, e.Kind)
+		}
 	})
-	return rows
+	return kinds
 }
 
 func TestW17_ACommentStandsForItsAuthorsMinorActivity(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, 1, whileStopped(t, "on: {board: team, kinds: [card.unlabeled]}",
+	require.Equal(t, []tracker.Kind{tracker.KindCommented, tracker.KindUnlabeled}, whileStopped(t,
 		func(i *taleItem) { i.record(mona, "PinnedEvent") },
 		func(i *taleItem) { i.do(step{by: mona, does: comments}) },
 	))
@@ -155,9 +159,11 @@ func TestW17_ACommentStandsForItsAuthorsMinorActivity(t *testing.T) {
 
 func TestT12_ACommentSeesAnEarlierEditOfTheBody(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, 1, whileStopped(t, `on: {board: team, kinds: [card.commented]}, when: 'card.body == "With logs"'`,
+	kinds := whileStopped(t,
 		func(i *taleItem) { i.issue.(*gitHubIssue).Edit(outsider, "Item 0.", "With logs") },
 		func(i *taleItem) { i.do(step{by: mona, does: comments}) },
 		func(i *taleItem) { i.do(step{by: mona, does: "+urgent"}) },
-	))
+	)
+	kinds = slices.DeleteFunc(kinds, func(kind tracker.Kind) bool { return kind != tracker.KindEdited && kind != tracker.KindCommented })
+	require.Equal(t, []tracker.Kind{tracker.KindEdited, tracker.KindCommented}, kinds)
 }
