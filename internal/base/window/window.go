@@ -11,6 +11,8 @@ const (
 	Skew = 2 * time.Second
 	// Late is how much later than its change a report can be dated. Half a minute has been observed on GitHub.
 	Late = time.Minute
+	// ByHand is how long a person may take to set several labels or assignees, which are then one edit for card.activity.
+	ByHand = 15 * time.Second
 )
 
 // An issue may be new.
