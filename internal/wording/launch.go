@@ -38,6 +38,9 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 	return e
 }
 
+// disabledUnsent is a launch whose trigger a policy's file has dropped.
+var disabledUnsent = Entry{Held, "held_by_pause", "the trigger was disabled while the launch was queued", decide, ""}
+
 // ignoredBlockers returns the end of the text of a row that has ignored blockers, or "".
 func ignoredBlockers(row *trigger.Effect) string {
 	if len(row.IgnoredBlockers) == 0 {
@@ -131,6 +134,8 @@ func lookUp(row *trigger.Effect) Entry {
 		return awaitsCard
 	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason == trigger.ReasonNotDue:
 		return idleTimer
+	case row.State == trigger.StateHeld && row.Reason == trigger.ReasonDisabled && !row.ConsumeMarked:
+		return disabledUnsent
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
 		return takenBack

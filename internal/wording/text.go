@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -72,7 +73,10 @@ func Who(by string) string {
 	if by == trigger.StormGuard {
 		return "the storm guard"
 	}
-	return cmp.Or(strings.TrimPrefix(by, "token:"), "an operator")
+	if by == pausedby.Apply {
+		return "apply"
+	}
+	return cmp.Or(strings.TrimPrefix(pausedby.Person(by), "token:"), "an operator")
 }
 
 // Colon returns ": text", or nothing if the text is empty.

@@ -40,6 +40,12 @@ type Subscription struct {
 	// ManagedByFile is set once an applied triggers.yaml has listed the subscription. Other edits keep it, because
 	// that file reverts them.
 	ManagedByFile bool `json:"managed_by_file,omitempty"`
+	// EditedAt is the ChangedAt of such an edit. The next apply clears it.
+	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
+	// Policy names the policy whose file owns the subscription. Other edits keep it.
+	Policy string `json:"policy,omitempty"`
+	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.
+	DroppingSince time.Time `json:"dropping_since,omitempty,omitzero"`
 
 	// Requires names features that a replica must know to serve the subscription.
 	Requires  []string  `json:"requires,omitempty"`

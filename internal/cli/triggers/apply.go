@@ -28,6 +28,7 @@ type ApplyCmd struct {
 	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
 	DryRun   bool   `help:"Show what would change, without changing anything."`
 	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
+	Prune    bool   `env:"-" help:"Delete the triggers that the file has dropped, instead of disabling them. The file must have a policy."`
 	Tenant   string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one. If there is no tenant yet, it is created." placeholder:"ID"`
 	call.OutputFlag
 	call.APIFlags
@@ -47,7 +48,7 @@ func (c *ApplyCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := c.resolveTenant(ctx, file.Parsed); err != nil {
 		return err
 	}
-	body := api.ApplyBody{File: file.Text, DryRun: c.DryRun || c.Check}
+	body := api.ApplyBody{File: file.Text, DryRun: c.DryRun || c.Check, Prune: c.Prune}
 	for ref, text := range secrets {
 		body.Secrets = append(body.Secrets, api.ApplySecret{Env: ref.Env, File: ref.File, Text: text})
 	}
@@ -65,10 +66,26 @@ func (c *ApplyCmd) Run(ctx context.Context, std output.Streams) error {
 	} else {
 		_, err = io.WriteString(a.Out, result.String())
 	}
+	c.printNotices(a, result)
 	if err == nil && c.Check && result.Changed() {
 		return exit.ErrDiffers
 	}
 	return err
+}
+
+// printNotices prints the result's notes to standard error, and points to the plan.
+func (c *ApplyCmd) printNotices(a *call.APIClient, result apply.Result) {
+	for _, line := range result.Notices() {
+		a.Note("%s", line)
+	}
+	if !c.ForPeople() || !slices.ContainsFunc(result.Changes, func(c apply.Change) bool { return c.Upcoming }) {
+		return
+	}
+	command := "triggerd plan"
+	if result.DryRun {
+		command += " " + c.File
+	}
+	a.Note("To see what the timers and sweeps will do to each card, run `%s`.", command)
 }
 
 // resolveTenant finds the tenant for top-level lists. A file that names its tenants takes precedence

@@ -26,8 +26,8 @@ type TriggersCmd struct {
 	Delete  resource.DeleteCmd[resource.SubscriptionKind]                                              `cmd:"" help:"Delete a trigger."`
 	Enable  resource.EnableCmd[resource.SubscriptionKind]                                              `cmd:"" help:"Enable a trigger: it fires for events from now on."`
 	Disable resource.DisableCmd[resource.SubscriptionKind]                                             `cmd:"" help:"Disable a trigger."`
-	Pause   subsPauseCmd                                                                               `cmd:"" help:"Hold the launches of a trigger."`
-	Resume  subsResumeCmd                                                                              `cmd:"" help:"Resume a trigger, and release or discard its held launches."`
+	Pause   subsPauseCmd                                                                               `cmd:"" help:"Hold the launches of a trigger, or of a whole policy."`
+	Resume  subsResumeCmd                                                                              `cmd:"" help:"Resume a trigger or a policy, and release or discard its held launches."`
 	Run     subsRunCmd                                                                                 `cmd:"" help:"Launch the bot of a trigger now, regardless of its conditions. Or apply it to all matching cards."`
 	Undo    subsUndoCmd                                                                                `cmd:"" help:"Pause a trigger, and revert what its actions have changed on cards."`
 
@@ -53,6 +53,7 @@ func (c *subsLsCmd) Run(ctx context.Context, std output.Streams) error {
 			stats = readStats(ctx, a, c.Tenant, url.Values{"after": {c.After}}, c.Limit)
 		}
 		cols := slices.Insert(slices.Clone(view.SubColumns), 4, output.Column{Head: "FIRED", Show: stats.fired})
+		cols = slices.Insert(cols, 2, output.Column{Head: "POLICY", Path: "status.policy"})
 		if err := c.List(ctx, a, c.Path("subscriptions"), nil, cols); err != nil {
 			return call.NoTenant(c.Tenant, err)
 		}
@@ -79,13 +80,16 @@ func (c *subsShowCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 type subsPauseCmd struct {
-	resource.NamedFlags
+	PauseTarget
 	call.NoteFlag
 	call.APIFlags
 }
 
 // Run pauses a subscription.
 func (c *subsPauseCmd) Run(ctx context.Context, std output.Streams) error {
+	if c.Policy != "" {
+		return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error { return c.pausePolicy(ctx, a) })
+	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var p api.SubscriptionPause
 		if err := a.Post(ctx, path+"/pause", api.NoteBody{Note: c.Note}, &p); err != nil {
@@ -130,7 +134,7 @@ func (c *subsRunCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 type subsResumeCmd struct {
-	resource.NamedFlags
+	PauseTarget
 	Discard bool `env:"-" help:"Discard its unsent launches instead of releasing them."`
 	call.APIFlags
 }
@@ -140,6 +144,9 @@ func (c *subsResumeCmd) Run(ctx context.Context, std output.Streams) error {
 	body, became := api.ResumeBody{Held: "release"}, "released"
 	if c.Discard {
 		body.Held, became = "discard", "discarded"
+	}
+	if c.Policy != "" {
+		return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error { return c.resumePolicy(ctx, a, body, became) })
 	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var p api.SubscriptionPause

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -45,10 +46,10 @@ func (deferredLabels) RepositoryLabels(context.Context, *trigger.Hook, string) (
 // lostLabel is a label that cards of a board lose. newName is empty unless it was renamed.
 type lostLabel struct{ boardID, name, newName string }
 
-// protects reports whether the loss exposes cards to a trigger that is running.
+// protects reports whether the loss exposes cards to a trigger that is running, or that resumes with its policy.
 func (l lostLabel) protects(s *trigger.Subscription) bool {
 	switch {
-	case s.Paused, s.Disabled, s.Type() == ruletype.Digest:
+	case s.Paused && !pausedby.Yields(s.PausedBy), s.Disabled, s.Type() == ruletype.Digest:
 		return false
 	case !s.Timed() && !s.Sweeps(), s.On.BoardID != "" && s.On.BoardID != l.boardID:
 		return false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -62,10 +63,11 @@ type SubscriptionPause struct {
 }
 
 func newSubscriptionPause(s *trigger.Subscription) SubscriptionPause {
-	return SubscriptionPause{Name: s.Name(), Paused: s.Paused, By: s.PausedBy, Note: s.PausedWhy}
+	return SubscriptionPause{Name: s.Name(), Paused: s.Paused, By: pausedby.Person(s.PausedBy), Note: s.PausedWhy}
 }
 
 func (a *API) registerPauses(api *routeTable) {
+	a.registerPolicies(api)
 	onPut(api, "/v1/pause", func(ctx context.Context, in *struct{ Body *NoteBody }) (*one[Pause], error) {
 		return a.pause(ctx, trigger.Pause{Note: in.Body.note()})
 	}, named("pause-fleet", "Pause the launches of all tenants. For admins."), smallBody, forAdmins)

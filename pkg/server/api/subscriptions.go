@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,7 +30,9 @@ type SubscriptionStatus struct {
 	ChangedBy string    `json:"changed_by,omitempty" doc:"who last created, edited, enabled or disabled it"`
 	ChangedAt time.Time `json:"changed_at,omitempty,omitzero"`
 	// ManagedByFile stays set if the file no longer lists the trigger: a tenant can have several files.
-	ManagedByFile bool `json:"managed_by_file,omitempty" doc:"an applied triggers.yaml has listed it, so applying that file again reverts other edits"`
+	ManagedByFile    bool   `json:"managed_by_file,omitempty" doc:"an applied triggers.yaml has listed it, so applying that file again reverts other edits"`
+	Policy           string `json:"policy,omitempty" doc:"the policy whose file owns it"`
+	PausedWithPolicy bool   `json:"paused_with_policy,omitempty" doc:"resuming its policy ends its pause"`
 	// Guard has data about the last resume.
 	Guard         trigger.Guard `json:"guard,omitempty,omitzero"`
 	Failing       string        `json:"failing,omitempty" doc:"the error, if evaluations of the trigger keep failing"`
@@ -56,8 +59,9 @@ func (a *API) showSubscription(refs *config.References, s *trigger.Subscription)
 func newSubscription(refs *config.References, s *trigger.Subscription) Subscription {
 	return Subscription{Named: config.Named{Name: s.Name()}, SubscriptionSpec: config.Shown(s.SubscriptionSpec), SubscriptionStatus: SubscriptionStatus{
 		Status: Status{s.Revision, s.UpdatedAt, config.Dangling(refs, &config.Subscriptions, s)},
-		Paused: s.Paused, PausedBy: s.PausedBy, PausedWhy: s.PausedWhy, Guard: s.Guard, ChangedBy: s.ChangedBy, ChangedAt: s.ChangedAt,
+		Paused: s.Paused, PausedBy: pausedby.Person(s.PausedBy), PausedWhy: s.PausedWhy, Guard: s.Guard, ChangedBy: s.ChangedBy, ChangedAt: s.ChangedAt,
 		Failing: s.Failing, FailingSince: s.FailingSince, ActiveFromSeq: s.ActiveFromSeq, Requires: s.Requires, ManagedByFile: s.ManagedByFile,
+		Policy: s.Policy, PausedWithPolicy: pausedby.IsPolicy(s.PausedBy),
 	}}
 }
 
@@ -114,6 +118,9 @@ func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] 
 func (a *API) subscriptionSave(ctx context.Context, _, s *trigger.Subscription) ([]Dangling, error) {
 	s.ChangedBy = caller(ctx).Name
 	s.ChangedAt = s.UpdatedAt
+	if s.ManagedByFile {
+		s.EditedAt = s.ChangedAt
+	}
 	return nil, a.Store.Subscriptions().Save(ctx, s)
 }
 

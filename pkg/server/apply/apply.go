@@ -2,8 +2,8 @@
 // bots, hooks, subscriptions and projections that the file describes.
 //
 // Things are known by their names, so a file applied again changes nothing. A
-// new name is a new thing: a rename is not detected. What the file does not
-// mention is left alone; a field that is left out has its default. No secret
+// new name is a new thing: what the file does not mention is left alone, except
+// the triggers of its policy. A field that is left out has its default. No secret
 // stands in the file, in the result or in an error.
 //
 // This package is meant for import; see docs/embedding.md.
@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -50,6 +51,8 @@ type Params struct {
 	By string
 	// Unmanaged is for a text that nobody keeps as a file. Its triggers are not recorded as managed by a file.
 	Unmanaged bool
+	// Prune deletes the triggers that a policy's file has dropped, instead of disabling them.
+	Prune bool
 }
 
 // Tries limits how often one Apply starts again after concurrent writes.
@@ -107,12 +110,18 @@ func (pl *plan) run(ctx context.Context, done map[changeKey]Change) (conflict, e
 // result is what the plan says, and where an earlier try wrote, what that did:
 // the last plan saw its own earlier writes as unchanged.
 func (pl *plan) result(done map[changeKey]Change) Result {
-	r := Result{DryRun: pl.DryRun}
+	r := Result{DryRun: pl.DryRun, Leftovers: pl.leftovers}
 	for _, c := range pl.changes {
 		if d, ok := done[c.key()]; ok {
 			r.Changes = append(r.Changes, d)
 		} else {
 			r.Changes = append(r.Changes, *c)
+		}
+	}
+	// The last plan omits the dropped triggers that an earlier try has finished.
+	for _, d := range written(done).Changes {
+		if d.Dropped && !slices.ContainsFunc(pl.changes, func(c *Change) bool { return c.key() == d.key() }) {
+			r.Changes = append(r.Changes, d)
 		}
 	}
 	return r

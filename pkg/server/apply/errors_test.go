@@ -51,7 +51,7 @@ func TestParseErrors(t *testing.T) {
 		want           []fault
 	}{
 		{"unknown field", "kinds:", "kindz:", []fault{{23, sub + ".on.kindz", "unknown field (allowed: actors, board, cards, command, from, kinds, schedule, sources, to, zone)"}}},
-		{"unknown at the top", "tenants:", "version: 1\ntenants:", []fault{{1, "version", "unknown field (allowed: boards, bots, connections, hooks, projections, tenants, triggers)"}}},
+		{"unknown at the top", "tenants:", "version: 1\ntenants:", []fault{{1, "version", "unknown field (allowed: boards, bots, connections, hooks, policy, projections, tenants, triggers)"}}},
 		{"unknown with an odd name", "rank:", `"ra\nnk":`, []fault{{27, sub + `["ra\nnk"]`, "unknown field"}}},
 		{"merge key", "rank: 10", "<<: {rank: 10}", []fault{{27, sub + `["<<"]`, "unknown field"}}},
 		{"when in the wrong place", "if: {", "if: {when: 'true', ", []fault{{24, sub + ".if.when", "unknown field (allowed: assignees, columns,"}}},

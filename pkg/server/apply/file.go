@@ -29,6 +29,8 @@ const TenantsMax = 100
 // that any number of goroutines may use it.
 type File struct {
 	name string
+	// policy is empty if the file owns no triggers.
+	policy string
 	// tenants has the entries of the list tenants.
 	tenants []Tenant
 	// topLevel has the lists of a file without tenants, and is otherwise nil.
@@ -37,12 +39,15 @@ type File struct {
 	lines map[string]int
 	// hasGoBots is set by ParseWithGoBots.
 	hasGoBots bool
+	// skipsSecrets is set by Preview.
+	skipsSecrets bool
 }
 
 // These are the format of a file: what people set of each resource, and where the texts of
 // secrets are. The schema of these types checks a file, and helps editors (JSONSchema).
 type (
 	content struct {
+		Policy  string   `json:"policy,omitempty" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"a name for the file's triggers together. With it, apply disables the triggers that the file no longer lists"`
 		Tenants []Tenant `json:"tenants,omitempty" maxItems:"100" doc:"tenants with their settings and resources; without it, the other lists apply to the current tenant"`
 
 		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`

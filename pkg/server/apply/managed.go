@@ -1,38 +1,115 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// recordFile records that a file manages the trigger. An unchanged trigger is not saved otherwise, so it gets
-// a write of its own, once.
-func (t *tenantPlan) recordFile(s *trigger.Subscription, unchanged bool) {
-	if t.Unmanaged || s.ManagedByFile {
-		return
+// planStatus sets the status of a listed trigger, and notes what the person who applies the file may not expect. was
+// is nil for a new trigger.
+func (t *tenantPlan) planStatus(path string, c *Change, was, next *trigger.Subscription) {
+	next.ChangedBy = t.editor()
+	next.ChangedAt = t.now
+	if was != nil {
+		t.planAdoption(path, c, was)
 	}
-	s.ManagedByFile = true
-	if unchanged {
-		t.steps = append(t.steps, step{write: func(ctx context.Context) error { return t.markManaged(ctx, s.ID) }})
+	// An unchanged trigger is not saved otherwise, so it gets a write of its own, once.
+	if t.recordFile(next) && c.Action == Unchanged {
+		t.steps = append(t.steps, step{write: func(ctx context.Context) error { return t.saveRecord(ctx, was) }})
+	}
+	if c.Action == Updated && !was.EditedAt.IsZero() && was.EditedAt.Equal(was.ChangedAt) {
+		c.notef("the file reverts the edit by %s at %s", was.ChangedBy, was.ChangedAt.UTC().Format("2006-01-02 15:04 MST"))
+	}
+	pause := t.policy.pause
+	starts := was == nil || was.Disabled
+	switch {
+	case next.Disabled:
+	case isPaused(next):
+		c.notef("paused %s", showPause(next))
+	case starts && pause.by != "":
+		next.Paused = true
+		next.PausedBy = pause.by
+		next.PausedWhy = pause.why
+		c.notef("starts paused, because %s", pause.cause)
 	}
 }
 
-// markManaged sets only ManagedByFile, and keeps the trigger's last editor, timers and schedule. After a concurrent
-// edit or deletion, it leaves that to the next Apply: replicas that start together must not exhaust their tries.
-func (t *tenantPlan) markManaged(ctx context.Context, id string) error {
-	table := t.Store.Subscriptions()
-	s, err := table.Get(ctx, t.spec.ID, id)
-	if err == nil && !s.ManagedByFile {
-		s.ManagedByFile = true
+// editor returns who is recorded as the last editor of the triggers that change.
+func (p *Params) editor() string { return cmp.Or(p.By, "apply") }
+
+// isPaused reports whether a trigger has another pause than that of an apply.
+func isPaused(s *trigger.Subscription) bool { return s.Paused && s.PausedBy != pausedby.Apply }
+
+func showPause(s *trigger.Subscription) string {
+	return "by " + wording.Who(s.PausedBy) + wording.Colon(s.PausedWhy)
+}
+
+// planAdoption checks that the file may own a stored trigger.
+func (t *tenantPlan) planAdoption(path string, c *Change, was *trigger.Subscription) {
+	switch policy := t.file.policy; {
+	case policy == "" || policy == was.Policy:
+	case was.Policy != "" && !was.Disabled:
+		t.errorf(path+".name", "the trigger %s belongs to the policy %s: choose another name. To move it, first remove it from that policy's file, or disable it", was.Name(), was.Policy)
+	default:
+		c.notef("joins the policy %s", policy)
+	}
+}
+
+// recordFile records that the file manages the trigger, and reports whether that changes it.
+func (t *tenantPlan) recordFile(s *trigger.Subscription) bool {
+	if t.Unmanaged && t.file.policy == "" {
+		return false
+	}
+	policy := cmp.Or(t.file.policy, s.Policy)
+	recorded := s.ManagedByFile && s.Policy == policy && s.EditedAt.IsZero()
+	s.ManagedByFile = true
+	s.Policy = policy
+	s.EditedAt = time.Time{}
+	return !recorded
+}
+
+// saveRecord saves only what recordFile sets, and keeps the trigger's last editor, timers and schedule.
+func (t *tenantPlan) saveRecord(ctx context.Context, was *trigger.Subscription) error {
+	return t.update(ctx, "record the file of", was.ID, func(s *trigger.Subscription) (bool, error) {
+		adoptedElsewhere := s.Policy != was.Policy && s.Policy != t.file.policy
+		if adoptedElsewhere || !s.ChangedAt.Equal(was.ChangedAt) {
+			return false, tracker.ErrConflict
+		}
 		s.Revision++
-		err = table.Save(ctx, s)
+		return t.recordFile(s), nil
+	})
+}
+
+// update changes a trigger as it is now, unless it is deleted. change reports whether there is anything to save. A
+// concurrent write repeats only this step: replicas that start together must not exhaust their tries.
+func (t *tenantPlan) update(ctx context.Context, op, id string, change func(*trigger.Subscription) (bool, error)) error {
+	wrap := func(err error) error {
+		if err == nil || errors.Is(err, tracker.ErrNotFound) {
+			return nil
+		}
+		return fmt.Errorf("%s the trigger %s/%s: %w", op, t.spec.ID, tracker.NameOf(id), err)
 	}
-	if err == nil || errors.Is(err, tracker.ErrConflict) || errors.Is(err, tracker.ErrNotFound) {
-		return nil
+	table := t.Store.Subscriptions()
+	for range retry.Attempts(ctx) {
+		s, err := table.Get(ctx, t.spec.ID, id)
+		if err != nil {
+			return wrap(err)
+		}
+		if changed, err := change(s); !changed {
+			return wrap(err)
+		}
+		if err := table.Save(ctx, s); !errors.Is(err, tracker.ErrConflict) {
+			return wrap(err)
+		}
 	}
-	return fmt.Errorf("record that the file manages the trigger %s/%s: %w", t.spec.ID, tracker.NameOf(id), err)
+	return wrap(tracker.ErrConflict)
 }

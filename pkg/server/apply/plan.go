@@ -30,6 +30,11 @@ type plan struct {
 	changes []*Change
 	// steps are the writes, what is referred to before what refers to it.
 	steps []step
+	// leftovers are those of a file without a policy.
+	leftovers []Leftover
+	// keepsEnabled is set if the file lists one of its policy's enabled triggers. dropsEnabled counts the others.
+	keepsEnabled bool
+	dropsEnabled int
 }
 
 type step struct {
@@ -61,6 +66,7 @@ func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) 
 			return nil, fmt.Errorf("apply %s: tenant %s: %w", f.name, t.spec.ID, err)
 		}
 	}
+	pl.checkPolicy()
 	if err := pl.errs.orNil(); err != nil {
 		return nil, err
 	}
@@ -122,6 +128,7 @@ type tenantPlan struct {
 	last []step
 	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
 	boardChanges, hookChanges map[string]*Change
+	policy                    policyPlan
 }
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
@@ -152,6 +159,9 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		planKind(ctx, t, &config.Boards, items), planKind(ctx, t, &config.Bots, items), planKind(ctx, t, &config.Hooks, items),
 		planKind(ctx, t, &config.Subscriptions, items), planKind(ctx, t, &config.Projections, items),
 	)
+	if err == nil {
+		err = t.endPolicy(ctx)
+	}
 	if err == nil {
 		err = t.warnOfHooks(ctx)
 	}
@@ -216,11 +226,18 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 	if err != nil {
 		return err
 	}
+	subs, ofTriggers := any(stored).([]trigger.Subscription)
+	if ofTriggers {
+		t.beginPolicy(subs, items)
+	}
 	old := config.ByName(stored)
 	for i := range stored {
 		v, name := &stored[i], tracker.NameOf(trigger.KeyOf(&stored[i]).ID)
 		if k.Switch != nil && *k.Switch(v).Disabled || slices.ContainsFunc(items, func(it item) bool { return it.name == name }) {
 			continue // it needs no column, or the file says which
+		}
+		if ofTriggers && t.policy.drops(trigger.KeyOf(v).ID) {
+			continue
 		}
 		for _, ref := range config.ColumnRefs(v) {
 			if i := slices.IndexFunc(t.removed, func(r config.ColumnRef) bool { return r.BoardID == ref.BoardID && r.Column == ref.Column }); i >= 0 {
@@ -267,13 +284,15 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			secret.Optional = secret.Optional || t.file.isGoBot(bot)
 			details = slices.Concat(details, t.planSecret(path, it.secret, secret, was == nil), ofToken)
 		}
-		k.Edited(next, t.now)
-		if s, ok := any(next).(*trigger.Subscription); ok {
-			s.ChangedBy = cmp.Or(t.By, "apply")
-			s.ChangedAt = t.now
-			t.recordFile(s, was != nil && len(details) == 0)
+		sub, _ := any(next).(*trigger.Subscription)
+		if ofTriggers && t.isRelisted(sub) {
+			details = append(details, "restored after an interrupted apply")
 		}
 		c := t.change(k.Name, it.name, trigger.KeyOf(next).ID, was == nil, details)
+		if ofTriggers {
+			t.planStatus(path, c, any(was).(*trigger.Subscription), sub)
+		}
+		k.Edited(next, t.now)
 		c.Warnings = warnings
 		if hook, ok := any(next).(*trigger.Hook); ok {
 			c.Socket = hook.IsSocket()

@@ -24,6 +24,8 @@ const (
 	Created   = "created"
 	Updated   = "updated"
 	Unchanged = "unchanged"
+	// Deleted needs Params.Prune.
+	Deleted = "deleted"
 )
 
 // Change is what became of one thing that the file describes.
@@ -44,6 +46,12 @@ type Change struct {
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Forecast says in a few lines what a new or changed subscription will do. The API sets it.
 	Forecast []string `json:"forecast,omitempty"`
+	// Upcoming is set for a new or changed timer or sweep, whose work `triggerd plan` lists. The API sets it.
+	Upcoming bool `json:"upcoming,omitempty"`
+	// Dropped is set for a trigger of the file's policy that the file no longer lists.
+	Dropped bool `json:"dropped,omitempty"`
+	// Notes say that a trigger is paused, joins the policy, or loses a person's edit.
+	Notes []string `json:"notes,omitempty"`
 	// Socket is set for a hook that connects to Slack, and so needs no path.
 	Socket bool `json:"socket,omitempty"`
 	// Before and After are what was and is stored, a *trigger.Bot for a bot
@@ -61,6 +69,10 @@ func (c Change) then(later Change) Change {
 	if c.Action == "" {
 		return later
 	}
+	if later.Dropped {
+		later.Before = c.Before
+		return later
+	}
 	later.Action, later.Before = c.Action, c.Before
 	details := slices.Clone(c.Details)
 	for _, d := range later.Details {
@@ -75,7 +87,7 @@ func (c Change) then(later Change) Change {
 // timesShown is how many of a schedule's next times a line has. Two show the interval.
 const timesShown = 2
 
-var signs = map[string]string{Created: "+", Updated: "~", Unchanged: "="}
+var signs = map[string]string{Created: "+", Updated: "~", Unchanged: "=", Deleted: "-"}
 
 // String is one line, without the tenant: "~ bot implementer: url: changed". A hook's ends
 // with the path that the forge delivers to.
@@ -110,6 +122,8 @@ func (c Change) hookPath() string {
 type Result struct {
 	DryRun  bool     `json:"dry_run,omitempty"`
 	Changes []Change `json:"changes"`
+	// Leftovers are listed only for a file without a policy. They are no changes.
+	Leftovers []Leftover `json:"leftovers,omitempty"`
 }
 
 // Changed reports whether anything was, or would be, written.
@@ -121,8 +135,13 @@ func (r Result) Changed() bool {
 func (r Result) String() string {
 	var b strings.Builder
 	count := make(map[string]int)
+	disabled := 0
 	for _, c := range r.Changes {
-		count[c.Action]++
+		if c.Dropped && c.Action == Updated {
+			disabled++
+		} else {
+			count[c.Action]++
+		}
 		b.WriteString(c.String() + "\n")
 		for _, line := range c.Forecast {
 			b.WriteString("    " + redact.OneLine(line) + "\n")
@@ -135,11 +154,21 @@ func (r Result) String() string {
 	case !r.Changed():
 		fmt.Fprintf(&b, "nothing to change: %d as the file says\n", count[Unchanged])
 	case r.DryRun:
-		fmt.Fprintf(&b, "dry run, nothing was written: %d to create, %d to update, %d unchanged\n", count[Created], count[Updated], count[Unchanged])
+		dropped := countIfAny(disabled, "to disable") + countIfAny(count[Deleted], "to delete")
+		fmt.Fprintf(&b, "dry run, nothing was written: %d to create, %d to update, %s%d unchanged\n", count[Created], count[Updated], dropped, count[Unchanged])
 	default:
-		fmt.Fprintf(&b, "%d created, %d updated, %d unchanged\n", count[Created], count[Updated], count[Unchanged])
+		dropped := countIfAny(disabled, "disabled") + countIfAny(count[Deleted], "deleted")
+		fmt.Fprintf(&b, "%d created, %d updated, %s%d unchanged\n", count[Created], count[Updated], dropped, count[Unchanged])
 	}
 	return b.String()
+}
+
+// countIfAny returns a part of the summary, with its comma; nothing for zero.
+func countIfAny(n int, what string) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d %s, ", n, what)
 }
 
 // WriteTo writes what String returns.
@@ -224,6 +253,7 @@ func diffValue(path string, was, is reflect.Value, tag reflect.StructTag) (out [
 	case tag.Get("private") != "":
 		return []string{path + ": changed"}
 	}
+	before, after = excerpts(before, after)
 	return []string{path + ": " + before + " → " + after}
 }
 

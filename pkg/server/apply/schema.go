@@ -23,7 +23,10 @@ func JSONSchema() []byte {
 		"title": "triggers.yaml", "description": "The tenants of triggerd and their configuration: docs/reference/triggers-yaml.md.",
 		"$defs": published.Map(),
 		// A file has either tenants or top-level lists.
-		"minProperties": 1, "dependentSchemas": map[string]any{"tenants": map[string]int{"maxProperties": 1}},
+		"minProperties": 1, "dependentSchemas": map[string]any{
+			"tenants": map[string]any{"propertyNames": map[string][]string{"enum": {"policy", "tenants"}}},
+			"policy":  map[string]int{"minProperties": 2},
+		},
 	}
 	_, format := fileSchema()
 	var fields map[string]any

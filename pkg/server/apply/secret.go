@@ -66,6 +66,8 @@ func (p *Params) read(ref SecretRef) (text, why string) {
 func (t *tenantPlan) planSecret(path string, ref *Secret, s *config.Secret, isNew bool) (details []string) {
 	path += "." + s.Field
 	switch {
+	case t.file.skipsSecrets:
+		return nil
 	case *s.Is != "" && (ref == nil || ref.Initial && !t.replacesLost(ref, s)), ref == nil && s.Optional:
 		return nil
 	case ref == nil && isNew && s.Needed == "":

@@ -64,11 +64,13 @@ func (p *parser) read(root *yaml.Node) {
 	}
 	fields, _ := value.(map[string]any)
 	_, hasTenants := fields["tenants"]
-	if len(root.Content) == 0 {
+	_, hasPolicy := fields["policy"]
+	p.file.policy, _ = fields["policy"].(string)
+	if onlyPolicy := hasPolicy && len(root.Content) == 2; onlyPolicy || len(root.Content) == 0 {
 		p.errorf(root.Line, "", emptyFile)
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if hasTenants && name != "tenants" {
+		if hasTenants && name != "tenants" && name != "policy" {
 			p.add(p.file.errorf(name, "can't be combined with tenants: move it into a tenant, or into a file of its own"))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -92,6 +93,7 @@ func result(e *api.Effect) string {
 
 // who names a person or a bot who did something, as the API says it: "token:mona".
 func who(by string) string {
+	by = pausedby.Person(by)
 	if by == trigger.StormGuard || by == trigger.PausedByTriggerd {
 		return "triggerd"
 	}

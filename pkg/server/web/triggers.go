@@ -29,6 +29,7 @@ func (p *Pages) triggerRoutes() {
 	p.form("/w/{tenant}/templates/{name}", p.template, p.templateAdd)
 	p.preview("/w/{tenant}/templates/{name}/preview", p.template)
 	p.act("/w/{tenant}/triggers/{name}/{change}", p.triggerChange)
+	p.act("/w/{tenant}/policies/{name}/{change}", p.policyChange)
 }
 
 // vocabulary reads what sentences about triggers need.
@@ -47,6 +48,9 @@ type triggerRow struct {
 	Bot         string
 	// Managed is set if a file manages it.
 	Managed bool
+	Policy  string
+	// Marks say that it can close or lock.
+	Marks []string
 	// Sentence leaves out what happens later. Whole has that too, and Steps counts its actions.
 	Sentence template.HTML
 	Whole    string
@@ -80,6 +84,7 @@ type triggerList struct {
 	Next      string
 	Templates *templateMenu
 	Offer     runOffer
+	policies  map[string]policyCounts
 }
 
 // triggers lists the triggers.
@@ -88,7 +93,10 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &triggerList{Vocabulary: words, Filter: c.filter("board", "text")}
+	if words.Hooks, err = all[api.Hook](c, "hooks"); err != nil { // a status label can close an issue
+		return nil, err
+	}
+	list := &triggerList{Vocabulary: words, policies: make(map[string]policyCounts), Filter: c.filter("board", "text")}
 	found, err := list.find(c)
 	if err != nil {
 		return nil, err
@@ -113,13 +121,14 @@ func (p *Pages) triggers(c *call) (*page, error) {
 type foundTrigger struct {
 	*api.Subscription
 	cursor string
+	marks  []string
 }
 
 func triggerPageAt(cursor string) url.Values {
 	return url.Values{"limit": {strconv.Itoa(triggersPerPage)}, "after": {cursor}}
 }
 
-// find returns the triggers that pass the filter, sorted by what the list calls them.
+// find returns the triggers that pass the filter, in the order of the list. It also counts those of each policy.
 func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
 	cursor := ""
 	for more := true; more; more = cursor != "" {
@@ -128,13 +137,15 @@ func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
 			return nil, err
 		}
 		for i := range subs.Items {
-			if s := &subs.Items[i]; len(l.Filter) == 0 || l.passes(s) {
-				found = append(found, foundTrigger{s, cursor})
+			s := &subs.Items[i]
+			l.policies[s.Policy] = l.policies[s.Policy].with(s)
+			if len(l.Filter) == 0 || l.passes(s) {
+				found = append(found, foundTrigger{s, cursor, l.Marks(&s.SubscriptionSpec)})
 			}
 		}
 		cursor = subs.Next
 	}
-	slices.SortStableFunc(found, func(a, b foundTrigger) int { return compareShown(shownName(a.Subscription), shownName(b.Subscription)) })
+	slices.SortStableFunc(found, compareListed)
 	return found, nil
 }
 
@@ -169,6 +180,8 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: styled(t.Gist()).html(), Whole: t.Sentence().String(), Steps: len(t.Then()), Stats: byName[s.Name], Change: "pause"}
 		row.Title = shownName(s)
 		row.Managed = s.ManagedByFile
+		row.Policy = s.Policy
+		row.Marks = found[i].marks
 		if s.Paused {
 			row.Change = "resume"
 		}
@@ -191,7 +204,7 @@ func (l *triggerList) passes(s *api.Subscription) bool {
 	for _, a := range s.Actions() {
 		concerns = concerns || a.Create != nil && a.Create.BoardID == board
 	}
-	text := tracker.Fold(s.Name + " " + s.Title + " " + l.Rule(&s.SubscriptionSpec).Sentence().String())
+	text := tracker.Fold(s.Name + " " + s.Title + " " + s.Policy + " " + l.Rule(&s.SubscriptionSpec).Sentence().String())
 	return concerns && !slices.ContainsFunc(strings.Fields(tracker.Fold(l.Filter["text"])), func(word string) bool { return !strings.Contains(text, word) })
 }
 
@@ -210,7 +223,7 @@ func statusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int) trigg
 		return triggerStatus{state: state{"held", "Paused: a protecting label is gone"}, Attention: true}
 	case s.Paused && stats.Held > 0:
 		return triggerStatus{state: state{"held", "Paused, " + atLeast(stats.Held, stats.AtLeast) + " held"}, Attention: true}
-	case s.Paused:
+	case s.Paused && !s.Disabled:
 		return is("held", "Paused")
 	case stats.Failed > 0:
 		return waits("failed", stats.Failed, "failed")

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -187,13 +188,13 @@ func (dl *DeadLetters) releaser() *engine.Releaser {
 }
 
 // SubscriptionPause holds the subscription's launches until it is resumed. If it is
-// paused already, nothing changes.
+// paused already, nothing changes, except that this replaces the pause of its policy.
 func (dl *DeadLetters) SubscriptionPause(ctx context.Context, tenantID, id, by, why string) (*trigger.Subscription, error) {
 	if err := checkBy(by, why); err != nil {
 		return nil, err
 	}
 	return dl.setPaused(ctx, tenantID, id, "pause", func(s *trigger.Subscription) bool {
-		if s.Paused {
+		if s.Paused && !pausedby.Yields(s.PausedBy) {
 			return false
 		}
 		s.Paused, s.PausedBy, s.PausedWhy = true, by, why

@@ -15,12 +15,16 @@ import (
 // It returns how many waiting and held rows that concerns. Of the held ones, it counts those that it discarded
 // within some seconds; the lane sweeper discards the rest.
 func (dl *DeadLetters) SubscriptionDiscard(ctx context.Context, tenantID, id, by string) (s *trigger.Subscription, discarded int, err error) {
-	waiting, err := dl.waitingRows(ctx, tenantID, id)
+	return dl.resumeDiscarding(ctx, newResumption(tenantID, by), id)
+}
+
+func (dl *DeadLetters) resumeDiscarding(ctx context.Context, r resumption, id string) (s *trigger.Subscription, discarded int, err error) {
+	waiting, err := dl.waitingRows(ctx, r.tenantID, id)
 	if err != nil {
 		return nil, 0, fmt.Errorf("resume trigger %s: %w", id, err)
 	}
 	var before trigger.Subscription
-	s, discarded, err = dl.resume(ctx, tenantID, id, by, trigger.StateDiscarded, func(s *trigger.Subscription, seq int64) bool {
+	s, discarded, err = dl.resume(ctx, r, id, trigger.StateDiscarded, func(s *trigger.Subscription, seq int64) bool {
 		before = *s
 		s.Guard.FromSeq = seq
 		s.Guard.DiscardTo = seq

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -174,7 +175,24 @@ const releaseBudget = 10 * time.Second
 // how many it released within some seconds; the lane sweeper releases the rest. It does so
 // also if the subscription is not paused. The storm guard starts counting again.
 func (dl *DeadLetters) SubscriptionResume(ctx context.Context, tenantID, id, by string) (s *trigger.Subscription, released int, err error) {
-	return dl.resume(ctx, tenantID, id, by, trigger.StatePending, func(s *trigger.Subscription, seq int64) bool {
+	return dl.resumeReleasing(ctx, newResumption(tenantID, by), id)
+}
+
+// resumption is one request to resume triggers.
+type resumption struct {
+	tenantID, by string
+	// ofPolicy leaves a trigger alone unless it was paused with its policy.
+	ofPolicy bool
+	// releaseUntil is when the releaseBudget of all the triggers ends.
+	releaseUntil time.Time
+}
+
+func newResumption(tenantID, by string) resumption {
+	return resumption{tenantID: tenantID, by: by, releaseUntil: time.Now().Add(releaseBudget)}
+}
+
+func (dl *DeadLetters) resumeReleasing(ctx context.Context, r resumption, id string) (*trigger.Subscription, int, error) {
+	return dl.resume(ctx, r, id, trigger.StatePending, func(s *trigger.Subscription, seq int64) bool {
 		if s.Paused {
 			s.Guard.FromSeq = seq
 		}
@@ -187,8 +205,9 @@ func (dl *DeadLetters) SubscriptionResume(ctx context.Context, tenantID, id, by 
 
 // resume ends a pause with one write, which also decides about the held rows
 // (Effect.Fate). Then it releases rows, and returns how many changed to the state to.
-func (dl *DeadLetters) resume(ctx context.Context, tenantID, id, by string, to trigger.State, set func(s *trigger.Subscription, seq int64) bool) (s *trigger.Subscription, n int, err error) {
-	if err := checkBy(by, ""); err != nil {
+func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, to trigger.State, set func(s *trigger.Subscription, seq int64) bool) (s *trigger.Subscription, n int, err error) {
+	tenantID := r.tenantID
+	if err := checkBy(r.by, ""); err != nil {
 		return nil, 0, err
 	}
 	wrap := func(err error) error { return fmt.Errorf("resume trigger %s: %w", id, err) }
@@ -202,14 +221,22 @@ func (dl *DeadLetters) resume(ctx context.Context, tenantID, id, by string, to t
 		return nil, 0, wrap(err)
 	}
 	s, err = dl.setPaused(ctx, tenantID, id, "resume", func(s *trigger.Subscription) bool {
+		if r.ofPolicy && !pausedby.IsPolicy(s.PausedBy) {
+			return false
+		}
 		changed := set(s, head.To)
 		s.Paused, s.PausedBy, s.PausedWhy = false, "", ""
+		if r.ofPolicy && !s.DroppingSince.IsZero() { // its successor may be running
+			s.Paused = true
+			s.PausedBy = pausedby.Apply
+			s.PausedWhy = pausedby.ApplyWhy
+		}
 		return changed
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	rctx, cancel := context.WithTimeout(ctx, releaseBudget)
+	rctx, cancel := context.WithDeadline(ctx, r.releaseUntil)
 	defer cancel()
 	released, err := dl.releaser().Release(rctx, trigger.SubscriptionKey{TenantID: tenantID, SubscriptionID: id})
 	if err != nil && rctx.Err() == nil {

@@ -51,7 +51,7 @@ var (
 	}
 	SubscriptionResource = Resource{
 		"trigger", "subscriptions", "triggers",
-		view.SubColumns, append([]output.Column{{Head: "NEXT", Show: view.NextTimes}, {Head: "SKIPPED", Show: view.SkippedTimes}, {Head: "THEN", Show: view.ThenOf}}, output.Columns("MISSED:missed", "OVERLAP:overlap", "MODE:mode", "TO COLUMN:to_column", "CONSUME:consume", "RANK:rank", "MAX PER MINUTE:max_per_minute", "ARGS:args", "CHANGED:status.updated_at", "LAST EDITOR:status.changed_by", "MANAGED BY FILE:status.managed_by_file")...),
+		view.SubColumns, append([]output.Column{{Head: "NEXT", Show: view.NextTimes}, {Head: "SKIPPED", Show: view.SkippedTimes}, {Head: "THEN", Show: view.ThenOf}}, output.Columns("MISSED:missed", "OVERLAP:overlap", "MODE:mode", "TO COLUMN:to_column", "CONSUME:consume", "RANK:rank", "MAX PER MINUTE:max_per_minute", "ARGS:args", "CHANGED:status.updated_at", "LAST EDITOR:status.changed_by", "MANAGED BY FILE:status.managed_by_file", "POLICY:status.policy")...),
 		nil,
 	}
 	projectionResource = Resource{

@@ -4,6 +4,7 @@ package triggersfile
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"os"
@@ -99,6 +100,9 @@ func (f *File) Apply(ctx context.Context, store trigger.Store, sealer trigger.Se
 	}
 	if _, werr := result.WriteTo(std.Out); err == nil {
 		err = werr
+	}
+	for _, line := range result.Notices() {
+		fmt.Fprintln(std.Err, line)
 	}
 	return err
 }

@@ -1,0 +1,146 @@
+// Package handover decides about the unsent work of the triggers that a policy's file has dropped, so that a rename
+// loses no event and does not act twice (A6, policies).
+//
+// The caller pauses the dropped triggers, and saves the listed ones. It then calls Collect, disables the dropped
+// triggers, and calls Settle. Both can be repeated after a crash, and run beside the engine or without it.
+package handover
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// pageSize is how many events or rows are read at once.
+const pageSize = 200
+
+// Handover has the triggers of one policy in one tenant.
+type Handover struct {
+	store    trigger.Store
+	tenantID string
+	// listed has the names of the triggers in the file.
+	listed map[string]bool
+	// leaving are those of all that an apply has begun to drop. After an interrupted one, the file may list them again.
+	all, leaving []*trigger.Subscription
+	boards       map[string]*tracker.Board
+	hooks        []trigger.Hook
+}
+
+// Read reads a policy's triggers. listed has the names of those in its file.
+func Read(ctx context.Context, store trigger.Store, tenantID, policy string, listed map[string]bool) (*Handover, error) {
+	subs, subsErr := store.Subscriptions().List(ctx, tenantID)
+	boards, boardsErr := store.Boards().List(ctx, tenantID)
+	hooks, hooksErr := store.Hooks().List(ctx, tenantID)
+	if err := errors.Join(subsErr, boardsErr, hooksErr); err != nil {
+		return nil, err
+	}
+	h := &Handover{store: store, tenantID: tenantID, listed: listed, hooks: hooks, boards: make(map[string]*tracker.Board)}
+	for i := range boards {
+		h.boards[boards[i].ID] = &boards[i]
+	}
+	for i := range subs {
+		s := &subs[i]
+		if s.Policy != policy {
+			continue
+		}
+		h.all = append(h.all, s)
+		if !s.DroppingSince.IsZero() {
+			h.leaving = append(h.leaving, s)
+		}
+	}
+	return h, nil
+}
+
+// successors returns the triggers that stand for a leaving one under another name. They were saved since it began to
+// leave, and do the same. Failing that, they have its conditions, and an action that no leaving trigger has.
+func (h *Handover) successors(old *trigger.Subscription) []*match.Matcher {
+	var byWork, byConditions []*match.Matcher
+	for _, s := range h.all {
+		if s == old || s.ChangedAt.Before(old.DroppingSince) || s.Timed() || s.Type().Scheduled() {
+			continue
+		}
+		succeeds := func(other *trigger.Subscription) bool { return other != s && sameWork(other, s) }
+		bothAct := old.Do != nil && s.Do != nil
+		switch {
+		case sameWork(old, s):
+			byWork = append(byWork, h.matcher(s))
+		case bothAct && sameConditions(old, s) && !slices.ContainsFunc(h.leaving, succeeds):
+			byConditions = append(byConditions, h.matcher(s))
+		}
+	}
+	if len(byWork) > 0 {
+		return byWork
+	}
+	return byConditions
+}
+
+func sameWork(a, b *trigger.Subscription) bool {
+	sameLaunch := a.BotID == b.BotID && a.Launches() == b.Launches() && maps.Equal(a.Args, b.Args)
+	return sameLaunch && reflect.DeepEqual(a.Do, b.Do)
+}
+
+func sameConditions(a, b *trigger.Subscription) bool {
+	return a.When == b.When && reflect.DeepEqual(a.On, b.On) && reflect.DeepEqual(a.If, b.If)
+}
+
+func (h *Handover) matcher(s *trigger.Subscription) *match.Matcher {
+	return match.Stored(s).WithBoards(h.boards)
+}
+
+// Work counts what a trigger has yet to do.
+type Work struct {
+	// Timers are not due.
+	Timers int
+	// Launches are the unsent launches of bots, and the actions that wait for a person.
+	Launches int
+}
+
+// WorkOf counts the work of a trigger.
+func WorkOf(ctx context.Context, store trigger.Store, s *trigger.Subscription) (w Work, _ error) {
+	states := []trigger.State{trigger.StateWaiting, trigger.StatePending, trigger.StateClaimed, trigger.StateHeld}
+	err := eachPage(ctx, store, s, states, func(rows []trigger.Effect) error {
+		for i := range rows {
+			row := &rows[i]
+			awaitsPerson := row.State == trigger.StateHeld && !isPaused(row)
+			switch {
+			case row.Reason == trigger.ReasonNotDue:
+				w.Timers++
+			case row.Job().ForBot(), awaitsPerson:
+				w.Launches++
+			}
+		}
+		return nil
+	})
+	return w, err
+}
+
+func isPaused(row *trigger.Effect) bool {
+	return row.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), row.Reason)
+}
+
+// eachPage visits a trigger's launches and `do` actions, one state after the other.
+func eachPage(ctx context.Context, store trigger.Store, s *trigger.Subscription, states []trigger.State, visit func([]trigger.Effect) error) error {
+	isOther := func(row trigger.Effect) bool { return !row.Job().ForBot() && row.Job() != trigger.JobDo }
+	for _, state := range states {
+		q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{State: state, SubscriptionID: s.ID}, Limit: pageSize}
+		for more := true; more; {
+			rows, err := store.EffectList(ctx, q)
+			if err != nil {
+				return err
+			}
+			if more = len(rows) == pageSize; more {
+				q.AfterID = rows[pageSize-1].ID
+			}
+			if err := visit(slices.DeleteFunc(rows, isOther)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// endPolicy plans the writes that follow those of the listed triggers (A6, policies). A dropped trigger keeps its
+// DroppingSince until the last of them, so that the next apply completes an interrupted one.
+func (t *tenantPlan) endPolicy(ctx context.Context) error {
+	p := &t.policy
+	if len(p.dropped)+len(p.relisted) == 0 {
+		return nil
+	}
+	var finishing []step
+	t.planHandover((*handover.Handover).Collect)
+	for _, s := range p.dropped {
+		work, err := t.workOf(ctx, s)
+		if err != nil {
+			return err
+		}
+		c := t.change(config.Subscriptions.Name, s.Name(), s.ID, false, nil)
+		t.describeDropped(c, s, work, t.Prune)
+		if !s.Disabled {
+			disabling := *c
+			t.describeDropped(&disabling, s, work, false)
+			t.steps = append(t.steps, step{&disabling, func(ctx context.Context) error { return t.disableDropped(ctx, s) }})
+		}
+		if c.Action != Unchanged {
+			finishing = append(finishing, step{c, func(ctx context.Context) error { return t.finishDropped(ctx, c, s, work.Timers) }})
+		}
+	}
+	t.planHandover((*handover.Handover).Settle)
+	for _, s := range p.relisted {
+		t.steps = append(t.steps, step{write: func(ctx context.Context) error { return t.endDropping(ctx, s) }})
+	}
+	t.steps = append(t.steps, finishing...)
+	return nil
+}
+
+// wholeStore returns the store with the rows; nil if Apply got only its tables.
+func (p *Params) wholeStore() trigger.Store { return capability.Behind(p.Store, p.Clock).Store }
+
+func (t *tenantPlan) planHandover(phase func(*handover.Handover, context.Context) error) {
+	store := t.wholeStore()
+	if store == nil {
+		return
+	}
+	t.steps = append(t.steps, step{write: func(ctx context.Context) error {
+		h, err := handover.Read(ctx, store, t.spec.ID, t.file.policy, t.policy.listed)
+		if err != nil {
+			return fmt.Errorf("read the policy %s/%s: %w", t.spec.ID, t.file.policy, err)
+		}
+		return phase(h, ctx)
+	}})
+}
+
+func (t *tenantPlan) workOf(ctx context.Context, s *trigger.Subscription) (handover.Work, error) {
+	if store := t.wholeStore(); store != nil {
+		return handover.WorkOf(ctx, store, s)
+	}
+	return handover.Work{}, nil
+}
+
+// describeDropped decides what becomes of a dropped trigger. One with held launches is not deleted, because a launch
+// needs its trigger's args and its rule for outsiders.
+func (t *tenantPlan) describeDropped(c *Change, s *trigger.Subscription, work handover.Work, prune bool) {
+	*c = Change{Tenant: c.Tenant, Kind: c.Kind, Name: c.Name, ID: c.ID, Dropped: true, Before: s}
+	switch {
+	case prune && work.Launches == 0:
+		c.Action = Deleted
+		c.Details = []string{"deleted, because the file has dropped it"}
+	case isRetired(s):
+		c.Action = Unchanged
+		c.After = s
+	default:
+		c.Action = Updated
+		c.After = t.disabled(s)
+		c.Details = []string{"disabled, because the file has dropped it"}
+	}
+	if work.Timers > 0 && !s.Disabled {
+		c.Details = append(c.Details, "ends "+wording.Plural(work.Timers, "timer"))
+	}
+	if work.Launches > 0 {
+		c.Details = append(c.Details, "holds "+wording.Plural(work.Launches, "unsent launch")+" for you to release or discard")
+	}
+	if work.Launches > 0 && prune {
+		c.notef("not deleted while it has held launches: release or discard them, and apply with --prune again")
+	}
+}
+
+// disabled returns the next revision of a dropped trigger.
+func (t *tenantPlan) disabled(was *trigger.Subscription) *trigger.Subscription {
+	s := *was
+	s.Disabled = true
+	s.ChangedBy = t.editor()
+	s.ChangedAt = t.now
+	s.EditedAt = time.Time{}
+	config.Subscriptions.Edited(&s, t.now)
+	return &s
+}
+
+// pauseDropped stops a dropped trigger before the listed ones are saved. It still matches events.
+func (t *tenantPlan) pauseDropped(ctx context.Context, was *trigger.Subscription) error {
+	return t.update(ctx, "pause", was.ID, func(s *trigger.Subscription) (bool, error) {
+		enabledSince := was.Disabled && !s.Disabled
+		switch {
+		case s.Policy != was.Policy, isPaused(s) != isPaused(was), enabledSince:
+			return false, tracker.ErrConflict
+		case s.Disabled, s.Paused && !s.DroppingSince.IsZero():
+			return false, nil
+		}
+		if s.DroppingSince.IsZero() {
+			s.DroppingSince = t.now
+		}
+		if !s.Paused {
+			s.Paused = true
+			s.PausedBy = pausedby.Apply
+			s.PausedWhy = pausedby.ApplyWhy
+		}
+		s.Edited(t.now)
+		return true, nil
+	})
+}
+
+func (t *tenantPlan) disableDropped(ctx context.Context, was *trigger.Subscription) error {
+	return t.update(ctx, "disable", was.ID, func(s *trigger.Subscription) (bool, error) {
+		switch {
+		case s.Disabled:
+			return false, nil
+		case s.DroppingSince.IsZero(): // a concurrent apply has listed it
+			return false, tracker.ErrConflict
+		}
+		*s = *t.disabled(s)
+		return true, nil
+	})
+}
+
+// finishDropped deletes a dropped trigger, or leaves it disabled. It counts the launches again, since the handover has
+// changed them.
+func (t *tenantPlan) finishDropped(ctx context.Context, c *Change, was *trigger.Subscription, timers int) error {
+	work, err := t.workOf(ctx, was)
+	if err != nil {
+		return err
+	}
+	work.Timers = timers
+	t.describeDropped(c, was, work, t.Prune)
+	if c.Action != Deleted {
+		return t.endDropping(ctx, was)
+	}
+	if err := t.deleteDropped(ctx, was); err != nil && !errors.Is(err, tracker.ErrNotFound) {
+		return fmt.Errorf("delete the trigger %s/%s: %w", t.spec.ID, was.Name(), err)
+	}
+	return nil
+}
+
+func (t *tenantPlan) deleteDropped(ctx context.Context, was *trigger.Subscription) error {
+	s, err := t.Store.Subscriptions().Get(ctx, t.spec.ID, was.ID)
+	if err != nil {
+		return err
+	}
+	if !s.Disabled || s.Policy != was.Policy {
+		return tracker.ErrConflict
+	}
+	// The scheduler ends the timers only of a trigger that exists.
+	if store := t.wholeStore(); store != nil {
+		if err := engine.LookAtWaiting(ctx, store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, s); err != nil {
+			return err
+		}
+	}
+	return t.Store.Subscriptions().Delete(ctx, s.TenantID, s.ID, s.Revision)
+}
+
+// endDropping removes what pauseDropped has set. Any other pause stays, in case the file lists the trigger again.
+func (t *tenantPlan) endDropping(ctx context.Context, was *trigger.Subscription) error {
+	err := t.update(ctx, "end the pause of", was.ID, func(s *trigger.Subscription) (bool, error) {
+		if s.DroppingSince.IsZero() {
+			return false, nil
+		}
+		s.DroppingSince = time.Time{}
+		if s.PausedBy == pausedby.Apply {
+			s.Paused = false
+			s.PausedBy = ""
+			s.PausedWhy = ""
+		}
+		s.Edited(t.now)
+		return true, nil
+	})
+	if store := t.wholeStore(); store != nil && err == nil {
+		return handover.Release(ctx, store, was)
+	}
+	return err
+}
