@@ -71,7 +71,8 @@ func (b *Board) EditFrom(ctx context.Context, card *tracker.Card, f tracker.Chan
 func (b *Board) edit(ctx context.Context, tenantID, cardID string, from *tracker.Card, f tracker.Changer) (tracker.Changed, error) {
 	began := loop.WallTime()
 	w, changed, err := b.write(ctx, tenantID, cardID, from, f)
-	if err != nil || changed.Event == nil {
+	_, logged := b.Cards.(interface{ LogsCardEvents() }) // as the store of a simulation does
+	if err != nil || changed.Event == nil || logged {
 		return changed, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, relayWait.On(b.Cards))

@@ -20,9 +20,5 @@ func (m *Matcher) quietSince(card *tracker.Card) time.Time {
 
 // isQuiet reports whether a card meets a sweep's idle at a time.
 func (m *Matcher) isQuiet(card *tracker.Card, at time.Time) bool {
-	if m.sub.Idle == "" {
-		return true
-	}
-	wait, _ := duration.Parse(m.sub.Idle) // it was validated when it was saved
-	return !m.quietSince(card).Add(wait).After(at)
+	return !m.QuietAt(card).After(at)
 }

@@ -104,10 +104,18 @@ func (c *Compiled[T]) Of(key trigger.Key, updatedAt time.Time, compile func() T)
 type Matchers struct {
 	// tenants has a cache for each, so that one with many subscriptions slows no other down.
 	tenants cache.Map[string, *Compiled[*match.Matcher]]
+	// shared, if set, is used instead.
+	shared *Matchers
 }
+
+// ShareMatchers makes a new cache use another one.
+func ShareMatchers(m, shared *Matchers) { m.shared = shared }
 
 // Of returns the compiled subscription.
 func (m *Matchers) Of(s *trigger.Subscription) *match.Matcher {
+	if m.shared != nil {
+		return m.shared.Of(s)
+	}
 	c := m.tenants.GetOrCreate(s.TenantID, tenantsMax, func() *Compiled[*match.Matcher] { return &Compiled[*match.Matcher]{} })
 	return c.Of(trigger.KeyOf(s), s.UpdatedAt, func() *match.Matcher { return match.Stored(s) })
 }

@@ -1,0 +1,70 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// Stepper runs single steps of an engine, for a simulation on a private store. It calls no bot and no tracker.
+type Stepper struct {
+	tail    *Tail
+	v       *Evaluator
+	targets matchTargets
+}
+
+// NewStepper returns a stepper for the enabled subscriptions of one tenant, which it compiles through matchers.
+func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Matchers, config trigger.MatchConfig, boards map[string]*tracker.Board) *Stepper {
+	e := New(Params{Store: store, Logger: zerolog.Nop()})
+	e.Tail.Worker = nil // so no row is screened early
+	rows.ShareMatchers(&e.Worker.Evaluator.matchers, matchers)
+	active := make(map[string]*activeSubscription, len(subs))
+	for _, s := range subs {
+		active[s.ID] = &activeSubscription{Matcher: matchers.Of(s)}
+	}
+	return &Stepper{e.Tail, e.Worker.Evaluator, matchTargets{MatchConfig: config, subs: compile(active), boards: boards}}
+}
+
+// Match does what the tail does with some events, without the storm guard.
+func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.Event) error {
+	batch := &matchedBatch{subs: s.targets.subs.subs, reviewed: s.targets.subs.reviewed, targets: s.targets}
+	for i := range events {
+		s.tail.matchEvent(batch, &events[i], s.targets)
+	}
+	if err := s.tail.restartTimers(ctx, events, batch); err != nil {
+		return err
+	}
+	if _, err := s.tail.Outbox.EffectMaterialize(ctx, tenantID, batch.rows); err != nil {
+		return err
+	}
+	return s.tail.review(ctx, tenantID, events, batch)
+}
+
+// Decide does what the announcer does with waiting rows.
+func (s *Stepper) Decide(ctx context.Context, due []trigger.Effect) error {
+	return s.tail.waits.Decide(ctx, due)
+}
+
+// Attempt is Evaluator.Evaluate. A launch or a promotion only passes its checks, and consumes its labels.
+func (s *Stepper) Attempt(ctx context.Context, row *trigger.Effect, m *match.Matcher) Evaluation {
+	if !row.Job().ForBot() {
+		return s.v.Evaluate(ctx, row)
+	}
+	c := &candidate{v: s.v, row: row, sub: m.Subscription(), m: m}
+	obstacle, err := c.firstObstacle(ctx)
+	if obstacle != nil {
+		return s.v.applyObstacle(ctx, c, obstacle)
+	}
+	if err == nil && len(WantedLabels(row)) > 0 {
+		_, err = s.v.Board.EditFrom(ctx, c.card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			return card, consumeFrom(card, row, c.bot), nil
+		})
+	}
+	return Evaluation{Outcome: trigger.OutcomeLaunched, Err: err}
+}
