@@ -12,10 +12,11 @@ import (
 // Store is a store in which some resources of one tenant are added or replaced.
 type Store struct {
 	trigger.Store
-	NewBoards   []tracker.Board
-	NewBots     []trigger.Bot
-	NewHooks    []trigger.Hook
-	NewTriggers []trigger.Subscription
+	NewBoards      []tracker.Board
+	NewBots        []trigger.Bot
+	NewHooks       []trigger.Hook
+	NewTriggers    []trigger.Subscription
+	NewProjections []trigger.Projection
 }
 
 // Boards implements trigger.Tables.
@@ -36,6 +37,11 @@ func (s *Store) Hooks() trigger.Table[trigger.Hook] {
 // Subscriptions implements trigger.Tables.
 func (s *Store) Subscriptions() trigger.Table[trigger.Subscription] {
 	return table[trigger.Subscription]{s.Store.Subscriptions(), s.NewTriggers}
+}
+
+// Projections implements trigger.Tables.
+func (s *Store) Projections() trigger.Table[trigger.Projection] {
+	return table[trigger.Projection]{s.Store.Projections(), s.NewProjections}
 }
 
 type table[T any] struct {

@@ -50,5 +50,5 @@ func TestEditor_SaysThatTheLogMayLackPushes(t *testing.T) {
 	editor := s.as(t, trigger.RoleEditor)
 	editor.post(t, "/w/acme/trackers/gitea", "follow", "https://git.example.com/octo/hello", "pull_requests", "on")
 	e := editor.edit(t, "new").set("on.board", "", "event", "pushed", "bot", noBot+"add_labels", "do.add_labels", "docs")
-	e.page.shows(t, "The log has only the pushes")
+	e.page.shows(t, "Incomplete: the log has only the pushes")
 }

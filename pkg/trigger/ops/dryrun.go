@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -33,6 +34,8 @@ type DryRunParams struct {
 	// Since, if set, selects all events of this last time instead, and gives each card one
 	// verdict. Last is then the number of cards.
 	Since time.Duration
+	// All lifts the limits on the lists of Matching, and with Since of Verdicts, to 10,000 cards.
+	All bool
 }
 
 // DryRun is what a subscription would make of past events.
@@ -56,8 +59,10 @@ type DryRun struct {
 	// Matching is about the cards as they are now, and not about past events.
 	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
 	// Forecast is what apply and the editor show.
-	Forecast []string `json:"forecast,omitempty" doc:"what the trigger would do, in a few lines"`
-	CanFire  []string `json:"can_fire,omitempty" doc:"the other triggers that its actions can fire"`
+	Forecast   []string `json:"forecast,omitempty" doc:"what the trigger would do, in a few lines"`
+	Caveats    []string `json:"caveats,omitempty" doc:"those parts of the forecast that say which cards, fields or events it lacks"`
+	Incomplete []string `json:"incomplete,omitempty" doc:"those caveats that are not about the age of the log"`
+	CanFire    []string `json:"can_fire,omitempty" doc:"the other triggers that its actions can fire"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Sample is set by the API, on request.
@@ -139,6 +144,12 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if err != nil {
 		return nil, wrap(err)
 	}
+	if p.All {
+		count.listMax = allCardsMax
+	}
+	if p.All && p.Since > 0 {
+		p.Last = allCardsMax
+	}
 	var fires []string
 	if out.CanFire, fires, err = x.canFire(ctx, &draft, count.planner); err != nil {
 		return nil, wrap(err)
@@ -154,6 +165,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if err != nil {
 		return nil, wrap(err)
 	}
+	out.Incomplete = out.Caveats
 	leadWith(lines)
 	until := time.Now().Add(x.Time)
 	if draft.Sweeps() {
@@ -196,7 +208,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 }
 
 // matchCards sets out.Matching for a sweep or for idle. It returns the forecast's lines about the cards as they are
-// now; nil for a trigger that only events other than pushes fire.
+// now, and about what is missing.
 func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID string, out *DryRun) (_ []string, err error) {
 	var found *Matching
 	var line string
@@ -215,11 +227,16 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 		if s.IdleTimed() {
 			out.Matching = found
 		}
-		line, err = x.timerLine(ctx, found, t)
-	case cardID == "":
-		return x.pushLines(ctx, t)
+		line = timerLine(found, t)
+	case slices.Contains(s.On.Kinds, tracker.KindPushed): // its past events say little
+		found = &Matching{}
 	default:
-		return nil, nil
+		var gaps plan.Gaps
+		if s.On.Cards.NamesPulls() {
+			t.hooks.AddGaps(&gaps, s)
+		}
+		out.Caveats = append(gaps.Lines(), unloggedLines(s)...)
+		return out.Caveats, nil
 	}
 	if err != nil || cardID != "" {
 		return nil, err
@@ -229,7 +246,11 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 		return nil, err
 	}
 	runAll, err := x.runAllLine(ctx, t.m, found)
-	return slices.Concat([]string{line}, incomplete, runAll), err
+	out.Caveats = slices.Concat(incomplete, unloggedLines(t.m.Subscription()))
+	if line == "" {
+		return slices.Concat(runAll, out.Caveats), err
+	}
+	return slices.Concat([]string{line}, out.Caveats, runAll), err
 }
 
 // dryRunEvents returns up to dryRunPage events before a seq, newest first, and the seq

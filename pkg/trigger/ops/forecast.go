@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -31,15 +32,15 @@ func (x *Explainer) sweepLine(ctx context.Context, lead string, found *Matching,
 	if err != nil {
 		return "", err
 	}
-	return x.withChanges(ctx, fmt.Sprintf("%s: %d of %s", lead, found.Total, scope), t)
+	return withChanges(fmt.Sprintf("%s: %d of %s", lead, found.Total, scope), t), nil
 }
 
 // timerLine says how many cards wait, when they are due, and what happens to them.
-func (x *Explainer) timerLine(ctx context.Context, found *Matching, t *changeCount) (string, error) {
+func timerLine(found *Matching, t *changeCount) string {
 	var lead string
 	switch later := found.Total - found.DueNow; {
 	case found.Total == 0:
-		return "timers: no card waits", nil
+		return "timers: no card waits"
 	case found.Total == 1 && later == 0:
 		lead = "1 card waits, and is due now"
 	case found.Total == 1:
@@ -49,7 +50,7 @@ func (x *Explainer) timerLine(ctx context.Context, found *Matching, t *changeCou
 	default:
 		lead = fmt.Sprintf("%d cards wait, %d due now and %d later", found.Total, found.DueNow, later)
 	}
-	return x.withChanges(ctx, "timers: "+lead, t)
+	return withChanges("timers: "+lead, t)
 }
 
 // runAllLine says how many cards a run for all cards would take; nil if found already says that, or no run is possible.
@@ -68,20 +69,28 @@ func (x *Explainer) runAllLine(ctx context.Context, m *match.Matcher, found *Mat
 }
 
 // pastLines say for how many cards the past events of a period would have fired the trigger, and what the log lacks.
-func pastLines(dry *DryRun, period time.Duration, now time.Time, hooks connections) []string {
+// They add the latter to dry.Caveats.
+func pastLines(dry *DryRun, period time.Duration, now time.Time, hooks plan.Connections) []string {
 	line := "last " + wording.Span(period)
 	if dry.From.After(now.Add(-period)) {
 		line = "since " + forecastTime(dry.From)
 	}
-	line += ": would have fired for " + wording.Plural(dry.Fired, "card")
+	clauses := []string{line + ": would have fired for " + wording.Plural(dry.Fired, "card")}
 	from := dry.From
 	if dry.LogFrom.IsZero() {
-		line += "; the log has no events yet"
+		clauses = append(clauses, "the log has no events yet")
 	} else if dry.LogFrom.After(from) {
 		from = dry.LogFrom
-		line += "; the log exists only since " + forecastTime(from)
+		clauses = append(clauses, "the log exists only since "+forecastTime(from))
 	}
-	return append([]string{line}, hooks.historyLines(from)...)
+	lines := []string{strings.Join(clauses, "; ")}
+	for i := range hooks {
+		if began := hooks[i].Follow.Import.BeganAt; began.After(from) {
+			lines = append(lines, "connection "+hooks[i].Name()+" imported issues on "+forecastTime(began)+", and the log lacks their earlier events")
+		}
+	}
+	dry.Caveats = slices.Concat(dry.Caveats, clauses[1:], lines[1:])
+	return lines
 }
 
 func forecastTime(at time.Time) string { return at.UTC().Format("Mon 2006-01-02 15:04 MST") }
@@ -94,7 +103,7 @@ func sweepTime(at, now time.Time) string {
 	return at.Format("Mon 2006-01-02 15:04")
 }
 
-func (x *Explainer) withChanges(ctx context.Context, lead string, t *changeCount) (string, error) {
+func withChanges(lead string, t *changeCount) string {
 	parts := append([]string{lead, t.String()}, t.stateChanges()...)
 	if t.finished > 0 {
 		parts = append(parts, "this includes "+wording.Plural(t.finished, "finished card"))
@@ -105,27 +114,25 @@ func (x *Explainer) withChanges(ctx context.Context, lead string, t *changeCount
 	if t.undecided > 0 {
 		parts = append(parts, fmt.Sprintf("%d of these may not match, because their milestone, type, priority and age are not read yet", t.undecided))
 	}
-	takes, err := x.pacedTime(ctx, t)
-	if takes >= time.Minute {
+	if takes := t.pacedTime(); takes >= time.Minute {
 		parts = append(parts, wording.Roughly(takes))
 	}
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), err
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
 }
 
 // pacedTime returns how long the counted work takes at the pace of its trackers or of Slack; 0 if nothing paces it.
-func (x *Explainer) pacedTime(ctx context.Context, t *changeCount) (longest time.Duration, _ error) {
+func (t *changeCount) pacedTime() (longest time.Duration) {
 	s := t.m.Subscription()
 	if s.Type() == ruletype.Digest {
-		return 0, nil
+		return 0
 	}
 	if s.Do == nil {
-		bot, err := x.store.Bots().Get(ctx, s.TenantID, s.BotID)
-		return pace.Estimate(pace.Work{Bot: bot, Cards: t.acting}), ignoreNotFound(err)
+		return pace.Estimate(pace.Work{Bot: t.bot, Cards: t.acting})
 	}
 	for _, n := range t.planner.Connections(s.On.BoardID) {
 		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID]}))
 	}
-	return longest, nil
+	return longest
 }
 
 // scopeOf words how many cards a sweep looks at: "112 open cards".

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -44,10 +45,11 @@ var leavesAlone = cardChange{rankNothing, "changes nothing on", ""}
 // changeCount counts what a trigger would do to its matching cards.
 type changeCount struct {
 	m       *match.Matcher
+	bot     *trigger.Bot // or nil
 	boards  map[string]*tracker.Board
 	planner *editplan.Planner
 	checker *engine.Checker
-	hooks   connections
+	hooks   plan.Connections
 	counts  map[cardChange]int
 	// acting is how many cards would get a change or a launch, and issues how many of those each hook serves, by its id.
 	acting int
@@ -57,6 +59,8 @@ type changeCount struct {
 	states   map[stateChange]int
 	// undecided is how many of the cards match only if the tracker confirms that (engine.Selected.Undecided).
 	undecided int
+	// listMax is how many of the cards Matching lists.
+	listMax int
 	// err is the first error of add.
 	err error
 }
@@ -67,9 +71,13 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 	if err != nil {
 		return nil, err
 	}
-	hooks, err := readConnections(ctx, store, planner.Hooks, s)
+	bot, err := store.Bots().Get(ctx, s.TenantID, s.BotID)
+	if ignoreNotFound(err) != nil {
+		return nil, err
+	}
+	hooks, err := plan.ReadConnections(ctx, store, planner.Hooks, s.On.BoardID)
 	return &changeCount{
-		m: m, boards: boards, planner: planner, hooks: hooks, checker: engine.NewChecker(store),
+		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, checker: engine.NewChecker(store), listMax: matchingMax,
 		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err
 }
@@ -78,6 +86,7 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	outsiders, err := t.checker.Outsiders(ctx, t.m, &c.Event, c.Card)
 	t.err = cmp.Or(t.err, err)
+	c.outsiders = outsiders
 	if c.Undecided {
 		t.undecided++
 	}
@@ -103,7 +112,7 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 			changes = []cardChange{leavesAlone}
 		} else {
 			t.countState(c.Card, tried.move)
-			changes = slices.Concat(tried.changes, t.hooks.replaced(hook, c.Card, tried.action))
+			changes = slices.Concat(tried.changes, removalsBy(t.hooks.Replaced(hook, c.Card, tried.action)))
 		}
 	}
 	for _, d := range changes {
@@ -143,15 +152,15 @@ func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, car
 	}
 	before := card.Clone()
 	before.RemoveLabels(consumed)
-	plan, err := planner.Plan(before, action, s.On.Cards)
+	result, err := planner.Plan(before, action, s.On.Cards)
 	if err != nil {
 		return nil, err
 	}
 	effective := *action
-	effective.Move = plan.Edit.Column
-	effective.AddLabels = plan.Edit.AddLabels
-	effective.RemoveLabels = plan.Edit.RemoveLabels
-	return &triedDo{&effective, plan.Move, changesBy(&effective, card, plan.After, board)}, nil
+	effective.Move = result.Edit.Column
+	effective.AddLabels = result.Edit.AddLabels
+	effective.RemoveLabels = result.Edit.RemoveLabels
+	return &triedDo{&effective, result.Move, changesBy(&effective, card, result.After, board)}, nil
 }
 
 // changesBy words the changes that an action has made to a card. board may be nil.
@@ -169,6 +178,16 @@ func changesBy(action *trigger.CardAction, card, after *tracker.Card, board *tra
 	}
 	if action.Create != nil {
 		changes = append(changes, cardChange{rankOther, "creates a card for", ""})
+	}
+	return changes
+}
+
+// removalsBy words an action that only removes values which its card has.
+func removalsBy(action *trigger.CardAction) (changes []cardChange) {
+	for _, field := range actionfield.Of(action) {
+		for _, value := range field.Values() {
+			changes = append(changes, changeBy(field, value, nil))
+		}
 	}
 	return changes
 }

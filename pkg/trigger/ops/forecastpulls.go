@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -15,26 +15,24 @@ const pullsPage = 100
 
 // incompleteLines say which cards a forecast can't count yet.
 func (x *Explainer) incompleteLines(ctx context.Context, t *changeCount) ([]string, error) {
-	lines := t.hooks.importLines()
-	if !t.m.Subscription().ReadsFiles() {
-		return lines, nil
-	}
-	unread, err := countUnreadPulls(ctx, x.store, t.m.WithBoards(t.boards))
-	if unread > 0 {
-		lines = append(lines, "incomplete: the changed paths of "+wording.Plural(unread, "pull request")+
-			" are not known yet. A poll reads those of open pull requests once the trigger is enabled")
-	}
-	return lines, err
+	var gaps plan.Gaps
+	t.hooks.AddGaps(&gaps, t.m.Subscription())
+	err := addUnreadPulls(ctx, x.store, t.m.WithBoards(t.boards), &gaps)
+	return gaps.Lines(), err
 }
 
-// countUnreadPulls counts the pull requests that may match, and whose paths have not been read.
-func countUnreadPulls(ctx context.Context, store trigger.Store, m *match.Matcher) (unread int, _ error) {
+// addUnreadPulls counts the pull requests that may match, and lack fields that the trigger reads.
+func addUnreadPulls(ctx context.Context, store trigger.Store, m *match.Matcher, gaps *plan.Gaps) error {
 	s := m.Subscription()
+	needs := plan.NeedsOf(s)
+	if !needs.ReadsPulls() {
+		return nil
+	}
 	params := tracker.CardListParams{TenantID: s.TenantID, BoardID: s.On.BoardID, Limit: pullsPage}
 	for {
 		page, err := store.CardList(ctx, params)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		var ids []string
 		for i := range page.Cards {
@@ -45,25 +43,36 @@ func countUnreadPulls(ctx context.Context, store trigger.Store, m *match.Matcher
 		if len(ids) > 0 {
 			pulls, err := store.CardsGet(ctx, s.TenantID, ids) // a list has no paths
 			if err != nil {
-				return 0, err
+				return err
 			}
-			unread += len(slices.DeleteFunc(pulls, func(card *tracker.Card) bool { return card.Files != nil }))
+			for _, card := range pulls {
+				if reason := needs.Lacking(card); reason != "" {
+					gaps.Add(reason, "", 1)
+				}
+			}
 		}
 		if params.After = page.Next; params.After == nil {
-			return unread, nil
+			return nil
 		}
 	}
 }
 
-// pushLines complete the forecast of a trigger for pushes, whose past events say little.
-func (x *Explainer) pushLines(ctx context.Context, t *changeCount) ([]string, error) {
-	if !slices.Contains(t.m.Subscription().On.Kinds, tracker.KindPushed) {
-		return nil, nil
+// unloggedLines name the trigger's events that the log has only while a trigger asks for them.
+func unloggedLines(s *trigger.Subscription) (lines []string) {
+	has := func(kinds ...tracker.Kind) bool {
+		return slices.ContainsFunc(s.On.Kinds, func(k tracker.Kind) bool { return slices.Contains(kinds, k) })
 	}
-	incomplete, err := x.incompleteLines(ctx, t)
-	if err != nil {
-		return nil, err
+	add := func(events string) {
+		lines = append(lines, "incomplete: the log has only the "+events+" that happened while an enabled trigger named them")
 	}
-	runAll, err := x.runAllLine(ctx, t.m, &Matching{})
-	return slices.Concat(runAll, incomplete, []string{"the log has only the pushes that happened while an enabled trigger named them"}), err
+	if has(tracker.KindPushed) {
+		add("pushes")
+	}
+	if has(tracker.KindPullLinked) {
+		add("links to pull requests")
+	}
+	if s.On.Cards.NamesPulls() && has(tracker.KindApproved, tracker.KindChangesRequested, tracker.KindReviewed, tracker.KindPullClosed, tracker.KindMerged) {
+		add("reviews, closings and merges of pull requests")
+	}
+	return lines
 }

@@ -87,3 +87,8 @@ func (s stateNotes) lines() (lines []string) {
 	}
 	return lines
 }
+
+// without returns the lines that are not among the omitted ones.
+func without(lines, omitted []string) []string {
+	return slices.DeleteFunc(slices.Clone(lines), tracker.InFold(omitted))
+}

@@ -5,17 +5,21 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/planned"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// matchingMax is how many cards Matching lists.
-const matchingMax = 50
+// matchingMax is how many cards Matching lists, and allCardsMax how many on request.
+const (
+	matchingMax = 50
+	allCardsMax = 10_000
+)
 
 // Matching has the cards that meet a subscription's conditions.
 type Matching struct {
@@ -24,7 +28,7 @@ type Matching struct {
 	DueNow   int            `json:"due_now,omitempty" doc:"for timers: how many of these cards are due now"`
 	Busy     int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
 	Errors   int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
-	Cards    []MatchingCard `json:"cards" doc:"the first 50"`
+	Cards    []MatchingCard `json:"cards" doc:"the first 50, or with all the first 10,000"`
 	Forecast []string       `json:"forecast,omitempty" doc:"for a run for all cards: what it would do, in a few lines"`
 }
 
@@ -43,6 +47,15 @@ type MatchingCard struct {
 
 // Matching returns the cards to which RunAll would apply a subscription now, or the same *trigger.RefusedError.
 func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID string) (*Matching, error) {
+	return x.matching(ctx, tenantID, subscriptionID, matchingMax)
+}
+
+// AllMatching is Matching with a list of up to 10,000 cards.
+func (x *Explainer) AllMatching(ctx context.Context, tenantID, subscriptionID string) (*Matching, error) {
+	return x.matching(ctx, tenantID, subscriptionID, allCardsMax)
+}
+
+func (x *Explainer) matching(ctx context.Context, tenantID, subscriptionID string, listMax int) (*Matching, error) {
 	sub, err := x.store.Subscriptions().Get(ctx, tenantID, subscriptionID)
 	if err != nil {
 		return nil, fmt.Errorf("list the cards of trigger %s: %w", subscriptionID, err)
@@ -59,6 +72,7 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
+	t.listMax = listMax
 	found, err := matchingCards(ctx, x.store, t, &trigger.Sweep{At: x.store.Now()}, "")
 	if err != nil {
 		return nil, err
@@ -82,7 +96,7 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 // matchingCards returns the cards that a sweep would fire for, and adds them to t. cardID, if set, selects one.
 func matchingCards(ctx context.Context, store trigger.Store, t *changeCount, sweep *trigger.Sweep, cardID string) (*Matching, error) {
 	out := &Matching{At: sweep.At}
-	byUnchanged := make(map[bool][]dueCard)
+	byUnchanged := make(map[bool][]MatchingCard)
 	err := engine.SelectCards(ctx, store, t.m, sweep, func(s *engine.Selected) {
 		switch {
 		case cardID != "" && cardID != s.Card.ID:
@@ -91,8 +105,8 @@ func matchingCards(ctx context.Context, store trigger.Store, t *changeCount, swe
 		default:
 			out.count(s)
 			card := dueCard{Selected: *s, at: sweep.At}
-			if card.unchanged = t.add(ctx, &card); len(byUnchanged[card.unchanged]) < matchingMax {
-				byUnchanged[card.unchanged] = append(byUnchanged[card.unchanged], card)
+			if card.unchanged = t.add(ctx, &card); len(byUnchanged[card.unchanged]) < t.listMax {
+				byUnchanged[card.unchanged] = append(byUnchanged[card.unchanged], t.listed(&card))
 			}
 		}
 	})
@@ -100,7 +114,8 @@ func matchingCards(ctx context.Context, store trigger.Store, t *changeCount, swe
 		return nil, err
 	}
 	first := slices.Concat(byUnchanged[false], byUnchanged[true])
-	return out, out.list(ctx, store, t.m, first[:min(len(first), matchingMax)])
+	out.Cards = append([]MatchingCard{}, first[:min(len(first), t.listMax)]...)
+	return out, nil
 }
 
 // countMatching counts the cards that a sweep would fire for, and lists none.
@@ -116,60 +131,22 @@ func countMatching(ctx context.Context, store trigger.Store, m *match.Matcher, s
 // timerCards returns the cards that have a timer of the subscription, or would get one if it were saved and
 // enabled now, and adds them to t. Those that are due first come first.
 func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID string) (*Matching, error) {
-	now := store.Now()
-	saved := *t.m.Subscription()
-	saved.Disabled = false
-	saved.Edited(now)
-	delay, _ := saved.Delay() // the caller has validated it
-	hadTimer := engine.HadTimer(&saved, t.boards)
-	if !saved.IdleTimed() && !t.m.ReadsFinished() {
-		store = withoutTerminals(store, t.boards)
-	}
-	out := &Matching{At: now}
-	var first []dueCard
-	// By this time, every card is idle.
-	err := engine.SelectCards(ctx, store, t.m, &trigger.Sweep{At: now.Add(delay + time.Hour)}, func(s *engine.Selected) {
-		card := dueCard{Selected: *s, at: saved.Timer.Since.Add(delay)}
-		card.Event = trigger.TimerEvent(&saved, s.Card)
-		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return saved.Timer.Owns(&row) && row.Unsent() && !row.State.Parked() })
-		switch {
-		case cardID != "" && cardID != s.Card.ID:
-			return
-		case i >= 0:
-			card.at = s.Rows[i].DueAt
-			if s.Rows[i].Timer != saved.Timer.ID { // its time has yet to be computed again
-				card.at = s.Rows[i].Event.At.Add(delay)
-			}
-			card.Event = s.Rows[i].Event
-			card.Event.After = s.Card.Snapshot()
-		case saved.Schedule.Backfill.Done, hadTimer(s.Card): // its timer has fired
-			return
-		}
-		if idleAt := trigger.IdleAt(s.Card, saved.Idle); idleAt.After(card.at) {
-			card.at = idleAt
-		}
-		out.count(s)
-		if s.Err == nil && !card.at.After(now) {
+	out := &Matching{At: store.Now(), Cards: []MatchingCard{}}
+	err := plan.Timers(ctx, store, t.m.Subscription(), cardID, func(timer *plan.Timer) {
+		card := dueCard{Selected: timer.Selected, at: timer.DueAt}
+		out.count(&card.Selected)
+		if card.Err == nil && !card.at.After(store.Now()) {
 			out.DueNow++
 		}
 		card.unchanged = t.add(ctx, &card)
-		first = append(first, card)
-		slices.SortStableFunc(first, func(a, b dueCard) int { return a.at.Compare(b.at) })
-		first = first[:min(len(first), matchingMax)]
+		if at := sort.Search(len(out.Cards), func(i int) bool { return out.Cards[i].DueAt.After(card.at) }); at < t.listMax {
+			out.Cards = slices.Insert(out.Cards[:min(len(out.Cards), t.listMax-1)], at, t.listed(&card))
+		}
 	})
 	if err = cmp.Or(err, t.err); err != nil {
 		return nil, err
 	}
-	return out, out.list(ctx, store, t.m, first)
-}
-
-// withoutTerminals returns a store in which no card is finished. Unlike a sweep, `for` includes finished cards.
-func withoutTerminals(store trigger.Store, boards map[string]*tracker.Board) trigger.Store {
-	open := &planned.Store{Store: store}
-	for _, board := range boards {
-		open.NewBoards = append(open.NewBoards, tracker.Board{TenantID: board.TenantID, ID: board.ID})
-	}
-	return open
+	return out, nil
 }
 
 // dueCard is a matching card, and when the subscription would fire for it.
@@ -177,6 +154,8 @@ type dueCard struct {
 	engine.Selected
 	at        time.Time
 	unchanged bool
+	// outsiders is set by changeCount.add.
+	outsiders trigger.Outsiders
 }
 
 func (out *Matching) count(s *engine.Selected) {
@@ -187,27 +166,15 @@ func (out *Matching) count(s *engine.Selected) {
 	}
 }
 
-// list sets Cards.
-func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Matcher, cards []dueCard) error {
-	bot, err := store.Bots().Get(ctx, m.Subscription().TenantID, m.Subscription().BotID)
-	if ignoreNotFound(err) != nil {
-		return err
+// listed returns a counted card as Matching lists it.
+func (t *changeCount) listed(c *dueCard) MatchingCard {
+	card := MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at, Outsider: c.outsiders, Unchanged: c.unchanged, Undecided: c.Undecided}
+	if c.Err != nil {
+		card.Error = c.Err.Error()
+	} else if err := urlFault(t.m, t.bot, &trigger.Effect{Event: c.Event}, c.Card); err != nil {
+		card.Failure = err.Error()
 	}
-	checker := engine.NewChecker(store)
-	out.Cards = make([]MatchingCard, len(cards))
-	for i := range cards {
-		c := &cards[i]
-		out.Cards[i] = MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at, Unchanged: c.unchanged, Undecided: c.Undecided}
-		if c.Err != nil {
-			out.Cards[i].Error = c.Err.Error()
-		} else if err := urlFault(m, bot, &trigger.Effect{Event: c.Event}, c.Card); err != nil {
-			out.Cards[i].Failure = err.Error()
-		}
-		if out.Cards[i].Outsider, err = checker.Outsiders(ctx, m, &c.Event, c.Card); err != nil {
-			return err
-		}
-	}
-	return nil
+	return card
 }
 
 // nextSweep returns the sweep for the next time of a subscription's schedule.

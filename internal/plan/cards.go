@@ -1,0 +1,155 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+)
+
+const (
+	// cardsPerRead and rowsPerRead bound the memory of a plan.
+	cardsPerRead = 100
+	rowsPerRead  = 500
+	// unmatchedMax is how many events the plan matches ahead of the tail.
+	unmatchedMax = 1000
+)
+
+// seed is what the store has about one card.
+type seed struct {
+	// card is nil if nothing can happen to the card.
+	card *tracker.Card
+	rows []trigger.Effect
+	// unmatched are the card's events that the tail has yet to match.
+	unmatched []trigger.Event
+	// unwritten is the latest move whose write-back is queued, or nil.
+	unwritten *editplan.Change
+	// logEnd is the newest seq of the tenant's log.
+	logEnd int64
+}
+
+// eachCard visits the cards in the order of their boards, until visit returns false. It returns the key of the last
+// visited card if more may follow.
+func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ error)) (*tracker.CardKey, error) {
+	for after := t.After; ; {
+		page, err := t.listCards(ctx, after)
+		if err != nil {
+			return nil, err
+		}
+		seeds, err := t.readSeeds(ctx, page.Cards)
+		if err != nil {
+			return nil, err
+		}
+		for i := range page.Cards {
+			more, err := visit(seeds[page.Cards[i].ID])
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return nil, err
+			}
+			isLast := page.Next == nil && i == len(page.Cards)-1
+			if !more && !isLast {
+				return page.Cards[i].Key(), nil
+			}
+		}
+		if after = page.Next; after == nil {
+			return nil, nil
+		}
+	}
+}
+
+func (t *tenant) listCards(ctx context.Context, after *tracker.CardKey) (page tracker.CardPage, _ error) {
+	if t.CardID == "" {
+		return t.Store.CardList(ctx, tracker.CardListParams{TenantID: t.TenantID, BoardID: t.BoardID, After: after, Limit: cardsPerRead})
+	}
+	cards, err := board.ReadCards(ctx, t.Store, t.TenantID, []string{t.CardID})
+	if len(cards) > 0 && cmp.Or(t.BoardID, cards[0].BoardID) == cards[0].BoardID {
+		page.Cards = []tracker.Card{*cards[0]}
+	}
+	return page, err
+}
+
+// readSeeds returns a seed for each listed card, by id. It reads events, rows and cards in this order, so that work
+// which the engine advances meanwhile is in at least one of them.
+func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[string]*seed, error) {
+	seeds := make(map[string]*seed, len(listed))
+	for i := range listed {
+		seeds[listed[i].ID] = &seed{}
+	}
+	if len(seeds) == 0 {
+		return seeds, nil
+	}
+	if err := t.readUnmatched(ctx, seeds); err != nil {
+		return nil, err
+	}
+	if err := t.readRows(ctx, seeds); err != nil {
+		return nil, err
+	}
+	var ids []string
+	for i := range listed {
+		card := &listed[i]
+		mayStart := func(r *rule) bool { return r.startsByItself() && t.mayHold(r, card) }
+		if s := seeds[card.ID]; len(s.rows)+len(s.unmatched) > 0 || slices.ContainsFunc(t.rules, mayStart) {
+			ids = append(ids, card.ID)
+		}
+	}
+	cards, err := board.ReadCards(ctx, t.Store, t.TenantID, ids)
+	for _, card := range cards {
+		seeds[card.ID].card = card
+	}
+	return seeds, err
+}
+
+func (t *tenant) readUnmatched(ctx context.Context, seeds map[string]*seed) error {
+	head, err := t.Store.HeadGet(ctx, t.TenantID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range seeds {
+		s.logEnd = head.Seq
+	}
+	if head.Cursor >= head.Seq {
+		return nil
+	}
+	upTo := min(head.Seq, head.Cursor+unmatchedMax)
+	t.tailFarBehind = t.tailFarBehind || upTo < head.Seq
+	events, err := t.Store.EventList(ctx, t.TenantID, head.Cursor, upTo)
+	for i := range events {
+		if s := seeds[events[i].CardID]; s != nil && events[i].After != nil {
+			s.unmatched = append(s.unmatched, events[i])
+		}
+	}
+	return err
+}
+
+// readRows reads the rows of enabled triggers that have yet to act.
+func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
+	q := trigger.EffectQuery{
+		TenantID: t.TenantID, CardIDs: slices.Sorted(maps.Keys(seeds)), Limit: rowsPerRead,
+		States: []trigger.State{trigger.StatePending, trigger.StateClaimed, trigger.StateWaiting, trigger.StateHeld},
+	}.Select(trigger.ViewWhole)
+	for {
+		page, err := t.Store.EffectList(ctx, q)
+		for i := range page {
+			row := &page[i]
+			isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
+			if isPlayed && t.byID[row.SubscriptionID] != nil && slices.Contains(q.States, row.State) {
+				seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
+			}
+			if row.Job() == trigger.JobWriteBack && row.State.Live() && row.Event.Moved() {
+				seeds[row.CardID].unwritten = new(editplan.ChangeOf(&row.Event.BoardEvent))
+			}
+			q.AfterID = row.ID
+		}
+		if err != nil || len(page) < q.Limit {
+			return err
+		}
+	}
+}

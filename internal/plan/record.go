@@ -1,0 +1,190 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+)
+
+func (p *play) record(step CardStep) {
+	step.At = p.box.now.UTC().Truncate(time.Second)
+	step.Text = step.words()
+	p.steps = append(p.steps, step)
+}
+
+// recordCreated records a new row that gets no attempt.
+func (p *play) recordCreated(row *trigger.Effect) {
+	switch {
+	case row.Outcome == trigger.OutcomeLoopCut:
+		// Many triggers match their own change, and nobody takes that for a loop.
+		if row.SubscriptionID != row.Event.Actor.ID {
+			p.loopEnd = cmp.Or(p.loopEnd, tracker.NameOf(row.SubscriptionID))
+		}
+	case row.Job() == trigger.JobProjection:
+		row.State = trigger.StateDone
+		p.record(CardStep{Projection: tracker.NameOf(row.ProjectionID)})
+	case row.Reason == trigger.ReasonPoison:
+		failure := row.Errors[0]
+		p.record(CardStep{Trigger: tracker.NameOf(failure.Subscription), Error: cmp.Or(failure.Evaluation, failure.Message)})
+	case row.State == trigger.StateHeld:
+		p.recordHold(row)
+	}
+}
+
+// recordHold records a row if it now waits for a person, another card or a connection.
+func (p *play) recordHold(row *trigger.Effect) {
+	waits := row.State == trigger.StateWaiting && row.Reason != trigger.ReasonNotDue
+	if (waits || row.State == trigger.StateHeld) && !slices.Contains(p.held, row) {
+		p.held = append(p.held, row)
+		p.record(CardStep{Trigger: tracker.NameOf(row.SubscriptionID), Hold: string(row.Reason)})
+	}
+}
+
+// recordDone records what a finished row has done, if anything. events are its changes of the card.
+func (p *play) recordDone(ctx context.Context, r *rule, row *trigger.Effect, before *tracker.Card, events []*trigger.Event) error {
+	s := r.saved
+	step := CardStep{Trigger: s.Name()}
+	switch {
+	case row.Outcome.Launched() && s.Mode != trigger.ModePromote:
+		step.Launch = tracker.NameOf(row.BotID)
+	case row.Outcome.Launched() && before.BotID != row.BotID:
+		step.Promote = tracker.NameOf(row.BotID)
+		p.box.card = p.box.card.Clone()
+		p.box.card.BotID = row.BotID
+	case s.Do != nil && s.Do.Create != nil:
+		step.Creates = row.Outcome.Applied() || row.Outcome == trigger.OutcomeUnchanged
+	}
+	if len(events) > 0 {
+		step.Comment = slices.ContainsFunc(events, func(e *trigger.Event) bool { return e.CommentID != "" })
+		p.addChanges(&step, before)
+		if err := p.writeBack(ctx, r, before, &step); err != nil {
+			return err
+		}
+		step.OldWarning = (step.Closes || step.MayClose) && hasOldWarning(r, row, before)
+	}
+	if step.words() != "" {
+		p.record(step)
+	}
+	return nil
+}
+
+// addChanges adds how the card differs from an earlier state.
+func (p *play) addChanges(step *CardStep, before *tracker.Card) {
+	after := p.box.card
+	step.AddLabels = without(after.Labels, before.Labels)
+	step.RemoveLabels = without(before.Labels, after.Labels)
+	step.Assign = without(after.Assignees, before.Assignees)
+	step.Unassign = without(before.Assignees, after.Assignees)
+	step.Locks = after.Locked && !before.Locked
+	step.Unlocks = before.Locked && !after.Locked
+	if after.ColumnID != before.ColumnID {
+		step.Move = p.planner.Boards[after.BoardID].ColumnTitle(after.ColumnID)
+	}
+	if after.Due != before.Due {
+		step.Due = cmp.Or(after.Due, noDue)
+	}
+}
+
+// writeBack adds what a step does to the card's issue, and updates the card as if the tracker had accepted that.
+func (p *play) writeBack(ctx context.Context, r *rule, before *tracker.Card, step *CardStep) error {
+	if before.External == nil {
+		return nil
+	}
+	done := &trigger.CardAction{AddLabels: step.AddLabels, RemoveLabels: step.RemoveLabels, Assign: step.Assign, Unassign: step.Unassign}
+	if step.Move != "" {
+		done.Move = p.box.card.ColumnID
+	}
+	if step.Locks {
+		done.Lock = new(true)
+	}
+	if step.Comment {
+		done.Comment = r.saved.Do.Comment
+	}
+	hook := editplan.HookOf(p.planner.Hooks, before.Snapshot())
+	if step.Move != "" || step.Locks {
+		written, err := p.planner.Plan(before, &trigger.CardAction{Move: done.Move, Lock: done.Lock}, r.saved.On.Cards)
+		if err != nil {
+			return err
+		}
+		step.Closes = written.Move.Closes
+		step.MayClose = written.Move.MayClose && !step.Closes
+		step.Reopens = written.Move.Reopens
+		step.LocksCardOnly = step.Locks && !written.Locks
+		step.Locks = written.Locks
+		if len(written.Move.Writes) > 0 {
+			p.planner.MirrorMove(p.box.card, r.saved.On.Cards.NamesPulls())
+		}
+	}
+	if takes := pace.Estimate(pace.Work{Hook: hook, Action: done, Cards: 1, Begun: true}); takes > 0 {
+		p.load = append(p.load, Load{Connection: hook.Name(), At: p.box.now.UTC().Truncate(time.Hour), Seconds: takes.Seconds()})
+	}
+	return p.dropReplaced(ctx, hook, p.connections.Replaced(hook, before, done), step)
+}
+
+// dropReplaced removes the labels and assignees that the tracker replaces, as its report would.
+func (p *play) dropReplaced(ctx context.Context, hook *trigger.Hook, lost *trigger.CardAction, step *CardStep) error {
+	if !lost.EditsCard() {
+		return nil
+	}
+	step.RemoveLabels = append(step.RemoveLabels, lost.RemoveLabels...)
+	step.Unassign = append(step.Unassign, lost.Unassign...)
+	_, err := board.New(p.box, zerolog.Nop()).EditFrom(ctx, p.box.card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		event, err := actionfield.EditOf(lost).Apply(card)
+		if event != nil {
+			event.Actor = tracker.Actor{Kind: tracker.ActorBot, ID: hook.Name()}
+		}
+		return card, event, err
+	})
+	return err
+}
+
+// hasOldWarning reports whether a timer or sweep requires a label with which the card was imported. triggerd has not
+// seen what followed that label, and reads it only before the closing.
+func hasOldWarning(r *rule, row *trigger.Effect, card *tracker.Card) bool {
+	if !r.startsByItself() || card.Upstream.Floor.IsZero() {
+		return false
+	}
+	event := row.Event
+	event.After = card.Snapshot()
+	return slices.ContainsFunc(card.Labels, func(label string) bool {
+		return event.After.LabelRev(label) <= 1 && r.m.WithFiles(card).Requires(&event, tracker.Setting{Label: tracker.Fold(label)})
+	})
+}
+
+// addTo adds the card's steps, and the fields that it lacks, to a page.
+func (p *play) addTo(out *Plan) {
+	var lacks []GapReason
+	for _, r := range p.rules {
+		reason := r.needs.Lacking(p.card)
+		reacts := len(p.box.log) > 0 && !r.needs.files // no action is a push
+		if reason == "" || slices.Contains(lacks, reason) || (!r.startsByItself() && !reacts) {
+			continue
+		}
+		if p.mayHold(r, p.card) || p.mayHold(r, p.box.card) {
+			lacks = append(lacks, reason)
+			out.Incomplete.Add(reason, "", 1)
+		}
+	}
+	if p.cut == "" && p.loopEnd != "" {
+		p.cut = "the loop guard stops " + p.loopEnd
+	}
+	if len(p.steps) == 0 && p.cut == "" {
+		return
+	}
+	card := p.card
+	out.Load = append(out.Load, p.load...)
+	out.Cards = append(out.Cards, CardPlan{
+		ID: card.ID, Name: card.Name(), Title: card.Title, Board: tracker.NameOf(card.BoardID), PullRequest: card.External.IsPullRequest(),
+		Steps: append([]CardStep{}, p.steps...), Cut: p.cut,
+	})
+}

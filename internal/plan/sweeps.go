@@ -1,0 +1,165 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// timesCached bounds the cache of a schedule's times.
+const timesCached = 2000
+
+// schedule has the times of a sweep, which all cards share.
+type schedule struct {
+	cron *cron.Schedule
+	// missed is the past time for which the scheduler would start a sweep now, if any. first is the time after that.
+	missed, first time.Time
+	// timedConditions is set if `when` can change with the time alone, and timedAction if the action can.
+	timedConditions, timedAction bool
+	after                        map[time.Time]time.Time
+}
+
+func newSchedule(s *trigger.Subscription, now time.Time) (*schedule, error) {
+	parsed, err := s.On.Cron()
+	if err != nil {
+		return nil, err
+	}
+	step, err := s.ScheduleStep(now)
+	sc := &schedule{
+		cron: parsed, missed: step.At, first: step.To.NextAt, after: make(map[time.Time]time.Time),
+		timedConditions: exprtext.ReadsAny(s.When, "event"), timedAction: s.SetsDue(),
+	}
+	for field, source := range s.Expressions() {
+		sc.timedAction = sc.timedAction || (field != "when" && exprtext.ReadsAny(source, "event"))
+	}
+	return sc, err
+}
+
+// next returns the first time after another; zero if there is none.
+func (s *schedule) next(after time.Time) time.Time {
+	if after.Before(s.first) {
+		return s.first
+	}
+	after = after.UTC().Truncate(time.Minute)
+	next, cached := s.after[after]
+	if !cached {
+		next = s.cron.Next(after).UTC()
+	}
+	if !cached && len(s.after) < timesCached {
+		s.after[after] = next
+	}
+	return next
+}
+
+// sweep is a schedule's state for one card. It skips the times at which the result can't differ from the last one, so
+// a sweep every minute costs as much as a daily one.
+type sweep struct {
+	*rule
+	// next is zero while only a change of the card can make the sweep act.
+	next time.Time
+}
+
+// startSweeps fires the sweeps that are under way or overdue, and schedules all.
+func (p *play) startSweeps() {
+	for _, r := range p.rules {
+		if active := &r.saved.Schedule.Sweep; active.Active() && p.awaits(r, active) {
+			p.fire(r, active)
+		} else if r.schedule != nil && !r.schedule.missed.IsZero() {
+			p.fire(r, new(r.played.ScheduledSweep(r.schedule.missed)))
+		}
+		if r.schedule != nil {
+			p.sweeps = append(p.sweeps, sweep{rule: r, next: p.firstChance(r, time.Time{})})
+		}
+	}
+}
+
+// awaits reports whether a sweep that is under way has yet to reach the card.
+func (p *play) awaits(r *rule, active *trigger.Sweep) bool {
+	if slices.ContainsFunc(p.unmatched, func(e trigger.Event) bool { return e.Fires == r.saved.ID && e.Bulk == active.ID }) {
+		return false
+	}
+	order := func(k *tracker.CardKey) []string { return []string{k.BoardID, k.ColumnID, k.Position, k.ID} }
+	return slices.Compare(order(p.card.Key()), order(&active.Progress.After)) > 0
+}
+
+// rescheduleSweeps computes the next times again, after a change of the card.
+func (p *play) rescheduleSweeps() {
+	for i := range p.sweeps {
+		if s := &p.sweeps[i]; s.next.IsZero() || s.next.After(p.box.now) {
+			s.next = p.firstChance(s.rule, p.box.now)
+		}
+	}
+}
+
+// firstChance returns a sweep's first time after another at which it may select the card as it is now, or zero.
+func (p *play) firstChance(r *rule, after time.Time) time.Time {
+	if !r.m.MayHold(p.box.card) {
+		return time.Time{}
+	}
+	return r.schedule.next(duration.Later(after, r.m.QuietAt(p.box.card).Add(-time.Nanosecond)))
+}
+
+func (p *play) fireSweeps() {
+	for i := range p.sweeps {
+		s := &p.sweeps[i]
+		at := s.next
+		if at.IsZero() || at.After(p.box.now) {
+			continue
+		}
+		fired, busy := p.fire(s.rule, new(s.played.ScheduledSweep(at)))
+		mayActLater := fired || s.schedule.timedConditions
+		if busy {
+			mayActLater = p.awaitsTime(s.rule)
+		}
+		s.next = time.Time{}
+		if mayActLater {
+			s.next = s.schedule.next(at)
+		}
+	}
+}
+
+// awaitsTime reports whether a row of the trigger will continue by itself.
+func (p *play) awaitsTime(r *rule) bool {
+	return slices.ContainsFunc(p.box.rows, func(row *trigger.Effect) bool {
+		continues := row.State == trigger.StatePending || (row.State == trigger.StateWaiting && !row.AnnounceAt.IsZero())
+		return row.SubscriptionID == r.saved.ID && continues
+	})
+}
+
+// fire emits a sweep's event if the scheduler would. busy is set if an earlier row prevents that.
+func (p *play) fire(r *rule, pass *trigger.Sweep) (fired, busy bool) {
+	p.evaluations++
+	event := r.m.SweepEvent(pass, p.box.card)
+	if selects, err := r.m.Selects(&event, p.box.card); !selects && err == nil { // the attempt reports an error
+		return false, false
+	}
+	var selected engine.Selected
+	for _, row := range p.box.rows {
+		if row.SubscriptionID == r.saved.ID && !row.State.Over() {
+			selected.Rows = append(selected.Rows, *row)
+		}
+	}
+	if selected.Busy(r.played) {
+		return false, true
+	}
+	p.box.emit(event)
+	return true, false
+}
+
+// sweptInVain skips the further times of a sweep whose row has failed or done nothing, until the card changes.
+func (p *play) sweptInVain(r *rule, row *trigger.Effect) {
+	changedSince := slices.ContainsFunc(p.box.log, func(e *trigger.Event) bool { return e.Seq > row.EventSeq })
+	if r.schedule == nil || changedSince || p.isStored(row) {
+		return
+	}
+	if r.schedule.timedAction && row.State != trigger.StateFailed {
+		return
+	}
+	p.sweeps[slices.IndexFunc(p.sweeps, func(s sweep) bool { return s.rule == r })].next = time.Time{}
+}
