@@ -152,6 +152,7 @@ func (a *API) register(api *routeTable) {
 	a.registerActivity(api)
 	boardResource(a).register(api)
 	a.registerApply(api)
+	a.registerPlan(api)
 	a.registerCards(api)
 	a.registerCardChanges(api)
 	a.registerPreview(api)

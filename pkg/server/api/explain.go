@@ -22,6 +22,7 @@ type DryRunInput struct {
 	Last   int    `query:"last" minimum:"1" maximum:"1000" default:"50" doc:"the number of events, beginning with the newest; with since the number of cards"`
 	Before int64  `query:"before" minimum:"0" maximum:"999999999999" doc:"only events before this number: the field next of the previous page"`
 	Since  string `query:"since" maxLength:"20" doc:"check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"`
+	All    bool   `query:"all" doc:"list up to 10,000 matching cards instead of 50, and with since as many results"`
 	Sample bool   `query:"sample" doc:"also evaluate the trigger's expressions for one card"`
 }
 
@@ -30,7 +31,7 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since})
+	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since, All: in.All})
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}

@@ -115,6 +115,7 @@ func TestDearCallsAreFewAtOnce(t *testing.T) {
 	}{
 		"explain": {2, "EventListByCard", http.MethodGet, "/v1/tenants/%s/cards/c1/explain", ""},
 		"dry run": {2, "HeadGet", http.MethodPost, "/v1/tenants/%s/subscriptions/dry-run", goodDraft},
+		"plan":    {2, "SubscriptionList", http.MethodPost, "/v1/tenants/%s/plan", "{}"},
 		"apply":   {1, "BoardList", http.MethodPost, "/v1/tenants/%s/apply", `{"file":"tenants: [{id: TENANT}]","dry_run":true}`},
 	} {
 		t.Run(op, func(t *testing.T) {

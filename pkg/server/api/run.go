@@ -49,8 +49,16 @@ func (a *API) registerRun(api *routeTable) {
 		return &one[RunStarted]{out}, nil
 	}, named("run-subscription", "Launch the trigger's bot now, regardless of its conditions, even if it is paused or disabled. Or apply the trigger to all matching cards."), creates, smallBody)
 
-	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/cards", func(ctx context.Context, in *ResourceInput) (*one[ops.Matching], error) {
-		found, err := a.explainer.Matching(ctx, in.Tenant, in.Name)
+	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/cards", func(ctx context.Context, in *struct {
+		ResourceInput
+		All bool `query:"all" doc:"list up to 10,000 cards"`
+	},
+	) (*one[ops.Matching], error) {
+		list := a.explainer.Matching
+		if in.All {
+			list = a.explainer.AllMatching
+		}
+		found, err := list(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)
 		}

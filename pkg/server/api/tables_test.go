@@ -147,7 +147,7 @@ func TestTheTablesKnowEveryOperation(t *testing.T) {
 			switch id {
 			case "dry-run-draft", "test-bot", "connect-github", "connect-tracker", "set-hook-app":
 				most = resourceMaxBytes
-			case "apply-fleet", "apply-tenant":
+			case "apply-fleet", "apply-tenant", "dry-run-plan":
 				most = applyBodyMaxBytes
 			}
 			if strings.HasPrefix(op.Path, "/v1/tenants/{tenant}/") && slices.Contains([]string{"create", "replace"}, strings.Split(id, "-")[0]) {

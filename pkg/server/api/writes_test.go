@@ -96,6 +96,7 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		"test-bot":             {http.MethodPost, "/v1/tenants/acme/bots/" + servertest.BotID + "/test", "", 200, "", "BotGet"},
 		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
 		"dry-run-undo":         {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo/dry-run", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
+		"dry-run-plan":         {http.MethodPost, "/v1/tenants/acme/plan", `{"days":7}`, 200, "", "SubscriptionList"},
 		"resume-subscription":  {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/resume", "", 200, "", "SubscriptionGet"},
 	}
 	gh := githubtest.New(t)

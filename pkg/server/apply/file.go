@@ -33,6 +33,8 @@ type File struct {
 	policy string
 	// tenants has the entries of the list tenants.
 	tenants []Tenant
+	// firstSection is the index of tenants[0] in the text. Only sets it.
+	firstSection int
 	// topLevel has the lists of a file without tenants, and is otherwise nil.
 	topLevel *Tenant
 	// lines has the line of each field that was read, by path.
@@ -118,7 +120,7 @@ func (f *File) sections() iter.Seq2[string, *Tenant] {
 			return
 		}
 		for i := range f.tenants {
-			if !yield(fmt.Sprintf("tenants[%d]", i), &f.tenants[i]) {
+			if !yield(fmt.Sprintf("tenants[%d]", f.firstSection+i), &f.tenants[i]) {
 				return
 			}
 		}
