@@ -105,7 +105,7 @@ func TestHelp_HasOneNameForEachThing(t *testing.T) {
 func TestHelp_LeadsWithRules(t *testing.T) {
 	t.Parallel()
 	inOrder := []string{
-		`\nRules `, `apply \S+ --dry-run +forecast `, `triggers undo `, `coding agent`, `/manual`, `\nEveryday:\n  apply `,
+		`\nRules `, `plan \S+ +see what the rules will do `, `triggers undo `, `coding agent`, `/manual`, `\nEveryday:\n  apply `,
 	}
 	require.Regexp(t, "(?s)"+strings.Join(inOrder, ".*"), command(t, "--help").out)
 }

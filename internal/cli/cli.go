@@ -38,6 +38,7 @@ import (
 // cli has the commands, the everyday ones first. Their aliases are in aliases.go.
 type cli struct {
 	Apply    triggers.ApplyCmd    `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml, and forecast what its triggers will do."`
+	Plan     triggers.PlanCmd     `cmd:"" group:"everyday" help:"Show what the triggers will do to each card if nobody acts."`
 	Triggers triggers.TriggersCmd `cmd:"" group:"everyday" help:"Manage, pause and undo triggers. Explain why a card did or did not fire one."`
 	Status   monitor.StatusCmd    `cmd:"" group:"everyday" help:"Show what needs attention, and what to do."`
 	Cards    cards.CardsCmd       `cmd:"" group:"everyday" help:"Create, move, label, assign and comment on cards."`
@@ -99,7 +100,7 @@ const description = `Rules for your issues and boards: label, assign, close, not
     triggerd serve --sign-in-link                 run a server, with a web UI
     triggerd login https://triggerd.example.com   or use a server elsewhere
     triggerd github connect octo/hello            turn issues into cards
-    triggerd apply triggers.yaml --dry-run        forecast what the rules will do
+    triggerd plan triggers.yaml                   see what the rules will do to each card
     triggerd apply triggers.yaml                  turn the rules on
     triggerd status                               progress, and what needs attention
     triggerd triggers pause stale                 stop a rule

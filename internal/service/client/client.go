@@ -317,6 +317,14 @@ func (c *Client) Post(ctx context.Context, path string, body, out any) error {
 	return err
 }
 
+// AllowLongCalls raises the timeout of all further calls to the time for which a server writes a response. Don't call it
+// while a call is in progress.
+func (c *Client) AllowLongCalls() {
+	if c.http.Timeout > 0 {
+		c.http.Timeout = max(c.http.Timeout, 3*time.Minute)
+	}
+}
+
 // Create makes a call that makes something, under an Idempotency-Key.
 func (c *Client) Create(ctx context.Context, path string, body, out any) error {
 	_, err := c.Do(ctx, Request{Method: http.MethodPost, Path: path, Body: body, Creates: true}, out)

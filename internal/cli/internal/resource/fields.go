@@ -23,14 +23,19 @@ var bodyTypes = map[*Resource]reflect.Type{
 
 // BodyOf reads the resource's fields from a file, as apply does; none if path is empty.
 func (r *Resource) BodyOf(path string) (output.Item, error) {
-	body := output.Item{}
 	if path == "" {
-		return body, nil
+		return output.Item{}, nil
 	}
 	text, err := input.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	return r.ParseBody(path, text)
+}
+
+// ParseBody is BodyOf for a file that was read already.
+func (r *Resource) ParseBody(path string, text []byte) (output.Item, error) {
+	body := output.Item{}
 	schemas := config.NewSchemas("#/")
 	root, found := yamlinput.Read(text, schemas, schemas.Schema(bodyTypes[r], false, ""))
 	var errs apply.Errors

@@ -1,0 +1,166 @@
+package triggers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/input"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
+	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// PlanCmd is `triggerd plan`.
+type PlanCmd struct {
+	File     string `arg:"" optional:"" help:"A triggers.yaml, or - for standard input: plan as if it were applied now. By default the saved triggers are planned."`
+	FileFlag string `name:"file" short:"f" env:"-" help:"The file, instead of the argument." placeholder:"FILE"`
+	Days     int    `env:"-" help:"How many days to plan: 1 to 400." default:"30"`
+	Board    string `env:"-" help:"Only the cards of this board." placeholder:"NAME"`
+	Card     string `env:"-" help:"Only this card, such as octo/hello#12 or work-7, with a line for each step." placeholder:"CARD"`
+	Tenant   string `help:"The tenant; by default that of the file, the login or the token, or the only one." placeholder:"ID"`
+	call.OutputFlag
+	call.APIFlags
+}
+
+// Run prints what happens to each card if nobody acts.
+func (c *PlanCmd) Run(ctx context.Context, std output.Streams) (err error) {
+	if err := c.checkFlags(); err != nil {
+		return err
+	}
+	body := plan.Request{Days: c.Days, Board: c.Board, Card: c.Card}
+	var file *triggersfile.File
+	var listed []string
+	if path := cmp.Or(c.File, c.FileFlag); path != "" {
+		if file, err = triggersfile.Read(path); err != nil {
+			return err
+		}
+		body.File = file.Text
+		listed = file.Parsed.Tenants()
+	}
+	if err := c.resolveTenant(ctx, listed); err != nil {
+		return err
+	}
+	return c.With(ctx, std, func(a *call.APIClient) error {
+		sum, err := c.pages(ctx, a, body)
+		switch {
+		case err != nil && file != nil:
+			return file.Place(err)
+		case err != nil:
+			return err
+		case !c.ForPeople():
+			return c.Print(a.Out, sum)
+		}
+		return printPlan(a.Streams, sum, c.Card != "" || c.Output == "wide")
+	})
+}
+
+func (c *PlanCmd) checkFlags() error {
+	if c.File != "" && c.FileFlag != "" {
+		return errors.New("pass the file either as the argument, or with --file")
+	}
+	if c.Card != "" {
+		if err := call.CheckCards(c.Card); err != nil {
+			return err
+		}
+	}
+	return input.CheckRange("--days", c.Days, 1, plan.DaysMax)
+}
+
+// resolveTenant chooses among the tenants that the file lists, if any. As in apply, those take precedence over defaults.
+func (c *PlanCmd) resolveTenant(ctx context.Context, listed []string) (err error) {
+	byDefault := c.Tenant == "" || c.Tenant == os.Getenv("TRIGGERD_TENANT")
+	switch {
+	case len(listed) == 1 && byDefault:
+		c.Tenant = listed[0]
+	case len(listed) > 0 && !slices.Contains(listed, c.Tenant):
+		return tracker.Fieldf("--tenant", "must be one of the file's tenants: %s", strings.Join(listed, ", "))
+	case c.Tenant == "":
+		c.Tenant, err = c.DefaultTenant(ctx)
+		return err
+	}
+	return call.CheckTenant(c.Tenant)
+}
+
+// pages requests all pages, and reports its progress between them.
+func (c *PlanCmd) pages(ctx context.Context, a *call.APIClient, body plan.Request) (*plan.Plan, error) {
+	request := client.Request{Method: http.MethodPost, Path: call.TenantPath(c.Tenant, "plan"), Body: body, Reads: true}
+	var sum plan.Plan
+	for {
+		var page plan.Plan
+		if _, err := a.Do(ctx, request, &page); err != nil {
+			if call.IsStatus(err, http.StatusNotFound) {
+				err = cmp.Or(a.TenantThere(ctx, request.Path), err)
+			}
+			return nil, err
+		}
+		sum.Add(&page)
+		if sum.Next == "" {
+			sum.Finish()
+			return &sum, nil
+		}
+		a.Note("planned %s so far, %s with steps", wording.Many(sum.Scanned, "card"), wording.Grouped(len(sum.Cards)))
+		request.Query = url.Values{"continue": {sum.Next}}
+	}
+}
+
+// printPlan prints the caveats to standard output too, so that a plan that is saved or posted keeps them.
+func printPlan(std output.Streams, p *plan.Plan, byStep bool) error {
+	if warnings := p.Warnings(); len(warnings) > 0 {
+		if err := std.SayAll(append(warnings, "")); err != nil {
+			return err
+		}
+	}
+	last := append([]string{p.Summary()}, p.Notes...)
+	if len(p.Cards) == 0 {
+		return std.SayAll(last)
+	}
+	table := cardsTable
+	if byStep {
+		table = stepsTable
+	}
+	if err := table(p).Print(std.Out); err != nil {
+		return err
+	}
+	return std.SayAll(append([]string{""}, last...))
+}
+
+// titleMax keeps one long title from pushing all steps off the screen.
+const titleMax = 48
+
+func cardsTable(p *plan.Plan) *output.Table {
+	t := &output.Table{Rows: [][]string{{"CARD", "TITLE", "IF NOBODY ACTS"}}, Cut: []bool{false, true, false}}
+	for i := range p.Cards {
+		card := &p.Cards[i]
+		title := []rune(card.Title)
+		if len(title) > titleMax {
+			title = append(title[:titleMax-1], '…')
+		}
+		t.Rows = append(t.Rows, []string{card.Name, string(title), card.Line(p.From.Local())})
+	}
+	return t
+}
+
+func stepsTable(p *plan.Plan) *output.Table {
+	t := &output.Table{Rows: [][]string{{"CARD", "DUE", "TRIGGER", "IF NOBODY ACTS", "TITLE"}}, Cut: []bool{4: true}}
+	for i := range p.Cards {
+		card := &p.Cards[i]
+		for j := range card.Steps {
+			step := &card.Steps[j]
+			t.Rows = append(t.Rows, []string{card.Name, step.At.Local().Format("Mon 2006-01-02 15:04 MST"), step.Trigger, step.Text, card.Title})
+		}
+		if card.Cut != "" {
+			t.Rows = append(t.Rows, []string{card.Name, "", "", "cut: " + card.Cut, card.Title})
+		}
+	}
+	return t
+}
