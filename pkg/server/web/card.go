@@ -44,6 +44,8 @@ type cardPage struct {
 	// Work has the launches at the top of the card, and Pulls its pull requests, the latest first.
 	Work  []work
 	Pulls []ops.PullStatus
+	// Upcoming is nil if nothing is planned for the card.
+	Upcoming *nextSteps
 	// Older is the address of the page with what happened before; Later says that this is such a page.
 	Older string
 	Later bool
@@ -127,7 +129,7 @@ func (p *Pages) card(c *call) (*page, error) {
 	d.Close = c.to("boards", d.Board)
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
 	d.Version = textVersion(&d.Card)
-	for _, read := range []func(*call) error{d.readBoard, d.readWork, d.readWhys, d.readLog} {
+	for _, read := range []func(*call) error{d.readBoard, d.readWork, d.readWhys, d.readNext, d.readLog} {
 		if err := read(c); err != nil {
 			return nil, err
 		}

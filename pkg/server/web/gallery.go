@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -34,7 +35,9 @@ type templatePage struct {
 	Errors   []string
 	Warnings []editor.Advice
 	// StartedBy says which of the tenant's triggers can fire the new ones.
-	StartedBy  string
+	StartedBy string
+	// Plan is that of all triggers with the new ones, or nil.
+	Plan       *plan.Plan
 	YAML       string
 	NotPlanned notPlannedSetup
 	People     knownPeople
@@ -237,7 +240,7 @@ func (p *Pages) template(c *call) (*page, error) {
 		d.YAML += text
 	}
 	if d.unfinished() == "" {
-		err = d.check(c)
+		err = cmp.Or(d.check(c), d.readPlan(c))
 	}
 	return &page{Template: "template", Title: d.Title, Tab: "triggers", Main: "page narrow", Scripts: []string{"trigger.js"}, Data: d}, err
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,7 +36,7 @@ type would struct {
 	// StartedBy names the other triggers that can fire it.
 	StartedBy string
 	Forecast  []string
-	// CanFire is set instead of Forecast if the heading says the rest of it.
+	// CanFire is set if the heading says most of the forecast. Forecast then has only what is missing.
 	CanFire []string
 	// Since is set if the answer is not about the whole seven days.
 	Since       time.Time
@@ -43,6 +44,9 @@ type would struct {
 	// MoreFires and MoreNear are the numbers of cards that are not listed, and Far that of
 	// other cards that changed.
 	MoreFires, MoreNear, Far int
+	// All is set if the visitor has asked for the full lists. Preview is where a draft's form asks for them.
+	All     bool
+	Preview string
 	// Matching is set if the trigger goes by the cards as they are now. Fires then lists those.
 	Matching *ops.Matching
 	// Sample has the results of the trigger's expressions.
@@ -69,6 +73,17 @@ type wouldCard struct {
 // wouldList is how many cards of each kind are listed.
 const wouldList = 8
 
+// wantsAll reports whether the visitor has followed "And 27 more cards".
+func (c *call) wantsAll() bool { return c.URL.Query().Has("all") || c.PostForm.Has("all") }
+
+// listed returns how many of some cards are listed.
+func (w *would) listed(cards int) int {
+	if w.All {
+		return cards
+	}
+	return min(cards, wouldList)
+}
+
 // would tries the trigger on the last seven days, and adds what is wrong with it to the form.
 func (c *call) would(d *triggerPage) (w would, err error) {
 	s := d.Spec
@@ -80,7 +95,11 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		}
 		s.BotID = d.Bots[0].Name // which one does not matter here
 	}
-	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}}
+	w.All = c.wantsAll()
+	if c.canEdit() {
+		w.Preview = d.At + "/preview"
+	}
+	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}, "all": {strconv.FormatBool(w.All)}}
 	if d.ByClock() {
 		query.Set("since", "1m") // past events don't matter
 	}
@@ -100,6 +119,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	switch {
 	case !s.Sweeps() && !s.Timed() && !onPushes:
 		w.CanFire = d.Mentions(dry.CanFire)
+		w.Forecast = dry.Incomplete
 	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
 		w.Forecast = dry.Forecast
 	}
@@ -143,7 +163,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 			w.Near = append(w.Near, card)
 		}
 	}
-	w.Fires, w.Near = w.Fires[:min(len(w.Fires), wouldList)], w.Near[:min(len(w.Near), wouldList)]
+	w.Fires, w.Near = w.Fires[:w.listed(len(w.Fires))], w.Near[:w.listed(len(w.Near))]
 	w.MoreFires, w.MoreNear = dry.Fired-len(w.Fires), dry.Near-len(w.Near)
 	return w, nil
 }
@@ -178,7 +198,7 @@ func (c *call) dryRun(name string, s *trigger.SubscriptionSpec, query url.Values
 
 func (w *would) listMatching(c *call, matching *ops.Matching) {
 	w.Matching = matching
-	for _, m := range matching.Cards[:min(len(matching.Cards), wouldList)] {
+	for _, m := range matching.Cards[:w.listed(len(matching.Cards))] {
 		card := wouldCard{Title: m.Title, Link: c.to("cards", cmp.Or(m.Name, m.ID)), Why: m.Error}
 		if m.DueAt.After(matching.At) {
 			card.At = m.DueAt

@@ -3,6 +3,8 @@ package web
 import (
 	"errors"
 	"net/http"
+	"net/url"
+	"strconv"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -24,7 +26,7 @@ func offersRun(s *trigger.SubscriptionSpec) bool {
 
 // matching returns the cards that a run for all cards would cover now.
 func (c *call) matching(name string) (cards ops.Matching, err error) {
-	_, err = c.api.Get(c.Context(), c.path("subscriptions", name, "cards"), nil, &cards)
+	_, err = c.api.Get(c.Context(), c.path("subscriptions", name, "cards"), url.Values{"all": {strconv.FormatBool(c.wantsAll())}}, &cards)
 	return cards, err
 }
 
@@ -87,6 +89,7 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	d.All = c.wantsAll()
 	d.listMatching(c, &cards)
 	return &page{Template: "run-all", Title: "Run " + d.Name, Tab: "triggers", Main: "page narrow", Data: d}, nil
 }

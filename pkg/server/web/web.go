@@ -81,6 +81,7 @@ func New(p Params) *Pages {
 	s.nameRoutes()
 	s.triggerRoutes()
 	s.cardRoutes()
+	s.upcomingRoutes()
 	s.manualRoutes()
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.respond(s.newCall(w, r), errorPage(http.StatusNotFound, api.NotFound))

@@ -26,6 +26,12 @@ function times(within = document) {
     e.textContent = 'since' in e.dataset ? took(Date.now() - t) : clock(t)
     e.title = t.toLocaleString('en-GB')
   }
+  // The server groups these pages by the reader's days.
+  for (const link of within.querySelectorAll('a[data-zone]')) {
+    const query = new URLSearchParams(link.search)
+    query.set('zone', Intl.DateTimeFormat().resolvedOptions().timeZone)
+    link.search = query
+  }
   // A due date is the same day everywhere, and is overdue once that day has ended for the reader.
   for (const e of within.querySelectorAll('[data-due]')) {
     const late = days(new Date(), new Date(e.dataset.due + 'T12:00')) > 0

@@ -76,6 +76,7 @@ addEventListener('DOMContentLoaded', () => {
 
   // The control that gets the focus after a button, which may be gone by now.
   function nextAfter({ name, value }) {
+    if (name === 'all') return form.querySelector('#cards li a')
     if (name === 'press') return form.querySelector('[popovertarget=and]') ?? form.elements.event
     if (!value.startsWith('phrase.')) return [...form.querySelectorAll(`[name="${value}"]`)].find(e => !e.value)
     const menu = [...form.querySelectorAll('select[name^="phrase."]')].at(-1)
@@ -96,7 +97,7 @@ addEventListener('DOMContentLoaded', () => {
     later(250)
   })
   form.addEventListener('click', e => {
-    const button = e.target.closest('[name=add], [name=press]')
+    const button = e.target.closest('[name=add], [name=press], [name=all]')
     if (!button) return
     e.preventDefault()
     button.closest('[popover]')?.hidePopover()
