@@ -205,7 +205,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/majority
-            - github.com/triggerd/triggerd/internal/service/planned
+            - github.com/triggerd/triggerd/internal/plan$
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
