@@ -62,7 +62,22 @@ func (o Options) Flags() (flags string) {
 		flags += " --reactions"
 	}
 	if o.Comment != "" {
-		flags += " --comment='" + strings.ReplaceAll(o.Comment, "'", `'\''`) + "'"
+		flags += " --comment=" + quoted(o.Comment)
 	}
-	return flags
+	return flags + o.RestrictionFlags()
 }
+
+// RestrictionFlags returns those of the flags that select cards.
+func (o Options) RestrictionFlags() string {
+	var flags strings.Builder
+	for _, card := range o.Cards {
+		flags.WriteString(" --card=" + quoted(card))
+	}
+	for _, label := range o.Labels {
+		flags.WriteString(" --label=" + quoted(strings.ReplaceAll(label, ",", `\,`)))
+	}
+	return flags.String()
+}
+
+// quoted quotes a text for a shell.
+func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -74,6 +74,9 @@ func (p *page) traceAll(ctx context.Context, cards []*tracker.Card) error {
 			if err != nil {
 				return err
 			}
+			if !t.isSelected() {
+				continue
+			}
 			for _, c := range t.caused {
 				if c.event.Seq != 0 && t.movedBack(c.event) {
 					p.undoneMoves[c.event.Seq] = true

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,6 +24,7 @@ const (
 )
 
 // pause stops the trigger. From that write on, the engine discards the trigger's due rows wherever it meets them.
+// If the undo is restricted to some cards, the engine holds those rows instead.
 func (u *Undo) pause(ctx context.Context, out *Summary) error {
 	for range retry.Attempts(ctx) {
 		sub, err := u.subscription(ctx)
@@ -54,16 +56,19 @@ func (u *Undo) saveStopped(ctx context.Context, sub *trigger.Subscription) error
 	if err != nil {
 		return err
 	}
-	if !sub.Paused {
+	u.PausedAt = head.To
+	if !sub.Paused || pausedby.Yields(sub.PausedBy) {
 		sub.Paused = true
 		sub.PausedBy = u.By.ID
 		sub.PausedWhy = note
 	}
-	sub.Guard.DiscardTo = head.To
-	sub.Guard.DiscardedAt = u.Store.Now()
-	if sweep := &sub.Schedule.Sweep; sweep.ID != "" {
-		sweep.Progress.Done = true
-		sub.Guard.DiscardSweep = sweep.ID
+	if !u.isRestricted() {
+		sub.Guard.DiscardTo = head.To
+		sub.Guard.DiscardedAt = u.Store.Now()
+		if sweep := &sub.Schedule.Sweep; sweep.ID != "" {
+			sweep.Progress.Done = true
+			sub.Guard.DiscardSweep = sweep.ID
+		}
 	}
 	sub.Edited(u.Store.Now())
 	return u.Store.Subscriptions().Save(ctx, sub)
@@ -71,6 +76,11 @@ func (u *Undo) saveStopped(ctx context.Context, sub *trigger.Subscription) error
 
 // discard discards the due actions in the next page of the trigger's rows in a state.
 func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) error {
+	if u.isRestricted() && u.PausedAt > 0 { // the tail would not discard the rows that it has yet to insert
+		if waited, err := u.awaitCursor(ctx, u.PausedAt); waited || err != nil {
+			return err
+		}
+	}
 	sub, err := u.subscription(ctx)
 	if err != nil {
 		return err
@@ -81,16 +91,20 @@ func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) e
 			return err
 		}
 	}
-	for i := range rows {
-		row := &rows[i]
-		if row.Job() != trigger.JobDo || row.Fate(sub).State != trigger.StateDiscarded {
+	selected, err := u.selectedRows(ctx, rows)
+	if err != nil {
+		return err
+	}
+	for i := range selected {
+		row := &selected[i]
+		if !u.discards(sub, row) {
 			continue
 		}
 		decision := trigger.Decision{TenantID: u.TenantID, EffectID: row.ID, Action: trigger.ActionDiscard, By: u.By.ID, Note: note}
 		switch _, err := u.Dead.Decide(ctx, decision); {
 		case err == nil:
 			out.Discarded++
-		case !errors.Is(err, tracker.ErrConflict): // after a conflict, the engine has the row, and discards it
+		case !errors.Is(err, tracker.ErrConflict): // after a conflict, the engine has the row, and discards or holds it
 			return err
 		}
 	}
@@ -109,15 +123,8 @@ func (u *Undo) reviewDiscarded(ctx context.Context, out *Summary) error {
 		u.passRows(nil)
 		return nil
 	}
-	head, err := u.Store.HeadGet(ctx, u.TenantID)
-	if err != nil {
+	if waited, err := u.awaitCursor(ctx, sub.Guard.DiscardTo); waited || err != nil {
 		return err
-	}
-	switch waits, err := u.waitsForTail(ctx, head.Cursor >= sub.Guard.DiscardTo); {
-	case err != nil:
-		return err
-	case waits:
-		return sleep(ctx, claimedEvery)
 	}
 	rows, err := u.nextRows(ctx, sub, trigger.StateDiscarded)
 	if err != nil {
@@ -125,15 +132,31 @@ func (u *Undo) reviewDiscarded(ctx context.Context, out *Summary) error {
 	}
 	for i := range rows {
 		decided := slices.ContainsFunc(rows[i].History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionDiscard })
-		if !decided && !rows[i].UpdatedAt.Before(sub.Guard.DiscardedAt) {
+		if !decided && !u.isRestricted() && !rows[i].UpdatedAt.Before(sub.Guard.DiscardedAt) {
 			out.Discarded++
 		}
 	}
-	if err := u.restartTimers(ctx, sub, rows); err != nil {
+	selected, err := u.selectedRows(ctx, rows)
+	if err != nil {
+		return err
+	}
+	if err := u.restartTimers(ctx, sub, selected); err != nil {
 		return err
 	}
 	u.passRows(rows)
 	return nil
+}
+
+// awaitCursor waits a moment if the tail has yet to reach a seq, and reports whether it did.
+func (u *Undo) awaitCursor(ctx context.Context, seq int64) (bool, error) {
+	head, err := u.Store.HeadGet(ctx, u.TenantID)
+	if err != nil {
+		return false, err
+	}
+	if waits, err := u.waitsForTail(ctx, head.Cursor >= seq); !waits || err != nil {
+		return false, err
+	}
+	return true, sleep(ctx, claimedEvery)
 }
 
 // nextRows returns the next page of the trigger's rows in a state.

@@ -20,10 +20,11 @@ type Summary struct {
 	Next         string    `json:"next,omitempty" doc:"repeat the call with this in the parameter continue, until it is absent. Each response counts and lists only its own step"`
 	Percent      int       `json:"percent" doc:"how much of the period is handled"`
 
-	Paused    bool  `json:"paused,omitempty" doc:"the undo pauses the trigger"`
-	Discarded int   `json:"discarded" doc:"the trigger's unsent actions. A dry run counts none"`
-	Ended     Ended `json:"ended,omitempty,omitzero" doc:"the unsent work that the undone changes have caused"`
-	Unmatched int   `json:"unmatched,omitempty" doc:"the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"`
+	Restricted bool  `json:"restricted,omitempty" doc:"the undo is only for some cards"`
+	Paused     bool  `json:"paused,omitempty" doc:"the undo pauses the trigger"`
+	Discarded  int   `json:"discarded" doc:"the trigger's unsent actions. A dry run counts none"`
+	Ended      Ended `json:"ended,omitempty,omitzero" doc:"the unsent work that the undone changes have caused"`
+	Unmatched  int   `json:"unmatched,omitempty" doc:"the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"`
 
 	Cards       int               `json:"cards" doc:"the number of restored cards"`
 	Restored    []CardValue       `json:"restored,omitempty"`
@@ -101,6 +102,7 @@ func (s *Summary) Add(step *Summary) {
 	s.Since = step.Since
 	s.LogBegins = cmp.Or(s.LogBegins, step.LogBegins)
 	s.Next = step.Next
+	s.Restricted = step.Restricted
 	s.Percent = step.Percent
 	s.Paused = s.Paused || step.Paused
 	s.Discarded += step.Discarded
@@ -180,7 +182,9 @@ func (s *Summary) Command(name string) string {
 // Plan describes a dry run in sentences.
 func (s *Summary) Plan(name string) []string {
 	lines := []string{"Undo would restore " + wording.Plural(s.Cards, "card") + s.leftClause("leave") + "."}
-	if s.Paused {
+	if s.Paused && s.Restricted {
+		lines = append(lines, "It first pauses "+name+", and discards its due actions for the selected cards. Its work on other cards stays held.")
+	} else if s.Paused {
 		lines = append(lines, "It first pauses "+name+", ends its sweep, and discards its due actions.")
 	}
 	return append(lines, s.limits()...)

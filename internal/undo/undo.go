@@ -33,6 +33,9 @@ type Undo struct {
 type Options struct {
 	Reactions bool   `json:"reactions,omitempty" doc:"also revert what the do of other triggers has changed in reaction"`
 	Comment   string `json:"comment,omitempty" maxLength:"2000" format:"multiline" doc:"a correction to post once wherever the trigger's comment was posted, and the undo leaves no value"`
+	// Cards has names in a request, and ids in an Undo.
+	Cards  []string `json:"cards,omitempty" minItems:"1" maxItems:"100" doc:"undo only the changes of these cards, such as octo/hello#12. The trigger's work on other cards stays held"`
+	Labels []string `json:"labels,omitempty" minItems:"1" maxItems:"20" doc:"undo only the changes of cards that have one of these labels now, or had it after the change. With cards, both must hold"`
 }
 
 // Request is the body of the API's calls.
@@ -52,6 +55,8 @@ type Place struct {
 	From int64 `json:"from"`
 	Seq  int64 `json:"seq"`
 	To   int64 `json:"to"`
+	// PausedAt is the end of the log when the undo paused the trigger.
+	PausedAt int64 `json:"paused_at,omitempty"`
 	// Known is set if the trigger exists, or the log has one of its changes.
 	Known bool `json:"known"`
 	// Changed is set once a change by the trigger was found in the period.
@@ -87,7 +92,7 @@ func (p *Place) Finished() bool { return p.Phase == finished }
 // Step continues the undo for about the given time, and returns what it did. It returns tracker.ErrNotFound at the end
 // if the trigger neither exists nor has changed a card in the period.
 func (u *Undo) Step(ctx context.Context, budget time.Duration) (*Summary, error) {
-	out := &Summary{Since: u.Since}
+	out := &Summary{Since: u.Since, Restricted: u.isRestricted()}
 	until := time.Now().Add(budget)
 	for more := true; more && !u.Finished(); more = time.Now().Before(until) {
 		if err := u.advance(ctx, out); err != nil {

@@ -24,11 +24,13 @@ const undoShown = 50
 
 type subsUndoCmd struct {
 	resource.NamedFlags
-	Since     *string `env:"-" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. A time without a zone is in UTC. Default: a schedule's latest sweep that changed a card, or else a day." placeholder:"TIME"`
-	Reactions bool    `env:"-" help:"Also revert what other triggers' actions have changed in reaction. Those triggers keep running."`
-	Comment   string  `env:"-" help:"Post this correction wherever the trigger's comment was posted, and the undo leaves no value." placeholder:"TEXT"`
-	Yes       bool    `env:"-" help:"Don't ask before undoing."`
-	DryRun    bool    `env:"-" help:"List all changes that it would undo, and change nothing."`
+	Since     *string     `env:"-" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. A time without a zone is in UTC. Default: a schedule's latest sweep that changed a card, or else a day." placeholder:"TIME"`
+	Card      input.Names `env:"-" help:"Undo only the changes of these cards, such as octo/hello#12. The trigger's work on other cards stays held." placeholder:"CARD"`
+	Label     input.Names `env:"-" help:"Undo only the changes of cards that have one of these labels now, or had it after the change." placeholder:"LABEL"`
+	Reactions bool        `env:"-" help:"Also revert what other triggers' actions have changed in reaction. Those triggers keep running."`
+	Comment   string      `env:"-" help:"Post this correction wherever the trigger's comment was posted, and the undo leaves no value." placeholder:"TEXT"`
+	Yes       bool        `env:"-" help:"Don't ask before undoing."`
+	DryRun    bool        `env:"-" help:"List all changes that it would undo, and change nothing."`
 	call.OutputFlag
 	call.APIFlags
 }
@@ -38,13 +40,19 @@ func (c *subsUndoCmd) Run(ctx context.Context, std output.Streams) error {
 	if c.Since != nil && *c.Since == "" { // such as a script's unset variable
 		return errors.New("--since is empty: pass a time such as 2h, or leave the flag out")
 	}
+	if c.Card != nil && len(c.Card) == 0 {
+		return errors.New("--card is empty: pass a card, or leave the flag out to undo all")
+	}
+	if c.Label != nil && len(c.Label) == 0 {
+		return errors.New("--label is empty: pass a label, or leave the flag out to undo all")
+	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		return c.undo(ctx, a, path)
 	})
 }
 
 func (c *subsUndoCmd) options() undo.Options {
-	return undo.Options{Reactions: c.Reactions, Comment: c.Comment}
+	return undo.Options{Reactions: c.Reactions, Comment: c.Comment, Cards: c.Card, Labels: c.Label}
 }
 
 // since returns --since for the server, which does not know the abbreviation of the local zone.
@@ -162,7 +170,7 @@ func (c *subsUndoCmd) sentences(s *undo.Summary, done bool) []string {
 	for _, r := range s.Reactions {
 		sentences = append(sentences, r.Sentence(r.Trigger))
 		if r.Actions > 0 && !c.Reactions {
-			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --reactions --tenant %s", s.Command(c.Name), c.Tenant))
+			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --reactions --tenant %s", s.Command(c.Name)+c.options().RestrictionFlags(), c.Tenant))
 		}
 		if r.Queued > 0 {
 			sentences = append(sentences, fmt.Sprintf("  Its queued launches can still start. To hold them: triggerd triggers pause %s --tenant %s", r.Trigger, c.Tenant))

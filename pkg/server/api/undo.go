@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -31,7 +32,7 @@ type undoBody struct {
 
 type undoInput struct {
 	ResourceInput
-	Continue string `query:"continue" maxLength:"1000" doc:"the next of the previous response. The period stays that of the first call, and reactions and comment must be the same"`
+	Continue string `query:"continue" maxLength:"1000" doc:"the next of the previous response. The period stays that of the first call, and the other fields must be the same"`
 	Body     undoBody
 }
 
@@ -60,6 +61,9 @@ func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summa
 	if u.Comment == "" && in.Body.Comment != "" {
 		return nil, tracker.Fieldf("body.comment", "must not be blank")
 	}
+	if err := a.resolveRestriction(ctx, u); err != nil {
+		return nil, err
+	}
 	prepare := a.beginUndo
 	if in.Continue != "" {
 		prepare = a.continueUndo
@@ -75,6 +79,30 @@ func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summa
 		out.Next = newCursor("undo", asJSON(u.Place))
 	}
 	return out, err
+}
+
+// resolveRestriction checks the undo's labels, and replaces the names of its cards with their ids.
+func (a *API) resolveRestriction(ctx context.Context, u *undo.Undo) error {
+	for i, label := range u.Labels {
+		if u.Labels[i] = strings.TrimSpace(label); u.Labels[i] == "" {
+			return tracker.Fieldf(fieldpath.Index("body.labels", i), "must not be blank")
+		}
+	}
+	for i, name := range u.Cards {
+		field := fieldpath.Index("body.cards", i)
+		id, err := a.cardID(ctx, u.TenantID, field, CardText(name))
+		if err != nil {
+			return err
+		}
+		switch _, err := tracker.CardGet(ctx, a.Store, u.TenantID, id); {
+		case errors.Is(err, tracker.ErrNotFound):
+			return tracker.Fieldf(field, "must name an existing card, such as octo/hello#12 or work-7")
+		case err != nil:
+			return err
+		}
+		u.Cards[i] = id
+	}
+	return nil
 }
 
 // beginUndo fixes the period, and records it in the call's audit entry before anything changes.

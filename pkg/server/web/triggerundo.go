@@ -29,6 +29,9 @@ type undoPage struct {
 	Refusal   string       `json:"-"`
 	Confirmed bool         `json:"-"`
 	Options   undo.Options `json:"-"`
+	// OnlyCards and OnlyLabel are the restriction, as it was typed.
+	OnlyCards string `json:"-"`
+	OnlyLabel string `json:"-"`
 	triggers  titles
 }
 
@@ -85,6 +88,16 @@ func (d *undoPage) add(step *undo.Summary) {
 	d.Titles = shown
 }
 
+// restrict selects cards by a list of their names, and by one label.
+func (d *undoPage) restrict(cards, label string) {
+	d.Options.Cards = strings.Fields(strings.ReplaceAll(cards, ",", " "))
+	d.OnlyCards = strings.Join(d.Options.Cards, ", ")
+	d.OnlyLabel = strings.TrimSpace(label)
+	if d.OnlyLabel != "" {
+		d.Options.Labels = []string{d.OnlyLabel}
+	}
+}
+
 func (p *Pages) undoStep(c *call) (*page, error) {
 	if !c.canEdit() {
 		return readOnly(), nil
@@ -92,6 +105,7 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 	d := &undoPage{Name: c.PathValue("name"), Typed: strings.TrimSpace(c.FormValue("since")), Confirmed: c.PostFormValue("confirmed") != ""}
 	d.Options.Reactions = c.FormValue("reactions") != ""
 	d.Options.Comment = strings.TrimSpace(strings.ReplaceAll(c.PostFormValue("comment"), "\r\n", "\n"))
+	d.restrict(c.FormValue("cards"), c.FormValue("label"))
 	since := d.Typed
 	if previewed := c.PostFormValue("previewed"); d.Confirmed && previewed != "" {
 		since = previewed
