@@ -58,6 +58,7 @@ triggers explain work-7
 triggers run ship --card work-7
 triggers run ship --all
 triggers pause ship --note 'it floods'
+triggers pause --policy housekeeping
 triggers resume ship
 triggers undo stale --since 2h
 triggers ls

@@ -40,6 +40,13 @@ func TestUndo(t *testing.T) {
 	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--since", "", "--yes").err, "--since is empty")
 	require.Contains(t, o.run(t, "triggers", "undo", "swep", "--since", "2h").err, "there is no trigger swep")
 
+	only := o.run(t, "triggers", "undo", "sweep", "--card", "work-1")
+	require.Contains(t, only.out, "Undo would restore 1 card.")
+	require.Contains(t, only.err, "Z --card='work-1' --yes")
+	require.Contains(t, o.ok(t, "triggers", "undo", "sweep", "--label", "bug", "--dry-run"), "Undo would restore 0 cards.")
+	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--card", "", "--yes").err, "--card is empty")
+	require.Contains(t, o.run(t, "triggers", "undo", "sweep", "--label", "", "--yes").err, "--label is empty")
+
 	usual := o.run(t, "triggers", "undo", "sweep", "--reactions", "--comment", "It's open.")
 	require.Regexp(t, plan, usual.out)
 	require.Contains(t, usual.err, `Z --reactions --comment='It'\''s open.' --yes`)

@@ -25,6 +25,7 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 	for query, answer := range map[string]string{
 		"How do I undo what a trigger changed?":                  "docs/many-cards.md",
 		"How can I see what a rule will do before I turn it on?": "docs/many-cards.md",
+		"check policy in CI":                                     "docs/rules-in-git.md",
 		"How do I close stale issues?":                           "docs/automations.md",
 		"How do I connect a GitHub repository?":                  "docs/github.md",
 		"Why didn't my trigger fire?":                            "docs/troubleshooting.md",

@@ -75,9 +75,13 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		require.NoError(t, err)
 		return got
 	}
+	policy := uuid.NewString()
+	owned := &trigger.Subscription{TenantID: "acme", ID: policy, Revision: 1, Policy: policy}
+	owned.Disabled = true
+	require.NoError(t, b.Mem.Subscriptions().Save(t.Context(), owned))
 	out := map[string]call{
 		"apply-fleet":          {http.MethodPost, "/v1/apply", `{"file":"tenants: [{id: applied}]"}`, 200, "", "TenantGet"},
-		"apply-tenant":         {http.MethodPost, "/v1/tenants/acme/apply", `{"file":"tenants: [{id: acme, boards: [{name: applied, columns: [{id: a}]}]}]"}`, 200, "", "TenantGet"},
+		"apply-tenant":         {http.MethodPost, "/v1/tenants/acme/apply", `{"prune":true,"file":"policy: applied\ntenants: [{id: acme, boards: [{name: applied, columns: [{id: a}]}]}]"}`, 200, "", "TenantGet"},
 		"prepare-bulk":         {http.MethodPost, "/v1/tenants/acme/effects/bulk", `{"action":"replay","filter":{"state":"failed"}}`, 201, "", "BulkSave"},
 		"dry-run-bulk":         {http.MethodPost, "/v1/tenants/acme/effects/bulk/dry-run", `{"action":"replay","filter":{"state":"failed"},"matching":true}`, 200, "", "EffectList"},
 		"backup-fleet":         {http.MethodPost, "/v1/backup", "", 200, "", "TokenByHash"},
@@ -94,9 +98,11 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		"connect-tracker":      {http.MethodPost, "/v1/tenants/acme/connect", `{"provider":"gitea","board":"gitea","server":"https://git.example.com"}`, 200, "", "HookList"},
 		"start-practice":       {http.MethodPost, "/v1/tenants/acme/practice", "", 200, "", "SubscriptionGet"},
 		"test-bot":             {http.MethodPost, "/v1/tenants/acme/bots/" + servertest.BotID + "/test", "", 200, "", "BotGet"},
-		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
-		"dry-run-undo":         {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo/dry-run", `{"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
 		"dry-run-plan":         {http.MethodPost, "/v1/tenants/acme/plan", `{"days":7}`, 200, "", "SubscriptionList"},
+		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"labels":["bug"],"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
+		"dry-run-undo":         {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo/dry-run", `{"labels":["bug"],"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},
+		"pause-policy":         {http.MethodPost, "/v1/tenants/acme/policies/" + policy + "/pause", `{"note":"n"}`, 200, "", "SubscriptionGet"},
+		"resume-policy":        {http.MethodPost, "/v1/tenants/acme/policies/" + policy + "/resume", `{"held":"discard"}`, 200, "", "SubscriptionGet"},
 		"resume-subscription":  {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/resume", "", 200, "", "SubscriptionGet"},
 	}
 	gh := githubtest.New(t)
@@ -367,6 +373,11 @@ func TestBodiesOfWrites(t *testing.T) {
 		{"pause-tenant", `{"note":"\r"}`, 422, "body.note"},
 		{"pause-bot", `{"until":"noon"}`, 422, "body"},
 		{"pause-subscription", `{"note":"\u009b"}`, 422, "body.note"},
+		{"pause-policy", `{"note":"\u009b"}`, 422, "body.note"},
+		{"undo-subscription", `{"cards":[]}`, 422, "body.cards"},
+		{"undo-subscription", `{"cards":[""]}`, 422, "body.cards[0]"},
+		{"undo-subscription", `{"cards":["nowhere-7"]}`, 422, "body.cards[0]"},
+		{"undo-subscription", `{"labels":[" "]}`, 422, "body.labels[0]"},
 	} {
 		w := calls[c.op]
 		w.body = c.body

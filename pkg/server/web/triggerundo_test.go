@@ -28,6 +28,8 @@ func TestUndoOnTheTriggersPage(t *testing.T) {
 	require.Contains(t, v.get(t, at+"?since=soon").Body, "must be an age")
 	v.get(t, at+"?confirmed=1").shows(t, "remove the assignee maria", "Pause and undo")
 	v.get(t, at).shows(t, "Undo would restore 1 card.")
+	v.post(t, at, "label", "other").shows(t, "Undo would restore 0 cards.")
+	v.post(t, at, "cards", " issues-1, ").shows(t, "Undo would restore 1 card.", "Its work on other cards stays held.")
 
 	// An action in flight makes the undo take several requests.
 	row := trigger.Effect{
@@ -36,10 +38,11 @@ func TestUndoOnTheTriggersPage(t *testing.T) {
 	}
 	_, err := s.Mem.EffectMaterialize(t.Context(), "acme", []trigger.Effect{row})
 	require.NoError(t, err)
-	got := v.post(t, at, "confirmed", "1")
+	got := v.post(t, at, "confirmed", "1", "cards", "issues-1")
 	got.shows(t, "Restored 0 cards so far")
+	require.Contains(t, got.Body, `<input type="hidden" name="cards" value="issues-1">`)
 	require.NoError(t, s.Mem.EffectUpdate(t.Context(), row.Fence(), trigger.SetField("state", trigger.StateDone, trigger.StateClaimed)))
-	v.finishUndo(t, at, got, "confirmed", "1").shows(t, "Restored 1 card.", "The trigger bill is paused.")
+	v.finishUndo(t, at, got, "confirmed", "1", "cards", "issues-1").shows(t, "Restored 1 card.", "The trigger bill is paused.")
 	v.get(t, card).shows(t, "undid bill", "unassigned")
 }
 

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/clitest"
+)
+
+func TestAPolicyFromApplyToPrune(t *testing.T) {
+	t.Parallel()
+	o := atDatabase(t)
+	o.flags = append(o.flags, "--tenant", "acme")
+	const warn = "policy: tidy\ntriggers:\n  - {name: warn, on: {kinds: [card.created]}, do: {add_labels: [stale]}}\n"
+	both := clitest.WriteTriggers(t, warn+"  - {name: thank, on: {kinds: [card.created]}, do: {comment: Thanks}}\n")
+	one := clitest.WriteTriggers(t, warn)
+	o.ok(t, "apply", both)
+	require.Regexp(t, `warn +tidy`, o.ok(t, "triggers", "ls"))
+
+	o.ok(t, "triggers", "disable", "warn")
+	o.ok(t, "triggers", "pause", "thank", "--note", "too eager")
+	applied := o.run(t, "apply", both)
+	require.Regexp(t, `warn: the file reverts the edit by \S+ at .*\n.*thank: paused by \S+: too eager`, applied.err)
+	require.NotContains(t, applied.out, "note:")
+	require.NotContains(t, o.run(t, "apply", "--dry-run", clitest.WriteTriggers(t, clitest.Edit(t, warn, "stale", "old"))).err, "reverts")
+
+	require.Contains(t, o.ok(t, "triggers", "pause", "--policy", "tidy"), "policy tidy is paused")
+	resumed := o.run(t, "triggers", "resume", "--policy", "tidy")
+	require.Contains(t, resumed.out, "resumed 1 trigger")
+	require.Contains(t, resumed.err, "trigger thank stays paused")
+	require.Contains(t, o.run(t, "triggers", "pause", "--policy", "tidi").err, "there is no policy tidi")
+	require.Contains(t, o.run(t, "triggers", "pause", "warn", "--policy", "tidy").err, "can't be combined")
+	require.Contains(t, o.run(t, "triggers", "resume", "--policy", "").err, "pass a trigger's name")
+
+	require.Equal(t, 2, o.run(t, "apply", "--check", one).code)
+	require.Contains(t, o.ok(t, "apply", one), "1 disabled")
+	o.ok(t, "apply", "--check", one)
+	require.Equal(t, 2, o.run(t, "apply", "--check", "--prune", one).code)
+	require.Contains(t, o.ok(t, "apply", "--prune", one), "- trigger thank: deleted")
+}
