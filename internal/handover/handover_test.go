@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -64,6 +65,7 @@ func TestA6_ARenameServesEachEventOnce(t *testing.T) {
 // After the crash, somebody applies the same file, the former one, or one with a third name.
 func TestA6_ARenameCrashesAtEachWrite(t *testing.T) {
 	t.Parallel()
+	tier.Slow(t)
 	for _, final := range []string{"a", "b", "c"} {
 		for _, prune := range []bool{false, true} {
 			eachCrash(t, fmt.Sprint(final, " prune ", prune), func(w *world, writes int) bool {

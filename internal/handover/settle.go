@@ -26,17 +26,27 @@ const (
 // Settle decides about the rows that Collect has held. An action passes to its trigger's successors, or else ends. A
 // bot's launch is held for a person, unless a successor has fired for the same event.
 func (h *Handover) Settle(ctx context.Context) error {
+	heirs := make(map[*trigger.Subscription]bool)
 	for _, s := range h.leaving {
-		if err := h.settle(ctx, s); err != nil {
+		successors := h.successors(s)
+		if err := h.settle(ctx, s, successors); err != nil {
 			return fmt.Errorf("hand over the launches of %s: %w", s.Name(), err)
+		}
+		for _, m := range successors {
+			heirs[m.Subscription()] = true
+		}
+	}
+	// This comes last, so that opposing actions find each other.
+	for s := range heirs {
+		if err := Release(ctx, h.store, s); err != nil {
+			return fmt.Errorf("release the launches of %s: %w", s.Name(), err)
 		}
 	}
 	return nil
 }
 
-func (h *Handover) settle(ctx context.Context, old *trigger.Subscription) error {
-	successors := h.successors(old)
-	err := eachPage(ctx, h.store, old, []trigger.State{trigger.StateHeld}, func(rows []trigger.Effect) error {
+func (h *Handover) settle(ctx context.Context, old *trigger.Subscription, successors []*match.Matcher) error {
+	return eachPage(ctx, h.store, old, []trigger.State{trigger.StateHeld}, func(rows []trigger.Effect) error {
 		decided := make(map[verdict][]trigger.Effect)
 		for i := range rows {
 			v, err := h.decide(ctx, old, &rows[i], successors)
@@ -51,15 +61,6 @@ func (h *Handover) settle(ctx context.Context, old *trigger.Subscription) error 
 		}
 		return h.update(ctx, decided[end], endStep(now))
 	})
-	if err != nil {
-		return err
-	}
-	for _, m := range successors {
-		if err := Release(ctx, h.store, m.Subscription()); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // decide returns the verdict for a held row. It first gives the successors their rows.
@@ -70,14 +71,16 @@ func (h *Handover) decide(ctx context.Context, old *trigger.Subscription, row *t
 	if row.Fate(old).State == trigger.StateDiscarded {
 		return end, nil
 	}
-	if row.Attempts > 0 || len(row.Errors) > 0 { // a list has no plans
+	mayPass := len(successors) > 0 && row.Timer == "" && row.Event.Fires == ""
+	attempted := row.Attempts > 0 || len(row.Errors) > 0
+	if mayPass || attempted { // a list has neither snapshots nor plans
 		var err error
 		if row, err = h.store.EffectGet(ctx, h.tenantID, row.ID); err != nil {
 			return keep, err
 		}
 	}
 	begun := row.Plan != nil || row.ConsumeMarked || row.Generation > 0 || !row.Unsent()
-	if byEvent := row.Timer == "" && row.Event.Fires == ""; byEvent && !begun {
+	if mayPass && !begun {
 		if covered, err := h.cover(ctx, old, row, successors); covered || err != nil {
 			return end, err
 		}
@@ -166,7 +169,14 @@ func (h *Handover) update(ctx context.Context, rows []trigger.Effect, step trigg
 		return err
 	}
 	for i := range rows {
-		if _, err := engine.WakeProgress(ctx, h.store, h.store, h.store, new(step.Apply(rows[i]))); err != nil {
+		if rows[i].ProgressID() == "" {
+			continue
+		}
+		whole, err := h.store.EffectGet(ctx, h.tenantID, rows[i].ID) // a new progress row copies the event
+		if err != nil {
+			return err
+		}
+		if _, err := engine.WakeProgress(ctx, h.store, h.store, h.store, whole); err != nil {
 			return err
 		}
 	}
