@@ -382,7 +382,7 @@ func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *cal
 		}
 		held, _, err := a.List(ctx, n.Path("effects"), url.Values{"state": {"held"}, "reason": {"disabled"}, "subscription": {n.Name}}, 1)
 		if len(held) > 0 {
-			a.Note("Launches that had already consumed their label when it was disabled stay held: `triggerd launches release --all --state held --trigger %s%s` releases them.",
+			a.Note("Launches that were held when it was disabled stay held: `triggerd launches release --all --state held --trigger %s%s` releases them.",
 				n.Name, a.TenantHint(ctx, n.Tenant))
 		}
 		return err
