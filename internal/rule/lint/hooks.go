@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,7 +23,7 @@ func (r *Tenant) warnOfHooks(w *warnings, s *trigger.Subscription) {
 		if !known || early || slices.ContainsFunc(hooks, emits) {
 			continue
 		}
-		if withCards, _ := r.pullTrackers(s); len(withCards) > 0 && slices.Contains(ownPullKinds, kind) {
+		if withCards, _ := r.pullTrackers(s); len(withCards) > 0 && rule.ReachesOwnCard(kind) {
 			if s.On.Cards.NamesPulls() {
 				continue
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/text/exprsource"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -12,9 +13,6 @@ import (
 )
 
 const needsPullCards = "a connection to GitHub, Gitea or Forgejo with pull_requests: true"
-
-// ownPullKinds are the kinds of a linked pull request's events that its own card gets too.
-var ownPullKinds = []tracker.Kind{tracker.KindApproved, tracker.KindChangesRequested, tracker.KindReviewed, tracker.KindPullClosed, tracker.KindMerged}
 
 // pullTrackers returns the connections that give pull requests cards on the subscription's board.
 func (r *Tenant) pullTrackers(s *trigger.Subscription) (trackers []BoardTracker, known bool) {
@@ -38,8 +36,7 @@ func (r *Tenant) warnOfPulls(w *warnings, s *trigger.Subscription) {
 			w.add("when", "never holds: the changed paths can't be read, because %s", why)
 		}
 	}
-	onlyOfLinks := oneOf(tracker.KindChecksFailed, tracker.KindConflicted, tracker.KindPullLinked)
-	if i := slices.IndexFunc(s.On.Kinds, onlyOfLinks); i >= 0 && onlyPulls {
+	if i := slices.IndexFunc(s.On.Kinds, rule.OnlyOfLinks); i >= 0 && onlyPulls {
 		w.add("on.kinds", "%s fires only on a card that links the pull request, such as its issue's", s.On.Kinds[i])
 	}
 }
@@ -62,6 +59,33 @@ func warnOfGlobs(w *warnings, s *trigger.Subscription) {
 		case strings.HasPrefix(pattern, "!"):
 			w.add("when", "the pattern %q matches only names that begin with !: to exclude paths, write !glob(f, %q)", pattern, pattern[1:])
 		}
+	}
+}
+
+// warnOfBranches warns of a branch that is compared with a pattern. Git allows no wildcard in a branch's name.
+func warnOfBranches(w *warnings, s *trigger.Subscription) {
+	if !strings.Contains(s.When, "pull_request") {
+		return
+	}
+	when := exprsource.Of(s.When)
+	for i, token := range when.Tokens {
+		comparesBranch := when.Is(i-2, "pull_request") && when.Is(i, "base", "head") && when.Is(i+1, "==", "!=")
+		if name, _ := when.Literal(i + 2); comparesBranch && strings.ContainsAny(name, "*?[") {
+			w.add("when", "no branch is named %q: for a pattern, write glob(card.pull_request.%s, %[1]q)", name, token.Text)
+		}
+	}
+}
+
+// warnOfLinksOnly warns of a subscription that lacks on.cards, where its events could also reach a pull request's own card.
+func (r *Tenant) warnOfLinksOnly(w *warnings, s *trigger.Subscription) {
+	if !rule.MissesOwnCards(&s.On) || slices.ContainsFunc(s.On.Kinds, rule.OnlyOfLinks) {
+		return
+	}
+	emits, _ := emitter(s.On.Kinds[0])
+	hooks, _ := r.hooksOf(s.On.BoardID)
+	hasLinks := emits != nil && slices.ContainsFunc(hooks, emits) // otherwise warnOfHooks warns
+	if withCards, _ := r.pullTrackers(s); hasLinks && len(withCards) > 0 {
+		w.add("on.cards", "is not set, so %s fires only on the cards that link the pull request: set it to pull_requests for its own card, or to issues", s.On.Kinds[0])
 	}
 }
 
@@ -93,7 +117,7 @@ func (r *Tenant) warningsOfPulls(h *trigger.Hook) []match.Warning {
 
 // seesPullsUnasked reports whether a subscription without on.cards can fire for a pull request's card.
 func seesPullsUnasked(s *trigger.Subscription) bool {
-	if s.On.Cards != "" {
+	if s.On.Cards != "" || rule.MissesOwnCards(&s.On) {
 		return false
 	}
 	kinds := match.KindsOf(s)

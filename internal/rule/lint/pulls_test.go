@@ -19,11 +19,15 @@ func TestRulesForPullRequestsThatCantWorkAreWarnedOf(t *testing.T) {
 		kind             tracker.Kind
 		when             string
 		noCards, noToken bool
+		links            bool
 		want             string
 	}{
 		{cards: trigger.CardsPullRequests, kind: tracker.KindPushed, when: changes("docs/**")},
 		{cards: trigger.CardsAll, kind: tracker.KindApproved},
 		{kind: tracker.KindApproved, want: "or on.cards: pull_requests"},
+		{kind: tracker.KindApproved, links: true, want: "fires only on the cards that link the pull request"},
+		{cards: trigger.CardsIssues, kind: tracker.KindApproved, links: true},
+		{kind: tracker.KindPushed, when: `card.pull_request.base == "release/*"`, want: `write glob(card.pull_request.base, "release/*")`},
 		{kind: tracker.KindPushed, noCards: true, want: "pull_requests: true"},
 		{kind: tracker.KindCreated, when: "card.pull_request.draft", noCards: true, want: "pull_requests: true"},
 		{cards: trigger.CardsIssues, kind: tracker.KindCreated, when: "card.pull_request.draft", want: "empty with on.cards: issues"},
@@ -33,6 +37,7 @@ func TestRulesForPullRequestsThatCantWorkAreWarnedOf(t *testing.T) {
 		{kind: tracker.KindPushed, when: changes("!docs/**"), want: "to exclude paths"},
 	} {
 		hook := trigger.Hook{ID: "github", HookSpec: trigger.HookSpec{Provider: "github", BoardID: "work", PullRequests: !c.noCards}}
+		hook.LinkPullRequests = c.links
 		if !c.noToken {
 			*hook.TokenField() = "token"
 		}

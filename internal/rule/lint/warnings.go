@@ -82,6 +82,8 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfHooks(&w, s)
 	r.warnOfPulls(&w, s)
 	warnOfGlobs(&w, s)
+	warnOfBranches(&w, s)
+	r.warnOfLinksOnly(&w, s)
 	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
 	r.warnOfWhen(&w, s)

@@ -17,10 +17,7 @@ func Read(source string, scope Scope) (w When) {
 	if whole.HasComment {
 		return When{Code: source}
 	}
-	operands := []exprsource.Expr{whole}
-	if !whole.Has("||", "?") {
-		operands = whole.Split("&&")
-	}
+	operands := whole.Conjuncts()
 	var code []exprsource.Expr
 	from := 0 // the index of the first operand's first token
 	for len(operands) > 0 {
@@ -49,6 +46,21 @@ func Read(source string, scope Scope) (w When) {
 	}
 	w.Code = joinCode(code)
 	return w
+}
+
+// ReadOperand returns the term that one operand of an expression's && belongs to, or else that operand as code.
+func ReadOperand(source, operand string, scope Scope) When {
+	operands := exprsource.Of(source).Conjuncts()
+	for i := 1; i < len(operands); i++ {
+		first, second := operands[i-1].String(), operands[i].String()
+		if first != operand && second != operand {
+			continue
+		}
+		if term, found := readTerm(exprsource.Of(first+" && "+second), scope); found {
+			return When{Terms: []Term{term}}
+		}
+	}
+	return Read(operand, scope)
 }
 
 func joinCode(operands []exprsource.Expr) string {
@@ -84,18 +96,50 @@ func readTerm(e exprsource.Expr, scope Scope) (Term, bool) {
 		e = e.Slice(1, len(e.Tokens)).Unwrapped()
 	}
 	macro, test := cutLoop(e)
-	alternatives := test.Split("||")
+	alternatives := alternativesOf(test)
 	for _, p := range patterns() {
 		fitsCount := len(alternatives) == 1 || p.TakesList()
 		if !scope.Allows(p.Phrase) || p.overFiles != macro || !fitsCount {
 			continue
 		}
 		t := Term{ID: p.ID, Not: not != p.not}
-		if !slices.ContainsFunc(alternatives, func(a exprsource.Expr) bool { return !t.fill(p.tokens, a) }) {
+		if !slices.ContainsFunc(alternatives, func(a exprsource.Expr) bool { return !t.fillAlternative(p, a) }) {
 			return t, true
 		}
 	}
 	return Term{}, false
+}
+
+// alternativesOf returns the operands of ||. A list of repositories has one comparison for each entry.
+func alternativesOf(e exprsource.Expr) (alternatives []exprsource.Expr) {
+	sides := e.Split("in")
+	if len(sides) != 2 || sides[0].Tokens.String() != repository {
+		return e.Split("||")
+	}
+	list := sides[1]
+	last := len(list.Tokens) - 1
+	if !list.Is(0, "[") || list.Closing(0) != last {
+		return e.Split("||")
+	}
+	if list.Is(last-1, ",") {
+		last--
+	}
+	for _, entry := range list.Slice(1, last).Split(",") {
+		alternatives = append(alternatives, exprsource.Of(repository+" == "+entry.String()))
+	}
+	return alternatives
+}
+
+// fillAlternative is fill for either form of a phrase. A value has the form in which the editor would write it again.
+func (t *Term) fillAlternative(p pattern, e exprsource.Expr) bool {
+	if !p.TakesWildcards() {
+		return t.fill(p.tokens, e)
+	}
+	globs := e.Is(0, "glob")
+	if globs {
+		p.tokens = exprtext.Scan(p.wildcard)
+	}
+	return t.fill(p.tokens, e) && HasWildcard(t.Values[len(t.Values)-1]) == globs
 }
 
 // cutLoop returns the macro and the test of a loop over the changed paths. Any other expression is its own test.
@@ -124,7 +168,7 @@ func (t *Term) fill(pattern exprtext.Tokens, e exprsource.Expr) bool {
 		}
 		var fits bool
 		switch wanted.Text {
-		case "TEXT", "NAME":
+		case "TEXT", "NAME", "FOLDED":
 			// A value that a form would change is no phrase, and neither is one that never equals a folded text.
 			canMatch := wanted.Text == "NAME" || folds || tracker.Fold(value) == value
 			fits = value != "" && value == Clean(value) && canMatch

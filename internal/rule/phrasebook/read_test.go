@@ -73,3 +73,23 @@ func TestPlaceholders(t *testing.T) {
 	require.Equal(t, text, Expand(short, "Asia/Tokyo"))
 	require.Equal(t, `${"$"}${card.number} ‹other›`, Expand("$‹number› ‹other›", ""))
 }
+
+func TestBranchesAndRepositoriesAreNamesOrPatterns(t *testing.T) {
+	t.Parallel()
+	for source, term := range map[string]Term{
+		`card.pull_request.base == "main" || glob(card.pull_request.base, "release/*")`: {ID: Base, Values: []string{"main", "release/*"}},
+		`!glob(card.pull_request.base, "v{1,2}")`:                                       {ID: Base, Not: true, Values: []string{"v{1,2}"}},
+		`fold(card.external.repo) == "a/b"`:                                             {ID: Repository, Values: []string{"a/b"}},
+		`!(fold(card.external.repo) in ["a/b", fold("C/d")])`:                           {ID: Repository, Not: true, Values: []string{"a/b", "C/d"}},
+		`glob(fold(card.external.repo), "acme/*")`:                                      {ID: Repository, Values: []string{"acme/*"}},
+	} {
+		require.Equal(t, source, term.String())
+		require.Equal(t, When{Terms: []Term{term}}, Read(source, Everything))
+	}
+	for _, source := range []string{
+		`card.pull_request.base == "release/*"`, `glob(fold(card.external.repo), "Acme/*")`, `fold(card.external.repo) in ["acme/*"]`,
+		`fold(card.external.repo) in []`, `fold(card.external.repo) in ["a/b"] || card.locked`, `fold(card.external.repo) in`,
+	} {
+		assert.Equal(t, When{Code: source}, Read(source, Everything))
+	}
+}

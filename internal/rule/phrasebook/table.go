@@ -36,6 +36,7 @@ const (
 	Larger       ID = "larger"
 	AnyFile      ID = "any-file"
 	AllFiles     ID = "all-files"
+	Repository   ID = "repository"
 	Milestone    ID = "milestone"
 	AnyMilestone ID = "any-milestone"
 	Type         ID = "type"
@@ -91,10 +92,13 @@ type Phrase struct {
 	//
 	//	TEXT   a value as fold returns it
 	//	NAME   a value as it was typed, because `in` folds it or its case counts
+	//	FOLDED a value that is already folded, because a pattern has to be a literal
 	//	HOURS  the days, as a duration
 	//	LINES  the number of lines
 	//	ZONE   the time zone
 	source string
+	// wildcard replaces the source for a value that is a pattern.
+	wildcard string
 	// negation replaces the source with a ! before it.
 	negation string
 	// simpler is read like source. It is how people and earlier versions write the phrase.
@@ -104,7 +108,8 @@ type Phrase struct {
 }
 
 const (
-	today = `date(event.at, "%F", ZONE)`
+	repository = `fold(card.external.repo)`
+	today      = `date(event.at, "%F", ZONE)`
 	// someDay counts from midnight in UTC, so that a change of the clocks can't shift the date.
 	someDay        = `date(timestamp(date(event.at, "%FT00:00:00Z", ZONE)) + duration(HOURS), "%F", "UTC")`
 	simplerSomeDay = `date(event.at + duration(HOURS), "%F", ZONE)`
@@ -200,6 +205,14 @@ var table = []Phrase{
 		Clause: Words{"it is locked", "it is not locked"}, Attribute: Words{"that is locked", "that is not locked"},
 	},
 	{
+		ID: AnyFile, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "exists",
+		Clause: Words{"a changed file matches {}", "no changed file matches {}"}, Attribute: Words{"that changes {}", "that does not change {}"},
+	},
+	{
+		ID: AllFiles, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "all",
+		Clause: Words{"all changed files match {}", "not all changed files match {}"}, Attribute: Words{"that only changes {}", "that changes more than {}"},
+	},
+	{
 		ID: Draft, Topic: OwnPullTopic, ListedNot: true, needs: card, source: `card.pull_request.draft`,
 		Clause: Words{"it is a draft", "it is not a draft"}, Attribute: Words{"that is a draft", "that is not a draft"},
 	},
@@ -208,7 +221,8 @@ var table = []Phrase{
 		Clause: Words{"it is merged", "it is not merged"}, Attribute: Words{"that is merged", "that is not merged"},
 	},
 	{
-		ID: Base, Topic: OwnPullTopic, Takes: Texts, Listed: true, needs: card, source: `card.pull_request.base == NAME`,
+		ID: Base, Topic: OwnPullTopic, Takes: Texts, Listed: true, needs: card,
+		source: `card.pull_request.base == NAME`, wildcard: `glob(card.pull_request.base, NAME)`,
 		Clause: Words{"its base branch is {}", "its base branch is not {}"}, Attribute: Words{"for {}", "not for {}"},
 	},
 	{
@@ -216,12 +230,9 @@ var table = []Phrase{
 		Clause: Words{"it changes more than {}", "it changes at most {}"}, Attribute: Words{"of more than {}", "of at most {}"},
 	},
 	{
-		ID: AnyFile, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "exists",
-		Clause: Words{"a changed file matches {}", "no changed file matches {}"}, Attribute: Words{"that changes {}", "that does not change {}"},
-	},
-	{
-		ID: AllFiles, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "all",
-		Clause: Words{"all changed files match {}", "not all changed files match {}"}, Attribute: Words{"that only changes {}", "that changes more than {}"},
+		ID: Repository, Topic: "repository", Takes: Texts, Listed: true, needs: card,
+		source: repository + ` == TEXT`, wildcard: `glob(` + repository + `, FOLDED)`,
+		Clause: Words{"its repository is {}", "its repository is not {}"}, Attribute: Words{"of {}", "outside {}"},
 	},
 	planning(Milestone), planned(AnyMilestone, Milestone),
 	planning(Type), planned(AnyType, Type),

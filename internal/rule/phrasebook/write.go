@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -55,19 +56,23 @@ func (t Term) String() string {
 	if !p.TakesList() {
 		values = []string{""}
 	}
-	var alternatives []string
+	var alternatives, texts []string
 	for _, value := range values {
 		text := exprsource.Quote(value)
 		if tracker.Fold(value) != value {
 			text = "fold(" + text + ")"
 		}
+		texts = append(texts, text)
 		// A replacer never searches what it has inserted, so a value can't fill another hole.
 		holes := strings.NewReplacer(
-			"TEXT", text, "NAME", exprsource.Quote(value), "LINES", strconv.Itoa(t.Lines),
+			"TEXT", text, "NAME", exprsource.Quote(value), "FOLDED", exprsource.Quote(tracker.Fold(value)), "LINES", strconv.Itoa(t.Lines),
 			"HOURS", fmt.Sprintf(`"%dh"`, 24*t.Days), "ZONE", exprsource.Quote(cmp.Or(t.Zone, "UTC")))
-		alternatives = append(alternatives, holes.Replace(p.source))
+		alternatives = append(alternatives, holes.Replace(p.sourceFor(value)))
 	}
 	source := strings.Join(alternatives, " || ")
+	if t.ID == Repository && len(values) > 1 && !slices.ContainsFunc(values, HasWildcard) {
+		source = repository + " in [" + strings.Join(texts, ", ") + "]" // a hundred comparisons would be too long
+	}
 	if p.overFiles != "" && source != "" {
 		source = p.loopStart() + source + ")"
 	}
@@ -85,6 +90,22 @@ var binaryOperators = []string{"?", "||", "&&", "==", "!=", "<", "<=", ">", ">="
 
 // TakesList reports whether the phrase asks for a list.
 func (p *Phrase) TakesList() bool { return p.Takes != Nothing && p.Takes != Days && p.Takes != Lines }
+
+// TakesWildcards reports whether each of the phrase's values is either a name or a pattern.
+func (p *Phrase) TakesWildcards() bool { return p.wildcard != "" }
+
+// HasWildcard reports whether a value is a pattern, and not the name of a branch or a repository.
+func HasWildcard(value string) bool {
+	_, inBraces, _ := strings.Cut(value, "{")
+	return strings.ContainsAny(value, "*?[") || strings.Contains(inBraces, ",")
+}
+
+func (p *Phrase) sourceFor(value string) string {
+	if p.TakesWildcards() && HasWildcard(value) {
+		return p.wildcard
+	}
+	return p.source
+}
 
 // loopStart returns what precedes the alternatives of a phrase about the changed paths.
 func (p *Phrase) loopStart() string { return string(exprtext.PullFiles) + "." + p.overFiles + "(f, " }

@@ -111,6 +111,14 @@ func (e Expr) Split(symbols ...string) (operands []Expr) {
 	return append(operands, e.Slice(from, len(e.Tokens)))
 }
 
+// Conjuncts returns the operands that all have to be true. An expression that is no conjunction is its only one.
+func (e Expr) Conjuncts() []Expr {
+	if e.Has("||", "?") {
+		return []Expr{e}
+	}
+	return e.Split("&&")
+}
+
 // Has reports whether one of the symbols is outside all brackets.
 func (e Expr) Has(symbols ...string) bool { return len(e.Split(symbols...)) > 1 }
 

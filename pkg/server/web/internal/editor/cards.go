@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,9 +37,23 @@ func (b *Builder) applyCards() {
 		b.Spec.On.Cards = ""
 	case d.Event == eventPushed && d.Opened != eventPushed:
 		b.Spec.On.Cards = cmp.Or(d.Chosen.Cards, trigger.CardsPullRequests)
+	case b.mustChooseCards() && slices.ContainsFunc(b.Spec.On.Kinds, rule.OnlyOfLinks):
+		b.Spec.On.Cards = cmp.Or(d.Chosen.Cards, trigger.CardsIssues)
+	case b.mustChooseCards():
+		b.Spec.On.Cards = cmp.Or(d.Chosen.Cards, trigger.CardsAll)
 	default:
 		b.Spec.On.Cards = d.Chosen.Cards
 	}
+}
+
+// mustChooseCards reports whether the trigger needs on.cards to do what its sentence says: without the field, a review
+// or a merge would not reach a pull request's own card. A stored trigger keeps its meaning until its event changes.
+// A trigger for events that may have no card is free too, because the field would exclude those events.
+func (b *Builder) mustChooseCards() bool {
+	d := &b.Draft
+	isNew := b.IsNew && d.CopyOf == ""
+	mayLackCard := cardless(d.Event) || slices.ContainsFunc(b.Spec.On.Kinds, trigger.IsEffectEvent)
+	return b.hasPullCards() && !mayLackCard && (isNew || d.Event != d.Opened)
 }
 
 // cardsLines returns the line that chooses between issues and pull requests, if there is a choice.
@@ -47,7 +62,14 @@ func (b *Builder) cardsLines(word string) []line {
 	if !b.testsCards() || (cmp.Or(cards, b.Draft.On.Cards) == "" && !b.hasPullCards()) {
 		return nil
 	}
-	menu := []Option{{"", "any card"}}
+	var menu []Option
+	switch {
+	case b.mustChooseCards():
+	case rule.MissesOwnCards(&trigger.EventFilter{Kinds: b.Spec.On.Kinds}):
+		menu = []Option{{"", "cards that link the pull request"}}
+	default:
+		menu = []Option{{"", "any card"}}
+	}
 	for _, choice := range []trigger.Cards{trigger.CardsIssues, trigger.CardsPullRequests, trigger.CardsAll} {
 		menu = append(menu, Option{string(choice), words.NounFor(choice).Many})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // This file edits `when` as phrases. Each has a line in the sentence, and the field "Extra condition" has the rest.
@@ -92,12 +93,13 @@ func (d *Draft) term(p phrase) (t phrasebook.Term, fault *client.Field) {
 	if row.TakesList() {
 		t.Values = splitValues(phrasebook.Clean(p.Typed), d.Whole)
 	}
+	if row.Takes == phrasebook.Patterns || row.TakesWildcards() {
+		t.Values = split(phrasebook.Clean(p.Typed), d.Whole, phrasebook.PatternEnd)
+	}
 	var err error
 	switch row.Takes {
 	case phrasebook.People:
 		t.Values = tracker.ParsePeople(t.Values)
-	case phrasebook.Patterns:
-		t.Values = split(phrasebook.Clean(p.Typed), d.Whole, phrasebook.PatternEnd)
 	case phrasebook.Lines:
 		t.Lines, err = phrasebook.ParseLines(p.Typed)
 	case phrasebook.Days:
@@ -151,18 +153,29 @@ func (b *Builder) offers(row *phrasebook.Phrase) bool {
 	if row.Topic == phrasebook.OwnPullTopic && !b.seesPulls() {
 		return false
 	}
+	if row.ID == phrasebook.Repository && len(b.Hooks) == 0 {
+		return false
+	}
 	return b.allows(row) || b.needsSweep(row)
 }
 
-// phraseMenu returns the phrases of the menu "and…".
-func (b *Builder) phraseMenu() (menu []Option) {
+// phraseMenu returns the phrases of the menu "and…". For a trigger about pull requests, their phrases come first.
+func (b *Builder) phraseMenu() []Option {
+	var first, rest []Option
 	for _, row := range phrasebook.All() {
 		listed := row.Listed || row.ListedNot
-		if p := (phrase{ID: row.ID, Not: row.ListedNot}); listed && b.offers(&row) {
-			menu = append(menu, Option{phraseField + p.choice(), p.words("…")})
+		if !listed || !b.offers(&row) {
+			continue
+		}
+		p := phrase{ID: row.ID, Not: row.ListedNot}
+		entry := Option{phraseField + p.choice(), p.words("…")}
+		if row.Topic == phrasebook.OwnPullTopic && b.Spec.On.Cards == trigger.CardsPullRequests {
+			first = append(first, entry)
+		} else {
+			rest = append(rest, entry)
 		}
 	}
-	return menu
+	return append(first, rest...)
 }
 
 // variants returns the menu of a line: its phrase and the related ones, each also negated.
@@ -179,6 +192,8 @@ func (b *Builder) variants(p phrase) (menu []Option) {
 	return menu
 }
 
+var textHints = map[phrasebook.ID]string{phrasebook.Base: "main, release/*", phrasebook.Repository: "owner/name"}
+
 // phraseLines returns the lines for `when`. first is the word that begins the first.
 func (b *Builder) phraseLines(first string) (out []line) {
 	for i, p := range b.phrases() {
@@ -188,7 +203,7 @@ func (b *Builder) phraseLines(first string) (out []line) {
 		value := Control{Name: name + ".text", Label: "Value of condition " + strconv.Itoa(i+1), Value: p.Typed}
 		switch p.row().Takes {
 		case phrasebook.Texts:
-			value.Hint = "what?"
+			value.Hint = cmp.Or(textHints[p.ID], "what?")
 		case phrasebook.Labels:
 			value.Hint = "which label?"
 			value.List = "labels"
