@@ -93,6 +93,7 @@ func New(p Params) *API {
 		p.PagesURL = func() string { return p.PublicURL }
 	}
 	a := &API{Params: p, mux: http.NewServeMux(), explainer: ops.NewExplainer(p.Store)}
+	a.explainer.Private = true
 	a.explainer.PagesURL = p.PagesURL
 	a.public = urlpath.ParsePublic(p.PublicURL)
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})

@@ -3,9 +3,7 @@ package web
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -39,10 +37,6 @@ func (q *whyNot) words() phrase {
 		if len(q.s.On.Actors) > 0 {
 			return phrase{"only ", join(people(q.s.On.Actors), "or"), " can fire it"}
 		}
-	case ops.AnswerCondition:
-		// The API's text may be posted on a tracker, so it leaves out the values of phrases. This page may show them.
-		public := words.Of(&q.s.SubscriptionSpec, words.Names{}).Condition("when")
-		return timed(strings.Replace(q.plain().Text, public, q.d.words.Rule(&q.s.SubscriptionSpec).Condition("when"), 1))
 	case ops.AnswerHeldByPause:
 		if q.s.Paused {
 			return phrase{who(q.s.PausedBy) + " paused the trigger" + wording.Colon(q.s.PausedWhy)}

@@ -30,8 +30,8 @@ type why struct {
 	Fixes []fix
 	Open  bool
 	far   int // such as missesOne
-	// distance is that of the explanation. It orders the list before far does.
-	distance int
+	// x orders the list before far does.
+	x *ops.Explanation
 }
 
 // want is a condition of a trigger, and what was found.
@@ -71,9 +71,9 @@ func (d *cardPage) readWhys(c *call) error {
 		d.Whys = append(d.Whys, w)
 	}
 	slices.SortStableFunc(d.Whys, func(a, b why) int {
-		return cmp.Or(a.distance-b.distance, a.far-b.far, compareShown(a.Trigger, b.Trigger))
+		return cmp.Or(ops.FiredFirst(*a.x, *b.x), a.x.Distance-b.x.Distance, a.far-b.far, compareShown(a.Trigger, b.Trigger))
 	})
-	folded := func(w why) bool { return w.far >= farAway && w.distance > ops.DistanceFired }
+	folded := func(w why) bool { return w.far >= farAway && w.x.Distance > ops.DistanceMissesOne }
 	if near := slices.DeleteFunc(slices.Clone(d.Whys), folded); len(near) > 0 {
 		d.FarWhys = slices.DeleteFunc(d.Whys, func(w why) bool { return !folded(w) })
 		d.Whys = near
@@ -90,8 +90,8 @@ func (d *cardPage) openWhy(log []api.TimelineEntry) {
 	}
 	for i := range d.Whys {
 		if w := &d.Whys[i]; w.far == missesOne && slices.ContainsFunc(log[at].Missing, func(m ops.Missing) bool { return m.Subscription == w.name }) {
-			if nearest := &d.Whys[0]; nearest.distance == ops.DistanceMatches {
-				w = nearest
+			if nearest := slices.IndexFunc(d.Whys, func(w why) bool { return w.x.Distance == ops.DistanceMatches }); nearest >= 0 {
+				w = &d.Whys[nearest]
 			}
 			w.Open = true
 			return
@@ -118,7 +118,7 @@ type whyNot struct {
 }
 
 func (q *whyNot) why() (why, error) {
-	w := why{Trigger: shownName(q.s), name: q.s.Name, far: farAway, distance: q.x.Distance}
+	w := why{Trigger: shownName(q.s), name: q.s.Name, far: farAway, x: q.x}
 	w.state = state(q.status())
 	w.Icon = w.Class
 	w.Words = q.words().html()
@@ -262,18 +262,18 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 		if c.Name == "when" && words.Expression(q.s.When) == "" {
 			required = append(required, ": ", code(q.s.When))
 		}
-		out = append(out, want{c.Held, required.html(), foundFor(c).html()})
+		out = append(out, want{c.Held, required.html(), foundFor(said, c).html()})
 	}
 	return out
 }
 
 // foundFor says how the card, or its latest change, stands to a condition.
-func foundFor(c *match.Condition) phrase {
+func foundFor(said *words.Rule, c *match.Condition) phrase {
 	switch {
 	case c.Held:
 		return phrase{cmp.Or(strings.Join(c.Has, ", "), "yes")}
 	case c.OfCard():
-		return phrase{c.Short}
+		return phrase{said.Lacked(c)}
 	}
 	return phrase{"not with its latest change"}
 }

@@ -44,6 +44,8 @@ type Condition struct {
 	Extra []string `json:"extra,omitempty"`
 	// Has is what the card has: the name of its column, its labels, or its assignees.
 	Has []string `json:"has,omitempty"`
+	// Operand is set if `when` is false.
+	Operand string `json:"operand,omitempty" doc:"the first operand of && in when that is false, or else all of when"`
 }
 
 // OfCard reports whether the condition is about the card's state, and not about the event.
@@ -111,6 +113,7 @@ func (v *Verdict) dateToComment() {
 		c.Found += ", when the comment was written"
 		if !c.Held {
 			c.Short += " at the time of the comment"
+			c.Operand = "" // its phrase would speak of the card as it is now
 		}
 	}
 }
@@ -290,6 +293,9 @@ func (m *Matcher) describeWhen(v *Verdict, f *Facts) {
 		short = whenFailed
 	}
 	v.add("when", held && err == nil, wanted, truth(held, err), short)
+	if !held && err == nil {
+		v.Conditions[len(v.Conditions)-1].Operand = m.falseOperand(f)
+	}
 }
 
 // describeEdge adds the rule that the conditions must not have held before the event.

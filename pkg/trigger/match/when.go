@@ -48,6 +48,8 @@ type expression struct {
 	out     *types.Type
 	// traced compiles the expression again, to explain a failed evaluation.
 	traced func() (*tracedProgram, error)
+	// operands compiles the parts of a `when`, to explain why it is false.
+	operands func() []operand
 	// loops is set if the expression has loops, so that it may need an interrupt.
 	loops bool
 	// constant is set if the expression does not use the card or the event. card is set if
@@ -118,6 +120,7 @@ func compileWhen(source, zone string, onEvent bool) (*expression, error) {
 	case x.constant:
 		return nil, tracker.Fieldf("when", "does not depend on the card or the event, so its result never changes")
 	}
+	x.operands = sync.OnceValue(func() []operand { return compileOperands(env, source) })
 	return x, nil
 }
 

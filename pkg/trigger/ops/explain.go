@@ -36,6 +36,8 @@ type Explainer struct {
 	Time time.Duration
 	// PagesURL, if set, returns the address of the web UI, for the URLs of local cards in previews.
 	PagesURL func() string
+	// Private says that the reader may see the triggers, so that an explanation can name the values in `when`.
+	Private bool
 
 	matchers engine.Matchers
 	// looseMatchers has those of simulator.loose.

@@ -231,7 +231,9 @@ func (q *question) see(e *trigger.Event) match.Verdict {
 // latest adds the verdict on the card's newest event, if that is not e.
 func (q *question) latest(e *trigger.Event) {
 	if len(q.events) > 0 && e != &q.events[0] {
-		v := q.sim.verdict(&q.events[0])
+		sim := q.sim
+		sim.m = sim.m.WithFiles(q.h.card) // only the event of a push has the paths
+		v := sim.verdict(&q.events[0])
 		q.out.Latest = &v
 	}
 }

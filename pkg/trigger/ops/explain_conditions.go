@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -39,7 +40,12 @@ func Stage(s *trigger.Subscription) int {
 // byCondition answers with what the event lacked, and with what would fire the trigger now.
 func (q *question) byCondition(event string) {
 	q.say(AnswerCondition, "%s did not fire the trigger%s.", wording.Capital(event), wording.Colon(q.lacked()))
-	said := words.Of(&q.sub.SubscriptionSpec, words.Names{Board: q.h.boards[q.sub.On.BoardID]})
+	if q.h.card != nil && q.h.card.External.IsPullRequest() && rule.MissesOwnCards(&q.sub.On) {
+		q.out.Short = "it fires only for the cards that link a pull request, because it does not ask for pull requests"
+		q.out.Sentence += " " + wording.Sentence(q.out.Short)
+		return
+	}
+	said := q.words()
 	if needs := q.needs(said); len(needs) > 0 {
 		q.out.Short = "it fires when " + strings.Join(needs, ", and ")
 		if delay := said.Delay(); delay != "" {
@@ -54,7 +60,11 @@ func (q *question) lacked() string {
 	if q.out.Failed == nil || q.out.Failed.Name == "on.kinds" {
 		return ""
 	}
-	return q.out.Failed.Short
+	return q.words().Lacked(q.out.Failed)
+}
+
+func (q *question) words() *words.Rule {
+	return words.Of(&q.sub.SubscriptionSpec, words.Names{Board: q.h.boards[q.sub.On.BoardID], Private: q.Private})
 }
 
 // needs returns the event that the trigger waits for, and the conditions that the card does not meet now.
@@ -71,7 +81,7 @@ func (q *question) needs(said *words.Rule) (needs []string) {
 		default:
 			needed = !c.Held && (c.OfCard() || c.Name == "on.board" || c.Name == "on.cards")
 		}
-		if text := said.Condition(c.Name); needed && text != "" {
+		if text := said.Needed(&c); needed && text != "" {
 			needs = append(needs, text)
 		}
 	}

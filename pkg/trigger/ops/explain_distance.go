@@ -15,10 +15,11 @@ const (
 	distanceActive = iota
 	// DistanceMatches: the card has all that the trigger asks for, and yet nothing started.
 	DistanceMatches
-	// distanceMissesOne: the card has some of that, or has had the trigger's event, and lacks one thing.
-	distanceMissesOne
+	_
 	// DistanceFired: the trigger has done its work, or its timer runs.
 	DistanceFired
+	// DistanceMissesOne: the card has some of what the trigger asks for, or has had its event, and lacks one thing.
+	DistanceMissesOne
 	// distanceLacking grows by one with each thing that the card lacks.
 	distanceLacking
 
@@ -29,6 +30,16 @@ const (
 // NearestFirst compares explanations of one card: by their distance, and then in the order in which a card meets
 // their triggers.
 func NearestFirst(a, b Explanation) int { return cmp.Or(a.Distance-b.Distance, a.Stage-b.Stage) }
+
+// FiredFirst is the order for people: the triggers that have fired for the card precede all others.
+func FiredFirst(a, b Explanation) int { return cmp.Compare(a.firedRank(), b.firedRank()) }
+
+func (x *Explanation) firedRank() int {
+	if x.Distance == distanceActive || x.Answer == AnswerFired {
+		return 0
+	}
+	return 1
+}
 
 // distance says how far a card, which may be nil, is from firing the trigger.
 func (x *Explanation) distance(s *trigger.Subscription, card *tracker.Card) int {
@@ -55,11 +66,11 @@ func (x *Explanation) distance(s *trigger.Subscription, card *tracker.Card) int 
 	case s.Disabled:
 		return distanceDisabled
 	case lacks <= 1 && x.eventHappened(s):
-		return distanceMissesOne
+		return DistanceMissesOne
 	case !followsState(s): // it also lacks its event
 		return distanceLacking + lacks + 1
 	case lacks == 1 && has > 0:
-		return distanceMissesOne
+		return DistanceMissesOne
 	}
 	return distanceLacking + max(lacks, 1)
 }

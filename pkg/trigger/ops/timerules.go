@@ -99,7 +99,7 @@ func (q *question) bySweep(ctx context.Context) error {
 		answer = AnswerEvaluation
 		next = "its conditions can't be evaluated for the card: " + verdict.Error
 	case len(unmet) > 0:
-		next = skips + ": " + unmet[0].Short
+		next = skips + ": " + q.words().Lacked(&unmet[0])
 	case row != nil && (&engine.Selected{Rows: []trigger.Effect{*row}}).Busy(q.sub):
 		next = skips + ", unless this launch has ended by then"
 	case outsiders == trigger.OutsidersIgnore:

@@ -89,10 +89,11 @@ To start %s:
 	return nil
 }
 
-// forCard returns the explanations of the triggers that the card can fire, nearest first.
+// forCard returns the explanations of the triggers that the card can fire: those that have fired, and then the nearest.
 func forCard(all []ops.Explanation) []ops.Explanation {
 	all = slices.DeleteFunc(all, func(x ops.Explanation) bool { return x.Unrelated })
 	slices.SortStableFunc(all, ops.NearestFirst)
+	slices.SortStableFunc(all, ops.FiredFirst)
 	return all
 }
 
@@ -138,6 +139,9 @@ func printWhy(w io.Writer, e *ops.Explanation) error {
 			met := "no"
 			if cond.Held {
 				met = "yes"
+			}
+			if cond.Operand != "" {
+				cond.Wanted = strings.Join(strings.Fields(cond.Operand), " ") + " to be true"
 			}
 			table = append(table, []string{cond.Name, output.Plain(cond.Wanted), output.Plain(cond.Found), met})
 		}

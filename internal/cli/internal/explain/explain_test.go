@@ -56,3 +56,11 @@ func TestPrintWhy(t *testing.T) {
 		require.Contains(t, out.String(), says)
 	}
 }
+
+func TestTriggersThatFiredComeFirst(t *testing.T) {
+	t.Parallel()
+	near := ops.Explanation{Answer: ops.AnswerCondition, Distance: ops.DistanceMissesOne}
+	matches := ops.Explanation{Answer: ops.AnswerAlreadyTrue, Distance: ops.DistanceMatches}
+	fired := ops.Explanation{Answer: ops.AnswerFired, Distance: ops.DistanceFired}
+	require.Equal(t, []ops.Explanation{fired, matches, near}, forCard([]ops.Explanation{near, matches, fired}))
+}
