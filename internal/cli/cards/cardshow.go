@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
@@ -56,8 +57,21 @@ func (c *CardsShowCmd) Run(ctx context.Context, std output.Streams) error {
 			return err
 		}
 		noteFiringComments(ctx, a, c.Tenant, detail.Effects)
+		noteFiles(a, detail.Files)
 		return view.PrintCardRuns(a.Out, detail)
 	})
+}
+
+// noteFiles shows the first paths that a pull request changes, if they are known.
+func noteFiles(a *call.APIClient, files *tracker.PullFiles) {
+	const shownMax = 20
+	switch {
+	case files == nil || len(files.Paths) == 0:
+	case len(files.Paths) > shownMax:
+		a.Note("Changed files: %s, and %d more (-o json lists all)", strings.Join(files.Paths[:shownMax], ", "), len(files.Paths)-shownMax)
+	default:
+		a.Note("Changed files: %s", strings.Join(files.Paths, ", "))
+	}
 }
 
 // noteFiringComments shows the comments that fired holds. A launch keeps that text, even if the card has another by now.

@@ -90,6 +90,7 @@ type CardDetail struct {
 	Attachments []tracker.Attachment `json:"attachments,omitempty" doc:"the files on the card's issue"`
 	Effects     []Effect             `json:"effects" doc:"the latest 20 effects, newest first; …/effects lists all"`
 	Usage       *trigger.UsageSum    `json:"usage,omitempty" doc:"what the card's runs have used of their models; absent if none has reported it"`
+	Files       *tracker.PullFiles   `json:"files,omitempty" doc:"the paths that the card's pull request changes, if they have been read; not for bots and runs"`
 }
 
 // cardEffects is the maximum number of effects in a CardDetail.
@@ -261,6 +262,7 @@ func (a *API) registerCards(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		if checkBot(ctx, "") == nil && callingRun(ctx) == nil { // bots and runs may not read other cards
+			out.Files = card.Files
 			out.Blockers, err = a.blockers(ctx, card)
 			if err := errors.Join(err, a.completeEffects(ctx, in.Tenant, out.Effects)); err != nil {
 				return nil, a.fail(err)

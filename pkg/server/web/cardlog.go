@@ -233,6 +233,8 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return phrase{"sent the event ", code(e.Kind)}
 	case len(e.Notices) > 0:
 		return noticeWords(e.Kind, e.Notices)
+	case e.Kind == tracker.KindCreated && e.PullRequest:
+		return phrase{"opened the pull request"}
 	case e.Kind == tracker.KindCreated && e.Actor.Via != "":
 		return phrase{"opened the issue"}
 	case e.Kind == tracker.KindEdited && e.Due != "":
@@ -260,6 +262,7 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		}
 		one := ops.TimelineEntry{EventBrief: ops.EventBrief{Kind: c.Kind}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: c.Added, Removed: c.Removed}
 		one.Actor = e.Actor
+		one.PullRequest = e.PullRequest
 		one.Title = e.Title
 		one.Due = e.Due
 		one.DueOnly = e.DueOnly
@@ -304,7 +307,7 @@ func (t *told) missing(list []ops.Missing) phrase {
 	for _, m := range list {
 		required := ""
 		if sub := t.triggers[m.Subscription]; sub != nil {
-			required = t.words.Rule(&sub.SubscriptionSpec).Condition(m.Name)
+			required = t.words.Rule(&sub.SubscriptionSpec).Needed(&m.Condition)
 		}
 		m.Bot = cmp.Or(m.Bot, t.titles.of(m.Subscription))
 		switch {

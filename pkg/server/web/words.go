@@ -27,6 +27,7 @@ func changeWords(launch *api.EffectDetail, columns []tracker.Column, titles titl
 		EventBrief: ops.EventBrief{Kind: e.Kind, Actor: e.Actor}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: e.Added, Removed: e.Removed,
 		Ran: tracker.NameOf(e.Fires), Lock: launch.Lock,
 	}
+	change.PullRequest = e.After != nil && e.After.External.IsPullRequest()
 	change.Ran = titles.of(change.Ran)
 	if e.Action != nil && e.Actor.Kind == tracker.ActorSystem {
 		change.Actor.Name = titles.of(e.Actor.Name)

@@ -44,12 +44,13 @@ type TimelineKey struct {
 // TimelineEntry is a change of a card with what came of it.
 type TimelineEntry struct {
 	EventBrief
-	FromColumn string             `json:"from_column,omitempty"`
-	ToColumn   string             `json:"to_column,omitempty"`
-	Added      []string           `json:"added,omitempty" doc:"labels or assignees"`
-	Removed    []string           `json:"removed,omitempty" doc:"labels or assignees"`
-	Action     *tracker.ActionRef `json:"action,omitempty" doc:"the action that made the change"`
-	Also       []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the edit or the action made"`
+	FromColumn  string             `json:"from_column,omitempty"`
+	ToColumn    string             `json:"to_column,omitempty"`
+	Added       []string           `json:"added,omitempty" doc:"labels or assignees"`
+	Removed     []string           `json:"removed,omitempty" doc:"labels or assignees"`
+	Action      *tracker.ActionRef `json:"action,omitempty" doc:"the action that made the change"`
+	Also        []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the edit or the action made"`
+	PullRequest bool               `json:"pull_request,omitempty" doc:"the change created the card of a pull request"`
 	// Title is the card's new title, if the change gave it one.
 	Title   string            `json:"title,omitempty"`
 	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
@@ -335,6 +336,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	if dull && !news && !onlyOnBoard {
 		return nil
 	}
+	out.PullRequest = e.Before == nil && e.After != nil && e.After.External.IsPullRequest()
 	if e.Before != nil && e.After != nil && e.Before.Title != e.After.Title {
 		out.Title = e.After.Title
 	}
