@@ -176,21 +176,33 @@ func (s overwriting) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) []
 	return s.Store.CardsWrite(ctx, ws...)
 }
 
-// Without a guard a simulation fails, and few steps are left of its history.
+// Without a guard a simulation fails, and each step that is left of its history is needed. How few those are depends
+// on the history, because leaving out a step changes what the later ones meet.
 func TestSimulation_FindsAFaultAndShrinksIt(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	broken := func(s *simulation) { s.store.Store = overwriting{s.store.Store} }
-	for seed := random.Seed(t); ; seed++ {
-		h := drawHistory(seed)
-		_, err := simulate(t, h, broken)
-		if err == nil {
-			continue
+	shrunk := func(seed uint64) simHistory {
+		for ; ; seed++ {
+			h := drawHistory(seed)
+			if _, err := simulate(t, h, broken); err != nil {
+				require.ErrorContains(t, err, "E1: ")
+				h, err = shrink(t, h, err, broken)
+				require.ErrorContains(t, err, "E1: ")
+				return h
+			}
 		}
-		require.ErrorContains(t, err, "E1: ")
-		h, err = shrink(t, h, err, broken)
-		require.ErrorContains(t, err, "E1: ")
-		require.LessOrEqual(t, len(h.steps), 8)
-		return
+	}
+	const knownSeed = 1
+	h := shrunk(knownSeed)
+	require.LessOrEqual(t, len(h.steps), 8)
+	if seed := random.Seed(t); seed != knownSeed {
+		h = shrunk(seed)
+	}
+	for i := range h.steps {
+		less := h
+		less.steps = slices.Delete(slices.Clone(h.steps), i, i+1)
+		_, err := simulate(t, less, broken)
+		require.False(t, err != nil && ruleOf(err) == "E1", "step %d of %d is not needed", i, len(h.steps))
 	}
 }
