@@ -174,7 +174,7 @@ func (d *triggerPage) missedBy(unmet *match.Condition) string {
 	case unmet.Name == "on.kinds":
 		return "Something else happened to it"
 	case unmet.Name == "when" && words.Expression(d.Spec.When) != "":
-		return "The trigger fires only if " + d.Rule(&d.Spec).Condition(unmet.Name)
+		return "The trigger fires only if " + d.Rule(&d.Spec).Needed(unmet)
 	}
 	return wording.Capital(unmet.Short)
 }
