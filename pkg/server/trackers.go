@@ -35,7 +35,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	}
 	poller := &follow.Poller{
 		Store: p.Store, Board: board, Client: s.access.Background, Gone: receiver.Gone, Trust: trust, GitHubNow: s.access.Now,
-		Backoff: s.access.Backoff,
+		Backoff: s.access.Backoff, BacklogWait: s.access.BacklogWait,
 	}
 	s.receiver = receiver
 	receiver.GitHub = s.access.Client

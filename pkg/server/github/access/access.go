@@ -76,12 +76,25 @@ func (a *Access) Background(ctx context.Context, hook *trigger.Hook, owner strin
 // Backoff returns how long a hook's background work should pause, so that a low hourly limit lasts until its reset.
 // It is 0 while a fifth of the limit is left.
 func (a *Access) Backoff(hook *trigger.Hook) (wait time.Duration) {
+	return a.longest(hook, func(l *limits) time.Duration {
+		should, _ := l.backgroundWaits()
+		return should
+	})
+}
+
+// BacklogWait returns how long a hook's reads that nobody awaits should pause, so that they use only what polls and
+// people leave of the hourly limits.
+func (a *Access) BacklogWait(hook *trigger.Hook) time.Duration {
+	return a.longest(hook, (*limits).backlogWait)
+}
+
+// longest returns the longest wait among the limits of a hook.
+func (a *Access) longest(hook *trigger.Hook, waitOf func(*limits) time.Duration) (wait time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if s := a.hooks[hook.TenantID+"/"+hook.ID]; s != nil {
 		for _, l := range s.limits {
-			should, _ := l.backgroundWaits()
-			wait = max(wait, should)
+			wait = max(wait, waitOf(l))
 		}
 	}
 	return wait

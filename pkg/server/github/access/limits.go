@@ -18,6 +18,13 @@ const (
 	reservedShare = 100
 )
 
+// The backlog never takes the last backlogFloor of an hourly limit, which is more than the lowShare. It also leaves a
+// pollsShare to polls and people, which shrinks as the hour passes.
+const (
+	backlogFloor = 0.25
+	pollsShare   = 0.6
+)
+
 // limits is what GitHub allows a token, and what this replica's background work has used of it.
 type limits struct {
 	clock  trigger.Clock
@@ -28,6 +35,23 @@ type limits struct {
 	backoffUntil time.Time
 	// scarceUntil is when the hour ends of which only the reserve is left.
 	scarceUntil time.Time
+	// backlogAt is when the limits of both REST and GraphQL have something left over.
+	backlogAt time.Time
+}
+
+func (l *limits) backlogWait() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.backlogAt.Sub(l.clock.Now())
+}
+
+// postponeBacklog makes the backlog wait until polls and people can do with what is left of a limit.
+func (l *limits) postponeBacklog(said githubapi.Limits) {
+	spare := max(0, float64(said.Left)/float64(said.Hourly)-backlogFloor)
+	lasts := time.Duration(spare / pollsShare * float64(time.Hour))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.backlogAt = duration.Later(l.backlogAt, l.clock.Now().Add(said.Reset-lasts))
 }
 
 // backgroundWaits returns how long background work should pause, and how long it must.
@@ -58,6 +82,9 @@ func (p *pacer) Wait(ctx context.Context, use githubapi.Use) error {
 // Answered implements githubapi.Pacer.
 func (p *pacer) Answered(ctx context.Context, said githubapi.Limits) {
 	p.ahead.Store(int64(said.Now.Sub(p.clock.Now())))
+	if said.Hourly > 0 {
+		p.postponeBacklog(said)
+	}
 	low := said.Hourly > 0 && said.Left < said.Hourly/lowShare
 	if low {
 		p.slowDown(said.Left-said.Hourly/reservedShare, said.Reset)

@@ -54,6 +54,8 @@ type Poller struct {
 	GitHubNow func(hook *trigger.Hook) time.Time
 	// Backoff, if set, returns how long a hook's polls have to pause because its rate limit is low.
 	Backoff func(hook *trigger.Hook) time.Duration
+	// BacklogWait, if set, returns how long the reads that nobody awaits have to pause.
+	BacklogWait func(hook *trigger.Hook) time.Duration
 
 	// Tests set these to replace the constants.
 	keptMax, skippedMax int
