@@ -31,6 +31,7 @@ type githubConnectCmd struct {
 	Column       input.Names `env:"-" help:"A column of a new board, unless a project has statuses." placeholder:"NAME"`
 	PullRequests bool        `env:"-" help:"Pull requests become cards, too."`
 	Payload      bool        `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
+	Minimal      bool        `env:"-" help:"Turn on no blockers, links of pull requests or commands. An existing connection keeps those that it has."`
 	// Wait is how long the command follows the import.
 	Wait time.Duration `env:"-" help:"How long to wait for the import. The first webhook must arrive within 10 seconds." default:"2m"`
 	call.TenantFlag
@@ -66,6 +67,7 @@ func (c *githubConnectCmd) Run(ctx context.Context, std output.Streams) error {
 		var made api.Connected
 		err := a.Post(ctx, c.Path("github"), api.ConnectBody{
 			Follow: c.Follow, PullRequests: c.PullRequests, Payload: c.Payload, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server,
+			Minimal: c.Minimal,
 		}, &made)
 		if err != nil {
 			return call.NoTenant(c.Tenant, err)

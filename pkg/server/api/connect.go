@@ -28,6 +28,7 @@ type TrackerBody struct {
 	PullRequests bool     `json:"pull_requests,omitempty" doc:"Gitea and Forgejo: pull requests become cards, too"`
 	Payload      bool     `json:"payload,omitempty" doc:"events that a webhook caused have its JSON as event.data"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which the tracker reaches this server, if that was started without --public-url"`
+	Minimal      bool     `json:"minimal,omitempty" doc:"a new connection gets no blockers, links of pull requests, commands or default status labels"`
 }
 
 // connectTracker is connectGitHub for the other trackers.
@@ -92,8 +93,11 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 	}
 	if have == nil {
 		spec.BoardID = cmp.Or(in.Board, freeBoardName(hooks, &spec))
-		_, hasClient := p.(provider.Tracker)
 		spec.Comments = true
+		if in.Minimal {
+			return nil, spec, nil
+		}
+		_, hasClient := p.(provider.Tracker)
 		spec.Commands = hasClient
 		spec.Blockers = hasClient
 		spec.LinkPullRequests = hasClient

@@ -37,6 +37,7 @@ type ConnectBody struct {
 	Board        string   `json:"board,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the board that receives the cards; by default one named after what is connected. It is created if it does not exist"`
 	Columns      []string `json:"columns,omitempty" maxItems:"100" doc:"names of the columns of a new board, unless a project has statuses"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which GitHub reaches this server. The steps name it if this server was started without --public-url"`
+	Minimal      bool     `json:"minimal,omitempty" doc:"turn on no blockers, links of pull requests or commands. An existing connection keeps those that it has"`
 }
 
 // Connected is a hook that was connected to GitHub.
@@ -160,8 +161,8 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 	}
 	spec := trigger.HookSpec{Provider: github.Provider, BoardID: board.Name, Columns: hookColumns(board)}
 	spec.Comments = true
-	spec.Commands = true
-	spec.Blockers = true
+	spec.Commands = !in.Minimal
+	spec.Blockers = !in.Minimal
 	if columns := spec.Columns; have != nil {
 		spec = config.Shown(have.HookSpec)
 		if adopted {
@@ -181,7 +182,9 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 	}
 	spec.PullRequests = spec.PullRequests || in.PullRequests
 	spec.Payload = spec.Payload || in.Payload
-	spec.LinkPullRequests = spec.LinkPullRequests || a.GitHub.MayLink(ctx, have, &spec, in.Token)
+	if !spec.LinkPullRequests && !in.Minimal {
+		spec.LinkPullRequests = a.GitHub.MayLink(ctx, have, &spec, in.Token)
+	}
 	return a.connectHook(ctx, tenant, have, all, &spec, in.Token, in.Address)
 }
 
