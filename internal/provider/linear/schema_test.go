@@ -8,7 +8,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"strings"
 	"testing"
 
@@ -16,16 +15,27 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
+
+	"github.com/triggerd/triggerd/internal/testing/npm"
 )
 
 // TestSoakSchema checks every constant in queries.go against Linear's schema.
 func TestSoakSchema(t *testing.T) {
-	text, err := os.ReadFile(os.Getenv("TRIGGERD_TEST_LINEAR_SCHEMA"))
-	require.NoError(t, err, "TRIGGERD_TEST_LINEAR_SCHEMA must name packages/sdk/src/schema.graphql of github.com/linear/linear")
-	schema, err := gqlparser.LoadSchema(&ast.Source{Name: "schema.graphql", Input: string(text)})
+	declarations, err := npm.Read("linear.d.ts")
 	require.NoError(t, err)
-	_, faults := gqlparser.LoadQueryWithRules(schema, `{ viewer { noSuchField } }`, nil)
-	require.NotEmpty(t, faults)
+	schema, err := gqlparser.LoadSchema(&ast.Source{Name: "schema.graphql", Input: schemaOfSDK(string(declarations))})
+	require.NoError(t, err)
+	for _, wrong := range []string{
+		`{ viewer { noSuchField } }`,
+		`{ issue { id } }`,
+		`{ issues(orderBy: noSuchOrder) { nodes { id } } }`,
+		`{ issues(filter: {team: {key: {noSuchTest: ""}}}) { nodes { id } } }`,
+		`query($id: String!) { issues(filter: {id: {eq: $id}}) { nodes { id } } }`,
+	} {
+		_, faults := gqlparser.LoadQueryWithRules(schema, wrong, nil)
+		require.NotEmpty(t, faults, wrong)
+	}
+	require.NotNil(t, schema.Types["AgentSession"].Fields.ForName("externalLink").Directives.ForName("deprecated"))
 
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, "queries.go", nil, 0)

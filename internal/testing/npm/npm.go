@@ -1,5 +1,5 @@
 // Package npm reads the third-party files that tests use: axe-core, MongoDB's driver, Slack's client, minimatch,
-// GitHub's API descriptions and Octokit's example payloads. package.json pins their packages, and
+// GitHub's and Linear's API descriptions and Octokit's example payloads. package.json pins their packages, and
 // `make npm-packages` installs the needed parts in bin/npm.
 package npm
 
