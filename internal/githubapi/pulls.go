@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
-	"strconv"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -85,7 +84,7 @@ func (d Diff) path() string { return fmt.Sprintf("repos/%s/pulls/%d", d.Repo, d.
 var errOtherDiff = &trigger.LaunchError{Message: "the pull request has a newer commit or another base", Definite: true}
 
 // PullFiles returns the paths of a diff. It continues after the pages that were read, and adds to those. It fails if the
-// pull request has another diff by now. A diff that is too large for GitHub to list counts as having too many paths.
+// pull request has another diff by now.
 func (c *Client) PullFiles(ctx context.Context, d Diff, read *provider.FilePages) (*tracker.PullFiles, error) {
 	count, err := c.countFiles(ctx, d)
 	if count > tracker.PullFilesMax { // the list would end there without notice
@@ -94,7 +93,7 @@ func (c *Client) PullFiles(ctx context.Context, d Diff, read *provider.FilePages
 	if err == nil {
 		err = c.listFiles(ctx, d, read)
 	}
-	if exceedsLimits(read.Paths) || hasStatus(err, http.StatusUnprocessableEntity) || errors.Is(err, errTooLarge) {
+	if exceedsLimits(read.Paths) || errors.Is(err, errTooLarge) {
 		return &tracker.PullFiles{TooMany: true}, nil
 	}
 	if err == nil {
@@ -109,18 +108,41 @@ func (c *Client) PullFiles(ctx context.Context, d Diff, read *provider.FilePages
 	return &tracker.PullFiles{Paths: read.Paths}, nil
 }
 
-// listFiles adds the remaining pages, until they exceed a card's limits.
-func (c *Client) listFiles(ctx context.Context, d Diff, read *provider.FilePages) error {
-	from := url.Values{"page": {strconv.Itoa(read.Count + 1)}}
-	return each(ctx, c, textsMaxBytes, d.path()+"/files", from, func(page *[100]struct{ Filename string }) bool {
+// listFiles adds the remaining paths. GitHub responds with 422 if it takes too long to generate a page, whatever the
+// number of files. A smaller page or a later attempt may succeed.
+func (c *Client) listFiles(ctx context.Context, d Diff, read *provider.FilePages) (err error) {
+	for _, size := range []int{100, 50, 10} {
+		err = c.listFilePages(ctx, d, read, size)
+		if !hasStatus(err, http.StatusUnprocessableEntity) && !errors.Is(err, errTooLarge) {
+			return err
+		}
+	}
+	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Status == http.StatusUnprocessableEntity {
+		return &trigger.LaunchError{Message: "GitHub could not generate the diff", Said: failure.Said, Status: failure.Status, Definite: true}
+	}
+	return err
+}
+
+// listFilePages adds pages of a size, until they exceed a card's limits.
+func (c *Client) listFilePages(ctx context.Context, d Diff, read *provider.FilePages, size int) error {
+	for done := len(read.Paths) / size; done < pagesMax; done++ {
+		path := fmt.Sprintf("%s/files?page=%d&per_page=%d", d.path(), done+1, size)
+		page, header, err := do[[100]struct{ Filename string }](ctx, c, textsMaxBytes, http.MethodGet, path, nil)
+		if err != nil {
+			return err
+		}
 		read.Count++
+		read.Paths = slices.Clip(read.Paths[:min(len(read.Paths), done*size)]) // smaller pages may have had a part of this one
 		for _, file := range page {
 			if file.Filename != "" {
 				read.Paths = append(read.Paths, file.Filename)
 			}
 		}
-		return !exceedsLimits(read.Paths)
-	})
+		if exceedsLimits(read.Paths) || nextPage(header) == "" {
+			return nil
+		}
+	}
+	return errEndless
 }
 
 func exceedsLimits(paths []string) bool {

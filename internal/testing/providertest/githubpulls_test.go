@@ -138,7 +138,17 @@ func TestGitHubFilesHoldUpNothing(t *testing.T) {
 
 		failOperation(gh, "pulls/list-files", http.StatusUnprocessableEntity, "The diff is not available")
 		time.Sleep(catchUp)
-		require.Equal(w.t, &tracker.PullFiles{TooMany: true}, w.cardOf(p).Files)
+		require.Nil(w.t, w.cardOf(p).Files, "a failure is no count of files")
+		require.Contains(w.t, w.follow().Problem, "GitHub could not generate the diff: The diff is not available")
+
+		gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
+			if r.Operation == "pulls/list-files" && r.Query.Get("per_page") == "100" {
+				return &githubtest.Answer{Status: http.StatusUnprocessableEntity}
+			}
+			return nil
+		})
+		time.Sleep(catchUp)
+		require.Equal(w.t, &tracker.PullFiles{Paths: []string{"docs/a"}}, w.cardOf(p).Files)
 		require.Empty(w.t, w.follow().Problem)
 	})
 }
