@@ -32,7 +32,8 @@ func (c *client) ReadOwnPull(ctx context.Context, x *tracker.External) (*provide
 	if p == nil {
 		return nil, err
 	}
-	if p.Additions == nil && p.State != stateClosed {
+	uncounted := p.Additions == nil || *p.Additions+p.Deletions == 0 // Forgejo has 0 for unknown
+	if uncounted && p.State != stateClosed {
 		if p.Head.SHA, err = c.fetchedHead(ctx, x, p.Head.SHA); err != nil {
 			return nil, err
 		}

@@ -85,7 +85,9 @@ func TestOwnPullIsCompared(t *testing.T) {
 // The server reports the new head of a branch before it has updated the pull request.
 func TestOwnPullWaitsForTheServersFetch(t *testing.T) {
 	t.Parallel()
-	for name, lagging := range map[string]string{"files": "/files", "size": "/pulls/2"} {
+	for name, c := range map[string]struct{ lagging, size string }{
+		"files": {"/files", ""}, "size": {"/pulls/2", ""}, "size on Forgejo": {"/pulls/2", `"additions":0,`},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, pull := followPull(t, inMemory(t), new(atomic.Int64))
@@ -96,10 +98,10 @@ func TestOwnPullWaitsForTheServersFetch(t *testing.T) {
 				switch {
 				case strings.HasSuffix(r.URL.Path, "/git/refs/pull/2/head"):
 					_, _ = fmt.Fprintf(w, `[{"object":{"sha":%q}}]`, old)
-				case strings.HasSuffix(r.URL.Path, lagging):
+				case strings.HasSuffix(r.URL.Path, c.lagging):
 					response := httptest.NewRecorder()
 					f.Serve(response, r)
-					_, _ = io.WriteString(w, strings.NewReplacer("?ref="+head, "?ref="+old, `"additions":2,`, "").Replace(response.Body.String()))
+					_, _ = io.WriteString(w, strings.NewReplacer("?ref="+head, "?ref="+old, `"additions":2,`, c.size).Replace(response.Body.String()))
 				default:
 					return false
 				}
