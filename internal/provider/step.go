@@ -92,6 +92,8 @@ func Rejected(hook *trigger.Hook, name string, err error, text, do, link string)
 		}
 	case failure.Busy:
 		return Step{Name: name, State: Waits, Text: hook.Title() + " is rate limiting this token", Do: fmt.Sprintf("Retry in %s", max(failure.RetryAfter, time.Second).Round(time.Second))}
+	case !failure.Permanent && failure.Said != "": // the tracker has responded
+		return Step{Name: name, State: Failed, Text: failure.Message + ". It says: “" + failure.Said + "”", Do: "Retry"}
 	case !failure.Permanent:
 		return Step{Name: name, State: Failed, Text: failure.Message, Do: "Retry. Can this server reach " + hook.ServerURL() + "?"}
 	case failure.Said != "":
