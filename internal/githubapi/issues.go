@@ -21,7 +21,7 @@ import (
 type IssueQuery struct {
 	// Since leaves out issues that were last updated earlier.
 	Since time.Time
-	// State is "open", or "all", which is the default.
+	// State is "open", "closed", or "all", which is the default.
 	State string
 	// Next is what the previous page returned. Then the other fields are ignored.
 	Next string

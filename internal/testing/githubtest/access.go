@@ -16,6 +16,7 @@ type identity struct {
 	expires      time.Time         // zero for tokens of people
 	permissions  map[string]string // "read" or "write", by name
 	scopes       []string          // of a classic token
+	onlyPublic   bool              // see NewPublicToken
 }
 
 // scopes are what the scopes of classic tokens allow.
@@ -44,6 +45,16 @@ func (gh *GitHub) NewToken(login string, may ...string) string {
 	}
 	token := fmt.Sprintf("%s%036d", kind, gh.newID())
 	gh.tokens[token] = by
+	return token
+}
+
+// NewPublicToken returns a fine-grained token that has another resource owner, or awaits approval. It only reads public
+// repositories, whatever its account's role.
+func (gh *GitHub) NewPublicToken(login string) string {
+	token := gh.NewToken(login, "issues:read", "pull_requests:read", "actions:read", "statuses:read", "contents:read")
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.tokens[token].onlyPublic = true
 	return token
 }
 

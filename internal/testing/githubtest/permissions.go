@@ -55,6 +55,9 @@ func (r *Repo) association(a *account) string {
 // getPermission responds with a user's role. An App needs only Metadata for it; a user needs push access.
 func (c *call) getPermission() Answer {
 	r := c.repo()
+	if c.by.onlyPublic {
+		return c.denied(permMetadata)
+	}
 	if c.by.installation == nil && !r.is(c.by.account, "write") {
 		return problem(http.StatusForbidden, "Must have push access to view collaborator permission.")
 	}
@@ -103,6 +106,8 @@ func (c *call) seesRepo(r *Repo) bool {
 	switch {
 	case !r.private:
 		return true
+	case c.by.onlyPublic:
+		return false
 	case c.by.installation != nil:
 		return c.by.installation.sees(r)
 	case c.by.scopes != nil && !slices.Contains(c.by.scopes, "repo"):

@@ -116,6 +116,13 @@ func (c *call) issue() *Issue {
 // pagesMax is up to which page GitHub counts pages of issues. All of them are reached by links.
 const pagesMax = 10
 
+// NumberPages makes the lists of issues link their pages by number, without a cursor.
+func (gh *GitHub) NumberPages() {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.numberedPages = true
+}
+
 func (c *call) listIssues() Answer {
 	state, order := c.param("state", "open"), c.param("sort", "created")
 	since, _ := time.Parse(time.RFC3339, c.param("since", ""))
@@ -153,6 +160,10 @@ func (c *call) listIssues() Answer {
 			return problem(http.StatusUnprocessableEntity, "Pagination with the page parameter is not supported for large datasets, please use cursor based pagination (after/before)")
 		}
 		list = list[min(size*(page-1), len(list)):]
+	}
+	if len(list) > size && c.gh.numberedPages {
+		c.link("next", "page", strconv.Itoa(page+1))
+		return ok(objects(list[:size]))
 	}
 	if len(list) > size {
 		list = list[:size]

@@ -81,6 +81,8 @@ type GitHub struct {
 	noDependencies bool
 	sso            map[*account]bool // organizations for which no classic token is authorized
 
+	numberedPages bool
+
 	faults
 	outbox
 }

@@ -45,6 +45,7 @@ type housekeeping struct {
 	// virtual is nil in real time, and gitea on GitHub.
 	virtual *virtualWorld
 	gitea   *giteatest.Repo
+	github  *githubtest.GitHub
 }
 
 func (h *housekeeping) useGitea(t *testing.T, repo *giteatest.Repo) Subject {
@@ -88,7 +89,8 @@ func (h *housekeeping) gitHubStandIn(t *testing.T, c *courier) standIn {
 	t.Helper()
 	s := gitHubStandIn(t, c)
 	s.spec.PullRequests = true
-	repo := s.transport.(*githubtest.GitHub).Repo("octo/hello")
+	h.github = s.transport.(*githubtest.GitHub)
+	repo := h.github.Repo("octo/hello")
 	threadOf := func(i *githubtest.Issue) thread {
 		return thread{
 			comment:   func(text string) { i.Comment(writer, text) },
@@ -124,6 +126,12 @@ func keepHouse(t *testing.T, story housekeepingStory, feeds ...feed) {
 
 func keepHouseOn(t *testing.T, forge string, f feed, story housekeepingStory) {
 	t.Helper()
+	keepHouseAfter(t, forge, f, func(*housekeeping) housekeepingStory { return story })
+}
+
+// keepHouseAfter calls past before the connection exists, and then runs the story that it returns.
+func keepHouseAfter(t *testing.T, forge string, f feed, past func(*housekeeping) housekeepingStory) {
+	t.Helper()
 	t.Run(forge+" by "+string(f), func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
@@ -136,6 +144,7 @@ func keepHouseOn(t *testing.T, forge string, f feed, story housekeepingStory) {
 			h.virtual.timing.GitHubEvery = time.Hour
 			h.virtual.transport = h.intercepted(h.virtual.transport)
 			h.world = h.virtual.world
+			story := past(h)
 			h.virtual.connect()
 			h.prepare(virtualURL)
 			story(t, h)

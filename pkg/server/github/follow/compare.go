@@ -201,7 +201,7 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 	q := githubapi.IssueQuery{Since: place.At}
 	for {
 		at := t.Store.Now()
-		page, next, err := githubapi.Issues[github.Issue](ctx, c, r.FullName, q)
+		page, next, err := listIssues(ctx, c, r.FullName, q)
 		if err != nil && !disabled(err) {
 			return err
 		}

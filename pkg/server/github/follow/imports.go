@@ -84,9 +84,10 @@ func (t *turn) importRepository(ctx context.Context, r *repository, wanted func(
 		q.State = "all"
 	}
 	q.Since = place.At
+	counted := make(map[int64]bool) // pages overlap
 	for again := !place.At.IsZero(); ; again = false {
 		at := t.Store.Now()
-		page, next, err := githubapi.Issues[github.Issue](ctx, c, r.FullName, q)
+		page, next, err := listIssues(ctx, c, r.FullName, q)
 		if err != nil && !disabled(err) {
 			return err
 		}
@@ -102,9 +103,10 @@ func (t *turn) importRepository(ctx context.Context, r *repository, wanted func(
 			if item == nil && (!r.listed || issue.State == stateClosed) {
 				continue
 			}
-			if !again || issue.UpdatedAt.After(place.At) {
+			if !counted[issue.Number] && (!again || issue.UpdatedAt.After(place.At)) {
 				t.Import.Done++
 			}
+			counted[issue.Number] = true
 			if wanted(f) {
 				found = append(found, f)
 			}
@@ -121,6 +123,15 @@ func (t *turn) importRepository(ctx context.Context, r *repository, wanted func(
 			return err
 		}
 	}
+}
+
+// listIssues is githubapi.Issues, and loses no issue if others change between two pages.
+func listIssues(ctx context.Context, c *githubapi.Client, repo string, q githubapi.IssueQuery) ([]github.Issue, string, error) {
+	page, next, err := githubapi.Issues[github.Issue](ctx, c, repo, q)
+	if len(page) == 0 {
+		return nil, "", err
+	}
+	return page, githubapi.NextSince(next, page[0].UpdatedAt, page[len(page)-1].UpdatedAt), err
 }
 
 // few reports whether the issues of the project are so few that it takes fewer requests to ask for each
