@@ -50,6 +50,8 @@ type Attempt struct {
 	columnNotShown bool
 	// lockNotShown is set if the server has no API for the event's change of the lock.
 	lockNotShown bool
+	// singly is set after errTogether.
+	singly bool
 	// kept counts the changes that the tracker has accepted and kept.
 	kept int
 }
@@ -232,6 +234,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 				refused = cmp.Or(refused, error(&trigger.LaunchError{Message: a.Hook.Title() + " accepted the change, but did not keep it", Permanent: true, Definite: true}))
 			}
 		case errors.Is(err, mirror.ErrSent): // the card has changed: look again
+		case errors.Is(err, errTogether):
 		case errors.Is(err, mirror.ErrWriting):
 			return "", awaitOtherWrite(err)
 		case errors.Is(err, ErrMoved):
@@ -320,15 +323,20 @@ func (a *Attempt) next(m mirror.Mapping, known bool, card *tracker.Card, left ma
 	return nil
 }
 
-// send writes one change, and notes that on the card: before the request, so that its webhook is
+// send writes one change with its companions, and notes that on the card: before the request, so that its webhook is
 // recognized, and afterwards.
 func (a *Attempt) send(ctx context.Context, m mirror.Mapping, card *tracker.Card, w provider.Write) error {
 	note := func(ctx context.Context, f tracker.Changer) error {
 		_, err := a.Board.Change(ctx, card.TenantID, card.ID, f)
 		return err
 	}
-	sending := mirror.Sending(m, w, a.Row.ID, a.Now())
-	err := note(ctx, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	companions, err := a.companions(ctx, m, card, w)
+	if err != nil {
+		return err
+	}
+	var writes []provider.Write
+	sending := sendingAll(m, append([]provider.Write{w}, companions...), a.Row.ID, a.Now(), &writes)
+	err = note(ctx, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		next, event, err := sending(card, now)
 		if err == nil { // only while the row is claimed
 			err = a.Store.EffectUpdate(ctx, a.Row.Fence(), trigger.TouchStep(now))
@@ -339,17 +347,20 @@ func (a *Attempt) send(ctx context.Context, m mirror.Mapping, card *tracker.Card
 		return err
 	}
 	a.Card = card
-	written, err := a.write(ctx, w)
+	written, err := a.writeAll(ctx, writes)
 	le := (*trigger.LaunchError)(nil)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout) // also if there was no time left
 	defer cancel()
 	switch {
 	case err == nil:
-		return note(ctx, mirror.Sent(m, w, written))
+		for i, w := range writes {
+			err = errors.Join(err, note(ctx, mirror.Sent(m, w, written[i])))
+		}
+		return err
 	case errors.As(err, &le) && le.Definite && !le.Permanent:
-		return errors.Join(err, note(ctx, mirror.Waits(w)))
+		return errors.Join(err, note(ctx, forEach(writes, mirror.Waits)))
 	case errors.Is(err, ErrMoved) || le != nil && le.Definite:
-		return errors.Join(err, note(ctx, mirror.NotSent(w)))
+		return errors.Join(err, note(ctx, forEach(writes, mirror.NotSent)))
 	}
 	return err // The tracker may have it: the next attempt finds out
 }

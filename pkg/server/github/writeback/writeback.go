@@ -176,6 +176,19 @@ func (a issues) Write(ctx context.Context, issue *tracker.External, w provider.W
 	return github.Written(github.Write(w), at, labels), err
 }
 
+// AddLabels implements outbound.LabelAdder.
+func (a issues) AddLabels(ctx context.Context, issue *tracker.External, writes []provider.Write) (written []provider.Written, _ error) {
+	var names []string
+	for _, w := range writes {
+		names = append(names, w.Value)
+	}
+	labels, at, err := a.client.AddLabels(ctx, issue.Repo, issue.Number, names)
+	for _, w := range writes {
+		written = append(written, github.Written(github.Write(w), at, labels))
+	}
+	return written, err
+}
+
 // setClosed closes or reopens the issue, unless a person has done the opposite and the card has not been told.
 func (a *attempt) setClosed(ctx context.Context, closed bool) (time.Time, error) {
 	client, err := a.client.Turn(ctx)
