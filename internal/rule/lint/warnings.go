@@ -80,6 +80,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
 	r.warnOfHooks(&w, s)
+	r.warnOfRepositories(&w, s)
 	r.warnOfPulls(&w, s)
 	warnOfGlobs(&w, s)
 	warnOfBranches(&w, s)
