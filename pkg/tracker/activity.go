@@ -64,6 +64,7 @@ func (c *Card) TrackActivity(was *Card, e *BoardEvent) {
 	case e.NewComment != nil && e.NewComment.Actor.Kind == ActorHuman: // it was imported without an event
 		c.noteActivity(e.NewComment.At, now)
 	}
+	c.trackDormancy(e)
 }
 
 // noteActivity moves ActiveAt forward to a time, but not beyond now.

@@ -55,6 +55,8 @@ type Card struct {
 	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
 	// ActiveRev is the Rev up to which ActiveAt was kept. Read both through LastActive.
 	ActiveRev int64 `json:"active_rev,omitempty"`
+	// ImportedClosed is set by MakeDormant. Read it through IsDormant.
+	ImportedClosed bool `json:"imported_closed,omitempty"`
 	// BulkAt is when bulk work last changed a card that follows an issue. Only then can a bulk write be pending.
 	BulkAt time.Time `json:"bulk_at,omitempty,omitzero"`
 	// Due is the card's due date, such as 2027-03-31. It has no time and no zone.
@@ -199,7 +201,7 @@ func (c *Card) Snapshot() *Snapshot {
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
 		Number: c.Number, Author: c.authorLogin(),
 		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
-		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason,
+		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason, Dormant: c.IsDormant(),
 	}
 	since := make(map[string]int64, len(c.Labels))
 	for _, set := range c.Labelings {
@@ -241,6 +243,7 @@ type Snapshot struct {
 	PullRequest     PullFields `json:"-" bson:"pull_request,omitempty"`
 	Locked          bool       `json:"-" bson:"locked,omitempty"`
 	LockReason      string     `json:"-" bson:"lock_reason,omitempty"`
+	Dormant         bool       `json:"-" bson:"dormant,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }

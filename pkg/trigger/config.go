@@ -234,6 +234,8 @@ type HookSpec struct {
 
 	LinkPullRequests bool `json:"link_pull_requests,omitempty" doc:"link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards"`
 
+	ImportClosed bool `json:"import_closed,omitempty" doc:"GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"`
+
 	Attribution *bool `json:"attribution,omitempty" zero:"true" doc:"an action's comment begins with a line that names its trigger"`
 
 	ReviewBots   []string `json:"review_bots,omitempty" maxItems:"100" doc:"logins whose reviews reach the prompt as machine text, and start nothing"`

@@ -63,6 +63,7 @@ var knownFeatures = map[string]bool{
 	featureComments:        true,
 	featureCreateDue:       true,
 	featureDigestTotal:     true,
+	featureDormant:         true,
 	featureDue:             true,
 	featureEffects:         true,
 	FeatureEvents:          true,

@@ -21,6 +21,7 @@ type HookState struct {
 	Follow     *HookFollow     `json:"follow,omitempty"`
 	Quota      *HookQuota      `json:"quota,omitempty"`
 	Comparison *HookComparison `json:"comparison,omitempty"`
+	Access     *HookAccess     `json:"access,omitempty"`
 	// Deliveries are the latest webhooks of all replicas, newest first.
 	Deliveries []HookDelivery `json:"deliveries,omitempty"`
 }
@@ -64,6 +65,8 @@ type HookFollow struct {
 	ItemsImported bool       `json:"items_imported,omitempty"`
 	// WithoutPulls has those of Imported that were followed while pull requests got no cards.
 	WithoutPulls []int64 `json:"without_pulls,omitempty"`
+	// Closed is nil without import_closed.
+	Closed *HookClosedImport `json:"closed,omitempty"`
 
 	// Named has the repositories that the hook's list names one by one.
 	Named []HookRepository `json:"named,omitempty"`
@@ -219,6 +222,24 @@ type HookLocks struct {
 type HookLabelGroup struct {
 	Repository string   `json:"repository"`
 	Labels     []string `json:"labels"`
+}
+
+// HookAccessID returns the id of the state that has the Access of a hook.
+func HookAccessID(hookID string) string { return hookID + "/access" }
+
+// HookAccess says where a hook's token can't write.
+type HookAccess struct {
+	// Revision is that of the hook when the tracker was asked.
+	Revision int64        `json:"revision"`
+	Denials  []HookDenial `json:"denials,omitempty"`
+}
+
+// HookDenial says what a token may not change in a repository.
+type HookDenial struct {
+	Repository string `json:"repository"`
+	Issues     bool   `json:"issues,omitempty"`
+	Pulls      bool   `json:"pulls,omitempty"`
+	Locks      bool   `json:"locks,omitempty"`
 }
 
 // HookQuotaID returns the id of the state that has the HookQuota of a hook's token. Each installation of

@@ -86,6 +86,7 @@ func (w *Sweep) Event(s *Subscription, card *tracker.Card) Event {
 		e.Card = card.Name()
 		e.CardRev = card.Rev
 		e.After = card.Snapshot()
+		e.RequireDormant()
 	}
 	return e
 }

@@ -10,8 +10,11 @@ import (
 // fact is the key of the mark in a card's mirror, where older replicas preserve it.
 const fact = "repository/retired"
 
+// marked is the value of the mark. A dormant card has another one (tracker.Card.MakeDormant).
+const marked = "true"
+
 // Is reports whether a card has the mark.
-func Is(card *tracker.Card) bool { return card.Upstream.Facts[fact].Value != "" }
+func Is(card *tracker.Card) bool { return card.Upstream.Facts[fact].Value == marked }
 
 // Mark returns the change that sets or clears the mark. It has no event.
 func Mark(on bool) tracker.Changer {
@@ -26,7 +29,7 @@ func Mark(on bool) tracker.Changer {
 		if card.Upstream.Facts == nil {
 			card.Upstream.Facts = make(map[string]tracker.Fact)
 		}
-		card.Upstream.Facts[fact] = tracker.Fact{Value: "true", At: now}
+		card.Upstream.Facts[fact] = tracker.Fact{Value: marked, At: now}
 		return card, nil, nil
 	}
 }

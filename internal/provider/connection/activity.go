@@ -104,8 +104,20 @@ func (k *Check) addImport(now time.Time, f *trigger.HookFollow, webhooks bool) {
 		if f.Missed > 0 && webhooks {
 			text += "; that found " + wording.Plural(int(f.Missed), "undelivered change")
 		}
-		k.Add("import", provider.OK, text, do, "")
+		k.Add("import", provider.OK, text+k.closedProgress(f), do, "")
 	}
+}
+
+// closedProgress returns the sentence about import_closed, with its separator. Nobody has to wait for that import.
+func (k *Check) closedProgress(f *trigger.HookFollow) string {
+	if !k.Hook.ImportClosed {
+		return ""
+	}
+	done := cmp.Or(f.Closed, &trigger.HookClosedImport{}).Done
+	if f.AwaitsClosed(&k.Hook.HookSpec) {
+		return fmt.Sprintf(". Closed items are imported in the background: %d so far", done)
+	}
+	return ". " + wording.Plural(done, "closed item") + " imported"
 }
 
 // addWrites adds a step for each cause for which the hook's writes or look-ups have failed.

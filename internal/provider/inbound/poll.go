@@ -112,7 +112,10 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 	if err := h.readOpenPulls(ctx, t); err != nil {
 		return err
 	}
-	return cmp.Or(h.compare(ctx, t), failed)
+	if err := h.compare(ctx, t); err != nil {
+		return err
+	}
+	return cmp.Or(h.importClosed(ctx, t), failed)
 }
 
 // begin prepares the turn. An edit of the hook empties its memory, because another token may see more.

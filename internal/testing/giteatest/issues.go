@@ -23,6 +23,7 @@ type issue struct {
 	Assignees  []account   `json:"assignees"`
 	CreatedAt  time.Time   `json:"created_at"`
 	UpdatedAt  time.Time   `json:"updated_at"`
+	ClosedAt   *time.Time  `json:"closed_at"`
 	Locked     bool        `json:"is_locked"`
 	DueDate    *time.Time  `json:"due_date"`
 	Milestone  *milestone  `json:"milestone"`
@@ -110,7 +111,10 @@ func (s *standIn) issueRoutes() {
 			if i.Pull == nil && (!c.repo.HasIssues || c.FormValue("type") == "pulls") {
 				return true
 			}
-			return !c.isSince(i.UpdatedAt) || c.FormValue("state") != "all" && i.State == stateClosed || c.FormValue("type") == "issues" && i.Pull != nil
+			if state := cmp.Or(c.FormValue("state"), "open"); state != "all" && state != i.State {
+				return true
+			}
+			return !c.isSince(i.UpdatedAt) || (c.FormValue("type") == "issues" && i.Pull != nil)
 		}))
 	})
 	s.route("GET", "issues/{index}", "issue", nil, func(c *call) any { return c.issue })
@@ -127,6 +131,7 @@ func (s *standIn) issueRoutes() {
 	s.route("POST", "pulls/{index}/requested_reviewers", "repository", writers, func(*call) any { return []Object{} })
 	s.route("POST", "pulls/{index}/merge", "repository", writers, func(c *call) any {
 		c.issue.State = stateClosed
+		c.issue.ClosedAt = &c.now
 		c.issue.Pull = &merge{true, &c.now}
 		c.issue.mergedBy = &c.by
 		s.record(c, &entry{Type: "merge_pull"})
@@ -199,12 +204,14 @@ func (s *standIn) edit(c *call) any {
 	case state == i.State:
 	case state != stateClosed:
 		i.State = state
+		i.ClosedAt = nil
 		s.record(c, &entry{Type: "reopen"})
 		c.send("issues", "reopened", nil)
 	case slices.ContainsFunc(i.blockers, func(b *issue) bool { return b.State != stateClosed }):
 		return failure(http.StatusPreconditionFailed)
 	default:
 		i.State = state
+		i.ClosedAt = &c.now
 		s.record(c, &entry{Type: "close"})
 		c.send("issues", "closed", nil)
 	}

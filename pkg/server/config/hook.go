@@ -153,6 +153,9 @@ func normalizeOtherHook(s *trigger.HookSpec) []tracker.FieldError {
 	if s.PullRequests && !p.Info().Pulls {
 		errs = append(errs, tracker.Fieldf("pull_requests", "is only for GitHub, Gitea and Forgejo"))
 	}
+	if s.ImportClosed && !p.Info().Pulls {
+		errs = append(errs, tracker.Fieldf("import_closed", "is only for GitHub, Gitea and Forgejo"))
+	}
 	s.Server = strings.TrimRight(cmp.Or(s.Server, p.Info().Server), "/")
 	s.Repositories = slices.Clone(s.Repositories) // other copies of the spec share the list
 	s.BotAccounts = tracker.ParsePeople(s.BotAccounts)

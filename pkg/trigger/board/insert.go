@@ -230,5 +230,6 @@ func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
 	event := trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e, Requires: requires}
 	event.MovePayload()
 	event.RequireUndo()
+	event.RequireDormant()
 	return event
 }

@@ -172,6 +172,9 @@ func (m *Matcher) acceptsCard(e *trigger.Event) bool {
 
 // accepts reports whether the event passes the event filters.
 func (m *Matcher) accepts(f *Facts) bool {
+	if !m.acceptsDormant(f.e) {
+		return false
+	}
 	return m.acceptsKind(f.e) && m.acceptsFrom(f.e) && m.acceptsTo(f.e) && m.acceptsBoard(f.e) &&
 		m.acceptsSource(f.e) && m.acceptsCommand(f) && m.acceptsActor(f) && m.acceptsUndo(f.e) && m.acceptsOwnPull(f.e) && m.acceptsMinor(f.e)
 }
@@ -260,6 +263,9 @@ func (m *Matcher) addedAsked(f *Facts) bool {
 
 // holds reports whether all conditions except `when` hold.
 func (m *Matcher) holds(c *cardFacts) bool {
+	if !m.holdsAwake(c.s) {
+		return false
+	}
 	inScope := m.holdsCards(c.s) && m.holdsPlace(c.s) && m.holdsColumns(c)
 	return inScope && m.holdsAll(c) && m.holdsNone(c) && m.holdsAny(c) && m.holdsAssignees(c)
 }

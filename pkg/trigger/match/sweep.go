@@ -31,6 +31,9 @@ func (m *Matcher) SweepEvent(sweep *trigger.Sweep, card *tracker.Card) trigger.E
 // MayHold reports whether the conditions other than `when` hold for a card, which may come from a list.
 func (m *Matcher) MayHold(card *tracker.Card) bool {
 	s := card.Snapshot()
+	if m.hidesDormant(s) {
+		return false
+	}
 	return m.inPlace(s) && !m.Finished(s) && m.holds(&cardFacts{s: s})
 }
 
@@ -64,6 +67,7 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 		v.add("repository", false, "an active repository", "an archived or deleted one", "its repository is archived or deleted")
 	}
 	f := NewFacts(e)
+	m.describeDormant(&v, e)
 	m.describeFinished(&v, e.After)
 	m.describeState(&v, f, m.boards)
 	m.WithFiles(card).describeWhen(&v, f)

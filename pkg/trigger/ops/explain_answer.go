@@ -51,6 +51,9 @@ func (q *question) answer(ctx context.Context) error {
 	if q.sub.Timed() && q.h.card != nil && retired.Is(q.h.card) {
 		q.note("The card's repository is archived or deleted, so its timers don't fire.")
 	}
+	if q.h.card != nil && q.h.card.IsDormant() && !q.sub.SeesDormant() {
+		q.note("The card was imported closed. Until a person changes it, only sweeps that lock see it.")
+	}
 	if answered, err := q.byWait(ctx); answered || err != nil {
 		return err
 	}

@@ -99,6 +99,9 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 	if err == nil {
 		err = t.compareAll(ctx)
 	}
+	if err == nil {
+		err = t.importClosed(ctx)
+	}
 	if f.Backoff != nil {
 		t.Rest = f.Backoff(t.Hook)
 	}

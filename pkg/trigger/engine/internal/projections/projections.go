@@ -257,7 +257,7 @@ func (m *mirrorWrite) columnSeq(ctx context.Context, card *tracker.Card) (int64,
 // whoever moved or created it. KindProjected events count too: they tell that the card
 // was confirmed in its column.
 func Projects(p *trigger.Projection, e *trigger.Event) bool {
-	if p.Disabled || e.Seq <= p.ActiveFromSeq {
+	if p.Disabled || e.Seq <= p.ActiveFromSeq || e.OfDormant() {
 		return false
 	}
 	if _, mapped := targetColumn(p, e); !mapped {
