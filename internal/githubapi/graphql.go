@@ -26,7 +26,7 @@ var fieldEvents = lazyregexp.MustCompile(`(?m)^.*# issue fields\n`)
 // newestEvents matches the lines about events that only the newest servers have.
 var newestEvents = lazyregexp.MustCompile(`(?m)^.*# newest schema\n`)
 
-// readsOnly marks the context of a GraphQL query that changes nothing.
+// readsOnly marks the context of a request that changes nothing, although it is no GET.
 type readsOnly struct{}
 
 // query sends a GraphQL query, or a mutation. An element of a list that the token can't see is null,

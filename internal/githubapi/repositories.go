@@ -89,11 +89,24 @@ type Viewer struct {
 func (c *Client) Viewer(ctx context.Context) (Viewer, error) {
 	// GET /user refuses Apps.
 	got, header, err := ask[struct{ Viewer actor }](ctx, c, `query { viewer { ...who } }`+actorFragment, nil)
-	who := Viewer{Account: got.Viewer.account()}
-	if _, classic := header["X-Oauth-Scopes"]; classic {
-		who.Scopes = strings.FieldsFunc(header.Get("X-OAuth-Scopes"), func(r rune) bool { return r == ',' || r == ' ' })
+	if isNotFound(err) {
+		err = ErrNoGraphQL
 	}
-	return who, err
+	return Viewer{Account: got.Viewer.account(), Scopes: scopesOf(header)}, err
+}
+
+// ErrNoGraphQL is the error of Viewer if the server responds with 404. That says nothing about the token.
+var ErrNoGraphQL error = &trigger.LaunchError{
+	Message: "the server has no GraphQL API (404 Not Found), which triggerd needs: check that its URL is that of GitHub or a GitHub Enterprise Server",
+	Status:  http.StatusNotFound, Permanent: true, Definite: true,
+}
+
+// scopesOf returns Viewer.Scopes from the header of any response.
+func scopesOf(header http.Header) []string {
+	if _, classic := header["X-Oauth-Scopes"]; !classic {
+		return nil
+	}
+	return strings.FieldsFunc(header.Get("X-OAuth-Scopes"), func(r rune) bool { return r == ',' || r == ' ' })
 }
 
 // RepositoriesMax is how many repositories are listed.

@@ -55,6 +55,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 		Cache: new(connection.Cache), Own: map[string]func(*connection.Check) connection.Inspector{github.Name: connect.Inspector(s.access)},
 		UnmeteredPoll: p.Timing.UnmeteredPoll,
 	}
+	s.polls.RefreshAccess = checker.Refresh
 	return checker, &connect.Connector{Store: p.Store, Access: s.access, Transport: p.Trackers}
 }
 

@@ -31,6 +31,7 @@ type hookFlags struct {
 
 	Repository   input.Names `field:"repositories" env:"-" help:"A repository whose issues become cards, such as octo/hello, or octo/* for all of an owner's; by default every repository that sends webhooks." placeholder:"REPOSITORY"`
 	PullRequests *bool       `field:"pull_requests" negatable:"" env:"-" help:"Pull requests become cards, too."`
+	ImportClosed *bool       `field:"import_closed" negatable:"" env:"-" help:"Closed items that are not locked become cards, too. Only sweeps that lock see them."`
 	Comments     *bool       `field:"comments" negatable:"" env:"-" help:"The issues' comments appear on the cards, fire triggers and answer questions."`
 	Commands     *bool       `field:"commands" negatable:"" env:"-" help:"Trusted people can comment /triggerd why, stop, approve or retry."`
 	Blockers     *bool       `field:"blockers" negatable:"" env:"-" help:"The issues that block an issue become its card's blockers."`

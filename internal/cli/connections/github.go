@@ -30,6 +30,7 @@ type githubConnectCmd struct {
 	Board        string      `env:"-" help:"The board that receives the cards; by default one with the same name. It is created if it does not exist." placeholder:"BOARD"`
 	Column       input.Names `env:"-" help:"A column of a new board, unless a project has statuses." placeholder:"NAME"`
 	PullRequests bool        `env:"-" help:"Pull requests become cards, too."`
+	ImportClosed bool        `env:"-" help:"Closed items that are not locked become cards, too. Only sweeps that lock see them."`
 	Payload      bool        `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	Minimal      bool        `env:"-" help:"Turn on no blockers, links of pull requests or commands. An existing connection keeps those that it has."`
 	// Wait is how long the command follows the import.
@@ -67,7 +68,7 @@ func (c *githubConnectCmd) Run(ctx context.Context, std output.Streams) error {
 		var made api.Connected
 		err := a.Post(ctx, c.Path("github"), api.ConnectBody{
 			Follow: c.Follow, PullRequests: c.PullRequests, Payload: c.Payload, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server,
-			Minimal: c.Minimal,
+			Minimal: c.Minimal, ImportClosed: c.ImportClosed,
 		}, &made)
 		if err != nil {
 			return call.NoTenant(c.Tenant, err)

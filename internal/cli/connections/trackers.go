@@ -30,6 +30,7 @@ type ConnectCmd struct {
 	TrackerServer string        `env:"-" help:"The URL of the tracker, unless it has a default or the repositories' URLs have it." placeholder:"URL"`
 	StatusLabels  string        `env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
 	PullRequests  bool          `env:"-" help:"Gitea and Forgejo: pull requests become cards, too."`
+	ImportClosed  bool          `env:"-" help:"Gitea and Forgejo: closed items that are not locked become cards, too. Only sweeps that lock see them."`
 	Payload       bool          `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	Minimal       bool          `env:"-" help:"A new connection gets no blockers, links of pull requests, commands or default status labels."`
 	Wait          time.Duration `env:"-" help:"How long to wait for the import." default:"2m"`
@@ -68,7 +69,7 @@ func (c *ConnectCmd) Run(ctx context.Context, std output.Streams) error {
 		var made api.Connected
 		err := a.Post(ctx, c.Path("connect"), api.TrackerBody{
 			Provider: name, Follow: c.Follow, Server: c.TrackerServer, Token: token, Board: c.Board, Columns: c.Column, StatusLabels: c.StatusLabels, Address: c.Server,
-			Payload: c.Payload, PullRequests: c.PullRequests, Minimal: c.Minimal,
+			Payload: c.Payload, PullRequests: c.PullRequests, Minimal: c.Minimal, ImportClosed: c.ImportClosed,
 		}, &made)
 		if rejected, ok := errors.AsType[*client.Error](err); ok && len(rejected.Fields) == 1 && client.HasCode(err, tracker.CodeAddressDenied) {
 			return errors.New(rejected.Fields[0].Message)

@@ -231,11 +231,11 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
 	case ops.TroubleBudget:
 		return []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
-	case ops.TroubleHook, ops.TroubleWebhook:
+	case ops.TroubleHook, ops.TroubleWebhook, ops.TroubleReadOnly:
 		return []string{"connections check " + t.Hook}
 	case ops.TroublePayload:
 		return []string{"connections deliveries " + t.Hook}
-	case ops.TroubleSubscriptionFails, ops.TroubleLabel:
+	case ops.TroubleSubscriptionFails, ops.TroubleLabel, ops.TroubleRepository:
 		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
 		resume := "triggers resume " + t.Subscription

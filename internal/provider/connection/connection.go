@@ -86,11 +86,11 @@ func (c *Checker) Address(hook *trigger.Hook, base string) string {
 	return strings.TrimRight(cmp.Or(c.PublicURL, base, "https://YOUR.SERVER"), "/") + Path(hook)
 }
 
-// Check checks the connection of a hook, and changes nothing. An error is one of the store.
+// Check checks the connection of a hook, and changes nothing on its tracker. An error is one of the store.
 func (c *Checker) Check(ctx context.Context, hook *trigger.Hook) ([]provider.Step, error) {
 	k, inspector := c.begin(hook, "")
 	k.askCached(ctx, inspector)
-	err := errors.Join(k.addColumns(ctx), inspector.Activity(ctx))
+	err := errors.Join(k.addDenials(ctx), k.addColumns(ctx), inspector.Activity(ctx))
 	return k.steps, err
 }
 
@@ -113,7 +113,7 @@ func (c *Checker) Connect(ctx context.Context, hook *trigger.Hook, base string) 
 	k.Fix = true
 	inspector.Ask(ctx)
 	c.Cache.forget(hook)
-	err := inspector.Activity(ctx)
+	err := errors.Join(k.addDenials(ctx), inspector.Activity(ctx))
 	return k.steps, err
 }
 

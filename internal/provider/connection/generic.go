@@ -76,8 +76,12 @@ func (k *generic) clientSteps(ctx context.Context, t provider.Tracker, hook *tri
 		}
 	}
 	steps := client.Connect(ctx, setup)
+	if slices.ContainsFunc(steps, func(s provider.Step) bool { return s.State == provider.Failed && s.Name != "webhook" }) {
+		return steps, nil
+	}
+	readOnly := k.ProbeWrites(ctx, k)
 	creator, ok := client.(provider.StatusCreator)
-	if !ok || slices.ContainsFunc(steps, func(s provider.Step) bool { return s.State == provider.Failed && s.Name != "webhook" }) {
+	if !ok || readOnly {
 		return steps, nil
 	}
 	board, err := k.Store.Boards().Get(ctx, hook.TenantID, hook.BoardID)
@@ -91,6 +95,22 @@ func (k *generic) clientSteps(ctx context.Context, t provider.Tracker, hook *tri
 		}
 	}
 	return append(steps, creator.ConnectStatuses(ctx, columns, k.Fix)...), nil
+}
+
+// Probed implements Prober.
+func (k *generic) Probed(context.Context) ([]string, error) { return k.Hook.Repositories, nil }
+
+// DeniedWrites implements Prober.
+func (k *generic) DeniedWrites(ctx context.Context, repo string) (trigger.HookDenial, error) {
+	t, ok := k.provider.(provider.Tracker)
+	if !ok {
+		return trigger.HookDenial{}, nil
+	}
+	client, err := provider.Open(t, k.Hook, k.Store, k.Sealer, k.Transport)
+	if prober, ok := client.(provider.WriteProber); ok {
+		return prober.DeniedWrites(ctx, repo)
+	}
+	return trigger.HookDenial{}, err
 }
 
 // Activity implements Inspector.

@@ -32,7 +32,7 @@ func (c *client) Connect(ctx context.Context, setup provider.Setup) (steps []pro
 		if steps = append(steps, access); access.State != provider.OK {
 			return steps
 		}
-		steps = append(steps, c.checkWrites(ctx, repo))
+		steps = append(steps, c.checkWrites(ctx, repo)...)
 		steps = append(steps, c.checkTeams(ctx, repo)...)
 		steps = append(steps, c.checkPulls(ctx, repo)...)
 		steps = append(steps, c.checkDuplicates(ctx, repo)...)
@@ -73,21 +73,23 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 	return provider.Step{Name: "repositories", State: provider.OK, Text: "The issues of " + repo + " become cards"}
 }
 
-// checkWrites tries to create a label without a name, because a token can't read its own scopes. The server
-// checks the permission before it rejects that.
-func (c *client) checkWrites(ctx context.Context, repo string) provider.Step {
+// checkWrites has no step for a token that can't write. Whether that is a problem depends on the triggers, so package
+// connection reports it.
+func (c *client) checkWrites(ctx context.Context, repo string) []provider.Step {
 	if hasStatus(c.checkNotArchived(ctx, repo), http.StatusLocked) {
-		return provider.Archived(c.Hook, repo)
+		return []provider.Step{provider.Archived(c.Hook, repo)}
 	}
-	_, err := c.createLabel(ctx, repo, "", false)
-	if err != nil && !hasStatus(err, http.StatusUnprocessableEntity) {
-		return provider.Rejected(c.Hook, "permissions", err, "The token may not change the issues of "+repo, "It needs the scope write:issue, and its account needs write access", "")
+	switch refused, err := c.refusesWrites(ctx, repo); {
+	case err != nil:
+		return []provider.Step{provider.Rejected(c.Hook, "permissions", err, "The token's access to "+repo+" could not be checked", "", "")}
+	case refused:
+		return nil
 	}
 	step := provider.Step{Name: "permissions", State: provider.OK, Text: "The token may change the issues of " + repo}
 	if mayLock, err := c.MayLock(ctx, repo); err == nil && !mayLock {
 		step.Do = "Optional: for triggers that lock conversations, make the token's account an admin of the repository"
 	}
-	return step
+	return []provider.Step{step}
 }
 
 // ConnectStatuses implements provider.StatusCreator.

@@ -2,14 +2,13 @@ package gitea
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 
 	"github.com/triggerd/triggerd/internal/provider"
 )
 
-// checkPulls says which parts of pull requests the token can't read or change.
+// checkPulls says which parts of pull requests the token can't read.
 func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 	var r struct {
 		Branch  string `json:"default_branch"`
@@ -21,9 +20,8 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 		return nil
 	}
 	step := provider.Step{Name: "permissions", State: provider.Waits}
-	var pulls []pullRequest
 	switch {
-	case isDenied(c.shortening().get(ctx, firstPullPath(repo), &pulls)):
+	case isDenied(c.shortening().get(ctx, firstPullPath(repo), new([]pullRequest))):
 		step.Text = "Reviews, failed checks and conflicts of " + repo + " don't arrive: the token may not read its pull requests"
 		step.Do = "Give the token the scope read:repository, and its account read access to Pull Requests"
 		if c.Hook.PullRequests {
@@ -31,10 +29,6 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 			step.Text = "Rules don't see the pushes, files and reviews of " + repo + ": the token may not read its pull requests"
 			step.Do = "Give the token the scope read:repository, and its account write access to Pull Requests"
 		}
-	case c.Hook.PullRequests && c.refusesPullWrites(ctx, repo, pulls):
-		step.State = provider.Failed
-		step.Text = "The token may not label, assign or close the pull requests of " + repo
-		step.Do = "Give the token the scope write:issue, and its account write access to Pull Requests"
 	case !c.Hook.LinkPullRequests:
 		return nil
 	case isDenied(c.get(ctx, "/repos/"+repo+"/commits/"+url.PathEscape(r.Branch)+"/status?limit=1&page=1", nil)):
@@ -51,13 +45,3 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 }
 
 func firstPullPath(repo string) string { return "/repos/" + repo + "/pulls?limit=1&page=1" }
-
-// refusesPullWrites tries to remove a label that can't exist from any pull request. The server checks the permission
-// before it rejects that. Without a pull request, the permission is unknown.
-func (c *client) refusesPullWrites(ctx context.Context, repo string, pulls []pullRequest) bool {
-	if len(pulls) == 0 {
-		return false
-	}
-	_, err := c.call(ctx, http.MethodDelete, fmt.Sprintf("/repos/%s/issues/%d/labels/0", repo, pulls[0].Number), nil, nil)
-	return hasStatus(err, http.StatusForbidden)
-}

@@ -177,10 +177,10 @@ func testLesserTokens(t *testing.T, f *fixture) {
 	for _, c := range []struct{ token, want string }{
 		{strings.Repeat("a", 40), "token failed"},
 		{f.Token(t, mona, "write:issue"), "token failed"},
-		{f.Token(t, mona, "read:issue", "write:repository"), "repositories ok, permissions failed, webhook ok"},
+		{f.Token(t, mona, "read:issue", "write:repository"), "repositories ok, webhook ok"},
 		{f.Token(t, mona, "write:issue", "read:repository"), "repositories ok, permissions ok, webhook waits"},
 		{f.Token(t, writer, giteatest.Scopes...), "repositories ok, permissions ok, webhook waits"},
-		{f.Token(t, outsider, giteatest.Scopes...), "repositories ok, permissions failed, webhook waits"},
+		{f.Token(t, outsider, giteatest.Scopes...), "repositories ok, webhook waits"},
 	} {
 		f.token = c.token
 		steps := f.client().Connect(t.Context(), provider.Setup{Address: f.address, Secret: []byte(secret)})

@@ -87,6 +87,8 @@ type Params struct {
 	Own map[string]Poller
 	// Identify, if set, lets the connections of one account share their pace.
 	Identify pace.Identify
+	// RefreshAccess, if set, finds out whether a hook's token can write, and returns the wait until it is called again.
+	RefreshAccess func(context.Context, *trigger.Hook) time.Duration
 	// Socket, if set, is given each hook that connects to Slack instead of being polled, repeatedly.
 	Socket func(context.Context, *trigger.Hook)
 }
@@ -121,6 +123,9 @@ type entry struct {
 	// accountsDue is when sharePace runs again, unless the hook no longer has accountsRevision.
 	accountsDue      time.Time
 	accountsRevision int64
+	// accessDue and accessRevision are the same for refreshAccess.
+	accessDue      time.Time
+	accessRevision int64
 }
 
 // New returns a Scheduler that is ready to Start.

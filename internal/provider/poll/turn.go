@@ -178,6 +178,7 @@ func (t *Turn) poll(ctx context.Context) error {
 	defer cancel()
 	keeper.Go(func() { t.keepLease(ctx) })
 	t.sharePace(ctx)
+	t.refreshAccess(ctx)
 	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {
 		return own(ctx, t)
 	}

@@ -87,7 +87,9 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 				return &githubtest.Answer{Status: http.StatusBadGateway}
 			}
 		case "issues/remove-label":
-			p.reached(atLabel, p.worker)
+			if !strings.HasPrefix(r.Path["name"], "triggerd-check-") { // the probe of the token
+				p.reached(atLabel, p.worker)
+			}
 		case "issues/create-comment":
 			p.reached(atComment, p.worker)
 		case "graphql":

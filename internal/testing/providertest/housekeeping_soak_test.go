@@ -42,6 +42,18 @@ func TestSoakGiteaDoesWhatWasSaid(t *testing.T) {
 	}
 }
 
+func TestSoakGiteaImportsClosedItems(t *testing.T) {
+	t.Parallel()
+	h := &housekeeping{echoes: 8 * time.Second}
+	subject := h.useGitea(t, giteatest.StartGitea(t).Repo(t))
+	story := locksOldItems(h)
+	h.world = newWorld(t, subject, true)
+	h.replica.Stop()
+	h.start(2 * time.Second)
+	h.prepare("http://" + h.replica.Addr())
+	story(t, h)
+}
+
 func TestSoakGiteaClosesAndLocks(t *testing.T) {
 	t.Parallel()
 	run := keepHouseOnRealGitea(t)
@@ -49,5 +61,6 @@ func TestSoakGiteaClosesAndLocks(t *testing.T) {
 	run("a merged pull request", sparesMergedPull, byPolls, byWebhooks)
 	run("a closed issue", locksClosedIssue, byPolls, byWebhooks)
 	run("a person's lock", followsLock, byPolls)
+	run("a token that only reads", reportsReadOnlyToken, byPolls)
 	run("no admin", needsAdminToLock, byPolls)
 }

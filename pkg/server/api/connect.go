@@ -28,6 +28,7 @@ type TrackerBody struct {
 	PullRequests bool     `json:"pull_requests,omitempty" doc:"Gitea and Forgejo: pull requests become cards, too"`
 	Payload      bool     `json:"payload,omitempty" doc:"events that a webhook caused have its JSON as event.data"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which the tracker reaches this server, if that was started without --public-url"`
+	ImportClosed bool     `json:"import_closed,omitempty" doc:"Gitea and Forgejo: closed items that are not locked become cards, too. Only sweeps that lock see them"`
 	Minimal      bool     `json:"minimal,omitempty" doc:"a new connection gets no blockers, links of pull requests, commands or default status labels"`
 }
 
@@ -54,7 +55,11 @@ func (a *API) connectTracker(ctx context.Context, tenant string, in *TrackerBody
 	if in.PullRequests && !p.Info().Pulls {
 		return nil, a.refuse(tracker.Fieldf("pull_requests", "is of no use: %s hosts no pull requests", p.Info().Title))
 	}
+	if in.ImportClosed && !p.Info().Pulls {
+		return nil, a.refuse(tracker.Fieldf("import_closed", "is of no use: %s can't lock conversations", p.Info().Title))
+	}
 	spec.PullRequests = spec.PullRequests || in.PullRequests
+	spec.ImportClosed = spec.ImportClosed || in.ImportClosed
 	statuses, err := a.tryTracker(ctx, p, &spec, in.Token)
 	if err != nil {
 		return nil, a.refuse(err)

@@ -37,6 +37,7 @@ type ConnectBody struct {
 	Board        string   `json:"board,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the board that receives the cards; by default one named after what is connected. It is created if it does not exist"`
 	Columns      []string `json:"columns,omitempty" maxItems:"100" doc:"names of the columns of a new board, unless a project has statuses"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which GitHub reaches this server. The steps name it if this server was started without --public-url"`
+	ImportClosed bool     `json:"import_closed,omitempty" doc:"closed items that are not locked become cards, too. Only sweeps that lock see them"`
 	Minimal      bool     `json:"minimal,omitempty" doc:"turn on no blockers, links of pull requests or commands. An existing connection keeps those that it has"`
 }
 
@@ -181,6 +182,7 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 		spec.Server = follow.Server
 	}
 	spec.PullRequests = spec.PullRequests || in.PullRequests
+	spec.ImportClosed = spec.ImportClosed || in.ImportClosed
 	spec.Payload = spec.Payload || in.Payload
 	if !spec.LinkPullRequests && !in.Minimal {
 		spec.LinkPullRequests = a.GitHub.MayLink(ctx, have, &spec, in.Token)
@@ -320,6 +322,8 @@ func fieldRefused(field, want string, err error) error {
 	switch {
 	case !ok:
 		return err
+	case errors.Is(err, githubapi.ErrNoGraphQL):
+		return tracker.Fieldf("follow", "does not work: %s", refused.Message)
 	case needsSSO:
 		return tracker.Fieldf("token", "is not authorized for the organization's SAML single sign-on: authorize it at %s", sso.URL)
 	case refused.Permanent && refused.Said != "":

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -85,16 +86,35 @@ func (a *API) misconfigured(ctx context.Context, tenantID string) (out []ops.Tro
 	if err != nil {
 		return nil, err
 	}
-	labels, err := a.vanishedLabels(ctx, l.hooks, l.subscriptions)
+	names, err := a.vanishedNames(ctx, l.hooks, l.subscriptions)
+	if err != nil {
+		return nil, err
+	}
+	tokens, err := a.readOnlyTokens(ctx, l.hooks)
 	if err != nil {
 		return nil, err
 	}
 	secrets, err := trigger.ListSealedSecrets(ctx, a.Store, tenantID)
-	return slices.Concat(out, hooks, labels, a.sealed(tenantID, secrets)), err
+	return slices.Concat(out, hooks, names, tokens, a.sealed(tenantID, secrets)), err
 }
 
-// vanishedLabels returns a trouble for each subscription that names labels which a tracker no longer has.
-func (a *API) vanishedLabels(ctx context.Context, hooks []trigger.Hook, subs []trigger.Subscription) (out []ops.Trouble, failed error) {
+// readOnlyTokens returns a trouble for each hook whose token may not write what an enabled subscription would.
+func (a *API) readOnlyTokens(ctx context.Context, hooks []trigger.Hook) (out []ops.Trouble, _ error) {
+	for i := range hooks {
+		cause, err := connection.WriteProblem(ctx, a.Store, &hooks[i])
+		if err != nil {
+			return nil, err
+		}
+		if cause != "" {
+			out = append(out, ops.Trouble{Kind: ops.TroubleReadOnly, Tenant: hooks[i].TenantID, Hook: hooks[i].Name(), Cause: cause})
+		}
+	}
+	return out, nil
+}
+
+// vanishedNames returns a trouble for each subscription that names labels which a tracker no longer has, or only
+// repositories that no hook follows.
+func (a *API) vanishedNames(ctx context.Context, hooks []trigger.Hook, subs []trigger.Subscription) (out []ops.Trouble, failed error) {
 	byName := config.ByName(hooks)
 	states := make(map[string]*trigger.HookState)
 	tenant := lint.Tenant{
@@ -107,6 +127,9 @@ func (a *API) vanishedLabels(ctx context.Context, hooks []trigger.Hook, subs []t
 		},
 	}
 	for i := range subs {
+		if cause := tenant.UnfollowedRepositories(&subs[i]); cause != "" {
+			out = append(out, ops.Trouble{Kind: ops.TroubleRepository, Tenant: subs[i].TenantID, Subscription: subs[i].Name(), Cause: cause})
+		}
 		var causes []string
 		for _, w := range tenant.VanishedLabels(&subs[i]) {
 			causes = append(causes, w.Message)

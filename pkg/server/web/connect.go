@@ -102,6 +102,7 @@ func (p *Pages) connectSave(c *call) (string, error) {
 	f := c.PostForm
 	how, follow := f.Get("how"), list(f.Get("follow"))
 	body := api.ConnectBody{PullRequests: f.Has("pull_requests"), Board: typedName(f.Get("board")), Columns: columnNames(f.Get("columns")), Address: p.server(c)}
+	body.ImportClosed = f.Has("import_closed")
 	switch how {
 	case "app":
 		// The hook gets what it follows with the App, because a project needs one.

@@ -104,7 +104,10 @@ func hookOptions(h *api.Hook) []hookOption {
 		options = append(options, textOption("text", "status_labels", "Status labels", "The scope of the labels that stand for the columns: status for status/Ready", &h.StatusLabels))
 	}
 	if p := providers.Of(&h.HookSpec); p != nil && p.Info().Pulls {
-		options = append(options, tickOption("pull_requests", "Pull requests become cards, too", &h.PullRequests))
+		options = append(options,
+			tickOption("pull_requests", "Pull requests become cards, too", &h.PullRequests),
+			tickOption("import_closed", "Closed items that are not locked become cards, too, for sweeps that lock them", &h.ImportClosed),
+		)
 	}
 	if !h.IsGitHub() {
 		options = append(options, listOption("bot_accounts", "Bot accounts", "Logins whose changes and comments count as a bot’s, with commas between them", &h.BotAccounts, columnNames))

@@ -37,6 +37,10 @@ func (t *Trouble) Title() string {
 		return t.shownOwner() + " refers to something deleted"
 	case TroubleLabel:
 		return t.shownOwner() + " names a label that has vanished"
+	case TroubleRepository:
+		return t.shownOwner() + " names only repositories that are not connected"
+	case TroubleReadOnly:
+		return "the connection " + t.Hook + " can't write to its tracker"
 	case TroubleLog:
 		if t.Count == 0 {
 			return "the tenant can't be read"

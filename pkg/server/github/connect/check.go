@@ -54,6 +54,9 @@ func (k *check) signIn(ctx context.Context) bool {
 	if who.Scopes == nil { // a fine-grained one
 		need := k.permissions(ctx)
 		delete(need, "checks") // only Apps can have it
+		if !k.Hook.LinkPullRequests {
+			delete(need, "actions") // a token needs it only for the checks of linked pull requests
+		}
 		k.fineGrained = true
 		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", ")+
 			". "+purposes(&k.Hook.HookSpec)+
@@ -61,14 +64,14 @@ func (k *check) signIn(ctx context.Context) bool {
 		return true
 	}
 	var missing []string
-	if !slices.Contains(who.Scopes, "repo") && !slices.Contains(who.Scopes, "public_repo") {
+	if githubapi.LacksRepoScope(who.Scopes) {
 		missing = append(missing, "repo")
 	}
 	if k.Hook.Project != "" && !slices.Contains(who.Scopes, "project") {
 		missing = append(missing, "project")
 	}
 	if len(missing) > 0 {
-		k.Add("permissions", provider.Failed, "The token lacks the scope "+strings.Join(missing, " and "),
+		k.Add("permissions", k.lackState(slices.Equal(missing, []string{"repo"})), "The token lacks the scope "+strings.Join(missing, " and "),
 			"Add it to the token. For one from gh, run `gh auth refresh -s "+strings.Join(missing, ",")+"`, and connect again", server+"/settings/tokens")
 	} else {
 		k.Add("permissions", provider.OK, "The token has the scopes that it needs", "", "")
@@ -116,6 +119,7 @@ func (k *check) app(ctx context.Context) bool {
 		}
 		k.Add("app", provider.OK, fmt.Sprintf("%s is installed for %s", info.Name, owner), "", "")
 		missing := lacking(need, installed[at].Permissions)
+		mayRead := len(lacking(readOnly(need), installed[at].Permissions)) == 0
 		var late []string
 		for _, e := range events {
 			switch {
@@ -124,6 +128,7 @@ func (k *check) app(ctx context.Context) bool {
 				late = append(late, e)
 			default:
 				missing = append(missing, "the event "+eventNames[e])
+				mayRead = false
 			}
 		}
 		add := "in the App’s settings under Permissions & events, and accept them for " + owner
@@ -137,7 +142,7 @@ func (k *check) app(ctx context.Context) bool {
 			add += ". " + purposes(&k.Hook.HookSpec)
 		}
 		if len(missing) > 0 {
-			k.Add("permissions", provider.Failed, "The App lacks "+strings.Join(missing, ", "), "Add them "+add, "")
+			k.Add("permissions", k.lackState(mayRead), "The App lacks "+strings.Join(missing, ", "), "Add them "+add, "")
 		} else {
 			k.Add("permissions", provider.OK, "The App has the permissions and events that it needs", "", "")
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -85,6 +86,7 @@ func (k *check) Ask(ctx context.Context) {
 		return
 	}
 	k.repositories(ctx)
+	k.ProbeWrites(ctx, k)
 	k.project(ctx)
 	if k.Hook.AppID != 0 {
 		return
@@ -174,6 +176,10 @@ func (k *check) client(ctx context.Context, owner string) (*githubapi.Client, er
 func (k *check) refused(name string, err error, text, do, link string) {
 	if sso, ok := errors.AsType[*githubapi.SSOError](err); ok {
 		k.Add(name, provider.Failed, text+", because the organization requires SAML single sign-on", "Authorize the token for the organization", sso.URL)
+		return
+	}
+	if errors.Is(err, githubapi.ErrNoGraphQL) {
+		k.Add(name, provider.Failed, "The token could not be checked, because "+poll.Message(err), "", "")
 		return
 	}
 	k.AddRejected(name, err, text, do, link)
