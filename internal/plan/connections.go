@@ -54,6 +54,8 @@ func (all Connections) AddGaps(gaps *Gaps, s *trigger.Subscription) {
 			gaps.Add(GapIssues, c.Name(), 0)
 		case c.PullRequests && s.On.Cards != trigger.CardsIssues && c.lacksPulls():
 			gaps.Add(GapPulls, c.Name(), 0)
+		case s.SeesDormant() && c.Follow.AwaitsClosed(&c.HookSpec):
+			gaps.Add(GapClosed, c.Name(), 0)
 		}
 	}
 }

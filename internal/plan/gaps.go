@@ -16,6 +16,7 @@ type GapReason string
 const (
 	GapIssues     GapReason = "issues"
 	GapPulls      GapReason = "pull_requests"
+	GapClosed     GapReason = "closed_items"
 	GapPullFields GapReason = "pull_request_fields"
 	GapFiles      GapReason = "files"
 	GapPlanning   GapReason = "issue_fields"
@@ -60,6 +61,8 @@ func (g *Gap) words() string {
 		return "issues" + notImported
 	case GapPulls:
 		return "pull requests" + notImported
+	case GapClosed:
+		return "closed items" + notImported
 	case GapPullFields:
 		return "the draft state, branches and size of " + wording.Plural(g.Cards, "pull request") + " are not known yet. A poll reads those of open pull requests"
 	case GapFiles:
