@@ -293,62 +293,9 @@ type Normalized struct {
 	Err error
 }
 
-// NormalizeBoardEvents completes events of one tenant that carry no snapshot of their card:
-// older versions and other emitters write such events. They get the card as it is now. The
-// cards are read with one command, or one by one if that fails.
+// NormalizeBoardEvents gives those events of one tenant that carry no snapshot their card as it is now.
 func NormalizeBoardEvents(ctx context.Context, cards tracker.CardReader, tenantID string, events []trigger.Event) []Normalized {
 	out := make([]Normalized, len(events))
-	var ids []string
-	need := make(map[string]bool)
-	for i := range events {
-		e := &events[i]
-		e.RequireUndo() // release 0.6.0 may have relayed it
-		if needsCard(e) && !need[e.CardID] {
-			need[e.CardID] = true
-			ids = append(ids, e.CardID)
-		}
-	}
-	if len(ids) == 0 {
-		return out
-	}
-	found := make(map[string]*tracker.Card)
-	errs := make(map[string]error)
-	if list, err := cards.CardsGet(ctx, tenantID, ids); err == nil {
-		for _, c := range list {
-			found[c.ID] = c
-		}
-	} else {
-		for _, id := range ids {
-			c, err := tracker.CardGet(ctx, cards, tenantID, id)
-			switch {
-			case err == nil:
-				found[id] = c
-			case !errors.Is(err, tracker.ErrNotFound):
-				errs[id] = fmt.Errorf("normalize from card %s: %w", id, err)
-			}
-		}
-	}
-	for i := range events {
-		e := &events[i]
-		if !needsCard(e) {
-			continue
-		}
-		card := found[e.CardID]
-		switch {
-		case errs[e.CardID] != nil:
-			out[i].Err = errs[e.CardID]
-		case card == nil || card.Deleted:
-			out[i].Gone = true
-		default:
-			e.After, e.BoardID, e.CardRev = card.Snapshot(), card.BoardID, card.Rev
-			if e.Before == nil && e.Kind != tracker.KindCreated {
-				e.Before = e.After // unknown: assume that nothing changed
-			}
-		}
-	}
+	rows.Normalize(ctx, cards, tenantID, events, func(i int, err error) { out[i] = Normalized{Gone: err == nil, Err: err} })
 	return out
-}
-
-func needsCard(e *trigger.Event) bool {
-	return e.Source != trigger.SourceVoid && e.Undecodable == "" && e.After == nil && e.CardID != ""
 }
