@@ -17,5 +17,10 @@ func (p *Planner) MirrorMove(card *tracker.Card, meant bool) {
 	if card.Upstream.Facts == nil {
 		card.Upstream.Facts = make(map[string]tracker.Fact)
 	}
+	wasOpen := IsOpen(card)
 	n.playWrites(m, card)
+	if state := card.Upstream.Facts[FactState]; wasOpen != IsOpen(card) {
+		state.At = card.UpdatedAt
+		card.Upstream.Facts[FactState] = state
+	}
 }
