@@ -46,23 +46,53 @@ type access struct {
 	admin       bool
 	permissions map[string]string
 
-	err error
+	// teams are all teams, if some may not write.
+	teams []team
+	// parts counts the parts that were read, and err is the failure of the next one.
+	parts accessPart
+	err   error
 }
+
+// accessPart is a step in reading an access. The first ones decide about most people.
+type accessPart int
+
+const (
+	partAssignees accessPart = iota
+	partWriters
+	partReaders
+)
 
 // knowsWriters reports whether everybody who may write can be recognized.
 func (a *access) knowsWriters() bool { return a.admin && len(a.hidden) == 0 }
 
-// accessOf reads a repository's access once for each client.
-func (c *client) accessOf(ctx context.Context, repo string) (*access, error) {
-	a := c.access[repo]
+// accessOf reads a repository's access up to a part, unless the client has done so.
+func (c *client) accessOf(ctx context.Context, repo string, upTo accessPart) (*access, error) {
+	a := c.access[strings.ToLower(repo)]
 	if a == nil {
 		a = &access{permissions: make(map[string]string)}
-		if a.assignable, a.err = c.assignees(ctx, repo); a.err == nil {
-			a.err = c.readTeams(ctx, repo, a)
-		}
-		c.access[repo] = a
+		c.access[strings.ToLower(repo)] = a
 	}
-	return a, a.err
+	for ; a.parts <= upTo; a.parts++ {
+		if a.err == nil {
+			a.err = c.readAccessPart(ctx, repo, a)
+		}
+		if a.err != nil {
+			return a, a.err
+		}
+	}
+	return a, nil
+}
+
+func (c *client) readAccessPart(ctx context.Context, repo string, a *access) (err error) {
+	switch a.parts {
+	case partAssignees:
+		a.assignable, err = c.assignees(ctx, repo)
+	case partWriters:
+		err = c.readWriters(ctx, repo, a)
+	case partReaders:
+		err = c.readReaders(ctx, repo, a)
+	}
+	return err
 }
 
 // assignees returns the logins of those who can be assigned in a repository.
@@ -72,7 +102,7 @@ func (c *client) assignees(ctx context.Context, repo string) ([]string, error) {
 	return loginsOf(users), err
 }
 
-func (c *client) readTeams(ctx context.Context, repo string, a *access) error {
+func (c *client) readWriters(ctx context.Context, repo string, a *access) error {
 	var teams []team
 	err := c.get(ctx, "/repos/"+repo+"/teams", &teams)
 	if hasStatus(err, http.StatusMethodNotAllowed) { // a person's repository
@@ -85,36 +115,72 @@ func (c *client) readTeams(ctx context.Context, repo string, a *access) error {
 	if err != nil || !slices.ContainsFunc(teams, func(t team) bool { return !t.writes() }) {
 		return err
 	}
+	a.teams = teams
+	for _, t := range teams {
+		if !t.writes() {
+			a.readTeams = append(a.readTeams, t.Name)
+			continue
+		}
+		members, err := c.members(ctx, t)
+		if unlessDenied(err) != nil {
+			return err
+		}
+		if err != nil && !mayWrite(t.Permission) { // otherwise its members' permission shows it
+			a.hidden = append(a.hidden, t.Name)
+		}
+		a.writers = append(a.writers, members...)
+	}
+	return nil
+}
+
+// readReaders reads the members of the teams that may not write, unless all writers can be recognized.
+func (c *client) readReaders(ctx context.Context, repo string, a *access) error {
+	if len(a.teams) == 0 {
+		return nil
+	}
 	var r struct{ Permissions struct{ Admin bool } }
 	if err := c.get(ctx, "/repos/"+repo, &r); err != nil {
 		return err
 	}
 	a.admin = r.Permissions.Admin
-	for _, t := range teams {
-		members, err := list[user](ctx, c, "/teams/"+decimal(t.ID)+"/members")
-		switch {
-		case err != nil && !hasStatus(err, http.StatusForbidden, http.StatusNotFound):
+	for _, t := range a.teams {
+		if t.writes() || a.knowsWriters() {
+			continue
+		}
+		members, err := c.members(ctx, t)
+		if unlessDenied(err) != nil {
 			return err
-		case !t.writes():
-			a.readTeams = append(a.readTeams, t.Name)
-			a.readers = append(a.readers, loginsOf(members)...)
-			if len(members) > 0 {
-				a.shown = append(a.shown, t.Name)
-			}
-		case err != nil && !mayWrite(t.Permission): // otherwise its members' permission shows it
-			a.hidden = append(a.hidden, t.Name)
-		default:
-			a.writers = append(a.writers, loginsOf(members)...)
+		}
+		a.readers = append(a.readers, members...)
+		if len(members) > 0 {
+			a.shown = append(a.shown, t.Name)
 		}
 	}
 	return nil
+}
+
+func (c *client) members(ctx context.Context, t team) ([]string, error) {
+	users, err := list[user](ctx, c, "/teams/"+decimal(t.ID)+"/members")
+	return loginsOf(users), err
+}
+
+// accessFor reads as much of a repository's access as decides about a person.
+func (c *client) accessFor(ctx context.Context, repo, login string) (*access, error) {
+	a, err := c.accessOf(ctx, repo, partAssignees)
+	if err != nil || !tracker.ContainsFold(a.assignable, login) {
+		return a, err
+	}
+	if a, err = c.accessOf(ctx, repo, partWriters); err != nil || tracker.ContainsFold(a.writers, login) {
+		return a, err
+	}
+	return c.accessOf(ctx, repo, partReaders)
 }
 
 // Trust implements provider.Client. Someone who can be assigned is trusted unless the token can see that
 // they may only read.
 func (c *client) Trust(ctx context.Context, account tracker.Account) (tracker.Trust, error) {
 	login := account.Login
-	a, err := c.accessOf(ctx, account.Repo)
+	a, err := c.accessFor(ctx, account.Repo, login)
 	switch {
 	case err != nil:
 		return "", err
@@ -152,7 +218,7 @@ func (c *client) trusted(ctx context.Context, repo string, logins []string) (out
 
 // checkTeams warns if the token can't tell who may only read.
 func (c *client) checkTeams(ctx context.Context, repo string) []provider.Step {
-	a, err := c.accessOf(ctx, repo)
+	a, err := c.accessOf(ctx, repo, partReaders)
 	if err != nil {
 		return []provider.Step{provider.Rejected(c.Hook, "permissions", err, "The token may not see who has access to "+repo, "It needs the scope read:repository", "")}
 	}

@@ -47,7 +47,10 @@ func (c *client) ChangedIssues(ctx context.Context, q provider.Query) ([]provide
 	return page.Reports, err
 }
 
-func cursorOf(q provider.Query) (at cursor) {
+func cursorOf(q provider.Query) cursor { return positionOf(q).cursor }
+
+func positionOf(q provider.Query) position {
+	at := position{Read: make(readings)}
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
 	return at
 }
@@ -75,22 +78,31 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 	}
 	// Timelines are read from before the poll's own window, for an entry whose issue was updated late.
 	since := duration.Later(q.Since, at.Since.Add(-window.GiteaOverlap))
+	listed := listing{repo: q.Repository, at: resp.At, received: time.Now(), since: since, known: positionOf(q).Read}
+	importing := at.Since.IsZero()
+	if !importing {
+		clear(c.access) // people's access must be no older than their changes
+	}
 	for _, i := range slices.Backward(issues) {
 		part, cancel := provider.Share(ctx)
-		r, err := c.complete(part, q.Repository, &i, since)
+		r, err := c.readListed(part, listed, &i)
 		cancel()
 		switch {
 		case provider.EndsPoll(ctx, err):
 			return provider.Page{}, err
 		case err != nil:
 			out.LookUp = append(out.LookUp, translator{hook: c.Hook, repo: q.Repository}.external(&i))
-		default:
+		case r != nil:
 			out.Reports = append(out.Reports, *r)
 		}
 	}
+	listed.known.keepSince(at.Began.Add(-window.GiteaOverlap))
+	if importing { // a pull request may have preceded the card of the issue that it closes
+		clear(listed.known)
+	}
 	at, out.More = at.next(q, resp, len(issues))
 	out.Remaining = max(0, at.Total-at.Pages*at.Size)
-	text, err := json.Marshal(at)
+	text, err := json.Marshal(position{at, listed.known})
 	out.Cursor = string(text)
 	return out, err
 }
@@ -129,22 +141,28 @@ func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time)
 // complete returns the report of a snapshot, and reads an issue again that has changed meanwhile. Gitea reads an
 // issue's labels and assignees after its time, and a change with an earlier time would be reported twice.
 func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (*provider.Report, error) {
-	r, err := c.readReport(ctx, repo, i, since)
+	r, _, err := c.completeWithHistory(ctx, repo, i, since)
+	return r, err
+}
+
+// completeWithHistory is complete, and also returns the history from which the report was made.
+func (c *client) completeWithHistory(ctx context.Context, repo string, i *issue, since time.Time) (*provider.Report, history, error) {
+	r, h, err := c.readReport(ctx, repo, i, since)
 	for range rereadsMax {
 		if r == nil || !mayLackChange(r) {
 			break
 		}
 		var current issue
 		if err := c.shortening().get(ctx, issuePath(&r.Issue.External), &current); err != nil {
-			return nil, err
+			return nil, h, err
 		}
 		if reflect.DeepEqual(&current, i) {
 			break
 		}
 		i = &current
-		r, err = c.readReport(ctx, repo, i, since)
+		r, h, err = c.readReport(ctx, repo, i, since)
 	}
-	return r, err
+	return r, h, err
 }
 
 // mayLackChange reports whether the timeline, which is read second, may have a change that the snapshot lacks. Times
@@ -159,38 +177,47 @@ func mayLackChange(r *provider.Report) bool {
 	})
 }
 
+// history has the recent entries of an issue's timeline, and its comments. complete is set if those are all.
+type history struct {
+	timeline, comments []entry
+	complete           bool
+}
+
+func (c *client) readHistory(ctx context.Context, x tracker.External, i *issue, since time.Time) (h history, err error) {
+	if i.UpdatedAt.Before(since.Truncate(time.Second)) {
+		return h, nil
+	}
+	if h.timeline, err = c.timeline(ctx, x, since); err == nil && c.Hook.ReadsComments() {
+		h.comments, h.complete = c.allComments(ctx, x, i)
+	}
+	return h, err
+}
+
 // readReport reads what a snapshot lacks, and returns the report. That comes with an error if people's access
 // or the blockers are unknown.
-func (c *client) readReport(ctx context.Context, repo string, i *issue, since time.Time) (_ *provider.Report, err error) {
+func (c *client) readReport(ctx context.Context, repo string, i *issue, since time.Time) (_ *provider.Report, h history, err error) {
 	// The server ignores case, but the names of cards should not depend on how the hook has it.
 	t := translator{hook: c.Hook, repo: cmp.Or(i.Repository.FullName, repo)}
 	if t.statuses, err = c.statuses(ctx); err != nil {
-		return nil, err
+		return nil, h, err
 	}
 	if i.Pull != nil && i.Pull.Merged {
 		if err := c.shortening().get(ctx, fmt.Sprintf("/repos/%s/pulls/%d", repo, i.Number), i.Pull); err != nil {
-			return nil, err
+			return nil, h, err
 		}
 	}
 	several := t.hasSeveralStatuses(i)
 	if several {
 		since = time.Time{}
 	}
-	var timeline, comments []entry
-	var complete bool
-	if !i.UpdatedAt.Before(since.Truncate(time.Second)) {
-		if timeline, err = c.timeline(ctx, t.external(i), since); err != nil {
-			return nil, err
-		}
-		if c.Hook.ReadsComments() {
-			comments, complete = c.allComments(ctx, t.external(i), i)
-		}
+	if h, err = c.readHistory(ctx, t.external(i), i, since); err != nil {
+		return nil, h, err
 	}
 	people := []string{i.User.Login}
-	for _, e := range timeline {
+	for _, e := range h.timeline {
 		people = append(people, e.User.Login)
 	}
-	for _, e := range comments {
+	for _, e := range h.comments {
 		if len(e.Assets) > 0 {
 			people = append(people, e.User.Login)
 		}
@@ -198,16 +225,16 @@ func (c *client) readReport(ctx context.Context, repo string, i *issue, since ti
 	var accessErr error
 	t.trusted, accessErr = c.trusted(ctx, repo, people)
 	r := t.report(i)
-	t.addTimeline(&r, timeline)
-	t.addAttachments(&r, comments...)
-	r.Revisions = t.revisions(&r, comments, complete)
+	t.addTimeline(&r, h.timeline)
+	t.addAttachments(&r, h.comments...)
+	r.Revisions = t.revisions(&r, h.comments, h.complete)
 	if several {
-		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, timeline), r.Issue.Status.Named)
+		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, h.timeline), r.Issue.Status.Named)
 	}
 	if c.Hook.Blockers && !r.Partial { // so that a launch never starts before its blockers are known
 		r.Blockers, err = c.blockers(ctx, &r.Issue.External)
 	}
-	return &r, cmp.Or(accessErr, err)
+	return &r, h, cmp.Or(accessErr, err)
 }
 
 // Blockers implements provider.Client, with one request for each issue.

@@ -252,6 +252,9 @@ func (h *Handler) polledApplier(t *Turn, r *provider.Report) *applier {
 
 func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
 	a := h.polledApplier(t, r)
+	if trust, ok := h.Trust.(*provider.TrustCache); ok && !importing {
+		a.Trust = trust.Through(t.Hook, t.client) // which has just read people's access for the report
+	}
 	err := t.apply(ctx, a, asked)
 	if a.created && importing { // pages repeat issues, and also have pull requests
 		t.Follow.Import.Done++
