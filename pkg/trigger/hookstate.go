@@ -86,6 +86,8 @@ type HookFollow struct {
 	PullsSince time.Time `json:"pulls_since,omitempty,omitzero"`
 	// PullsAfter is the URL of the open pull request after which the next poll continues.
 	PullsAfter string `json:"pulls_after,omitempty"`
+	// PathsAt is when polls had last read, or given up on, the changed paths of all open pull requests.
+	PathsAt time.Time `json:"paths_at,omitempty,omitzero"`
 	// Skipped has the issues that GitHub fails to tell about, such as one with a very long history. Each
 	// look asks again.
 	Skipped []HookIssue `json:"skipped,omitempty"`

@@ -59,6 +59,8 @@ type WatchedPull struct {
 	// stale is set if it has to be read, which happens from notBefore on.
 	stale     bool
 	notBefore time.Time
+	// backlog is set from the first list until its first reading. Nothing says that it has changed.
+	backlog bool
 	// activeAt is when its head, its checks or its stamp's Details last changed.
 	activeAt, listedAt, probedAt time.Time
 }
@@ -82,6 +84,7 @@ func (p *WatchedPull) isDue(now time.Time) bool { return p.stale && !p.notBefore
 // record keeps the results of Forge.Read.
 func (p *WatchedPull) record(read *PullReading, failure error, now time.Time) {
 	p.Failure = failure
+	p.backlog = false
 	p.ReadAt = now
 	p.probedAt = now
 	p.stale = read != nil && !read.AgainAt.IsZero()

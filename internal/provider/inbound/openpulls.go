@@ -69,6 +69,9 @@ type Watcher struct {
 	Interval time.Duration
 	Pause    func(context.Context) error
 	Note     func(what string, err error)
+	// MayReadBacklog, if set, reports whether the rate limit has room for a read that nobody awaits. If not, it
+	// schedules a later turn.
+	MayReadBacklog func() bool
 }
 
 // Run reads the pull requests that have changed, and notes those that can't be read.
@@ -88,6 +91,8 @@ func (w *Watcher) Run(ctx context.Context) error {
 
 func (w *Watcher) hasTime() bool { return w.Store.Now().Sub(w.Began) < w.Pace.Budget }
 
+func (w *Watcher) mayReadBacklog() bool { return w.MayReadBacklog == nil || w.MayReadBacklog() }
+
 func (w *Watcher) where(wanted func(*WatchedPull) bool) []*WatchedPull {
 	return slices.DeleteFunc(slices.Clone(w.Open), func(p *WatchedPull) bool { return !wanted(p) })
 }
@@ -101,11 +106,16 @@ func (w *Watcher) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	first := w.listedAt.IsZero()
 	w.listedAt = w.Began
 	w.Open = nil
 	for _, url := range urls {
 		if repo, _ := provider.ParsePull(url); w.Forge.Batch(repo) != "" {
-			w.Open = append(w.Open, w.Watch(url, w.Began))
+			p := w.Watch(url, w.Began)
+			if first {
+				p.backlog = p.ReadAt.IsZero()
+			}
+			w.Open = append(w.Open, p)
 		}
 	}
 	maps.DeleteFunc(w.pulls, func(_ string, p *WatchedPull) bool { return w.Began.Sub(p.listedAt) > w.Pace.Keep })
@@ -204,15 +214,20 @@ func (w *Watcher) probe(ctx context.Context, p *WatchedPull) error {
 // readStale reads the next stale pull requests, and at least one.
 func (w *Watcher) readStale(ctx context.Context) error {
 	due := w.where(func(p *WatchedPull) bool { return p.isDue(w.Began) })
-	for i, p := range due[indexAfter(due, w.Follow.PullsAfter):] {
-		if i > 0 {
-			if i == w.Pace.ReadsMax || !w.hasTime() {
+	reads := 0
+	for _, p := range due[indexAfter(due, w.Follow.PullsAfter):] {
+		if p.backlog && !w.mayReadBacklog() {
+			continue
+		}
+		if reads > 0 {
+			if reads == w.Pace.ReadsMax || !w.hasTime() {
 				return nil
 			}
 			if err := w.Pause(ctx); err != nil {
 				return err
 			}
 		}
+		reads++
 		w.Follow.PullsAfter = p.url // also before an error, so that none holds up the others
 		if err := w.Read(ctx, p); err != nil {
 			return err

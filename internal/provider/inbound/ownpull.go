@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/service/oldpaths"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -98,7 +99,8 @@ func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 		return err
 	}
 	o.change.Wanted = subs.want
-	o.change.AwaitsFiles = o.reader != nil && len(subs.readingFiles()) > 0
+	o.change.AwaitsFiles = o.reader != nil && subs.readFiles()
+	o.change.WantsOldFiles = len(subs.wantingOldFiles()) > 0
 	return o.clean(ctx)
 }
 
@@ -245,11 +247,16 @@ func (subs pullTriggers) want(kind tracker.Kind) bool {
 	})
 }
 
-// readingFiles returns the revisions of the triggers that read the changed paths, by their ids.
-func (subs pullTriggers) readingFiles() map[string]int64 {
+// readFiles reports whether a trigger reads the changed paths.
+func (subs pullTriggers) readFiles() bool {
+	return slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.ReadsFiles() })
+}
+
+// wantingOldFiles returns the revisions of the triggers that need the paths even without a push, by their ids.
+func (subs pullTriggers) wantingOldFiles() map[string]int64 {
 	revisions := make(map[string]int64)
 	for i := range subs {
-		if subs[i].ReadsFiles() {
+		if oldpaths.WantedBy(&subs[i]) {
 			revisions[subs[i].ID] = subs[i].Revision
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/provider"
@@ -26,6 +27,31 @@ func (o *ownPull) readFiles(ctx context.Context, card *tracker.Card) {
 	if tried || !o.change.AwaitsFiles || !o.change.LacksFiles(card) {
 		return
 	}
+	o.requestFiles(ctx, card)
+}
+
+// addOldFiles gives a card the files of the head that it has, without reading its pull request and the reviews.
+func (o *ownPull) addOldFiles(ctx context.Context, card *tracker.Card) error {
+	head, base := card.OwnPull.Head, card.PullRequest.Base
+	o.change.OwnPull = &provider.OwnPull{
+		PullRequest: tracker.PullRequest{State: tracker.PullOpen, Feedback: &tracker.PullFeedback{Head: head}}, Fields: card.PullRequest,
+	}
+	o.requestFiles(ctx, card)
+	if o.unread != nil {
+		return o.unread
+	}
+	_, err := o.Board.Edit(ctx, card.TenantID, card.ID, func(now *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		sameDiff := now != nil && now.OwnPull.Head == head && now.PullRequest.Base == base
+		if !sameDiff || now.Files != nil {
+			return nil, nil, nil
+		}
+		now.Files = o.change.Files
+		return now, nil, nil
+	})
+	return err
+}
+
+func (o *ownPull) requestFiles(ctx context.Context, card *tracker.Card) {
 	o.request(ctx, func(ctx context.Context) error {
 		files, err := o.continueFiles(ctx, card.ID)
 		if err != nil {

@@ -35,6 +35,8 @@ type PullChange struct {
 	Files       *tracker.PullFiles
 	AwaitsFiles bool
 	Wanted      func(tracker.Kind) bool
+	// WantsOldFiles is set if the card needs its paths even without a push.
+	WantsOldFiles bool
 }
 
 // pullChanged is the Notice.Result of new fields that are no activity.
@@ -131,12 +133,12 @@ func (p *PullChange) push(card *tracker.Card) string {
 
 // LacksFiles reports whether the card needs the paths of the report's head.
 func (p *PullChange) LacksFiles(card *tracker.Card) bool {
-	return !p.isOutdated(card) && (p.push(card) != "" || NeedsFiles(card, p.State == tracker.PullOpen))
+	return !p.isOutdated(card) && (p.push(card) != "" || NeedsFiles(card, p.WantsOldFiles && p.State == tracker.PullOpen))
 }
 
-// NeedsFiles reports whether a card lacks paths that a trigger could read.
-func NeedsFiles(card *tracker.Card, open bool) bool {
-	return card.Files == nil && (open || card.OwnPull.Push != "")
+// NeedsFiles reports whether a card lacks the paths of a push, or any paths if evenOld is set.
+func NeedsFiles(card *tracker.Card, evenOld bool) bool {
+	return card.Files == nil && (evenOld || card.OwnPull.Push != "")
 }
 
 func (p *PullChange) store(card *tracker.Card, fields tracker.PullFields) {

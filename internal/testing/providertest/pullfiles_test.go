@@ -48,6 +48,7 @@ func TestPushWaitsForItsFiles(t *testing.T) {
 
 		w.fires(func() {
 			w.on("docs", changesDirectory("docs"), tracker.KindPushed)
+			w.sweepByPath()
 			time.Sleep(catchUp)
 		})
 		require.Equal(w.t, &tracker.PullFiles{Paths: []string{"docs/a"}}, w.cardOf(p).Files, "a sweep needs those of quiet pull requests")

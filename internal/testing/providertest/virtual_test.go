@@ -83,6 +83,13 @@ func newVirtualWorld(t *testing.T, newStandIn func(*testing.T, *courier) standIn
 // connect starts a replica, and lets it import the issues.
 func (w *virtualWorld) connect() {
 	w.t.Helper()
+	w.startReplica()
+	time.Sleep(soon + 137*time.Millisecond) // so that no change is made at the instant of a poll
+	require.NotZero(w.t, w.follow().Import.EndedAt, "%s", w.Logs)
+}
+
+func (w *virtualWorld) startReplica() {
+	w.t.Helper()
 	socket, transport := pipenet.Listen(w.t)
 	transport.IdleConnTimeout = time.Minute // or a request may meet the server's closing of its connection
 	w.Client.Transport = transport
@@ -101,8 +108,6 @@ func (w *virtualWorld) connect() {
 	if w.feed == byWebhooks {
 		w.addWebhook()
 	}
-	time.Sleep(soon + 137*time.Millisecond) // so that no change is made at the instant of a poll
-	require.NotZero(w.t, w.follow().Import.EndedAt, "%s", w.Logs)
 }
 
 func (w *virtualWorld) makeDoneTerminal() {

@@ -40,7 +40,6 @@ func TestTheManualsPathRuleRunsForAllOpenPullRequests(t *testing.T) {
 	code := w.propose(eve, "Feature", "main.go")
 	issue := w.open("Crash")
 	w.save(manual.Example(t, pullGuide, "name: label-docs"))
-	wait.Until(t, "the paths", func() bool { return docs.stored().Files != nil && code.stored().Files != nil })
 	w.settle()
 	docs.is("todo")
 

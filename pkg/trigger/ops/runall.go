@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/oldpaths"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -17,7 +18,7 @@ import (
 
 // RanAll is the result of RunAll.
 type RanAll struct {
-	// Cards is how many cards matched at the time of the request.
+	// Cards is how many cards matched at the time of the request, or may match once their paths are read.
 	Cards int
 	// EffectID is the id of a digest's row. It is empty for other subscriptions, and if no card matched.
 	EffectID string
@@ -42,9 +43,12 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 		}
 		repeated := sub.Schedule.Sweep.ID == sweep.ID
 		if sub.Schedule.Sweep.Active() && !repeated {
-			return RanAll{}, refuseRun(sub, "it is still being applied to its cards: retry in a few seconds")
+			return RanAll{}, refuseSecondRun(sub)
 		}
 		found, err := countMatching(ctx, store, m, &sweep)
+		if err == nil {
+			err = found.addAwaited(ctx, store, m)
+		}
 		if err != nil {
 			return RanAll{}, err
 		}
@@ -58,6 +62,31 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 		}
 	}
 	return RanAll{}, fmt.Errorf("run trigger %s: %w", p.SubscriptionID, tracker.ErrConflict)
+}
+
+func refuseSecondRun(sub *trigger.Subscription) error {
+	if oldpaths.OnDemand(sub) {
+		return refuseRun(sub, "it is still being applied to its cards, after polls have read their changed paths: wait, or disable it to cancel that")
+	}
+	return refuseRun(sub, "it is still being applied to its cards: retry in a few seconds")
+}
+
+// addAwaited adds the pull requests whose paths a run for all cards would read first. They may not match.
+func (out *Matching) addAwaited(ctx context.Context, store trigger.Store, m *match.Matcher) error {
+	if !oldpaths.OnDemand(m.Subscription()) {
+		return nil
+	}
+	boards, err := readBoards(ctx, store, m.Subscription().TenantID)
+	if err != nil {
+		return err
+	}
+	return oldpaths.Awaited(ctx, store, m.WithBoards(boards), store.Now(), func(card *tracker.Card) bool {
+		out.Total++
+		if len(out.Cards) < matchingMax {
+			out.Cards = append(out.Cards, MatchingCard{ID: card.ID, Name: card.Name(), Title: card.Title, DueAt: out.At, Undecided: true})
+		}
+		return true
+	})
 }
 
 func runDigest(ctx context.Context, store trigger.Store, relay *board.Relay, m *match.Matcher, sweep *trigger.Sweep, asked time.Time) (RanAll, error) {

@@ -55,7 +55,7 @@ func (t *turn) watcher(repos ...repository) *inbound.Watcher {
 	}
 	return &inbound.Watcher{
 		PullMemory: &t.pulls, Store: t.Store, Hook: t.Hook, Follow: t.HookFollow, Forge: f, Feed: t.feed(),
-		Pace: pace, Began: t.Began, Interval: t.Interval(), Pause: t.Pause, Note: t.Note,
+		Pace: pace, Began: t.Began, Interval: t.Interval(), Pause: t.Pause, Note: t.Note, MayReadBacklog: t.mayReadBacklog,
 	}
 }
 

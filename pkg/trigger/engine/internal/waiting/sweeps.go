@@ -64,6 +64,9 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 		return err
 	}
 	m := w.Matchers.Of(sub).WithBoards(boards)
+	if waits, err := w.postponeForPaths(ctx, sub, m); waits || err != nil {
+		return err
+	}
 	progress := *sub // the matcher is shared, and keeps sub
 	sweep := sub.Schedule.Sweep
 	for page := 0; sweep.Active() && page < backfillPages; page++ {
