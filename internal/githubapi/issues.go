@@ -455,5 +455,5 @@ type branchedRepository struct {
 
 // withDefaultBranch uses the REST API, because in GraphQL the default branch needs the permission Contents.
 func (c *Client) withDefaultBranch(ctx context.Context, repo string) (branchedRepository, error) {
-	return get[branchedRepository](ctx, c, "repos/"+repo)
+	return get[branchedRepository](ctx, c.conditional(), "repos/"+repo)
 }

@@ -138,7 +138,7 @@ func (c *Client) Repositories(ctx context.Context, of string) ([]Repository, err
 
 // Repository returns a repository. It follows a rename, but not a transfer to another owner.
 func (c *Client) Repository(ctx context.Context, repo string) (Repository, error) {
-	r, err := get[Repository](ctx, c, "repos/"+repo)
+	r, err := get[Repository](ctx, c.conditional(), "repos/"+repo)
 	if hasStatus(err, http.StatusMovedPermanently) {
 		now, failed := c.RepositoryOnceNamed(ctx, repo)
 		if failed != nil {

@@ -104,6 +104,7 @@ func (t *turn) compareIssues(ctx context.Context) error {
 			}
 		}
 		t.SeenAt = to
+		t.forgetUpdates()
 		t.Places = slices.DeleteFunc(t.Places, func(p trigger.HookPlace) bool {
 			return t.repository(p.Repository) != nil && !t.failed[p.Repository] && !p.Since.After(to)
 		})
@@ -323,9 +324,10 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []*githu
 	}
 	for _, f := range found {
 		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.Hook.TenantID)]
-		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
-		again := t.Fast && t.Hook.ReadsComments() || t.skips(r.ID, f.Number())
-		again = again || isPull(f) // its issue shows no push and no review
+		// A poll leaves GitHub's list little time to show a comment, and an issue shows no push and no review.
+		mayHideChange := (t.Fast && t.Hook.ReadsComments()) || isPull(f)
+		known := t.noteUpdate(f, card)
+		again := (mayHideChange && !known) || t.skips(r.ID, f.Number())
 		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
 			gaps = append(gaps, f)
 		}
@@ -382,7 +384,8 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 	if err != nil {
 		return err
 	}
-	if err := t.readOwnPulls(ctx, gaps); err != nil {
+	pulls, err := t.readSummaries(ctx, gaps)
+	if err != nil {
 		return err
 	}
 	for i, g := range gaps {
@@ -397,6 +400,9 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 			g.Item, g.At = item, at
 		}
 		err := t.apply(ctx, g, details[i], since, cmp.Or(g.Until, t.SeenAt), nil)
+		if err == nil {
+			t.noteReading(g, &details[i], pulls[g])
+		}
 		part := "the access of a comment's author"
 		if isPull(g) {
 			part = "files, reviews or people's access"

@@ -38,6 +38,7 @@ type lists struct {
 	itemList
 	watchedPulls
 	quietness
+	updates    updates
 	sweep      sweep
 	comparison inbound.Progress
 	files      inbound.InterruptedFiles

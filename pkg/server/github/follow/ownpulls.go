@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
@@ -16,34 +15,45 @@ func isPull(f *github.Found) bool { return f.Issue != nil && f.Issue.PullRequest
 // readOwnPulls completes the pull requests among some issues of a repository, in batches. If that fails, package inbound
 // reads them one by one. The error is nil if the turn continues.
 func (t *turn) readOwnPulls(ctx context.Context, found []*github.Found) error {
-	pulls := slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return !isPull(f) })
-	for some := range slices.Chunk(pulls, githubapi.PullsMax) {
-		if err := t.readPullBatch(ctx, some); err != nil && !skippable(ctx, err) {
-			return err
-		}
-	}
-	return nil
+	_, err := t.readSummaries(ctx, found)
+	return err
 }
 
-func (t *turn) readPullBatch(ctx context.Context, pulls []*github.Found) error {
+// summaries has what was read of some pull requests.
+type summaries map[*github.Found]*githubapi.PullDetails
+
+// readSummaries is readOwnPulls, and also returns what it has read.
+func (t *turn) readSummaries(ctx context.Context, found []*github.Found) (summaries, error) {
+	read := make(summaries)
+	pulls := slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return !isPull(f) })
+	for some := range slices.Chunk(pulls, githubapi.PullsMax) {
+		if err := t.readPullBatch(ctx, some, read); err != nil && !skippable(ctx, err) {
+			return nil, err
+		}
+	}
+	return read, nil
+}
+
+func (t *turn) readPullBatch(ctx context.Context, pulls []*github.Found, read summaries) error {
 	repo := pulls[0].Repository
 	c, err := t.client(ctx, repo.FullName)
 	if err != nil {
 		return err
 	}
-	summaries, err := c.PullSummaries(ctx, repo, idsOf(pulls))
+	batch, err := c.PullSummaries(ctx, repo, idsOf(pulls))
 	if err != nil {
 		return err
 	}
-	for i, summary := range summaries {
+	for i, summary := range batch {
 		if summary == nil {
 			continue
 		}
-		own, err := lookup.OwnPull(ctx, c, t.Hook, summary, pulls[i].Since.Add(-window.GitHubOverlap))
+		own, err := lookup.OwnPull(ctx, c, t.Hook, summary, t.reviewsSince(pulls[i]))
 		if err != nil {
 			return err
 		}
 		pulls[i].SetPull(own)
+		read[pulls[i]] = summary
 	}
 	return nil
 }
