@@ -172,8 +172,13 @@ func TestW15_APolledCommandNeedsCurrentAccess(t *testing.T) {
 		repo.Do(t, giteatest.Owner, http.MethodDelete, repo.Path("collaborators/"+writer), nil, nil)
 		second.Comment(t, writer, "/fix it")
 		time.Sleep(soon)
-		require.Equal(t, 1, w.card("second").CommentCount)
-		require.Equal(t, map[string]int{"first: commented": 1}, w.fired())
+		rows, err := w.Mem.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenantID, Limit: 10})
+		require.NoError(t, err)
+		ignored := make(map[string]bool)
+		for i := range rows {
+			ignored[rows[i].Title()] = rows[i].Outcome == trigger.OutcomeOutsiderIgnored
+		}
+		require.Equal(t, map[string]bool{"first": false, "second": true}, ignored)
 	})
 }
 

@@ -90,7 +90,7 @@ func (x *Explainer) matching(ctx context.Context, tenantID, subscriptionID strin
 		return nil, err
 	}
 	found.Forecast = slices.Concat([]string{line}, incomplete, boardOnlyLines(t.planner, sub), fires, skippedWait(sub))
-	return found, nil
+	return found, found.addAwaited(ctx, x.store, m, listMax)
 }
 
 // matchingCards returns the cards that a sweep would fire for, and adds them to t. cardID, if set, selects one.

@@ -47,7 +47,7 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 		}
 		found, err := countMatching(ctx, store, m, &sweep)
 		if err == nil {
-			err = found.addAwaited(ctx, store, m)
+			err = found.addAwaited(ctx, store, m, 0)
 		}
 		if err != nil {
 			return RanAll{}, err
@@ -72,7 +72,7 @@ func refuseSecondRun(sub *trigger.Subscription) error {
 }
 
 // addAwaited adds the pull requests whose paths a run for all cards would read first. They may not match.
-func (out *Matching) addAwaited(ctx context.Context, store trigger.Store, m *match.Matcher) error {
+func (out *Matching) addAwaited(ctx context.Context, store trigger.Store, m *match.Matcher, listMax int) error {
 	if !oldpaths.OnDemand(m.Subscription()) {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (out *Matching) addAwaited(ctx context.Context, store trigger.Store, m *mat
 	}
 	return oldpaths.Awaited(ctx, store, m.WithBoards(boards), store.Now(), func(card *tracker.Card) bool {
 		out.Total++
-		if len(out.Cards) < matchingMax {
+		if len(out.Cards) < listMax {
 			out.Cards = append(out.Cards, MatchingCard{ID: card.ID, Name: card.Name(), Title: card.Title, DueAt: out.At, Undecided: true})
 		}
 		return true
