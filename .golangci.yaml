@@ -172,6 +172,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/editplan
@@ -210,6 +211,7 @@ linters:
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
             - github.com/triggerd/triggerd/internal/text/lazyregexp
+            - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/editplan
