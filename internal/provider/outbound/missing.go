@@ -21,7 +21,7 @@ var missingStatuses = []int{
 }
 
 // RemoveIfGone returns the result of a write that has failed. If locate returns provider.ErrIssueGone, it removes the
-// card instead of failing.
+// card instead of failing. Until then the status 404 is retried, because a proxy or a restarting server also sends it.
 func (a *Attempt) RemoveIfGone(ctx context.Context, failed error, locate func(*tracker.Card) error) (trigger.Outcome, error) {
 	failure, ok := errors.AsType[*trigger.LaunchError](failed)
 	if !ok || !slices.Contains(missingStatuses, failure.Status) {
@@ -31,6 +31,11 @@ func (a *Attempt) RemoveIfGone(ctx context.Context, failed error, locate func(*t
 	err := locate(card)
 	if unknown, ok := errors.AsType[*trigger.LaunchError](err); ok && !unknown.Permanent && failure.Permanent {
 		return "", err // the next attempt asks again
+	}
+	if failure.Status == http.StatusNotFound && failure.Permanent {
+		retried := *failure
+		retried.Permanent = false
+		failed = &retried
 	}
 	if !errors.Is(err, provider.ErrIssueGone) {
 		return "", failed

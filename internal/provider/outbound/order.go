@@ -2,6 +2,8 @@ package outbound
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -16,7 +18,31 @@ const (
 	bulkWritesFor = 3 * duration.Day
 	// cardRowsMax is how many of a card's unfinished rows are searched for such writes.
 	cardRowsMax = 200
+	// commentPatience is how long labels wait for a comment that keeps failing.
+	commentPatience = time.Minute
 )
+
+// commentsFirst reports whether the row's comment precedes its other changes. Other programs, such as actions/stale,
+// take a comment after a label for a person's reply.
+func (a *Attempt) commentsFirst() bool {
+	e := &a.Row.Event
+	if e.Action == nil || a.moved() {
+		return false
+	}
+	return slices.ContainsFunc(e.After.Labels, func(label string) bool { return !e.Before.HasLabel(label) })
+}
+
+// holdsLabels reports whether the labels wait for the retry of a comment. err is the comment's, and may be nil.
+func (a *Attempt) holdsLabels(err error) bool {
+	failure, ok := errors.AsType[*trigger.LaunchError](err)
+	switch {
+	case !ok || failure.Busy:
+		return err != nil
+	case failure.Permanent && failure.Status != http.StatusNotFound:
+		return false
+	}
+	return a.Row.FailingSince.IsZero() || a.Store.Now().Sub(a.Row.FailingSince) < commentPatience
+}
 
 // awaitBulkWrites keeps the order of the writes to one issue (W31, people go first). It makes the card's earlier bulk
 // writes ordinary, and returns an error that is Busy until they have ended or failed.

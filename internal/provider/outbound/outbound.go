@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -141,11 +142,18 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 	if unlockErr != nil && !IsPermanent(unlockErr) {
 		return "", 0, unlockErr
 	}
+	comment := sync.OnceValues(func() (trigger.Outcome, error) { return a.postComment(ctx) })
+	if a.commentsFirst() {
+		if _, err := comment(); a.holdsLabels(err) {
+			return "", 0, err
+		}
+	}
 	outcome, refused := a.change(ctx)
 	if refused != nil && !IsPermanent(refused) {
 		return outcome, 0, refused
 	}
-	outcome, err := a.postComment(ctx, outcome)
+	posted, err := comment()
+	outcome = cmp.Or(posted, outcome)
 	if err == nil && a.blocked && a.Hook.Writes.Comments != trigger.Off {
 		_, err = a.postOnce(ctx, &a.Row.Posted.Refusal, bold(ownName)+" "+wording.CloseBlocked, "refusal")
 	}
@@ -388,11 +396,11 @@ func (a *Attempt) write(ctx context.Context, w provider.Write) (provider.Written
 	return a.Writer.Write(ctx, a.Card.External, w)
 }
 
-// postComment posts the comment of the row's event, once. outcome is that of the event's other changes.
-func (a *Attempt) postComment(ctx context.Context, outcome trigger.Outcome) (trigger.Outcome, error) {
+// postComment posts the comment of the row's event, once. Without a comment to post, it returns no outcome.
+func (a *Attempt) postComment(ctx context.Context) (trigger.Outcome, error) {
 	e := &a.Row.Event
 	if !a.Hook.Writes.PostsComment(e) {
-		return outcome, nil
+		return "", nil
 	}
 	text := redact.Secrets(e.Comment.Markdown)
 	if text == "" { // a run wrote it, or an earlier release did not tell a trigger's text from its values
