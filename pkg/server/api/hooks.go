@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -33,7 +34,7 @@ type HookStatus struct {
 	// GitHub is read with a single hook only.
 	GitHub *HookGitHub `json:"github,omitempty" doc:"the state of the sync with the tracker, whichever it is, if there is a token. Omitted in lists"`
 
-	Warnings []match.Warning `json:"warnings,omitempty" doc:"the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards"`
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards. The response to an edit also warns of a changed server"`
 }
 
 // HookGitHub says how far the cards of a hook follow GitHub (docs/github.md).
@@ -114,6 +115,9 @@ func hookResource(a *API) *resource[trigger.Hook, Hook] {
 		delete: "Delete the hook. Later webhooks get the status 404; the cards are kept.",
 		parts:  func(h *Hook) (string, any, *string) { return h.Name, &h.HookSpec, &h.Secret },
 		token:  func(h *Hook) string { return h.Token }, tryToken: a.tryToken,
+		edited: func(was, next *trigger.Hook, body *Hook) {
+			body.Warnings = append(body.Warnings, lint.ServerWarnings(was, next)...)
+		},
 		more: func(ctx context.Context, h *trigger.Hook, body *Hook) error {
 			return a.followed(ctx, h, &body.HookStatus)
 		},

@@ -73,6 +73,8 @@ type resource[T, V any] struct {
 	tryToken func(ctx context.Context, v *T, token string) error
 	// more, if set, adds what only the answer about a single resource has.
 	more func(ctx context.Context, v *T, body *V) error
+	// edited, if set, adds what only the response to an edit has.
+	edited func(was, next *T, body *V)
 	// save and remove replace Save and Delete of the table, if set. They return the references
 	// that they broke.
 	save   func(ctx context.Context, was, next *T) ([]Dangling, error)
@@ -361,6 +363,9 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 		}
 		out = &tagged[V]{resourceTag(&next), k.show(refs, &next)}
 		noteChange(ctx, k.kind.Name, trigger.KeyOf(was).ID, k.show(refs, was), out.Body)
+		if k.edited != nil {
+			k.edited(was, &next, &out.Body)
+		}
 		if b, ok := any(&out.Body).(*Board); ok {
 			b.Dangling = broken
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // warnOfHooks adds the warnings of each hook to its change, or to that of its board if the file lacks the hook. The
@@ -30,6 +31,9 @@ func (t *tenantPlan) warnOfHooks(ctx context.Context) error {
 	for i := range hooks {
 		hook := &hooks[i]
 		c := cmp.Or(t.hookChanges[hook.ID], t.boardChanges[hook.BoardID])
+		if was := slices.IndexFunc(stored, func(h trigger.Hook) bool { return h.ID == hook.ID }); was >= 0 {
+			c.Warnings = append(c.Warnings, lint.ServerWarnings(&stored[was], hook)...)
+		}
 		for _, warning := range t.refs.HookWarnings(hook) {
 			if warning.Field == lint.ColumnsField || !hadPulls[hook.ID] {
 				c.Warnings = append(c.Warnings, warning)
