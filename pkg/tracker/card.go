@@ -80,6 +80,8 @@ type Card struct {
 	// Labelings says since when each label is on the card, and which effects have used
 	// the latest labels that are no longer on it (W7, one-shot labels).
 	Labelings []Labeling `json:"settings,omitempty"`
+	// BotLabels has the labels that other bots have changed since the latest activity, oldest first.
+	BotLabels []BotLabel `json:"bot_labels,omitempty"`
 	// BlockedBy lists the cards that have to be finished first.
 	BlockedBy []Blocker `json:"blocked_by,omitempty"`
 	// Links name what belongs to the card elsewhere, such as pull requests.
@@ -297,6 +299,7 @@ func (c *Card) Clone() *Card {
 	out := *c
 	out.Labels, out.Assignees = slices.Clone(c.Labels), slices.Clone(c.Assignees)
 	out.Labelings = slices.Clone(c.Labelings)
+	out.BotLabels = slices.Clone(c.BotLabels)
 	out.Upstream.Facts, out.Upstream.Sent = maps.Clone(c.Upstream.Facts), slices.Clone(c.Upstream.Sent)
 	out.Upstream.Confirmed.Entries = slices.Clone(c.Upstream.Confirmed.Entries)
 	out.Upstream.EarlyEdits = slices.Clone(c.Upstream.EarlyEdits)

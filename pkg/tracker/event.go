@@ -206,6 +206,9 @@ type BoardEvent struct {
 	NamesPulls bool `json:"-" bson:"names_pulls,omitempty"`
 	// FollowsMinor is set if MinorActivity has led to the change, and no timer was in between.
 	FollowsMinor bool `json:"-" bson:"follows_minor,omitempty"`
+	// FollowsTimer is set if a timer's `do` on a connected card has led to the change, and no launch was in between. Its
+	// write and the `do` actions that it fires are bulk work.
+	FollowsTimer bool `json:"-" bson:"follows_timer,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

@@ -253,7 +253,8 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	next.Upstream.Confirmed = stillConfirmed(live, next)
 	next.TrackLabels(now)
 	next.TrackActivity(live, event)
-	if event != nil && next.External != nil && bulkwork.Is(event.Bulk) {
+	trackBotLabels(live, next, event)
+	if event != nil && next.External != nil && (bulkwork.Is(event.Bulk) || event.FollowsTimer) {
 		next.BulkAt = now
 	}
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {

@@ -13,9 +13,9 @@ func (m *Matcher) quietSince(card *tracker.Card) time.Time {
 	do := m.sub.Do
 	locks := do != nil && do.Lock != nil && *do.Lock
 	if !locks || len(card.Moves) == 0 || !m.isTerminal(card.Snapshot()) {
-		return card.LastActive()
+		return m.activeOrRelabeled(card)
 	}
-	return duration.Later(card.LastActive(), card.Moves[len(card.Moves)-1].At)
+	return duration.Later(m.activeOrRelabeled(card), card.Moves[len(card.Moves)-1].At)
 }
 
 // isQuiet reports whether a card meets a sweep's idle at a time.

@@ -33,6 +33,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		Attachments: []tracker.Attachment{{Name: "crash.log", URL: "https://git.example.com/attachments/1"}},
 		EditedBy:    tracker.Actor{Kind: tracker.ActorHuman, ID: "mona", Name: "Mona", Via: "hook:h1"},
 		EditedAt:    at, Pulls: []tracker.PullMark{{Key: "pull", Author: tracker.Trusted, Fired: []string{"review/1"}, Reviewed: true}},
+		BotLabels: []tracker.BotLabel{{Label: "stale", Removed: true, At: at}},
 		CreatedAt: at, UpdatedAt: at, BulkAt: at, Locked: true, LockReason: "spam",
 		PullRequest: tracker.PullFields{Base: "main"}, Files: &tracker.PullFiles{Paths: []string{"main.go"}}, OwnPull: tracker.OwnPullMark{Head: "abc"},
 	}
