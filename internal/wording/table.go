@@ -140,6 +140,10 @@ var reasons = map[trigger.Reason]Entry{
 	trigger.ReasonNotDue:  {Waiting, "not_due", "it is due at {due}", "The conditions must hold until then without a break. Release the launch to start it now.", ""},
 	trigger.ReasonBlocked: {Waiting, "blocked", "the card is blocked{by_blockers}", "It starts when all blockers are finished or deleted. Release the launch to start it anyway.", "is waiting for the card's blockers"},
 	trigger.ReasonOrder:   {Waiting, "waits", "{behind} must be sent first", "The trigger sends its launches in order. Discard that launch, or release this one to send it out of order.", "is waiting for an earlier launch"},
+	trigger.ReasonUnconnected: {
+		Waiting, "waits", "the card's tracker has no connection",
+		"Connect the tracker again, or delete the card. Release the launch to start it anyway.", "",
+	},
 	trigger.ReasonUnwarned: {
 		Waiting, "waits", "the issue lacks its warning: the required label, or the comment that came with it",
 		"Retry the failed write, or remove the label from the card. Release the launch to close the issue anyway.", "",

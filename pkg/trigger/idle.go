@@ -23,7 +23,7 @@ func IdleAt(card *tracker.Card, idle string) time.Time {
 // only stored in the timer's row. It has no person and no comment, so it approves nothing and is never ignored.
 func RestartEvent(s *Subscription, activity *Event) Event {
 	e := TimerEvent(s, &tracker.Card{ID: activity.CardID, BoardID: activity.BoardID, Rev: activity.CardRev})
-	e.Bulk = "restart:" + e.Bulk // it is no storm, but no bulk work either
+	e.Bulk = "restart:" + e.Bulk // it is no storm, and its launch is no bulk work
 	e.Seq = activity.Seq
 	e.EID = activity.EID
 	e.At = activity.At

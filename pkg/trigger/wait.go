@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -21,6 +22,8 @@ const StateWaiting State = "waiting"
 const (
 	// ReasonNotDue rows wait until their DueAt (SubscriptionSpec.For).
 	ReasonNotDue Reason = "not_due"
+	// ReasonUnconnected rows are those of timers and sweeps, and wait until their card's tracker has a connection again.
+	ReasonUnconnected Reason = "unconnected"
 	// ReasonBlocked rows wait until their card's blockers are finished.
 	ReasonBlocked Reason = "blocked"
 	// ReasonUnwarned rows would close an issue, and wait until it has their trigger's required label, with its comment.
@@ -163,7 +166,8 @@ type WaitResult struct {
 	Postponed bool
 	// Timer is set if another timer takes the row over. Idle is then that timer's.
 	Timer, Idle string
-	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action.
+	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action, or if
+	// the row becomes bulk work.
 	Kind        EffectKind
 	Lane, BotID string
 }
@@ -175,6 +179,9 @@ func (r WaitResult) Step(at time.Time) Step {
 		set["kind"] = r.Kind
 		set["lane"] = r.Lane
 		set["bot_id"] = r.BotID
+	}
+	if bulkwork.IsLane(r.Lane) {
+		set["bulk"] = true
 	}
 	if r.Timer != "" {
 		set["timer"] = r.Timer

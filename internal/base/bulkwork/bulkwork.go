@@ -68,7 +68,10 @@ func IsLane(name string) bool { return strings.HasPrefix(name, lanePrefix) }
 // pauses hold them likewise.
 func IssuesLane(hookID string) string { return issuesPrefix + hookID }
 
+// IsIssuesLane reports whether a lane is an IssuesLane.
+func IsIssuesLane(name string) bool { return strings.HasPrefix(name, issuesPrefix) }
+
 // HeldByPause reports whether a lane has actions that the pause of a tenant or of the fleet holds.
 func HeldByPause(name string) bool {
-	return ParseLane(name).Kind == Actions || strings.HasPrefix(name, issuesPrefix)
+	return ParseLane(name).Kind == Actions || IsIssuesLane(name)
 }

@@ -248,6 +248,8 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return append(commands, "triggers log "+t.Subscription, resume, resume+" --discard")
 	case ops.TroubleHeld:
 		return append([]string{show}, forGroups("launches release --all --state held")...)
+	case ops.TroubleUnconnected:
+		return []string{"launches ls --state waiting --reason unconnected", "connections ls"}
 	case ops.TroubleUnwarned:
 		return []string{"launches ls --state waiting --reason unwarned", "launches ls --state failed"}
 	case ops.TroubleBlockerCycle:

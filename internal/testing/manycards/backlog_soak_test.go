@@ -28,6 +28,10 @@ func TestSoakBacklog(t *testing.T) {
 	}
 }
 
+func TestSoakBacklogOfTimers(t *testing.T) {
+	virtual(t, func(t *testing.T) { newWorld(t, boardmem.New(), gitHub(t, 2001)).measureTimers(time.Hour) })
+}
+
 func measureAndStop(w *world, period time.Duration) {
 	w.measure(period)
 	before := w.writes()

@@ -52,6 +52,8 @@ type site struct {
 type issue struct {
 	comment func(text string)
 	read    func() (labels, comments []string)
+	// label and unlabel are set only on GitHub.
+	label, unlabel func(by string, names ...string)
 }
 
 func (s *site) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -91,7 +93,7 @@ func gitHubRepository(gh *githubtest.GitHub, name string, issues int) *site {
 		hourly: 500, perCard: 2, requests: func() (int, int) { return gh.Count("") - gh.Refused(), gh.Refused() },
 	}
 	for _, i := range repo.Fill(issues, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{Title: "Old"} }) {
-		s.issues = append(s.issues, issue{func(text string) { i.Comment("bob", text) }, func() (_, texts []string) {
+		s.issues = append(s.issues, issue{label: i.Label, unlabel: i.Unlabel, comment: func(text string) { i.Comment("bob", text) }, read: func() (_, texts []string) {
 			for _, c := range i.Comments() {
 				texts = append(texts, c.Text)
 			}
@@ -111,7 +113,7 @@ func linear(t *testing.T, issues int) *site {
 	}
 	for range issues {
 		i := standIn.Open("ENG", "Old")
-		s.issues = append(s.issues, issue{func(text string) { i.CommentAs("bob", text) }, func() (labels, comments []string) {
+		s.issues = append(s.issues, issue{comment: func(text string) { i.CommentAs("bob", text) }, read: func() (labels, comments []string) {
 			_, _, labels, comments = i.Fields()
 			return labels, comments
 		}})

@@ -24,6 +24,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleReference:          "docs/ops/monitoring.md#problems",
 	ops.TroubleRepository:         "docs/trackers.md#a-rule-for-a-repository-that-is-not-connected",
 	ops.TroubleReadOnly:           "docs/trackers.md#a-token-that-cant-write",
+	ops.TroubleUnconnected:        "docs/trackers.md#cards-without-a-connection",
 	ops.TroubleLabel:              "docs/trackers.md#renamed-labels-and-deleted-issues",
 	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
 	ops.TroubleSubscriptionPaused: "docs/launch-control.md#storm-guard",

@@ -290,6 +290,8 @@ func (f cardFace) About() template.HTML {
 		words = phrase{"for its warning to reach the issue"}
 	case f.Run.Row().AwaitsTurn():
 		words = phrase{"for an earlier launch"}
+	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnconnected:
+		words = phrase{"for a connection to its tracker"}
 	case f.Run.State == trigger.StateWaiting:
 		words = phrase{"for " + cmp.Or(strings.Join(f.Run.Blockers, ", "), "its blockers")}
 	case f.Run.Row().RunFailed() && f.Run.Generation > 0:

@@ -40,7 +40,7 @@ func forDo(run func(*actions.Candidate, context.Context) (*actions.Obstacle, err
 		if obstacle == nil {
 			return nil, err
 		}
-		return &Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait, lane: obstacle.Lane}, err
+		return &Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait}, err
 	}}
 }
 

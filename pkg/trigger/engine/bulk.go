@@ -74,10 +74,13 @@ func (w *EffectWorker) admitBulk(ctx context.Context, key rows.Lane, most int) (
 func jitter(most time.Duration) time.Duration { return rand.N(most) } //nolint:gosec // not a secret
 
 // keepAdmitted hands back the claimed bulk actions for which there is no room after all, because another replica has
-// claimed some at the same time. It returns the other rows.
+// claimed some at the same time. It returns the other rows. After the claim of a bulk write, it chooses the next one.
 func (w *EffectWorker) keepAdmitted(run *workerRun, key rows.Lane, claimed []trigger.Effect, claimedAt time.Time) []trigger.Effect {
 	store := w.store()
 	lane := bulkwork.ParseLane(key.Name)
+	if store != nil && lane.Kind == bulkwork.Writes && len(claimed) == 1 {
+		_ = backlog.AdvanceLoneWrite(run.loop, store, &claimed[0]) // after an error, the oldest write comes next
+	}
 	if store == nil || lane.Kind != bulkwork.Actions || len(claimed) == 0 {
 		return claimed
 	}

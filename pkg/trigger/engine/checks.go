@@ -40,6 +40,8 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
+	// For a timer or a sweep: the card's tracker has a connection, and a `do` was claimed in that connection's lane.
+	{run: (*candidate).checkConnection},
 	// For a state trigger's action: an issue that a poll may have read inside an edit was read again.
 	forDo((*actions.Candidate).CompleteEdit),
 	// The planning fields that the trigger reads are known. This may ask the tracker, and store its response.

@@ -6,10 +6,12 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/retired"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // restartTimers adds a row for each activity on a card that matches a subscription with idle and has no waiting
@@ -95,6 +97,28 @@ func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
+}
+
+// checkConnection also moves the timers that an earlier version has released, whichever lane they are in.
+func (c *candidate) checkConnection(ctx context.Context) (*Obstacle, error) {
+	tables := c.v.capabilities().tables
+	ofIssue := c.card != nil && c.card.External != nil
+	concerned := ofIssue && (rows.IsTimedDo(c.row) || waiting.NeedsConnection(c.row))
+	if !concerned || c.foreseen || tables == nil {
+		return nil, nil
+	}
+	hooks, err := tables.Hooks().List(ctx, c.row.TenantID)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
+	unwritten := yetToBegin(c.row) && actions.WrittenBy(c.row, c.card) == ""
+	if unwritten && waiting.NeedsConnection(c.row) && editplan.LostConnection(hooks, c.card) {
+		return suspend(trigger.StateWaiting, trigger.ReasonUnconnected), nil
+	}
+	if lane := rows.PacedLane(c.row, c.card, hooks); lane != "" && lane != c.row.Lane {
+		return &Obstacle{Fate: trigger.Fate{State: trigger.StatePending}, lane: lane}, nil
+	}
+	return nil, nil
 }
 
 // checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It

@@ -340,6 +340,8 @@ func (c *Health) AddTroubles(ctx context.Context, tenantID string, list *CauseLi
 			list.Stranded = append(list.Stranded, t)
 		case TroubleOutbox:
 			list.Outbox = append(list.Outbox, t)
+		case TroubleUnconnected: // it is no incident
+			list.Other = append(list.Other, t)
 		default:
 			listed := t.Kind == TroubleSubscriptionPaused && slices.ContainsFunc(list.Causes, holds)
 			if !listed && incidentID(&t, "") != "" {

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -23,6 +24,8 @@ const (
 	// paceSample is how many of a trigger's latest rows show its pace, and paceSampleMin how many are enough.
 	paceSample    = 40
 	paceSampleMin = 10
+	// releaseTime is how long it may take to release the timers that fall due together.
+	releaseTime = time.Minute
 )
 
 // Progress says how far bulk work is. It is no problem (W31, people go first).
@@ -74,11 +77,35 @@ type bulkJob struct {
 	sub *trigger.Subscription
 	// origins has the tracker.BoardEvent.Bulk of its live rows.
 	origins map[string]bool
+	// dueSince is when the earliest of its live rows without such an origin fell due, or nil. Those are timers and
+	// their reactions.
+	dueSince *time.Time
 	// lane is that of the oldest of those, and firstID its id.
 	lane, firstID string
 	left          Count
 	doneAt        []time.Time
 	work          pace.Work
+}
+
+// addOrigin extends the job to the rows that belong with a live one.
+func (j *bulkJob) addOrigin(row *trigger.Effect) {
+	switch due := cmp.Or(row.DueAt, row.CreatedAt); {
+	case bulkwork.Is(row.Event.Bulk):
+		j.origins[row.Event.Bulk] = true
+	case j.dueSince == nil || due.Before(*j.dueSince):
+		j.dueSince = &due
+	}
+}
+
+// includes reports whether a row of the job's trigger is part of the job.
+func (j *bulkJob) includes(row *trigger.Effect) bool {
+	if bulkwork.Is(row.Event.Bulk) {
+		return j.origins[row.Event.Bulk]
+	}
+	if !row.Bulk || j.dueSince == nil {
+		return false
+	}
+	return row.DoneAt.IsZero() || row.DoneAt.After(j.dueSince.Add(-releaseTime))
 }
 
 // ReadProgress returns the progress of a tenant's bulk work, by name.
@@ -151,7 +178,7 @@ func (j *bulkJob) scan(ctx context.Context, store trigger.Store, q trigger.Effec
 		page, err := store.EffectList(ctx, q)
 		beforeJob := q.Newest
 		for i := range page {
-			if row := &page[i]; j.origins[row.Event.Bulk] && row.Job() != trigger.JobThen {
+			if row := &page[i]; j.includes(row) && row.Job() != trigger.JobThen {
 				beforeJob = false
 				j.add(row)
 			}

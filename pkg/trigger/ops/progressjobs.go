@@ -94,7 +94,7 @@ func (w *bulkWork) add(rows []trigger.Effect) {
 			w.writes[row.HookID]++
 		case row.Job() == trigger.JobDo || row.Job().ForBot():
 			job := w.job(row.SubscriptionID)
-			job.origins[row.Event.Bulk] = true
+			job.addOrigin(row)
 			if job.firstID == "" || row.ID < job.firstID {
 				job.firstID = row.ID
 				job.lane = row.Lane

@@ -73,6 +73,8 @@ func (t *Trouble) Title() string {
 		return of("launch") + " waiting for the base branch of " + t.Repository
 	case TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir
+	case TroubleUnconnected:
+		return "timers and sweeps wait for " + of("card") + " without a connection"
 	case TroubleHook:
 		if t.Partial {
 			return "the connection " + t.Hook + " can't sync some issues"

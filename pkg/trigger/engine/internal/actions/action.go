@@ -99,6 +99,9 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if action, err = x.withoutDecided(ctx, row, sub, action, card); err != nil {
 		return w, err
 	}
+	if action, err = x.withoutOvertaken(ctx, row, sub, action, card); err != nil {
+		return w, err
+	}
 	var edit tracker.Edit
 	if edit, w.skipped, err = x.editOf(ctx, row, sub, action, card); err != nil {
 		return w, err

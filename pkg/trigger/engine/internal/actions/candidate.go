@@ -27,10 +27,9 @@ type Candidate struct {
 
 // Obstacle says why an action is not applied now.
 type Obstacle struct {
-	// Fate is the row's next state. If that is pending, the row is checked again after Wait, or in Lane if that is set.
+	// Fate is the row's next state. If that is pending, the row is checked again after Wait.
 	trigger.Fate
 	Wait time.Duration
-	Lane string
 }
 
 func endAs(outcome trigger.Outcome) *Obstacle {

@@ -15,9 +15,6 @@ import (
 )
 
 const (
-	// closingLanePrefix begins the name of a connection's lane for closing actions that are no bulk work. There, a
-	// tracker that hangs delays no other action (W9, fair shares).
-	closingLanePrefix = "closing:"
 	// The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
 	rereadMin = 30 * time.Second
 	rereadMax = 15 * time.Minute
@@ -26,9 +23,6 @@ const (
 // confirmIssue reads the issue of a timer or a sweep, and tests the trigger again. The row waits for as long as the
 // issue can't be read.
 func (c *Candidate) confirmIssue(ctx context.Context, hook *trigger.Hook) (*Obstacle, error) {
-	if c.Row.Lane == trigger.LaneActions {
-		return &Obstacle{Fate: trigger.Fate{State: trigger.StatePending}, Lane: closingLanePrefix + hook.ID}, nil
-	}
 	if obstacle, err := c.paceRereading(ctx, hook); obstacle != nil || err != nil {
 		return obstacle, err
 	}

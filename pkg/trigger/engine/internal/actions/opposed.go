@@ -3,7 +3,6 @@ package actions
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
@@ -25,7 +24,8 @@ const opposedStep = 50 * time.Millisecond
 
 // CheckOpposed lets a `do` wait for the opposing actions of the card's earlier events.
 func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
-	if c.Foreseen || c.Card == nil || !isOrdinaryDo(c.Row) || !c.mayBeOpposed(c.Sub, c.Card) {
+	ordered := isOrdinaryDo(c.Row) || rows.IsTimedDo(c.Row)
+	if c.Foreseen || c.Card == nil || !ordered || !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
 	}
 	now := c.Board.Clock.Now()
@@ -109,8 +109,7 @@ func waitFor(row *trigger.Effect, now time.Time) time.Duration {
 
 // isOrdinaryDo reports whether the row applies a `do` that is no bulk work.
 func isOrdinaryDo(row *trigger.Effect) bool {
-	ordinaryLane := row.Lane == trigger.LaneActions || strings.HasPrefix(row.Lane, closingLanePrefix)
-	return row.Job() == trigger.JobDo && ordinaryLane && !rows.IsBulk(&row.Event)
+	return row.Job() == trigger.JobDo && row.Lane == trigger.LaneActions && !rows.IsBulk(&row.Event)
 }
 
 // isAboutToAct reports whether a row is being executed or soon will be, and has not failed.

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 const (
@@ -69,7 +70,8 @@ func Room(ctx context.Context, store trigger.Store, tenantID string, lane bulkwo
 	case err != nil:
 		return 0, 0, err
 	case outage == nil:
-		return WritesMax - pending, min(wait, waitMax), nil
+		room, err = leaveRoom(ctx, store, lane, writes, WritesMax-pending)
+		return room, min(wait, waitMax), err
 	case store.Now().Before(outage.ProbeAt):
 		return -pending, waitMax, nil
 	}
@@ -97,7 +99,7 @@ func unmatchedChanges(ctx context.Context, store trigger.Store, tenantID string)
 	for i := range events {
 		e := &events[i]
 		ofIssue := e.After != nil && e.After.External != nil
-		if ofIssue && e.Source == trigger.SourceBoard && bulkwork.Is(e.Bulk) {
+		if ofIssue && e.Source == trigger.SourceBoard && rows.WritesInBulk(e) {
 			n++
 		}
 	}

@@ -207,6 +207,7 @@ func InheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
 // The response to minor activity is minor too.
 func InheritOccurrence(e *tracker.BoardEvent, row *trigger.Effect) {
 	e.FollowsMinor = row.Event.IsMinor() && row.Timer == ""
+	e.FollowsTimer = row.Bulk && IsTimedDo(row)
 	for _, link := range row.Event.Cause.Chain {
 		if link.SubscriptionID == row.SubscriptionID {
 			return

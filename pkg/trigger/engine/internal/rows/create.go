@@ -99,8 +99,8 @@ func NewWriteBack(hookID string, e *trigger.Event, clock trigger.Clock) trigger.
 		event.Requires = append(event.Requires, trigger.FeatureWriteComments)
 	}
 	return trigger.Effect{
-		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: hookLane(bulkwork.Writes, hookID, e),
-		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe, Bulk: IsBulk(e),
+		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: hookLane(bulkwork.Writes, hookID, WritesInBulk(e)),
+		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe, Bulk: WritesInBulk(e),
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: event,
 		CreatedAt: now, UpdatedAt: now,
 	}
@@ -111,7 +111,8 @@ func NewProgress(launch *trigger.Effect, clock trigger.Clock) trigger.Effect {
 	row := NewWriteBack(launch.HookID, &launch.Event, clock)
 	row.ID = launch.ProgressID()
 	row.LaunchID = launch.ID
-	row.Lane = hookLane(bulkwork.Progress, launch.HookID, &launch.Event)
+	row.Bulk = IsBulk(&launch.Event)
+	row.Lane = hookLane(bulkwork.Progress, launch.HookID, row.Bulk)
 	row.NotBefore = row.CreatedAt.Add(progressDelay)
 	return row
 }

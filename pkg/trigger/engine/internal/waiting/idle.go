@@ -8,11 +8,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// readIdle reads the boards, and the rows of the cards, if some of the due rows may be replaced or await a warning.
+// readIdle reads the boards, and the rows of the cards, if some of the due rows may be replaced or await a warning
+// or a connection.
 func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitView) (err error) {
 	q := trigger.EffectQuery{TenantID: due[0].TenantID}
 	for i := range due {
-		if mayBeReplaced(&due[i]) || awaitsWarning(&due[i]) {
+		if mayBeReplaced(&due[i]) || awaitsWarning(&due[i]) || due[i].Reason == trigger.ReasonUnconnected {
 			q.CardIDs = append(q.CardIDs, due[i].CardID)
 		}
 	}

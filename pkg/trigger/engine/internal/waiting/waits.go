@@ -97,7 +97,7 @@ type waitView struct {
 	rows   map[string][]trigger.Effect
 	// latePolls is read before the cards.
 	latePolls []latePoll
-	// hooks is read for rows that await a warning, as are boards and rows.
+	// hooks is read for the timers and sweeps of issues.
 	hooks []trigger.Hook
 }
 
@@ -135,7 +135,8 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	if view.head, err = w.Store.HeadGet(ctx, tenantID); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(due, func(row trigger.Effect) bool { return awaitsWarning(&row) }) {
+	timed := slices.ContainsFunc(due, func(row trigger.Effect) bool { return row.Timer != "" || row.Event.Swept() })
+	if timed && slices.ContainsFunc(cards, func(card *tracker.Card) bool { return card.External != nil }) {
 		if view.hooks, err = w.Store.Hooks().List(ctx, tenantID); err != nil {
 			return nil, err
 		}
@@ -196,6 +197,9 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		pause := min(max(view.now.Sub(row.DueAt)/10, time.Minute), time.Hour)
 		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(pause.Truncate(time.Minute))}, nil
 	}
+	if result, decided := w.checkConnection(row, sub, card, view); decided {
+		return result, nil
+	}
 	if result, decided := w.checkWarning(row, sub, card, view); decided {
 		return result, nil
 	}
@@ -213,6 +217,9 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		v.Kind = fresh.Kind
 		v.Lane = fresh.Lane
 		v.BotID = fresh.BotID
+	} else if lane := rows.PacedLane(row, card, view.hooks); lane != "" {
+		v.Kind = row.Kind
+		v.Lane = lane
 	}
 	return v, nil
 }

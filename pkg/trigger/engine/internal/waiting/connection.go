@@ -1,0 +1,42 @@
+package waiting
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The time between two checks of a row that awaits a connection grows from connectionCheckMin to connectionCheckMax.
+const (
+	connectionCheckMin = 10 * time.Second
+	connectionCheckMax = 15 * time.Minute
+)
+
+// NeedsConnection reports whether the row is that of a timer or a sweep, which no person has released from a wait.
+// Without a connection, it would act on a card that no longer shows its issue, and the issue would never follow.
+func NeedsConnection(row *trigger.Effect) bool {
+	released := slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool {
+		return h.Action == trigger.ActionRelease && h.From == trigger.StateWaiting
+	})
+	return (row.Timer != "" || row.Event.Swept()) && !released
+}
+
+// checkConnection keeps a due row waiting while its card has no connection. sub may be nil.
+func (w *Waits) checkConnection(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, view *waitView) (result trigger.WaitResult, decided bool) {
+	if sub == nil || !NeedsConnection(row) || !editplan.LostConnection(view.hooks, card) {
+		return result, false
+	}
+	if row.Event.Swept() {
+		if selected, err := w.Matchers.Of(sub).WithBoards(view.boards).Selects(&row.Event, card); !selected && err == nil {
+			return ended(trigger.OutcomeNoLongerMatches), true
+		}
+	}
+	waited := view.now.Sub(cmp.Or(row.DueAt, row.CreatedAt))
+	result.Fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonUnconnected}
+	result.CheckAt = view.now.Add(min(max(waited/10, connectionCheckMin), connectionCheckMax).Truncate(connectionCheckMin))
+	return result, true
+}
