@@ -67,6 +67,20 @@ func isOneOf(field string, values ...string) condition {
 	})...)
 }
 
+// repositoryIn begins the test for several repositories.
+const repositoryIn = "fold(card.external.repo) in "
+
+func inRepositories(names []string) condition {
+	if len(names) == 1 {
+		return isOneOf("card.external.repo", names[0])
+	}
+	entries := make([]string, len(names))
+	for i, name := range names {
+		entries[i] = exprsource.Quote(tracker.Fold(name))
+	}
+	return comparison(repositoryIn + "[" + strings.Join(entries, ", ") + "]")
+}
+
 func matchesRegexp(field, pattern string) condition {
 	return term(field + ".matches(" + exprsource.Quote(pattern) + ")")
 }
@@ -153,11 +167,11 @@ func (c condition) halves() []condition {
 func (c condition) String() string {
 	switch c.op {
 	case opAnd:
-		return c.operands(" && ")
+		return c.operands(" && ", condition.String)
 	case opOr:
-		return c.operands(" || ")
+		return c.operands(" || ", condition.String)
 	case opNot:
-		return "!" + c.operands("")
+		return "!" + c.operands("", condition.String)
 	case opSomeFile:
 		return string(exprtext.PullFiles) + ".exists(f, " + c.parts[0].String() + ")"
 	case opEveryFile:
@@ -166,10 +180,10 @@ func (c condition) String() string {
 	return c.text
 }
 
-func (c condition) operands(separator string) string {
+func (c condition) operands(separator string, format func(condition) string) string {
 	texts := make([]string, len(c.parts))
 	for i, part := range c.parts {
-		texts[i] = part.String()
+		texts[i] = format(part)
 		if part.isJoint() || (c.op == opNot && part.op == opComparison) {
 			texts[i] = "(" + texts[i] + ")"
 		}

@@ -2,7 +2,8 @@
 // no I/O, and runs nothing.
 //
 // workflow.go finds the steps. stale.go, lock.go and labeler.go each turn the steps of one action into drafts, which
-// draft.go names and validates. output.go writes the triggers, and report.go says what is left for a person.
+// scope.go and rivals.go narrow, and draft.go names and validates. output.go writes the triggers, and
+// report.go says what is left for a person.
 package convert
 
 import (
@@ -14,11 +15,16 @@ import (
 // FileMaxBytes is the size of the largest file that is converted.
 const FileMaxBytes = 256 << 10
 
+// RepositoriesMaxBytes limits the names of all repositories, which each `when` lists beside its other conditions.
+const RepositoriesMaxBytes = 2000
+
 // Target says where the triggers act.
 type Target struct {
 	Board string
-	// Repository is an owner and a name, such as octo/hello.
-	Repository string
+	// Repositories share the triggers, whose names begin with that of the first. Each is like octo/hello.
+	Repositories []string
+	// Policy names the file, and may be empty.
+	Policy string
 	// Closed and NotPlanned are the connection's terminal columns. NotPlanned may be empty.
 	Closed, NotPlanned string
 }
@@ -49,8 +55,6 @@ type source struct {
 	steps []*step
 	// otherSteps names the steps that do other work.
 	otherSteps []string
-	// events are the workflow's events about issues and pull requests.
-	events []string
 	// configures is set if a workflow's step uses the file.
 	configures bool
 }
@@ -104,10 +108,13 @@ func (r *Result) Failed() bool {
 	return slices.ContainsFunc(r.sources, func(s *source) bool { return s.Err != nil })
 }
 
-// failure describes the error of a file, with its line if it has one.
-func (s *source) failure() string {
-	if fault, ok := errors.AsType[*lineError](s.Err); ok {
-		return fmt.Sprintf("%s:%d: %s", s.Path, fault.line, fault.message)
+// failure describes the error of a file, if it has one, in the form in which editors find its line.
+func (s *source) failure() []string {
+	if s.Err == nil {
+		return nil
 	}
-	return fmt.Sprintf("%s: %v", s.Path, s.Err)
+	if fault, ok := errors.AsType[*lineError](s.Err); ok {
+		return []string{fmt.Sprintf("%s:%d: %s", s.Path, fault.line, fault.message)}
+	}
+	return []string{fmt.Sprintf("%s: %v", s.Path, s.Err)}
 }

@@ -42,11 +42,16 @@ func runStep(t *testing.T, uses, with string) outcome {
 // run converts files named 1.yml, 2.yml and so on, in a repository with a labeler's configuration.
 func run(t *testing.T, config string, texts ...string) outcome {
 	t.Helper()
+	return runFor(t, []string{"Octo/Hello"}, config, texts...)
+}
+
+func runFor(t *testing.T, repositories []string, config string, texts ...string) outcome {
+	t.Helper()
 	var files []File
 	for i, text := range texts {
 		files = append(files, File{Path: fmt.Sprintf("%d.yml", i+1), Data: []byte(text)})
 	}
-	target := Target{Board: "work", Repository: "Octo/Hello", Closed: "done", NotPlanned: "dropped"}
+	target := Target{Board: "work", Repositories: repositories, Closed: "done", NotPlanned: "dropped"}
 	result := Files(target, files, func(path string) File {
 		if path != ".github/labeler.yml" {
 			return File{Path: path, Err: fs.ErrNotExist}
@@ -67,7 +72,8 @@ func run(t *testing.T, config string, texts ...string) outcome {
 	}
 	require.NoError(t, json.Unmarshal(asJSON, &triggers))
 	o := outcome{text: text, report: strings.Join(result.Report(), "\n"), failed: result.Failed(), specs: make(map[string]trigger.SubscriptionSpec)}
-	for _, written := range triggers {
+	for i, written := range triggers {
+		require.Equal(t, result.triggers[i].spec.When, written.When, "the layout changes no expression")
 		name := strings.TrimPrefix(written.Name, "hello-")
 		o.names = append(o.names, name)
 		o.specs[name] = written.SubscriptionSpec
@@ -96,7 +102,7 @@ func (o outcome) matcher(t *testing.T, name string) *match.Matcher {
 func TestOutput(t *testing.T) {
 	t.Parallel()
 	o := runStep(t, "actions/stale@v9", `stale-issue-message: "Still there?\n\nPlease reply.", days-before-pr-stale: -1`)
-	require.Equal(t, `# Triggers for Octo/Hello, converted from its workflows.
+	require.Equal(t, `# Triggers for Octo/Hello, converted from workflows.
 # The connection of the board work needs:
 #   comments: true
 #   pull_requests: true
@@ -105,6 +111,7 @@ func TestOutput(t *testing.T) {
 #   columns.not_planned: dropped (a terminal column)
 triggers:
   # From 1.yml:5, actions/stale v9
+  # By the action's default: days-before-stale: 60, stale-issue-label: Stale
   - name: hello-stale-warn-issues
     on: {board: work, cards: issues, schedule: 30 1 * * *}
     if: {labels_none: [Stale]}
@@ -127,6 +134,7 @@ triggers:
     do: {remove_labels: [Stale]}
 
   # From 1.yml:5, actions/stale v9
+  # By the action's default: days-before-close: 7, close-issue-reason: not_planned
   - name: hello-stale-close
     on: {board: work, cards: all}
     if: {labels_all: [Stale]}
@@ -146,16 +154,71 @@ func TestReport_SaysWhatCanBeDeleted(t *testing.T) {
 		lock+"        id: lock\n    outputs: {locked: '${{ steps.lock.outputs.issues }}'}\n",
 		workflowOf(nightly, "dessant/lock-threads@v6", "discussion-inactive-days: 9"),
 		workflowOf(nightly, "actions/stale@v9", "debug-only: true"),
-		workflowOf("[issues, push]", "octo/greet@v1", ""),
+		workflowOf("{issues: {types: [opened]}, push: }", "octo/greet@v1", ""),
 		workflowOf("push", "octo/build@v1", ""),
 	)
-	require.Contains(t, o.report, "1.yml can be deleted:\n  dessant/lock-threads (line 5) can go 400d after you connect")
+	require.Contains(t, o.report, "1.yml can be deleted:\n    dessant/lock-threads (line 5) can go, if you connect with --import-closed")
 	require.Contains(t, o.report, `"Greet" (line 7) must stay`)
 	for n := 2; n <= 5; n++ {
 		require.Contains(t, o.report, fmt.Sprintf("%d.yml must stay", n))
 	}
 	require.Contains(t, o.report, "6.yml is not converted. It reacts to issues.")
 	require.NotContains(t, o.report, "7.yml")
+}
+
+func TestReport_BeginsWithTheTasks_AndCountsCI(t *testing.T) {
+	t.Parallel()
+	other := func(on string) string { return workflowOf(on, "octo/other@v1", "") }
+	o := run(t, "",
+		other("[push, pull_request]")+"permissions: {pull-requests: write}",
+		other("{pull_request: {types: [opened, closed]}, issue_comment: {types: [deleted]}}"),
+		other("[issue_comment, issues]"),
+		other("{pull_request_target: {types: unlabeled}}"),
+		workflowOf(`{schedule: [{cron: "0 1 * * *"}], issue_comment: }`, "actions/stale@v9", "")+"permissions: {issues: write}",
+		"on: push",
+		"on: schedule\njobs: {a: {uses: octo/shared/.github/workflows/lock.yml@v1}}",
+	)
+	tasks, rest, _ := strings.Cut(o.report, "\n\n")
+	require.Equal(t, `To do:
+1. Fix these files, and convert again:
+6.yml:1: a workflow must have a mapping of jobs
+2. Review the triggers of these steps:
+  5.yml:5, actions/stale v9:
+    check: The triggers leave out pull requests, because the job lacks the permission pull-requests: write.
+3. Check that these workflows don't undo triggerd's comments and labels, which start them:
+  3.yml reacts to issue_comment, issues.
+  4.yml reacts to pull_request_target.
+4. Stop the converted steps before you run `+"`triggerd apply`"+`:
+  5.yml can be deleted:
+    actions/stale (line 5) can go.`, tasks)
+	require.Contains(t, rest, "7.yml is not converted. It calls")
+	require.Contains(t, rest, "Found nothing to convert in 2 other workflows.")
+}
+
+func TestOutput_HasOnePatternOnALine(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, run(t, "", "docs: ['*.md', 'help/*', {all: ['a/*', '!a/b']}]").text, `
+    when:
+      fold(card.external.repo) == "octo/hello" &&
+      (card.pull_request.files.exists(f,
+          glob(f, "*.md") ||
+          glob(f, "help/*")) ||
+        card.pull_request.files.all(f,
+          glob(f, "a/*") &&
+          !glob(f, "a/b")))
+`)
+	for _, pattern := range []string{"it's: here", "a #b", "a  b", "a\n  when: \"\"", "a\u2028b"} {
+		o := run(t, "", fmt.Sprintf("docs: [x, %q]", pattern))
+		require.Contains(t, o.specs["label-docs"].When, fmt.Sprintf("glob(f, %q)", pattern))
+	}
+}
+
+func TestOutput_NamesOnlyTheDefaultsThatDecide(t *testing.T) {
+	t.Parallel()
+	o := runStep(t, "dessant/lock-threads@v6", "issue-inactive-days: 365, issue-lock-reason: spam, pr-lock-reason: spam")
+	require.Contains(t, o.text, "# By the action's default: pr-inactive-days: 365\n  - name: hello-lock\n")
+	o = runStep(t, "actions/stale@v5", "days-before-stale: -1, days-before-issue-close: 14, days-before-pr-close: 7")
+	require.NotContains(t, o.text, "default")
 }
 
 func TestABrokenFileIsNamed_AndTheOthersConvert(t *testing.T) {

@@ -31,7 +31,16 @@ type draft struct {
 	sweeps bool
 	// doubts say why the trigger is disabled.
 	doubts remarks
+	// defaults are the action's defaults that decide for the trigger, and comments are other remarks for its reader.
+	defaults []fallback
+	comments remarks
+	// closesLabel is the stale label, if the trigger closes the items that have it.
+	closesLabel  string
+	repositories []string
 }
+
+// wholeWhen is when, with the test of the repository.
+func (d *draft) wholeWhen() condition { return allOf(inRepositories(d.repositories), d.when) }
 
 // neverFires reports whether the conditions of a draft contradict each other.
 func (d draft) neverFires() bool {
@@ -51,6 +60,12 @@ func (c *converter) add(s *step, drafts []draft) {
 	var valid []*draft
 	var missing remarks
 	for _, d := range drafts {
+		// The name comes first, so that narrowing or omitting a trigger renames none.
+		d.name = c.uniqueName(d.name)
+		d.repositories = s.repositories
+		if !c.narrow(s, &d) {
+			continue
+		}
 		c.complete(&d)
 		if err := match.Validate(&trigger.Subscription{ID: d.name, SubscriptionSpec: d.spec}); err != nil {
 			s.gaps.addf("The trigger %s is left out, because it would be invalid: %v.", d.name, err)
@@ -68,15 +83,26 @@ func (c *converter) add(s *step, drafts []draft) {
 	c.triggers = append(c.triggers, valid...)
 }
 
+// narrow restricts a draft to the items that its step really changes, and reports whether any are left.
+func (c *converter) narrow(s *step, d *draft) bool {
+	const forever = 9999 * duration.Day // as people write "never"
+	if d.idle >= forever {
+		s.notes.addf("No item has waited %s, so there is no trigger %s.", durationText(d.idle), d.name)
+		return false
+	}
+	s.keepPermitted(d)
+	c.yieldToRivals(s, d)
+	return !d.when.isNever()
+}
+
 func (c *converter) complete(d *draft) {
 	const idleMax = 999 * duration.Day
-	d.name = c.uniqueName(d.name)
 	d.spec.On.BoardID = c.target.Board
-	d.spec.When = allOf(isOneOf("card.external.repo", c.target.Repository), d.when).String()
+	d.spec.When = d.wholeWhen().String()
 	d.spec.Outsiders = trigger.OutsidersAllow
 	d.spec.Do = d.do.Clone()
 	for _, text := range d.spec.Do.Texts() {
-		*text = strings.ReplaceAll(*text, "${", "$${")
+		*text = template(*text)
 	}
 	if d.idle > idleMax {
 		d.doubts.addf("The source waits %s, but idle is at most %s.", durationText(d.idle), durationText(idleMax))
@@ -86,10 +112,10 @@ func (c *converter) complete(d *draft) {
 	}
 }
 
-// uniqueName begins with the repository's name, so that the files of two repositories don't replace each other's triggers.
+// uniqueName begins with a repository's name, so that the files of two repositories don't replace each other's triggers.
 func (c *converter) uniqueName(title string) string {
 	const baseMax = 58 // which leaves room for a number
-	base := tracker.NameFor(path.Base(c.target.Repository) + " " + title)
+	base := tracker.NameFor(path.Base(c.target.Repositories[0]) + " " + title)
 	base = strings.TrimRight(base[:min(len(base), baseMax)], "-")
 	name := base
 	for n := 2; c.names[name]; n++ {

@@ -4,34 +4,74 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/exprsource"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
-// facts has the strings of a workflow's expressions that are known without running it, by their names in lower case.
-type facts map[string]string
+// facts has the values of a workflow's expressions that are known without running it, by their names in lower case.
+type facts map[string]value
 
-var placeholder = lazyregexp.MustCompile(`(?s)\$\{\{.*?\}\}`)
+const (
+	factEvent = "github.event_name"
+	factFork  = "github.event.repository.fork"
+	// factInputs stands for each input of a manual run.
+	factInputs = "inputs.*"
+)
+
+var (
+	placeholder = lazyregexp.MustCompile(`(?s)\$\{\{.*?\}\}`)
+	manualInput = lazyregexp.MustCompile(`^(github\.event\.)?inputs\.[\w-]+$`)
+	otherForge  = lazyregexp.MustCompile(`^(gitea|forgejo|forge)\.`)
+)
 
 func hasExpression(text string) bool { return strings.Contains(text, "${{") }
 
-// bare returns an expression without the ${{ }} around it, in lower case. Workflows ignore case, also in comparisons.
-func bare(text string) string {
+// unwrap returns an expression without the ${{ }} around it.
+func unwrap(text string) string {
 	text = strings.TrimSpace(text)
 	if inner, wrapped := strings.CutPrefix(text, "${{"); wrapped {
 		text = strings.TrimSuffix(inner, "}}")
 	}
-	return strings.ToLower(strings.TrimSpace(text))
+	return strings.TrimSpace(text)
 }
 
-func factsOf(repository string) facts {
-	owner, name, _ := strings.Cut(repository, "/")
+// bare is unwrap in lower case. Workflows ignore case, also in comparisons.
+func bare(text string) string { return strings.ToLower(unwrap(text)) }
+
+func repositoryNames(repository, owner, name string) facts {
 	return facts{
-		"github.repository":                 repository,
-		"github.repository_owner":           owner,
-		"github.event.repository.full_name": repository,
-		"github.event.repository.name":      name,
+		"github.repository":                   stringValue(repository),
+		"github.event.repository.full_name":   stringValue(repository),
+		"github.repository_owner":             stringValue(owner),
+		"github.event.repository.owner.login": stringValue(owner),
+		"github.event.repository.name":        stringValue(name),
 	}
+}
+
+// namesOnCard has the expressions with which a comment names its card's repository.
+var namesOnCard = repositoryNames("${card.external.repo}", `${card.external.repo.split("/")[0]}`, `${card.external.repo.split("/")[1]}`)
+
+// factsOf returns what holds in all the repositories. It assumes that none is a fork.
+func factsOf(repositories ...string) (shared facts) {
+	for _, repository := range repositories {
+		owner, name, _ := strings.Cut(repository, "/")
+		own := repositoryNames(repository, owner, name)
+		own[factFork] = boolValue(false)
+		if shared == nil {
+			shared = own
+		}
+		maps.DeleteFunc(shared, func(fact string, v value) bool { return own[fact] != v })
+	}
+	return shared
+}
+
+// during adds what holds while a workflow runs for one of its events. Such a run has no inputs.
+func (f facts) during(workflow *node, eventName string) facts {
+	with := maps.Clone(f)
+	with[factEvent] = stringValue(eventName)
+	if event(workflow, eventName) != nil {
+		with[factInputs] = null
+	}
+	return with
 }
 
 // withEnv adds the variables of mappings. Later ones take precedence.
@@ -42,84 +82,45 @@ func (f facts) withEnv(levels ...*node) facts {
 			with = maps.Clone(f)
 		}
 		for _, field := range env.fields() {
-			with["env."+strings.ToLower(field.key)] = f.substitute(field.text())
+			with["env."+strings.ToLower(field.key)] = stringValue(f.substitute(field.text()))
 		}
 	}
 	return with
 }
 
-func (f facts) lookUp(name string) (value string, ok bool) {
-	if rest, isGitea := strings.CutPrefix(name, "gitea."); isGitea {
-		name = "github." + rest
+func (f facts) lookUp(name string) value {
+	name = otherForge.ReplaceAllString(name, "github.")
+	if manualInput.MatchString(name) {
+		name = factInputs
 	}
-	value, ok = f[name]
-	return value, ok
+	return f[name]
 }
 
-// substitute replaces each ${{ name }} whose value is known, while the result stays small.
+// substitute replaces each ${{ … }} whose value is known, while the result stays small.
 func (f facts) substitute(text string) string {
 	bytesLeft := 8 << 10
 	return placeholder.ReplaceAllStringFunc(text, func(expression string) string {
-		value, ok := f.lookUp(bare(expression))
-		bytesLeft -= len(value)
-		if !ok || bytesLeft < 0 {
+		v := f.lookUp(bare(expression)) // a variable may stand for another expression
+		if !v.isKnown() {
+			v = f.evaluate(scan(expression))
+		}
+		bytesLeft -= len(v.text)
+		if !v.isKnown() || bytesLeft < 0 {
 			return expression
 		}
-		return value
+		return v.text
 	})
 }
 
-// undecided is the result of a test that depends on the run.
-var undecided = term("?")
+var escapedPlaceholder = lazyregexp.MustCompile(`\$\$\{\{[\s\w.]*\}\}`)
 
-// decide evaluates an `if`. Unless the result is always or never, it depends on the run.
-func (f facts) decide(text string) condition {
-	const lengthMax = 2000
-	text = bare(text)
-	if len(text) > lengthMax || strings.ContainsAny(text, `\{`) { // the scanner is CEL's, which reads those differently
-		return undecided
-	}
-	return f.evaluate(exprsource.Of(text))
-}
-
-func (f facts) evaluate(e exprsource.Expr) condition {
-	e = e.Unwrapped()
-	switch {
-	case e.Has("||"):
-		return anyOf(each(e.Split("||"), f.evaluate)...)
-	case e.Has("&&"):
-		return allOf(each(e.Split("&&"), f.evaluate)...)
-	case e.Has("=="):
-		return f.equal(e.Split("=="))
-	case e.Has("!="):
-		return not(f.equal(e.Split("!=")))
-	case e.Is(0, "!"):
-		return not(f.evaluate(e.Slice(1, len(e.Tokens))))
-	}
-	switch e.String() {
-	case "true", "always()", "success()":
-		return always
-	case "false", "failure()", "cancelled()":
-		return never
-	}
-	return undecided
-}
-
-func (f facts) equal(operands []exprsource.Expr) condition {
-	if len(operands) != 2 {
-		return undecided
-	}
-	left, knowsLeft := f.operand(operands[0])
-	right, knowsRight := f.operand(operands[1])
-	if !knowsLeft || !knowsRight {
-		return undecided
-	}
-	return constant(strings.EqualFold(left, right))
-}
-
-func (f facts) operand(e exprsource.Expr) (value string, ok bool) {
-	if len(e.Tokens) == 1 {
-		return e.Literal(0)
-	}
-	return f.lookUp(e.String())
+// template returns the text of a trigger's action that yields a plain text. Only the names of the repository, which
+// remain if several repositories share the trigger, become expressions.
+func template(text string) string {
+	return escapedPlaceholder.ReplaceAllStringFunc(strings.ReplaceAll(text, "${", "$${"), func(escaped string) string {
+		if name := namesOnCard.lookUp(bare(escaped[1:])); name.isKnown() {
+			return name.text
+		}
+		return escaped
+	})
 }

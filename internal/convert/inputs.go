@@ -2,6 +2,7 @@ package convert
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,12 +49,33 @@ func (in *inputs) text(names ...string) string {
 	return ""
 }
 
+// fallback is an input with its default, such as "days-before-close: 7", which decides for a subject.
+type fallback struct {
+	about subject
+	text  string
+}
+
+// noteDefault records in a draft if the first of the inputs that is not empty has its default.
+func (in *inputs) noteDefault(d *draft, names ...string) {
+	for _, name := range names {
+		name = in.input(name)
+		text := in.step.values[name]
+		if text == "" {
+			continue
+		}
+		if !slices.Contains(in.step.given, name) {
+			d.defaults = append(d.defaults, fallback{in.subject, name + ": " + text})
+		}
+		return
+	}
+}
+
 // message is text for a comment, which narrows no rule.
 func (in *inputs) message(name string) string {
 	name = in.input(name)
 	value := in.step.value(name)
-	if hasExpression(value) {
-		in.step.notes.addf("%s has a ${{ … }}, which triggerd would post as it is. Edit that comment before you apply the file.", name)
+	if hasExpression(template(value)) {
+		in.step.tasks.addf("%s has a ${{ … }}, which triggerd would post as it is. Edit that comment before you apply the file.", name)
 	}
 	return value
 }
@@ -89,6 +111,13 @@ func (in *inputs) invalid(name, want string) {
 var dateLayouts = []string{
 	time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04",
 	time.DateTime, time.DateOnly, "2006-01", "2006", "Mon, 2 Jan 2006 15:04:05 -0700", "Mon, 2 Jan 2006 15:04:05 GMT",
+	"2006-01-02 15:04:05Z07:00", "2006-01-02 15:04",
+}
+
+// looseDateLayouts are further forms that actions/stale accepts, through JavaScript's Date. That puts the month before the day.
+var looseDateLayouts = []string{
+	"2006-1-2", "2006/1/2", "1/2/2006", "1-2-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "January 2 2006",
+	"2 Jan 2006", "2 January 2006", "Mon, 2 Jan 2006", "2 Jan 2006 15:04:05 -0700", "2 Jan 2006 15:04:05 GMT", "2006-01-02 15:04:05 UTC",
 }
 
 // created compares a card's creation with a date from an input. Without a date, the condition always holds.
@@ -96,7 +125,11 @@ func (in *inputs) created(operator, name, date string) condition {
 	if date == "" {
 		return always
 	}
-	for _, layout := range dateLayouts {
+	layouts := dateLayouts
+	if in.step.action == staleAction {
+		layouts = slices.Concat(dateLayouts, looseDateLayouts)
+	}
+	for _, layout := range layouts {
 		if at, err := time.Parse(layout, strings.TrimSpace(date)); err == nil {
 			return comparison(fmt.Sprintf("card.created_at %s timestamp(%q)", operator, at.UTC().Format(time.RFC3339)))
 		}

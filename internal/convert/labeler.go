@@ -29,7 +29,7 @@ const dotDifference = "With dot: false, the default before v5, the action's wild
 
 func (c *converter) convertLabeler(s *step) {
 	in := &inputs{step: s}
-	l := labeling{step: s, runs: c.pullEvents(s)}
+	l := labeling{step: s, runs: s.pullEvents()}
 	sync := in.text("sync-labels")
 	l.syncs = strings.EqualFold(sync, "true")
 	if s.version.before(labelerSelectors) && sync != "" && !l.syncs {
@@ -70,7 +70,7 @@ func (c *converter) findConfig(s *step, path string) *source {
 }
 
 func (c *converter) convertLabelerFile(src *source) {
-	s := newStep(labelerAction, src.Path, "", "")
+	s := c.newStep(labelerAction, src.Path, "", "")
 	s.notes.addf("Without its workflow, the newest version's defaults are assumed: each push adds labels, and none is removed.")
 	if !hasSelector(src.root) {
 		s.notes.addf(dotDifference)
@@ -105,10 +105,16 @@ func (c *converter) addLabels(l labeling) {
 func (l labeling) drafts(file *labelerFile, rule *labelRule) (drafts []draft) {
 	label := rule.yaml.key
 	if rule.skipped || rule.matches.isNever() {
-		l.step.notes.addf("The action never adds the label %s, so no trigger does.", quoted(label))
+		l.step.tasks.addf("The action never adds the label %s, so no trigger does.", quoted(label))
 	}
 	if rule.skipped {
 		return nil
+	}
+	if rule.matches.isAlways() {
+		l.step.tasks.addf("The action adds the label %s to every pull request. So does its trigger.", quoted(label))
+	}
+	if rule.matches.isNever() && l.syncs {
+		l.step.tasks.addf("The action removes the label %s from every pull request. So does its trigger.", quoted(label))
 	}
 	runs := l.runs
 	if limit, ok := file.options[optionFilesMax]; ok && rule.readsFiles {
@@ -122,7 +128,7 @@ func (l labeling) drafts(file *labelerFile, rule *labelRule) (drafts []draft) {
 		return d
 	}
 	labelsMax, isLimited := file.options[optionLabelsMax]
-	for _, matches := range splitLong(rule.matches) {
+	for _, matches := range l.splitLong(rule.matches) {
 		d := newDraft("label", matches)
 		d.do.AddLabels = []string{label}
 		if isLimited && rule.readsFiles && labelsMax < len(file.labels) {
@@ -134,22 +140,27 @@ func (l labeling) drafts(file *labelerFile, rule *labelRule) (drafts []draft) {
 		d := newDraft("unlabel", not(rule.matches))
 		d.spec.If.LabelsAll = []string{label}
 		d.do.RemoveLabels = []string{label}
+		if !slices.Contains(l.step.given, "sync-labels") {
+			d.comments.addf("Before v5, the action removes labels by default.")
+		}
 		drafts = append(drafts, d)
 	}
 	return drafts
 }
 
 // splitLong divides alternatives among several triggers, if they exceed the length or the cost of one `when`.
-func splitLong(c condition) []condition {
+func (l labeling) splitLong(c condition) []condition {
 	const (
-		bytesMax    = 3500 // the rest is for the tests of the repository and the event
+		bytesMax    = 3500 // the rest is for the tests of one repository and the event
+		listedMax   = 3900 // with the test of several repositories
 		patternsMax = 50
 	)
 	text := c.String()
-	fits := len(text) <= bytesMax && strings.Count(text, "glob(f, ") <= patternsMax
+	room := min(bytesMax, listedMax-len(inRepositories(l.step.repositories).String()))
+	fits := len(text) <= room && strings.Count(text, "glob(f, ") <= patternsMax
 	halves := c.halves()
 	if fits || halves == nil {
 		return []condition{c}
 	}
-	return append(splitLong(halves[0]), splitLong(halves[1])...)
+	return append(l.splitLong(halves[0]), l.splitLong(halves[1])...)
 }

@@ -1,7 +1,9 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +35,50 @@ func TestLabeler_FindsItsConfiguration(t *testing.T) {
 	require.Contains(t, run(t, "", elsewhere).report, "1.yml must stay")
 	require.Equal(t, []string{"label-docs", "unlabel-docs"}, run(t, "", docsConfig, elsewhere).names)
 	require.Equal(t, []string{"label-docs", "label-jobs", "label-docs-2"}, run(t, "", docsConfig, "jobs: &a [a]\n<<: {docs: *a}").names)
-	require.Contains(t, runStep(t, "actions/labeler@v4", "").report, `.github/labeler.yml:1: the label "docs" needs the format before v5`)
+}
+
+func TestLabeler_AcceptsWhatItsVersionAccepts(t *testing.T) {
+	t.Parallel()
+	const (
+		absent   = "no trigger"
+		disabled = "disabled"
+		rejected = "rejected"
+		onFix    = inHello + ` && card.pull_request.head.matches("fix")`
+	)
+	good := map[string]string{"v4": "docs: '*.md'", "v5": docsConfig}
+	for _, c := range []struct{ version, entry, want string }{
+		{"v5", "[{all: ['test/**']}]", absent},
+		{"v5", "[{any: ['test/**', {head-branch: fix}]}]", onFix},
+		{"v5", "[{all: [[a], {head-branch: fix}]}]", onFix},
+		{"v5", "[[a], {head-branch: [[fix]]}, {changed-files: false}]", onFix},
+		{"v5", "[{<<: {head-branch: fix}, <<: {color: red}}]", onFix},
+		{"v5", "[{head-branch: ['']}]", inHello + ` && card.pull_request.head.matches("")`},
+		{"v5", "[{changed-files: [{all-globs-to-all-files: ''}]}]", absent},
+		{"v5", "[{head-branch: fix}, {changed-files: [{any-glob-to-any-file: [[a]]}]}]", disabled},
+		{"v5", "['test/**']", rejected},
+		{"v5", "[{changed-files: ['test/**']}]", rejected},
+		{"v5", "[{changed-files: [{any-glob: a}]}]", rejected},
+		{"v4", "''", absent},
+		{"v4", "[{any: [a], color: red}]", inHello + ` && card.pull_request.files.exists(f, glob(f, "a"))`},
+		{"v4", "[{head-branch: fix}]", inHello},
+		{"v4", "[[a]]", inHello},
+		{"v4", "[a, {any: b}]", disabled},
+		{"v4", "", rejected},
+	} {
+		o := run(t, good[c.version]+"\nit: "+c.entry, workflowOf(nightly, "actions/labeler@"+c.version, ""))
+		got := cmp.Or(o.specs["label-it"].When, absent)
+		switch {
+		case o.failed:
+			got = rejected
+		case o.specs["label-it"].Disabled:
+			got = disabled
+		}
+		require.Equal(t, c.want, got, "%+v", c)
+		require.Equal(t, !o.failed, slices.Contains(o.names, "label-docs"), "%+v", c)
+		require.NotContains(t, o.disabled(), "label-docs")
+		require.Equal(t, got == absent, strings.Contains(o.report, `never adds the label "it"`), "%+v", c)
+		require.Equal(t, got == inHello, strings.Contains(o.report, `"it" to every pull request`), "%+v", c)
+	}
 }
 
 func TestLabeler_FollowsFiltersAndOptions(t *testing.T) {

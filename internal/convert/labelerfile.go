@@ -58,7 +58,8 @@ func readLabelerFile(root *node, globFormat bool) (*labelerFile, error) {
 	}
 	file := &labelerFile{options: make(map[string]int)}
 	for _, field := range root.fields() {
-		if field.key == optionFilesMax || field.key == optionLabelsMax {
+		isReserved := field.key == optionFilesMax || field.key == optionLabelsMax
+		if isReserved && !field.isList() { // in earlier releases, a label may have such a name
 			limit, err := strconv.Atoi(strings.TrimSpace(field.text()))
 			if err != nil || limit < 0 {
 				return nil, field.errorf("%s must be a whole number, and not negative", field.key)
@@ -80,11 +81,22 @@ func readLabelerFile(root *node, globFormat bool) (*labelerFile, error) {
 	return file, nil
 }
 
-// require records a fault of a value, unless it is valid.
+// require records a fault for which the action rejects the whole file, unless the value is valid.
 func (r *labelRule) require(valid bool, n *node, want string) {
 	if !valid && r.err == nil {
 		r.err = n.errorf("the label %s needs %s here", quoted(r.yaml.key), want)
 	}
+}
+
+// expect disables the label's triggers unless a value is valid. The action fails only if it gets to test that value.
+func (r *labelRule) expect(valid bool, n *node, want string) {
+	if !valid {
+		r.doubts.addf("The label %s needs %s in line %d. The action fails whenever it gets that far.", quoted(r.yaml.key), want, n.line)
+	}
+}
+
+func (r *labelRule) ignoreEntry(entry *node) {
+	r.notes.addf("The action ignores the entry in line %d, which lacks the format of its version. So do the triggers.", entry.line)
 }
 
 func (r *labelRule) ignore(field *node) {
@@ -93,21 +105,26 @@ func (r *labelRule) ignore(field *node) {
 
 // readGlobs reads the format before v5. One entry must hold, and a file must match all patterns of an `any` or `all`.
 func (r *labelRule) readGlobs() {
-	r.require(r.yaml.isList() || r.yaml.text() != "", r.yaml, "a pattern or a list")
+	r.require(r.yaml.isList() || r.yaml.isText(), r.yaml, "a pattern or a list")
 	r.matches = anyOf(each(r.yaml.items(), func(entry *node) condition {
-		if !entry.isMapping() {
+		if entry.isScalar() {
 			return someFile(r.glob(entry))
 		}
-		return allOf(each(entry.fields(), func(field *node) condition {
-			isKnown := field.key == "any" || field.key == "all"
-			r.require(isKnown && field.isList(), field, "the format before v5, a list of patterns under any or all,")
-			patterns := allOf(each(field.items(), r.glob)...)
-			if field.key == "any" {
-				return someFile(patterns)
-			}
-			return everyFile(patterns)
-		})...)
+		return allOf(each(entry.fields(), r.globGroup)...) // so an entry without `any` and `all` always holds
 	})...)
+}
+
+func (r *labelRule) globGroup(field *node) condition {
+	if field.key != "any" && field.key != "all" {
+		r.ignore(field)
+		return always
+	}
+	r.expect(field.isList(), field, "a list of patterns")
+	patterns := allOf(each(field.items(), r.glob)...)
+	if field.key == "any" {
+		return someFile(patterns)
+	}
+	return everyFile(patterns)
 }
 
 const selectorFormat = "the format since v5, a list with changed-files, head-branch or base-branch,"
@@ -116,6 +133,9 @@ const selectorFormat = "the format since v5, a list with changed-files, head-bra
 // first `any` before it, or else begins one.
 func (r *labelRule) readSelectors() {
 	r.require(r.yaml.isList(), r.yaml, selectorFormat)
+	for _, entry := range r.yaml.items() {
+		r.require(entry.text() == "", entry, selectorFormat)
+	}
 	var anys, alls [][]*node
 	for _, field := range r.fieldsOfEntries(r.yaml) {
 		switch {
@@ -144,7 +164,9 @@ func (r *labelRule) readSelectors() {
 
 func (r *labelRule) fieldsOfEntries(list *node) (fields []*node) {
 	for _, entry := range list.items() {
-		r.require(entry.isMapping() || entry.isEmpty(), entry, selectorFormat)
+		if !entry.isMapping() && !entry.isEmpty() {
+			r.ignoreEntry(entry)
+		}
 		fields = append(fields, entry.fields()...)
 	}
 	return fields
@@ -156,13 +178,16 @@ func (r *labelRule) group(combine combiner, selectors []*node) condition {
 	for _, field := range selectors {
 		side, isBranch := strings.CutSuffix(field.key, "-branch")
 		switch {
-		case !isSelector(field.key), field.isScalar() && field.isEmpty():
+		case !isSelector(field.key), field.isScalar() && field.isEmpty(), field.text() == "false":
 			r.ignore(field)
 		case isBranch:
 			tests = append(tests, combine(each(field.items(), func(n *node) condition { return r.branch(side, n) })...))
 		case field.isMapping(), field.isEmpty():
 			r.ignore(field)
 		default:
+			for _, entry := range field.items() {
+				r.require(entry.isMapping() || entry.isEmpty(), entry, "a key such as any-glob-to-any-file")
+			}
 			tests = append(tests, combine(each(r.fieldsOfEntries(field), r.changedFiles)...))
 		}
 	}
@@ -174,8 +199,10 @@ func (r *labelRule) group(combine combiner, selectors []*node) condition {
 
 func (r *labelRule) changedFiles(field *node) condition {
 	r.readsFiles = true
-	r.require(field.isList() || field.text() != "", field, "a pattern or a list")
 	patterns := each(field.items(), r.glob)
+	if field.isEmpty() && !field.isList() {
+		patterns = []condition{r.glob(field)}
+	}
 	switch field.key {
 	case "any-glob-to-any-file":
 		return someFile(anyOf(patterns...))
@@ -192,7 +219,10 @@ func (r *labelRule) changedFiles(field *node) condition {
 
 // glob translates a pattern. One that can't be translated becomes a literal path, for a person to replace.
 func (r *labelRule) glob(n *node) condition {
-	r.require(n.isScalar(), n, "a pattern")
+	if !n.isScalar() {
+		r.expect(false, n, "a pattern")
+		return glob("invalid")
+	}
 	test, err := translateGlob(n.text())
 	if err != nil {
 		r.doubts.addf("The pattern %s in line %d is not translated: glob can't express %v.", quoted(n.text()), n.line, err)
@@ -209,8 +239,11 @@ var onlyRE2 = lazyregexp.MustCompile(`\\[aACEpPQz]|\\x\{|\[:|\[\^?\]|\(\?[^:<]`)
 
 // branch translates a regular expression for the head or base branch.
 func (r *labelRule) branch(side string, n *node) condition {
-	pattern := n.text()
-	r.require(pattern != "", n, "a regular expression")
+	pattern := strings.Join(n.texts(), ",") // as JavaScript reads a nested list
+	if n.isNull {
+		pattern = "null"
+	}
+	r.expect(!n.isMapping(), n, "a regular expression")
 	if _, err := regexp.Compile(pattern); err != nil || onlyRE2.MatchString(pattern) {
 		r.doubts.addf("The regular expression %s in line %d is not translated: RE2 rejects it, or reads it differently.", quoted(pattern), n.line)
 		pattern = regexp.QuoteMeta(pattern)

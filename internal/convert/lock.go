@@ -24,11 +24,6 @@ type lockPolicy struct{ *inputs }
 func (c *converter) convertLock(s *step) {
 	c.convertScheduled(s, func(in *inputs) []draft { return lockPolicy{in}.drafts() })
 	lockPolicy{&inputs{step: s}}.reportDiscussions()
-	var longest time.Duration
-	for _, d := range s.triggers {
-		longest = max(longest, d.idle)
-		s.lastDuty = durationText(longest) + " after you connect, because triggerd never locks the items that were closed before"
-	}
 }
 
 // name returns the name that an input has in the step's version.
@@ -70,6 +65,8 @@ func (p lockPolicy) drafts() []draft {
 	d.do.Comment = p.message(p.name("*-comment", "*-lock-comment"))
 	d.do.Lock = new(true)
 	d.do.LockReason = p.text("*-lock-reason")
+	p.noteDefault(&d, "*-inactive-days", "*-lock-inactive-days")
+	p.noteDefault(&d, "*-lock-reason")
 	return []draft{d}
 }
 
@@ -110,15 +107,15 @@ func (p lockPolicy) createdInTime() condition {
 	return allOf(p.created(">"+orEqual, before, p.text(before)), p.created("<"+orEqual, after, p.text(after)))
 }
 
-// reportDiscussions keeps a step that mentions discussions. One that covers them by default gets a note.
+// reportDiscussions keeps a step that mentions discussions. One that covers them by default gets a remark.
 func (p lockPolicy) reportDiscussions() {
 	s := p.step
-	if s.version.before(lockDiscussions) || !p.processes("discussion") {
+	if s.version.before(lockDiscussions) || !p.processes("discussion") || !s.mayWrite("discussions") {
 		return
 	}
 	given := slices.DeleteFunc(strings.Fields(discussionInputs), func(name string) bool { return s.value(name) == "" })
 	if len(given) == 0 && s.value("process-only") == "" {
-		s.notes.addf("triggerd locks no discussions. If the repository has any, keep the step with process-only: discussions.")
+		s.tasks.addf("triggerd locks no discussions. If the repository has any, keep the step with process-only: discussions.")
 		return
 	}
 	s.gaps.addf("triggerd locks no discussions (%s). Keep the step with process-only: discussions.", cmp.Or(strings.Join(given, ", "), "process-only"))

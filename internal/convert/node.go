@@ -20,6 +20,7 @@ type node struct {
 	key     string
 	line    int
 	value   string
+	isNull  bool
 	comment string
 	content []*node
 }
@@ -39,6 +40,7 @@ func (n *node) errorf(format string, args ...any) error {
 func (n *node) isMapping() bool { return n != nil && n.kind == yaml.MappingNode }
 func (n *node) isList() bool    { return n != nil && n.kind == yaml.SequenceNode }
 func (n *node) isScalar() bool  { return n != nil && n.kind == yaml.ScalarNode }
+func (n *node) isText() bool    { return n.isScalar() && !n.isNull }
 func (n *node) isEmpty() bool   { return n == nil || (n.value == "" && len(n.content) == 0) }
 
 // text returns a scalar as an action receives it.
@@ -125,7 +127,7 @@ type expansion struct{ bytesLeft int }
 
 func (e *expansion) expand(raw *yaml.Node, depth int) (*node, error) {
 	raw = cmp.Or(raw.Alias, raw)
-	n := &node{kind: raw.Kind, line: raw.Line, value: scalarText(raw), comment: raw.LineComment}
+	n := &node{kind: raw.Kind, line: raw.Line, value: scalarText(raw), isNull: raw.ShortTag() == "!!null", comment: raw.LineComment}
 	e.bytesLeft -= len(raw.Value) + 1
 	switch {
 	case e.bytesLeft < 0:
@@ -156,7 +158,7 @@ func (n *node) pairUp() error {
 		field := pair[1]
 		field.key = pair[0].value
 		field.line = pair[0].line
-		if seen[field.key] {
+		if seen[field.key] && field.key != "<<" {
 			return field.errorf("the key %s appears twice", quoted(field.key))
 		}
 		seen[field.key] = true

@@ -30,6 +30,11 @@ func (r *Result) YAML() (string, error) {
 	for _, line := range r.header() {
 		out.WriteString(comment(line))
 	}
+	if r.target.Policy != "" {
+		if err := yamltext.Write(&out, map[string]string{"policy": r.target.Policy}); err != nil {
+			return "", err
+		}
+	}
 	if len(r.triggers) == 0 {
 		return out.String() + "triggers: []\n", nil
 	}
@@ -54,13 +59,28 @@ func (r *Result) YAML() (string, error) {
 func (d *draft) yaml() (string, error) {
 	var out strings.Builder
 	out.WriteString(comment("From " + d.origin))
-	for _, doubt := range d.doubts {
-		out.WriteString(comment("Disabled: " + doubt))
+	for _, line := range slices.Concat(d.doubts.prefixed("Disabled: "), d.defaultLines(), d.comments) {
+		out.WriteString(comment(line))
 	}
 	s := &d.spec
-	fields := entry{Name: d.name, Disabled: s.Disabled, On: s.On, If: s.If, When: s.When, Idle: s.Idle, Outsiders: s.Outsiders, Do: s.Do}
+	fields := entry{Name: d.name, Disabled: s.Disabled, On: s.On, If: s.If, Idle: s.Idle, Outsiders: s.Outsiders, Do: s.Do}
 	err := yamltext.Write(&out, []entry{fields}, func(list *yaml.Node) { compact(list.Content[0]) })
-	return out.String(), err
+	// The encoder can't be told where to break a line, so it has written an empty `when`.
+	return strings.Replace(out.String(), "\n  when: \"\"", indent("\n"+whenField(d.wholeWhen())), 1), err
+}
+
+// defaultLines returns the comment that names the action's defaults, if any decide for the trigger.
+func (d *draft) defaultLines() []string {
+	var texts remarks
+	for _, input := range d.defaults {
+		if d.covers(input.about) {
+			texts.addf("%s", input.text)
+		}
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+	return []string{"By the action's default: " + strings.Join(texts, ", ")}
 }
 
 // compact writes each value of a mapping on one line, except for an action with a comment.
@@ -86,9 +106,12 @@ func comment(text string) string {
 	}, text) + "\n"
 }
 
-// header lists the options and columns that the triggers need.
+// header says what is left out, and lists the options and columns that the triggers need.
 func (r *Result) header() []string {
-	lines := []string{"Triggers for " + r.target.Repository + ", converted from its workflows."}
+	lines := []string{"Triggers for " + r.target.subject() + ", converted from workflows."}
+	for _, s := range r.steps() {
+		lines = append(lines, s.omissions.prefixed(s.origin()+": ")...)
+	}
 	var needs []string
 	need := func(line string, applies func(*draft) bool) {
 		if slices.ContainsFunc(r.triggers, applies) {
@@ -104,6 +127,7 @@ func (r *Result) header() []string {
 	need("attribution: false (so that comments read as before)", func(d *draft) bool { return d.do.Comment != "" })
 	need("columns.closed: "+r.target.Closed+" (a terminal column)", movesTo(r.target.Closed))
 	need("columns.not_planned: "+r.target.NotPlanned+" (a terminal column)", movesTo(r.target.NotPlanned))
+	need("import_closed: true (to lock the items that are closed already)", func(d *draft) bool { return d.do.Lock != nil })
 	need("a token that may lock (on Gitea, a repository admin's)", func(d *draft) bool { return d.do.Lock != nil })
 	if len(needs) > 0 {
 		lines = append(lines, "The connection of the board "+r.target.Board+" needs:")

@@ -10,15 +10,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
+var pullEventNames = []string{"pull_request_target", "pull_request"}
+
 // pullEvents returns the condition on a pull_request.pushed under which a step runs.
-func (c *converter) pullEvents(s *step) condition {
+func (s *step) pullEvents() condition {
+	names := slices.DeleteFunc(slices.Clone(pullEventNames), func(name string) bool { return event(s.workflow, name) == nil })
+	if running := slices.DeleteFunc(slices.Clone(names), s.skips); len(running) > 0 {
+		names = running
+	}
 	var tests []condition
-	for _, name := range []string{"pull_request_target", "pull_request"} {
+	for _, name := range names {
 		on := event(s.workflow, name)
-		if on == nil {
-			continue
-		}
-		c.checkIfs(s, name)
+		s.checkIfs(name)
 		tests = append(tests, allOf(s.pushResults(on.get("types").texts()), s.baseBranches(on)))
 		for _, field := range on.fields() {
 			if !slices.Contains([]string{"types", "branches", "branches-ignore"}, field.key) {

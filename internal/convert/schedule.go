@@ -39,7 +39,7 @@ func (s *step) schedules() (found []schedule) {
 
 // convertScheduled adds the triggers of a step that works through issues and pull requests on a schedule.
 func (c *converter) convertScheduled(s *step, translate func(*inputs) []draft) {
-	c.checkIfs(s, "schedule")
+	s.checkIfs("schedule")
 	schedules := s.schedules()
 	var drafts []draft
 	for _, d := range mergeSubjects(s.draftsFor(issues, translate), s.draftsFor(pulls, translate)) {
@@ -68,7 +68,6 @@ func (s *step) draftsFor(about subject, translate func(*inputs) []draft) []draft
 		}
 		return nil
 	}
-	s.checkPermission(about)
 	for i := range drafts {
 		drafts[i].doubts = slices.Concat(in.doubts, drafts[i].doubts)
 	}
@@ -83,7 +82,8 @@ func mergeSubjects(ofIssues, ofPulls []draft) (merged []draft) {
 		case i < 0:
 			merged = append(merged, d.about(issues))
 			continue
-		case reflect.DeepEqual(d, ofPulls[i]):
+		case actAlike(d, ofPulls[i]):
+			d.defaults = slices.Concat(d.defaults, ofPulls[i].defaults)
 			d.spec.On.Cards = trigger.CardsAll
 			merged = append(merged, d)
 		default:
@@ -95,6 +95,11 @@ func mergeSubjects(ofIssues, ofPulls []draft) (merged []draft) {
 		merged = append(merged, d.about(pulls))
 	}
 	return merged
+}
+
+func actAlike(a, b draft) bool {
+	a.defaults = b.defaults
+	return reflect.DeepEqual(a, b)
 }
 
 func (d draft) about(only subject) draft {

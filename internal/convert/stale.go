@@ -47,9 +47,6 @@ func (c *converter) convertStale(s *step) {
 		p := &stalePolicy{inputs: in, target: c.target}
 		return p.drafts()
 	})
-	if len(s.triggers) > 0 {
-		s.lastDuty = "after it has run once more following `triggerd apply`, which removes its label from items that have had a reply"
-	}
 }
 
 func (p *stalePolicy) since(v version) bool { return !p.step.version.before(v) }
@@ -172,6 +169,8 @@ func (p *stalePolicy) warning(after time.Duration) draft {
 	} else {
 		d.idle = after
 	}
+	p.noteDefault(&d, "days-before-*-stale", "days-before-stale")
+	p.noteDefault(&d, "stale-*-label")
 	d.do.AddLabels = []string{p.label}
 	d.do.RemoveLabels = p.list("labels-to-remove-when-stale")
 	if !p.isOn("skip-stale-*-message") {
@@ -202,7 +201,11 @@ func (p *stalePolicy) clearing() draft {
 }
 
 func (p *stalePolicy) closing(after time.Duration) draft {
-	d := draft{name: p.label + " close", when: p.covered, idle: max(after, time.Second)}
+	d := draft{name: p.label + " close", when: p.covered, idle: max(after, time.Second), closesLabel: p.label}
+	p.noteDefault(&d, "days-before-*-close", "days-before-close")
+	if p.target.NotPlanned != "" {
+		p.noteDefault(&d, "close-*-reason")
+	}
 	d.spec.If = p.labels
 	d.spec.If.LabelsAll = p.withLabel(p.labels.LabelsAll)
 	d.do.Move = p.closingColumn()
@@ -230,8 +233,8 @@ func (p *stalePolicy) closingColumn() string {
 	case "", "completed":
 		return p.target.Closed
 	case "not_planned":
-		if p.target.NotPlanned == "" {
-			p.step.notes.addf("Issues close as completed, although close-issue-reason is not_planned. To keep that reason, pass --not-planned with a column.")
+		if p.target.NotPlanned == "" && p.step.mayWrite(p.scope) {
+			p.step.tasks.addf("Issues close as completed, although close-issue-reason is not_planned. To keep that reason, pass --not-planned with a column.")
 		}
 	default:
 		p.invalid("close-issue-reason", "completed or not_planned")

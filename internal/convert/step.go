@@ -23,12 +23,17 @@ type step struct {
 	given  []string
 	read   map[string]bool
 
+	// repositories are those in which the step runs.
+	repositories []string
+	// hasOwnToken is set if the job's permissions don't restrict the step.
+	hasOwnToken bool
+
 	triggers []*draft
 	needless []string
 	// doubts disable all triggers of the step. gaps are other reasons to keep the step, and notes are differences.
 	doubts, gaps, notes remarks
-	// lastDuty says when the step can go, if not at once.
-	lastDuty string
+	// omissions say where neither the step nor its triggers act. tasks are other things for the maintainer to check.
+	omissions, tasks remarks
 }
 
 // remarks are sentences for a person.
@@ -49,12 +54,15 @@ func (r *remarks) addf(format string, args ...any) {
 // quoted returns a text of a file for a message.
 func quoted(text string) string { return strconv.Quote(tracker.Clip(text, 200)) }
 
-func newStep(a *action, path, ref, comment string) *step {
+func (c *converter) newStep(a *action, path, ref, comment string) *step {
 	v, known := parseVersion(ref, comment)
 	if !known {
 		v = version{a.newest[0], floating, floating}
 	}
-	return &step{action: a, version: v, assumed: !known, path: path, values: a.defaults(v), read: make(map[string]bool)}
+	return &step{
+		action: a, version: v, assumed: !known, path: path, repositories: c.target.Repositories,
+		values: a.defaults(v), read: make(map[string]bool),
+	}
 }
 
 // origin names the step in comments and in the report.
@@ -80,6 +88,9 @@ func (s *step) takeInputs(known facts) error {
 			return field.errorf("the input %s must be a string, a number or a boolean", quoted(name))
 		case slices.Contains(s.action.needless, name):
 			s.needless = append(s.needless, name)
+			if strings.HasSuffix(name, "-token") {
+				s.hasOwnToken = isOwnToken(known.substitute(field.text()))
+			}
 		case exists:
 			s.values[name] = strings.TrimSpace(known.substitute(field.text()))
 			s.given = append(s.given, name)

@@ -15,9 +15,6 @@ const stepsMax = 50
 // preparations are actions that only serve the other steps of their job.
 var preparations = []string{"actions/checkout", "actions/create-github-app-token", "step-security/harden-runner"}
 
-// itemEvents are the events about issues and pull requests.
-var itemEvents = []string{"issues", "issue_comment", "pull_request", "pull_request_target", "pull_request_review", "pull_request_review_comment"}
-
 // actionServer matches the server that Gitea and Forgejo allow before an action's name.
 var actionServer = lazyregexp.MustCompile(`^https?://[^/]+/`)
 
@@ -26,11 +23,6 @@ func (c *converter) convertWorkflow(src *source) {
 	if src.Err != nil {
 		src.steps = nil
 		return
-	}
-	for _, name := range itemEvents {
-		if event(src.root, name) != nil {
-			src.events = append(src.events, name)
-		}
 	}
 	for _, s := range src.steps {
 		s.checkSurroundings()
@@ -95,13 +87,16 @@ func (c *converter) readStep(src *source, job, item *node) error {
 			return field.errorf("a step has no key %s: indent an input below with", quoted(field.key))
 		}
 	}
-	s := newStep(actions[i], src.Path, ref, cmp.Or(uses.comment, item.comment))
+	s := c.newStep(actions[i], src.Path, ref, cmp.Or(uses.comment, item.comment))
 	s.yaml = item
 	s.job = job
 	s.workflow = src.root
 	src.steps = append(src.steps, s)
 
-	known := factsOf(c.target.Repository)
+	known := factsOf(s.repositories...)
+	if s.action != labelerAction {
+		known = known.during(s.workflow, "schedule")
+	}
 	if !job.mentions("GITHUB_ENV") { // through which a script can replace a variable
 		known = known.withEnv(src.root.get("env"), job.get("env"))
 	}
@@ -137,28 +132,5 @@ func (s *step) checkSurroundings() {
 	}
 	if id := s.yaml.get("id").text(); id != "" && s.job.mentions("steps."+id+".outputs") {
 		s.gaps.addf("The workflow uses the step's outputs.")
-	}
-}
-
-// checkIfs disables a step's triggers unless its job's `if` and its own certainly hold for an event.
-func (c *converter) checkIfs(s *step, eventName string) {
-	known := factsOf(c.target.Repository)
-	known["github.event_name"] = eventName
-	for _, test := range []*node{s.job.get("if"), s.yaml.get("if")} {
-		switch result := known.decide(test.text()); {
-		case test.isEmpty(), result.isAlways():
-		case result.isNever():
-			s.doubts.addf("if: %s is false for the event %s in %s.", quoted(test.text()), eventName, c.target.Repository)
-		default:
-			s.doubts.addf("if: %s is not translated.", quoted(test.text()))
-		}
-	}
-}
-
-// checkPermission reports a subject that the step covers, but that the workflow's token may not change.
-func (s *step) checkPermission(about subject) {
-	permissions := cmp.Or(s.job.get("permissions"), s.workflow.get("permissions"))
-	if permissions.isMapping() && permissions.get(about.scope).text() != "write" {
-		s.notes.addf("The step covers %[1]s, but its job lacks the permission %[2]s: write. The triggers do change %[1]s.", about.plural, about.scope)
 	}
 }

@@ -107,7 +107,7 @@ func (o *organization) addRepo(name string, size repoSize) {
 
 func (o *organization) applyGuide() {
 	files := []convert.File{{Path: "tidy.yml", Data: []byte(guideWorkflow)}, {Path: "labeler.yml", Data: []byte(guideLabeler)}}
-	text, err := convert.Files(convert.Target{Board: boardID, Repository: o.Spec.Repositories[0], Closed: "done"}, files, nil).YAML()
+	text, err := convert.Files(convert.Target{Board: boardID, Repositories: o.Spec.Repositories, Closed: "done"}, files, nil).YAML()
 	require.NoError(o.t, err)
 	file, err := apply.Parse("housekeeping.yaml", []byte(text))
 	require.NoError(o.t, err)
