@@ -174,6 +174,12 @@ func changesOf(fact string, moments []moment) []moment {
 // editTime is how long after a person's label another change may count as a piece of the same edit.
 const editTime = 5 * time.Second
 
+// continuesByHand reports whether a person has changed another label or assignee within 15 seconds, as a tracker rounds them.
+func continuesByHand(first, next *moment) bool {
+	setsValues := next.verb == "" && !slices.Contains(next.changed(), "closed")
+	return setsValues && next.by == first.by && next.at-first.at < 16*time.Second
+}
+
 // checkTimerActions expects a full quiet wait before each action, and no activity since its warning.
 func (o *oracle) checkTimerActions(name string, t timer) {
 	for _, m := range o.moments {
@@ -190,7 +196,9 @@ func (o *oracle) checkTimerActions(name string, t timer) {
 			if !warning.action {
 				since = warning.at + editTime
 			}
-			ignored := slices.DeleteFunc(o.activity(since, known), func(a moment) bool { return !warning.action && o.unordered(&warning, &a) })
+			ignored := slices.DeleteFunc(o.activity(since, known), func(a moment) bool {
+				return !warning.action && (o.unordered(&warning, &a) || continuesByHand(&warning, &a))
+			})
 			o.expect(len(ignored) == 0, name+" acted despite activity since the warning", "at %s", m.at)
 		}
 	}

@@ -54,10 +54,13 @@ func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
 		return nil, rows.Lookup(err)
 	}
 	previous, _ := all.Split(event.CardRev - 1)
+	setsValues := event.Actor.ID != "" && len(event.Added)+len(event.Removed) > 0
 	event.Before, _ = previous.Rewind(event.Before, func(e *trigger.Event) bool {
 		samePerson := e.Actor == event.Actor || e.Actor.ID == "" || event.Actor.ID == ""
 		madeLater := e.Entry.At.After(event.Entry.At)
-		return madeLater || (samePerson && event.Entry.At.Sub(e.Entry.At) <= window.Skew)
+		apart := event.Entry.At.Sub(e.Entry.At)
+		byHand := setsValues && e.Actor == event.Actor && apart <= window.ByHand
+		return madeLater || byHand || (samePerson && apart <= window.Skew)
 	})
 	if fires, err := c.m.Match(&event); !fires && err == nil {
 		return endAs(trigger.OutcomeNoLongerMatches), nil

@@ -207,6 +207,22 @@ func TestCardActivity(t *testing.T) {
 			w.deliver(question)
 			w.ends("clear no_longer_matches")
 		},
+		"a second label by hand is part of the edit, but a comment is not": func(_ *testing.T, w *policyWorld) {
+			w.rule("clear", unmark)
+			w.change(maintainer, provider.Labeled, "stale")()
+			w.run(5 * time.Second)
+			w.change(maintainer, provider.Labeled, "confirmed")()
+			w.run(5 * time.Second)
+			w.deliver(w.write(maintainer))
+			w.ends("clear no_longer_matches", "clear applied")
+		},
+		"another person's label is not part of it": func(_ *testing.T, w *policyWorld) {
+			w.rule("clear", unmark)
+			w.change(maintainer, provider.Labeled, "stale")()
+			w.run(5 * time.Second)
+			w.change(provider.Person{Login: "bo"}, provider.Labeled, "confirmed")()
+			w.ends("clear applied")
+		},
 		"bots, reordering and an imported pull request are none": func(_ *testing.T, w *policyWorld) {
 			mark(w)
 			w.deliver(w.write(provider.Person{Login: "ci", Bot: true}))
