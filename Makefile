@@ -68,6 +68,18 @@ test: ## All suites, the random ones with fixed seeds; installs what they need (
 soak: tools bin/testdb ## The nightly long tests (PARTS="cuts chaos" runs some, PARTS=weekly the others; PARTS=list names all)
 	@scripts/soak $(PARTS)
 
+# Only the command line names the repository, so that no other program's variable can.
+REPOSITORY :=
+TRACKER := github
+
+.PHONY: live
+live: export TRIGGERD_TEST_LIVE_REPOSITORY = $(REPOSITORY)
+live: export TRIGGERD_TEST_LIVE_TRACKER = $(TRACKER)
+live: ## Run the guide "Switch from Actions" on your scratch repository (REPOSITORY=URL, TRACKER=gitea; the token is in TRIGGERD_TEST_LIVE_TOKEN)
+	@: "$${TRIGGERD_TEST_LIVE_REPOSITORY:?name a scratch repository, as in make live REPOSITORY=https://HOST/OWNER/NAME}"
+	@: "$${TRIGGERD_TEST_LIVE_TOKEN:?set it to a token for that repository}"
+	$(FAST) $(GO_TEST) -count=1 -v -tags soak -run '^TestLive$$' ./internal/cli
+
 .PHONY: tools
 tools: ## Install what the tests need, and run none
 	@$(RUNTESTS) -prepare

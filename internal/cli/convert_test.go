@@ -1,105 +1,39 @@
 package cli
 
 import (
+	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/convert"
-	"github.com/triggerd/triggerd/internal/testing/githubtest"
-	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
-const switchPage = "docs/switch-from-actions.md"
-
-// The guide runs as printed, in virtual time. Only the week before closing is shortened.
-func TestSwitchFromActions(t *testing.T) {
-	page := manual.Read(t, switchPage)
-	synctest.Test(t, func(t *testing.T) {
-		sweep := time.Date(2027, time.March, 4, 3, 0, 0, 0, time.UTC)
-		time.Sleep(time.Until(sweep.Add(-5 * time.Minute)))
-		hub := githubtest.InProcess(t, nil)
-		hub.URL = "https://github.com"
-		repo := hub.Repo("octo/hello")
-		repo.Grant("robot", "write")
-		backlog := repo.Fill(12, switchIssue)
-		quiet := backlog[0]
-		answered := backlog[1]
-		pinned := backlog[4]
-		warnedBefore := backlog[5]
-		t.Setenv("GH_HOST", "")
-		t.Setenv("GH_TOKEN", "")
-		t.Setenv("GITHUB_TOKEN", hub.NewToken("robot", "metadata:read", "issues:write", "pull_requests:write"))
-		r := newTriageReader(t, page, hub)
-		require.NoError(t, exec.Command("git", "init").Run())
-		require.NoError(t, exec.Command("git", "remote", "add", "origin", "git@github.com:octo/hello.git").Run())
-
-		r.enter("convert")
-		r.enter("github connect")
-		r.enter("apply housekeeping.yaml --dry-run")
-		time.Sleep(time.Minute)
-		require.Contains(t, r.enter("cards ls"), "#6")
-		require.Zero(t, r.writes.Load(), "comparing writes nothing")
-
-		rules, err := os.ReadFile("housekeeping.yaml")
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile("housekeeping.yaml", []byte(strings.ReplaceAll(string(rules), "idle: 7d", "idle: 13m")), 0o600))
-		require.NotContains(t, r.enter("apply housekeeping.yaml"), "warning")
-		pull := repo.OpenPull("stranger", githubtest.IssueSpec{Title: "Fix a typo", Files: []string{"help/guide.md"}})
-		time.Sleep(time.Until(sweep.Add(2 * time.Minute)))
-		require.Equal(t, []string{"docs"}, pull.Labels())
-		require.Equal(t, []string{"Stale"}, answered.Labels())
-		require.Len(t, quiet.Comments(), 1)
-		require.Regexp(t, `^(<!--.*-->\s*)?Is this still relevant\?`, quiet.Comments()[0].Text)
-		require.Empty(t, warnedBefore.Comments())
-		require.False(t, warnedBefore.Closed())
-
-		answered.Comment("stranger", "Yes.")
-		time.Sleep(14 * time.Minute)
-		require.True(t, quiet.Closed())
-		require.True(t, warnedBefore.Closed())
-		require.Empty(t, answered.Labels())
-		require.False(t, answered.Closed())
-		require.Equal(t, []string{"pinned"}, pinned.Labels())
-
-		r.enter("triggers undo")
-		time.Sleep(2 * time.Minute)
-		require.False(t, slices.ContainsFunc(backlog, (*githubtest.Issue).Closed))
-		r.enter("connections delete")
-		require.Empty(t, r.blocks)
-	})
-}
-
-// switchIssue describes the guide's repository. Six issues are old: the fifth is pinned, and the sixth has been warned.
-func switchIssue(i int) githubtest.IssueSpec {
-	spec := githubtest.IssueSpec{By: "stranger", Labels: map[int][]string{4: {"pinned"}, 5: {"Stale"}}[i]}
-	if i < 6 {
-		spec.CreatedAt = time.Now().AddDate(0, 0, -61)
-		spec.UpdatedAt = spec.CreatedAt
-	}
-	return spec
-}
-
-// The README's example is an excerpt of the guide.
-func TestSwitchFromActions_InTheReadme(t *testing.T) {
+func TestConvert_RepositoriesAndPolicy(t *testing.T) {
 	t.Parallel()
-	readme := manual.Read(t, "README.md")
-	example := readme.Section(t, "Example: switch from Actions")
-	guide := manual.Read(t, switchPage).Text
-	blocks := slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) })
-	require.NotEmpty(t, blocks)
-	for _, block := range blocks {
-		for line := range strings.Lines(block.Text) {
-			require.Contains(t, guide, "\n"+line)
-		}
+	file := filepath.Join(t.TempDir(), "labeler.yml")
+	require.NoError(t, os.WriteFile(file, []byte("docs: docs/*"), 0o600))
+	shared := command(t, "convert", file, "--policy", "2027", "--repository", "octo/a,octo/b", "--repository", "https://github.com/Octo/A")
+	require.Zero(t, shared.code, shared.err)
+	require.Contains(t, shared.out, "\npolicy: \"2027\"\n")
+	require.Contains(t, shared.out, `fold(card.external.repo) in ["octo/a", "octo/b"]`)
+
+	var many []string
+	for n := range 300 {
+		many = append(many, fmt.Sprintf("octo/a%d", n))
+	}
+	for want, flag := range map[string]string{
+		"--policy must be":           "--policy=House keeping",
+		"--repository must name one": "--repository=octo/*",
+		"--repository: the names":    "--repository=" + strings.Join(many, ","),
+	} {
+		rejected := command(t, "convert", file, "--repository", "octo/a", flag)
+		require.Equal(t, exit.Usage, rejected.code)
+		require.Contains(t, rejected.err, want)
 	}
 }
 

@@ -60,6 +60,10 @@ func TestTheAnsweringSectionIsFirst(t *testing.T) {
 		"email":             "docs/recipes.md#send-email",
 		"backup":            "docs/ops/backup.md",
 		"order of rules":    "docs/triggers.md#order-of-triggers",
+
+		"many repositories":    "docs/switch-from-actions.md#share-one-policy-among-many-repositories",
+		"exempt label":         "docs/switch-from-actions.md#add-an-exempt-label",
+		"label by branch name": "docs/switch-from-actions.md#label-by-branch-name",
 	} {
 		found := addresses(t, m, query)
 		require.NotEmpty(t, found, query)
