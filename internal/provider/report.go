@@ -41,6 +41,8 @@ type Report struct {
 	Others []Action `json:",omitempty"`
 	// ListsBases is set if Others is sure to have an entry for each choice of a pull request's base.
 	ListsBases bool `json:"-"`
+	// LastEntryAt, if set, is when the history last changed. It includes the entries that the report leaves out.
+	LastEntryAt time.Time `json:"-"`
 	// Comments may include triggerd's own, which are recognized by their Marker.
 	Comments []Comment
 	// Revisions is nil if nothing is known of edits and deletions. A Partial webhook with it reports nothing else.
@@ -258,6 +260,8 @@ type Comment struct {
 	Edited bool
 	// EditedAt orders the texts of a comment. It is zero for the first one.
 	EditedAt time.Time
+	// Own is set in History.Past for a comment of triggerd on a tracker where those have no marker.
+	Own bool `json:"-"`
 }
 
 // OnCard returns the comment as a card stores it. The issue's URL replaces an unusable one.

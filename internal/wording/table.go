@@ -144,6 +144,14 @@ var reasons = map[trigger.Reason]Entry{
 		Waiting, "waits", "the card's tracker has no connection",
 		"Connect the tracker again, or delete the card. Release the launch to start it anyway.", "",
 	},
+	trigger.ReasonAnswered: {
+		Waiting, "waits", "somebody has answered the warning, and the trigger that removes its label is paused or has yet to act",
+		"Resume that trigger, release its held action, or remove the label from the card. Release this launch to close the issue despite the known answers.", "",
+	},
+	trigger.ReasonIssueOpen: {
+		Waiting, "waits", "the card is finished, but its issue is still open",
+		"Close the issue, or retry its failed write. Release the launch to lock the open issue.", "",
+	},
 	trigger.ReasonUnwarned: {
 		Waiting, "waits", "the issue lacks its warning: the required label, or the comment that came with it",
 		"Retry the failed write, or remove the label from the card. Release the launch to close the issue anyway.", "",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -37,12 +38,12 @@ func (o *outward) ReadRestOfEdit(ctx context.Context, card *tracker.Card) error 
 	return o.webhooks.CatchUp(ctx, hook, card.External)
 }
 
-// ReadWhole applies what the card lacks of its issue and the issue's comments, or fails.
-func (o *outward) ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error {
+// ReadHistory applies what a card lacks of its issue and the issue's comments, and returns the history, or fails.
+func (o *outward) ReadHistory(ctx context.Context, q closing.Query) (*closing.History, error) {
 	if o.access == nil {
-		return errNoTrackers
+		return nil, errNoTrackers
 	}
-	return o.webhooks.ReadWhole(ctx, hook, card)
+	return o.webhooks.ReadHistory(ctx, q)
 }
 
 // ReadBlockers stores the blockers that the card's issue has now, and returns the names of the open ones without a card.

@@ -22,6 +22,8 @@ type Upstream struct {
 	Sent []Sent `json:"sent,omitempty"`
 	// Confirmed is also updated by each write of the card.
 	Confirmed Confirmed `json:"confirmed,omitempty,omitzero"`
+	// UnexplainedAt is the latest update of the issue that has counted as activity because nothing explained it.
+	UnexplainedAt time.Time `json:"unexplained_at,omitempty,omitzero"`
 	// EarlyEdits are the latest edits of comments that the card lacks so far. Their Account is the editor's.
 	EarlyEdits []Comment `json:"early_edits,omitempty"`
 }

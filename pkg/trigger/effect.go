@@ -323,6 +323,8 @@ type Effect struct {
 	// even if its subscription is paused, disabled or deleted (Fate). ActionRerun
 	// clears it.
 	LaunchAnyway bool `json:"launch_anyway,omitempty"`
+	// KnownAnswer is set if the row would have closed an issue whose warning was answered.
+	KnownAnswer KnownAnswer `json:"known_answer,omitempty,omitzero"`
 	// Rendered is the request body as first sent. Later attempts send the same bytes
 	// (W12, same key, same bytes). It is empty if the body is in Plan.
 	Rendered string `json:"rendered,omitempty"`

@@ -67,7 +67,7 @@ func LineStates() []State {
 // OutOfLineReasons lists the reasons of rows that hold up no later one. They wait for a person, or
 // for a blocker, whose own launch may be a later one.
 func OutOfLineReasons() []Reason {
-	return []Reason{ReasonApproval, ReasonCardLimit, ReasonRounds, ReasonOutsider, ReasonOutsiderEdit, ReasonDisabled, ReasonDeleted, ReasonChanged, ReasonBlocked, ReasonUnconnected, ReasonNotPlanned, ReasonUnwarned}
+	return []Reason{ReasonApproval, ReasonCardLimit, ReasonRounds, ReasonOutsider, ReasonOutsiderEdit, ReasonDisabled, ReasonDeleted, ReasonChanged, ReasonBlocked, ReasonUnconnected, ReasonNotPlanned, ReasonUnwarned, ReasonAnswered, ReasonIssueOpen}
 }
 
 // InLine reports whether later rows with the same OrderKey wait for the row.

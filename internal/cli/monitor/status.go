@@ -250,6 +250,8 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return append([]string{show}, forGroups("launches release --all --state held")...)
 	case ops.TroubleUnconnected:
 		return []string{"launches ls --state waiting --reason unconnected", "connections ls"}
+	case ops.TroubleAnswered:
+		return []string{"launches ls --state waiting --reason answered", "launches ls --state held"}
 	case ops.TroubleUnwarned:
 		return []string{"launches ls --state waiting --reason unwarned", "launches ls --state failed"}
 	case ops.TroubleBlockerCycle:

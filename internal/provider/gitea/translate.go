@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -251,6 +252,7 @@ func (t translator) comment(e *entry) provider.Comment {
 func (t translator) addTimeline(r *provider.Report, timeline []entry) {
 	r.ListsBases = true
 	for _, e := range timeline {
+		r.LastEntryAt = duration.Later(r.LastEntryAt, e.CreatedAt.UTC())
 		if e.Type == "comment" {
 			r.Comments = append(r.Comments, t.comment(&e))
 		}

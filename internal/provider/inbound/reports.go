@@ -116,6 +116,12 @@ func (f Feed) applier(r *provider.Report) *applier {
 	a := &applier{Feed: f, report: r, m: mirror.NewMapping(hook, info, f.Follow)}
 	a.m.OnlyExisting = a.scope().OnlyExisting
 	r.Issue.Provider = info.Name
+	markBots(hook, r)
+	return a
+}
+
+// markBots marks the accounts that a hook lists as bots.
+func markBots(hook *trigger.Hook, r *provider.Report) {
 	markBot := func(p *provider.Person) { p.Bot = p.Bot || tracker.ContainsFold(hook.BotAccounts, p.Login) }
 	markBot(&r.Issue.Author)
 	for i := range r.Actions {
@@ -127,7 +133,6 @@ func (f Feed) applier(r *provider.Report) *applier {
 	for i := range r.Comments {
 		markBot(&r.Comments[i].By)
 	}
-	return a
 }
 
 func (a *applier) scope() provider.CardScope {

@@ -25,15 +25,14 @@ fragment issue on Issue {
 fragment snapshot on Issue { ...issue labels(first: 100) { nodes { id name } } }` + issueFields
 
 	historyFields = `
-fragment history on Issue {
-  history(first: 20) {
-    nodes {
-      createdAt updatedAt actorId actor { ...user } botActor { type name }
-      fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
-      fromTitle toTitle fromDueDate toDueDate updatedDescription trashed attachmentId
-      fromPriority toPriority fromProjectMilestone { name } toProjectMilestone { name }
-    }
-  }
+fragment history on Issue { history(first: 20) { nodes { ...entry } } }` + entryFields
+
+	entryFields = `
+fragment entry on IssueHistory {
+  createdAt updatedAt actorId actor { ...user } botActor { type name }
+  fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
+  fromTitle toTitle fromDueDate toDueDate updatedDescription trashed attachmentId
+  fromPriority toPriority fromProjectMilestone { name } toProjectMilestone { name }
 }`
 
 	commentFields = `
@@ -101,6 +100,10 @@ const (
 }` + snapshotFields + userFields + stateFields
 
 	queryHistory = `query History($issue: String!) { issue(id: $issue) { ...history } }` + historyFields + userFields + stateFields
+
+	queryLongHistory = `query LongHistory($issue: String!, $after: String) {
+  issue(id: $issue) { history(first: 100, after: $after) { nodes { ...entry } pageInfo { hasNextPage endCursor } } }
+}` + entryFields + userFields + stateFields
 
 	queryAttachments = `query Attachments($issue: String!, $since: DateTimeOrDuration!) {
   issue(id: $issue) { attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } } }

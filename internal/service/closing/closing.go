@@ -1,5 +1,5 @@
 // Package closing finds the connection through which an action closes or locks an issue, and says whether the issue has
-// had its warning. It does no I/O.
+// had its warning, and whether that was answered. Apart from verifying outsiders, it does no I/O.
 package closing
 
 import (
@@ -16,9 +16,9 @@ func IsOpen(card *tracker.Card) bool {
 	return card != nil && card.External != nil && editplan.IsOpen(card)
 }
 
-// writerOf returns the connection that gets the write-back rows of a card.
+// writerOf returns the connection that is for a card. It may have no token.
 func writerOf(hooks []trigger.Hook, card *tracker.Card) editplan.Connection {
-	return editplan.Connection{Hook: editplan.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)}
+	return editplan.Connection{Hook: editplan.HookOf(hooks, card.Snapshot())}
 }
 
 // Hook returns the connection that would close a card's issue; nil if none would, or the issue is closed.

@@ -28,6 +28,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleLabel:              "docs/trackers.md#renamed-labels-and-deleted-issues",
 	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
 	ops.TroubleSubscriptionPaused: "docs/launch-control.md#storm-guard",
+	ops.TroubleAnswered:           "docs/time.md#answered",
 	ops.TroubleUnwarned:           "docs/time.md#closing",
 	ops.TroubleBlockerCycle:       "docs/launch-control.md#wait-for-blockers",
 	ops.TroubleBudget:             "docs/agents.md#limit-spending-with-a-daily-budget",

@@ -288,6 +288,10 @@ func (f cardFace) About() template.HTML {
 		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
 	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnwarned:
 		words = phrase{"for its warning to reach the issue"}
+	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonAnswered:
+		words = phrase{"because its warning was answered"}
+	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonIssueOpen:
+		words = phrase{"for the issue to close"}
 	case f.Run.Row().AwaitsTurn():
 		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnconnected:

@@ -54,6 +54,7 @@ func (q *question) answer(ctx context.Context) error {
 	if q.h.card != nil && q.h.card.IsDormant() && !q.sub.SeesDormant() {
 		q.note("The card was imported closed. Until a person changes it, only sweeps that lock see it.")
 	}
+	q.noteUnexplained()
 	if answered, err := q.byWait(ctx); answered || err != nil {
 		return err
 	}

@@ -340,7 +340,7 @@ func (c *Health) AddTroubles(ctx context.Context, tenantID string, list *CauseLi
 			list.Stranded = append(list.Stranded, t)
 		case TroubleOutbox:
 			list.Outbox = append(list.Outbox, t)
-		case TroubleUnconnected: // it is no incident
+		case TroubleUnconnected, TroubleAnswered: // they are no incidents
 			list.Other = append(list.Other, t)
 		default:
 			listed := t.Kind == TroubleSubscriptionPaused && slices.ContainsFunc(list.Causes, holds)

@@ -103,7 +103,7 @@ func (k TroubleKind) severities() []Severity {
 		return []Severity{SeverityCritical, SeverityWarning, SeverityInfo}
 	case TroublePaused, TroubleSubscriptionPaused: // a warning if triggerd paused it
 		return []Severity{SeverityInfo, SeverityWarning}
-	case TroubleNeedsInput, TroubleHeld, TroubleStranded, TroubleUnconnected:
+	case TroubleNeedsInput, TroubleAnswered, TroubleHeld, TroubleStranded, TroubleUnconnected:
 		return []Severity{SeverityInfo}
 	default:
 		return []Severity{SeverityWarning}

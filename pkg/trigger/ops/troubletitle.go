@@ -100,6 +100,8 @@ func (t *Trouble) Title() string {
 		return fmt.Sprintf("%s of trigger %s held: %s", of("launch"), t.shownTrigger(), wording.Hold(t.Reason).Text)
 	case TroubleBlockerCycle:
 		return "blockers form a cycle, so launches wait forever"
+	case TroubleAnswered:
+		return of("issue") + " not closed, because somebody has answered the warning"
 	case TroubleUnwarned:
 		return of("issue") + " not closed, because the warning never reached the tracker"
 	case TroubleRetrying:

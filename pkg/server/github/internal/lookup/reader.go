@@ -33,40 +33,78 @@ func (r Reader) client(ctx context.Context, issue *tracker.External) (*githubapi
 
 // Read implements provider.IssueReader. Once there was a poll, the news begins where the next poll's would.
 func (r Reader) Read(ctx context.Context, issue *tracker.External, since time.Time) (*provider.Report, error) {
-	hook := r.Hook
-	state, err := trigger.HookStateOf(ctx, r.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
+	s, err := r.begin(ctx, issue, since)
 	if err != nil {
 		return nil, err
 	}
-	follow := cmp.Or(state.Follow, &trigger.HookFollow{SeenAt: since})
-	client, err := r.client(ctx, issue)
+	if found, err := s.readTimeline(ctx, s.from); !found {
+		return nil, err
+	}
+	if s.found.Issue.UpdatedAt.Before(s.from) { // a new comment would have updated the issue
+		return s.report(githubapi.Details{}), nil
+	}
+	details, err := s.readDetails(ctx, githubapi.DetailsQuery{Comments: r.Hook.ReadsComments(), Since: s.from})
+	report := s.report(details)
+	if err == nil {
+		report.News.CommentsSince = s.from
+	}
+	return report, err
+}
+
+// reading is one issue that is being read.
+type reading struct {
+	hook    *trigger.Hook
+	follow  *trigger.HookFollow
+	client  *githubapi.Client
+	mapping github.Mapping
+	found   *github.Found
+	// from is the time from which a poll would read the issue's history.
+	from time.Time
+}
+
+// begin reads an issue without its history. since is as in Read.
+func (r Reader) begin(ctx context.Context, issue *tracker.External, since time.Time) (*reading, error) {
+	state, err := trigger.HookStateOf(ctx, r.Store, r.Hook.TenantID, trigger.HookFollowID(r.Hook.ID))
 	if err != nil {
 		return nil, err
 	}
-	f, err := r.find(ctx, client, follow, issue)
-	if err != nil {
+	s := &reading{hook: r.Hook, follow: cmp.Or(state.Follow, &trigger.HookFollow{SeenAt: since})}
+	if s.client, err = r.client(ctx, issue); err != nil {
 		return nil, err
 	}
-	m, ids, from := github.NewMapping(hook, follow), []string{f.Issue.NodeID}, f.Since.Add(-window.GitHubOverlap)
-	recent, err := client.Recent(ctx, ids, cmp.Or(m.Project, &trigger.HookFollow{}).ProjectID, from)
+	if s.found, err = r.find(ctx, s.client, s.follow, issue); err != nil {
+		return nil, err
+	}
+	s.mapping = github.NewMapping(s.hook, s.follow)
+	s.from = s.found.Since.Add(-window.GitHubOverlap)
+	return s, nil
+}
+
+// readTimeline adds the history since a time, and the issue's item on the project.
+func (s *reading) readTimeline(ctx context.Context, since time.Time) (found bool, _ error) {
+	f := s.found
+	recent, err := s.client.Recent(ctx, []string{f.Issue.NodeID}, cmp.Or(s.mapping.Project, &trigger.HookFollow{}).ProjectID, since)
 	if err != nil || recent[0] == nil {
-		return nil, err
+		return false, err
 	}
 	f.Item = recent[0].Item
 	f.History = recent[0].History
-	followed := f.Item != nil || follow.Lists(&hook.HookSpec, f.Repository.ID, f.Repository.FullName)
-	unwanted := f.Issue.PullRequest != nil && !hook.PullRequests
-	m.OnlyExisting = !followed || unwanted || IsTakenOver(follow, f.Repository.ID, f.Repository.FullName)
-	if f.Issue.UpdatedAt.Before(from) { // a new comment would have updated the issue
-		return f.Report(hook.TenantID, m, githubapi.Details{}), nil
-	}
-	details, err := client.Details(ctx, ids, githubapi.DetailsQuery{Comments: hook.ReadsComments(), Since: from})
+	followed := f.Item != nil || s.follow.Lists(&s.hook.HookSpec, f.Repository.ID, f.Repository.FullName)
+	unwanted := f.Issue.PullRequest != nil && !s.hook.PullRequests
+	s.mapping.OnlyExisting = !followed || unwanted || IsTakenOver(s.follow, f.Repository.ID, f.Repository.FullName)
+	return true, nil
+}
+
+func (s *reading) readDetails(ctx context.Context, q githubapi.DetailsQuery) (githubapi.Details, error) {
+	details, err := s.client.Details(ctx, []string{s.found.Issue.NodeID}, q)
 	if err != nil {
-		return f.Report(hook.TenantID, m, githubapi.Details{}), err
+		return githubapi.Details{}, err
 	}
-	report := f.Report(hook.TenantID, m, details[0])
-	report.News.CommentsSince = from
-	return report, nil
+	return details[0], nil
+}
+
+func (s *reading) report(details githubapi.Details) *provider.Report {
+	return s.found.Report(s.hook.TenantID, s.mapping, details)
 }
 
 // find reads an issue without its history.

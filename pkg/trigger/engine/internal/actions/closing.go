@@ -6,30 +6,87 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// CheckClosing guards the action of a timer or a sweep that closes or locks an issue (W33, a mishap closes nothing).
+// closingChecks lists all that must hold before a timer or a sweep closes or locks an issue (W33, a mishap closes
+// nothing). The first check that fails decides. If the write is delayed, pkg/server/delayedclosing.go repeats the checks
+// from readHistory on. docs/adr/0044-closing.md has the reasons.
+var closingChecks = []func(*closer, context.Context) (*Obstacle, error){
+	// For a lock that requires a finished card: the issue is closed.
+	(*closer).checkClosed,
+	// For a close: the issue has had its warning for the trigger's whole duration.
+	(*closer).checkWarning,
+	// The issue and its history can be read. The card gets the news, and the activity that it has missed.
+	(*closer).paceRereading,
+	(*closer).readHistory,
+	(*closer).noteActivity,
+	// The trigger was neither edited nor paused meanwhile.
+	(*closer).checkUnedited,
+	// For a close: nobody has answered the warning.
+	(*closer).checkAnswers,
+	// The card still meets the trigger's conditions, and has done so without a break.
+	(*closer).checkConditions,
+	(*closer).checkClosed,
+	// Other triggers have had time to react to the news.
+	(*closer).checkNews,
+}
+
+// closer is an action that closes or locks an issue, with what its checks have read.
+type closer struct {
+	Candidate
+	hook *trigger.Hook
+	// closes is false if the action only locks.
+	closes bool
+	boards map[string]*tracker.Board
+
+	review  closing.Review
+	query   closing.Query
+	history *closing.History
+	changes history.Changes
+}
+
+// CheckClosing runs closingChecks, if the row is the action of a timer or a sweep that closes or locks an issue.
 func (c *Candidate) CheckClosing(ctx context.Context) (*Obstacle, error) {
-	if !c.readsIssue() || c.Store == nil || !c.actsUnasked() {
+	if c.Card == nil || c.Card.External == nil || c.Store == nil {
 		return nil, nil
 	}
-	hook, err := c.closingHook(ctx)
-	if err != nil {
+	if !c.actsUnasked() {
+		return nil, nil
+	}
+	action, err := c.asCloser(ctx)
+	if action == nil {
 		return nil, err
 	}
-	if hook != nil {
-		if obstacle, err := c.checkWarning(ctx, hook); obstacle != nil || err != nil {
+	if !c.readsIssue() { // a preview or a plan
+		return action.checkClosed(ctx)
+	}
+	for _, check := range closingChecks {
+		if obstacle, err := check(action, ctx); obstacle != nil || err != nil {
 			return obstacle, err
 		}
-	} else if hook, err = c.lockingHook(ctx); hook == nil {
+	}
+	return nil, nil
+}
+
+// asCloser returns nil if the action neither closes nor locks an issue.
+func (c *Candidate) asCloser(ctx context.Context) (*closer, error) {
+	hook, err := c.closingHook(ctx)
+	action := &closer{Candidate: *c, hook: hook, closes: hook != nil}
+	if err == nil && !action.closes {
+		action.hook, err = c.lockingHook(ctx)
+	}
+	if err != nil || action.hook == nil {
 		return nil, err
 	}
-	if c.Row.LaunchAnyway { // an approved action applies whatever its card has become
-		return nil, nil
+	if action.boards, err = rows.ReadBoards(ctx, c.Config.Boards(), c.Row.TenantID); err != nil {
+		return nil, rows.Lookup(err)
 	}
-	return c.confirmIssue(ctx, hook)
+	action.review = closing.Review{Closer: c.Matcher.WithBoards(action.boards), Trust: c.Screen.Trust, Excused: excusedUntil(c.Row)}
+	return action, nil
 }
 
 // actsUnasked reports whether the row is the action of a timer or a sweep that has yet to write, and that no person
@@ -38,8 +95,9 @@ func (c *Candidate) actsUnasked() bool {
 	row := c.Row
 	timed := row.Job() == trigger.JobDo && (row.Timer != "" || row.Event.Swept())
 	begun := row.ConsumeMarked || WrittenBy(row, c.Card) != ""
+	waits := []trigger.Reason{trigger.ReasonNotDue, trigger.ReasonUnwarned, trigger.ReasonIssueOpen}
 	requested := row.Generation > 0 || slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool {
-		return h.Action == trigger.ActionRelease && (h.Reason == trigger.ReasonNotDue || h.Reason == trigger.ReasonUnwarned)
+		return h.Action == trigger.ActionRelease && slices.Contains(waits, h.Reason)
 	})
 	return timed && !begun && !requested
 }
@@ -77,16 +135,36 @@ func (c *Candidate) lockingHook(ctx context.Context) (*trigger.Hook, error) {
 	return closing.ByLock(hooks, c.Card), rows.Lookup(err)
 }
 
+// checkClosed lets a timer wait for the issue's close. A sweep leaves the card to its next time.
+func (c *closer) checkClosed(context.Context) (*Obstacle, error) {
+	if c.closes || !closing.FinishedOnlyOnBoard(c.review.Closer, c.Row, c.Card, c.boards[c.Card.BoardID]) {
+		return nil, nil
+	}
+	if c.Row.Event.Swept() {
+		return endAs(trigger.OutcomeNoLongerMatches), nil
+	}
+	return suspend(trigger.StateWaiting, trigger.ReasonIssueOpen), nil
+}
+
+// rowsOfCard returns all rows of the card, in trigger.ViewSummary.
+func (c *closer) rowsOfCard(ctx context.Context) ([]trigger.Effect, error) {
+	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}}
+	byCard, err := rows.ByCard(ctx, c.Outbox, q.Select(trigger.ViewSummary))
+	return byCard[c.Row.CardID], rows.Lookup(err)
+}
+
 // checkWarning lets the row wait until its issue has the warning, and a timer for its whole duration after that.
 // A sweep has no such duration, so it closes the issue as much later as the warning was late.
-func (c *Candidate) checkWarning(ctx context.Context, hook *trigger.Hook) (*Obstacle, error) {
-	row := c.Row
-	q := trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}}
-	byCard, err := rows.ByCard(ctx, c.Outbox, q.Select(trigger.ViewSummary))
-	if err != nil {
-		return nil, rows.Lookup(err)
+func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
+	if !c.closes {
+		return nil, nil
 	}
-	issue := closing.Issue{Hook: hook, Card: c.Card, Rows: byCard[row.CardID]}
+	row := c.Row
+	ofCard, err := c.rowsOfCard(ctx)
+	if err != nil {
+		return nil, err
+	}
+	issue := closing.Issue{Hook: c.hook, Card: c.Card, Rows: ofCard}
 	warnedAt, warned := issue.WarnedAt(c.Matcher, row)
 	if !warned {
 		return suspend(trigger.StateWaiting, trigger.ReasonUnwarned), nil

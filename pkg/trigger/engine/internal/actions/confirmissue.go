@@ -12,46 +12,18 @@ import (
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
+// The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
 const (
-	// The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
 	rereadMin = 30 * time.Second
 	rereadMax = 15 * time.Minute
 )
 
-// confirmIssue reads the issue of a timer or a sweep, and tests the trigger again. The row waits for as long as the
-// issue can't be read.
-func (c *Candidate) confirmIssue(ctx context.Context, hook *trigger.Hook) (*Obstacle, error) {
-	if obstacle, err := c.paceRereading(ctx, hook); obstacle != nil || err != nil {
-		return obstacle, err
-	}
-	err := c.readWhole(ctx, hook)
-	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Busy {
-		return postpone(max(failure.RetryAfter, time.Second)), nil
-	}
-	if err != nil { // not wrapped: a permanent error of the tracker would fail the row
-		return nil, rows.Lookup(fmt.Errorf("the action waits until %s can be read: %s", c.Card.Name(), err.Error()))
-	}
-	// The action has written nothing, so neither a lost lease nor a person's retry exempts the row from a check.
-	current := *c
-	current.Row = new(*c.Row)
-	current.Row.Lost = 0
-	current.Row.MaybeSent = false
-	current.Row.History = nil
-	for _, check := range []func(context.Context) (*Obstacle, error){
-		current.reloadCard, current.checkUnedited, current.recheck, current.checkNews,
-	} {
-		if obstacle, err := check(ctx); obstacle != nil || err != nil {
-			return obstacle, err
-		}
-	}
-	return nil, nil
-}
-
 // paceRereading delays the read after a failure. A bulk action then also takes turns with the bulk writes: it causes
 // no write, so the bound of the backlog does not slow its requests.
-func (c *Candidate) paceRereading(ctx context.Context, hook *trigger.Hook) (*Obstacle, error) {
+func (c *closer) paceRereading(ctx context.Context) (*Obstacle, error) {
 	row := c.Row
 	if row.FailingSince.IsZero() || len(row.Errors) == 0 {
 		return nil, nil
@@ -64,53 +36,125 @@ func (c *Candidate) paceRereading(ctx context.Context, hook *trigger.Hook) (*Obs
 	if !row.Bulk {
 		return nil, nil
 	}
-	admitted, again, err := pace.AdmitWrites(ctx, c.Store, hook, 1)
+	admitted, again, err := pace.AdmitWrites(ctx, c.Store, c.hook, 1)
 	if admitted > 0 || err != nil {
 		return nil, rows.Lookup(err)
 	}
 	return postpone(max(again.Sub(c.Store.Now()), time.Second) + rand.N(time.Minute)), nil //nolint:gosec // jitter is no secret
 }
 
-func (c *Candidate) readWhole(ctx context.Context, hook *trigger.Hook) error {
+// readHistory reads the issue, and then the card. The row waits for as long as the issue can't be read.
+func (c *closer) readHistory(ctx context.Context) (*Obstacle, error) {
+	if c.closes {
+		subs, err := c.Store.Subscriptions().List(ctx, c.Row.TenantID)
+		if err != nil {
+			return nil, rows.Lookup(err)
+		}
+		compile := func(sub *trigger.Subscription) *match.Matcher { return c.Evaluator.Matcher(sub).WithBoards(c.boards) }
+		c.review.FindWarnings(c.Row.Event, c.Card, subs, compile)
+	}
+	err := c.request(ctx)
+	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Busy {
+		return postpone(max(failure.RetryAfter, time.Second)), nil
+	}
+	if err != nil {
+		return nil, c.unreadable(err)
+	}
+	if obstacle, err := c.reloadCard(ctx); obstacle != nil || err != nil {
+		return obstacle, err
+	}
+	c.changes, err = history.Read(ctx, c.Board.Log, c.Card)
+	return nil, rows.Lookup(err)
+}
+
+func (c *closer) request(ctx context.Context) (err error) {
 	defer c.Evaluator.LendSlot()()
 	if c.Row.Bulk {
 		ctx = pace.WithBulk(ctx)
 	}
-	return c.Issues.ReadWhole(ctx, hook, c.Card)
+	c.query = c.review.Query(c.hook, c.Card, c.Store.Now())
+	c.history, err = c.Issues.ReadHistory(ctx, c.query)
+	return err
+}
+
+// unreadable returns the row's error for one of the tracker, which may be nil. It does not wrap that error, because a
+// permanent one would fail the row.
+func (c *closer) unreadable(err error) error {
+	if err == nil {
+		return nil
+	}
+	return rows.Lookup(fmt.Errorf("the action waits until %s can be read: %s", c.Card.Name(), err.Error()))
+}
+
+// noteActivity lets the activity that the card has missed count from its own time.
+func (c *closer) noteActivity(ctx context.Context) (*Obstacle, error) {
+	activity, err := c.review.Activity(ctx, c.Card, c.history, c.query.Since)
+	if err != nil {
+		return nil, c.unreadable(err)
+	}
+	changed, err := c.Board.Change(ctx, c.Row.TenantID, c.Row.CardID, activity)
+	if changed.Written {
+		c.Card = changed.Card
+	}
+	return nil, rows.Lookup(err)
 }
 
 // checkUnedited starts the checks again if the trigger has changed. The read pauses it if a label has vanished.
-func (c *Candidate) checkUnedited(ctx context.Context) (*Obstacle, error) {
+func (c *closer) checkUnedited(ctx context.Context) (*Obstacle, error) {
 	sub, err := rows.Subscription(ctx, c.Store.Subscriptions(), c.Row)
 	if err != nil {
 		return nil, err
 	}
-	if sub == nil || sub.Paused || !sub.UpdatedAt.Equal(c.Sub.UpdatedAt) {
+	if sub == nil || (sub.Paused && !c.Row.LaunchAnyway) || !sub.UpdatedAt.Equal(c.Sub.UpdatedAt) {
 		return postpone(time.Millisecond), nil
 	}
 	return nil, nil
 }
 
-// checkNews ends a timer whose conditions have had a break, which the tail does only while the row waits. After a
-// change on the tracker, it lets the triggers that react to the change act first.
-func (c *Candidate) checkNews(ctx context.Context) (*Obstacle, error) {
-	all, err := history.Read(ctx, c.Board.Log, c.Card)
-	if err != nil {
-		return nil, rows.Lookup(err)
+// isApproved reports whether a person has released the action from a hold. It then applies whatever its card has
+// become, unless the warning was answered.
+func (c *closer) isApproved() bool { return c.Row.LaunchAnyway && c.Row.KnownAnswer.FoundAt.IsZero() }
+
+// checkConditions also ends a timer whose conditions have had a break, which the tail does only while the row waits.
+func (c *closer) checkConditions(ctx context.Context) (*Obstacle, error) {
+	if c.isApproved() {
+		return nil, nil
 	}
-	_, since := all.Split(c.Row.CardRev)
-	var wait time.Duration
+	// The action has written nothing, so neither a lost lease nor a person's retry exempts the row from a check.
+	current := c.Candidate
+	current.Row = new(*c.Row)
+	current.Row.Lost = 0
+	current.Row.MaybeSent = false
+	current.Row.LaunchAnyway = false
+	current.Row.History = nil
+	if obstacle, err := current.recheck(ctx); obstacle != nil || err != nil {
+		return obstacle, err
+	}
+	_, since := c.changes.Split(c.Row.CardRev)
 	for i := range since {
-		e := &since[i]
-		if c.Row.Timer != "" && e.At.After(c.Sub.Timer.Since) && c.Matcher.Breaks(e) {
+		if e := &since[i]; c.Row.Timer != "" && e.At.After(c.Sub.Timer.Since) && c.Matcher.Breaks(e) {
 			return endAs(trigger.OutcomeNoLongerMatches), nil
 		}
-		if e.Actor.Via != "" {
-			wait = e.At.Add(window.Pieces + window.Skew).Sub(c.Board.Clock.Now())
-		}
 	}
-	if wait > 0 {
+	return nil, nil
+}
+
+// checkNews lets the triggers that react to a change on the tracker act first.
+func (c *closer) checkNews(context.Context) (*Obstacle, error) {
+	wait := c.timeToReact(func(e *trigger.Event) bool { return e.Actor.Via != "" && e.CardRev > c.Row.CardRev })
+	if wait > 0 && !c.isApproved() {
 		return postpone(wait), nil
 	}
 	return nil, nil
+}
+
+// timeToReact returns how much longer triggers may take to act on the selected changes of the card.
+func (c *closer) timeToReact(selected func(*trigger.Event) bool) (wait time.Duration) {
+	for i := range c.changes {
+		e := &c.changes[i]
+		if left := e.At.Add(window.Pieces + window.Skew).Sub(c.Board.Clock.Now()); left > wait && selected(e) {
+			wait = left
+		}
+	}
+	return wait
 }

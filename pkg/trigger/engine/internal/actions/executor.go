@@ -9,7 +9,7 @@
 //   - later.go and laterclose.go keep what people have decided since (A3, people win).
 //   - state.go and guard.go test the conditions within the write (A4, while the state holds).
 //   - duplicates.go finds an existing card (E8, one card for a link).
-//   - closing.go and confirmissue.go ask the tracker before a close or a lock (W33, a mishap closes nothing).
+//   - closing.go, confirmissue.go and answers.go have the checks before a close or a lock (W33, a mishap closes nothing).
 package actions
 
 import (
@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -72,8 +73,8 @@ type Evaluator interface {
 // IssueReader asks the tracker of a card, and stores the response on the card.
 type IssueReader interface {
 	ReadRestOfEdit(ctx context.Context, card *tracker.Card) error
-	// ReadWhole fails unless it has applied the issue and its new comments.
-	ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error
+	// ReadHistory fails unless it has applied the issue and its new comments.
+	ReadHistory(ctx context.Context, q closing.Query) (*closing.History, error)
 }
 
 // Result is the result of an attempt. Outcome, Err, Wait and Again are those of engine.Evaluation.

@@ -36,7 +36,7 @@ func (s *Selected) Busy(sub *trigger.Subscription) bool {
 	}
 	for i := range s.Rows {
 		switch row := &s.Rows[i]; {
-		case row.State == trigger.StateHeld, row.State == trigger.StateWaiting && awaitsWarning(row):
+		case row.State == trigger.StateHeld, row.State == trigger.StateWaiting && waitsToClose(row):
 			return true
 		case row.InProgress():
 			room--

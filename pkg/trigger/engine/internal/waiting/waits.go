@@ -200,7 +200,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	if result, decided := w.checkConnection(row, sub, card, view); decided {
 		return result, nil
 	}
-	if result, decided := w.checkWarning(row, sub, card, view); decided {
+	if result, decided := w.checkClosing(ctx, row, sub, card, view); decided {
 		return result, nil
 	}
 	if at, waits := view.awaitsPoll(row, card); waits {

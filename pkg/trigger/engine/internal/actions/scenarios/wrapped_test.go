@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -26,8 +27,8 @@ func (unreadable) Write(context.Context, *trigger.Effect, *trigger.Effect) (trig
 	return trigger.OutcomeWritten, 0, nil
 }
 
-func (unreadable) ReadWhole(context.Context, *trigger.Hook, *tracker.Card) error {
-	return errors.New("the tracker is down")
+func (unreadable) ReadHistory(context.Context, closing.Query) (*closing.History, error) {
+	return nil, errors.New("the tracker is down")
 }
 
 func (unreadable) ReadBlockers(context.Context, *tracker.Card) ([]string, error) { return nil, nil }

@@ -1,0 +1,46 @@
+package lookup
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+var _ provider.HistoryReader = Reader{}
+
+// ReadHistory implements provider.HistoryReader. Beyond the requests of Read, it needs at most one for the comments
+// of a short history.
+func (r Reader) ReadHistory(ctx context.Context, issue *tracker.External, q provider.HistoryQuery) (*provider.History, error) {
+	s, err := r.begin(ctx, issue, q.News)
+	if err != nil {
+		return nil, err
+	}
+	q.News = s.from
+	if found, err := s.readTimeline(ctx, q.Start()); !found {
+		return nil, err
+	}
+	var details githubapi.Details
+	if since := commentsSince(q, s.report(details)); !s.found.Issue.UpdatedAt.Before(since) {
+		if details, err = s.readDetails(ctx, githubapi.DetailsQuery{Comments: true, Since: since}); err != nil {
+			return nil, err
+		}
+	}
+	past := s.report(details)
+	news := past.From(s.from.Truncate(time.Second))
+	news.News.CommentsSince = s.from
+	return &provider.History{News: news, Past: past, OmitsPushes: true}, nil
+}
+
+// commentsSince returns the time from which a query needs the comments. A warning's comment can precede its label.
+func commentsSince(q provider.HistoryQuery, timeline *provider.Report) time.Time {
+	times := []time.Time{q.News, q.Since}
+	for _, label := range q.Labels {
+		times = append(times, timeline.LastChange(provider.Labeled, label).At.Add(-window.Late))
+	}
+	return slices.MinFunc(times, time.Time.Compare)
+}
