@@ -5,13 +5,17 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // launch is a request that a bot has received.
-type launch struct{ trigger, bot, key, body string }
+type launch struct {
+	trigger, bot, key, body string
+	at                      time.Time
+}
 
 // bots accepts and records the launches of all bots.
 type bots struct {
@@ -22,7 +26,7 @@ type bots struct {
 func (b *bots) accept(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.received = append(b.received, launch{trigger: tracker.NameOf(r.SubscriptionID), bot: tracker.NameOf(r.BotID), key: r.Key, body: r.Body})
+	b.received = append(b.received, launch{trigger: tracker.NameOf(r.SubscriptionID), bot: tracker.NameOf(r.BotID), key: r.Key, body: r.Body, at: time.Now()})
 	return trigger.Launched{}, nil
 }
 

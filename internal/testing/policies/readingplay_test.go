@@ -82,13 +82,17 @@ func (s *stage) startVirtualReplica() *server.Server {
 	return s.startReplica(listener.With(s.t.Context(), socket))
 }
 
-func (s *stage) connectForTales() {
+func (s *stage) configureForTales() {
 	if s.tracker != github {
 		s.site.connection += ", bot_accounts: [" + otherBot + "]"
 	}
 	if s.tracker != linear {
 		s.site.connection += ", pull_requests: true, writes: {close_pull_requests: on}"
 	}
+}
+
+func (s *stage) connectForTales() {
+	s.configureForTales()
 	s.createTokens(s.t.Context())
 	s.apply(board)
 	s.connect()
@@ -140,6 +144,10 @@ func (i *taleItem) do(s step) {
 	switch {
 	case s.does == editsComment:
 		i.editComment(s.by)
+	case s.does == setsMilestone:
+		i.setMilestone(s.by)
+	case s.does == locksItem, s.does == unlocksItem:
+		i.setLock(s.by, s.does == locksItem)
 	case strings.HasPrefix(s.does, records):
 		i.record(s.by, strings.TrimPrefix(s.does, records))
 	case s.does[0] == '/':
@@ -180,5 +188,25 @@ func (i *taleItem) record(by, kind string) {
 	case *linearIssue:
 		on.UpdateAs(by, object{kind: 1})
 		on.server.flush()
+	}
+}
+
+func (i *taleItem) setMilestone(by string) {
+	switch on := i.issue.(type) {
+	case *giteaIssue:
+		on.SetMilestone(on.t, by, "Next")
+	case *gitHubIssue:
+		on.SetMilestone(by, "Next")
+		on.gh.Wait()
+	}
+}
+
+func (i *taleItem) setLock(by string, locked bool) {
+	switch on := i.issue.(type) {
+	case *giteaIssue:
+		on.SetLock(on.t, by, locked)
+	case *gitHubIssue:
+		on.SetLock(by, locked)
+		on.gh.Wait()
 	}
 }

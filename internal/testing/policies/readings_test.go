@@ -60,7 +60,10 @@ const otherBot = writer
 
 // Further verbs. A command stands for its comment.
 const (
-	editsComment = "edit a comment"
+	editsComment  = "edit a comment"
+	setsMilestone = "set a milestone"
+	locksItem     = "lock"
+	unlocksItem   = "unlock"
 	// records precedes the tracker's own name for an entry.
 	records = "record "
 	warns   = "+stale"
@@ -80,10 +83,17 @@ func (t tale) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// isAbandoned reports whether nobody has answered a warning.
+// isAbandoned reports whether the last warning was neither answered nor withdrawn.
 func (t tale) isAbandoned() bool {
-	warning := slices.IndexFunc(t.steps, func(s step) bool { return s.does == warns })
-	return warning >= 0 && !slices.ContainsFunc(t.steps[warning+1:], isAnswer)
+	for _, s := range slices.Backward(t.steps) {
+		switch {
+		case s.does == warns, s.does == asksForWarning:
+			return true
+		case s.does == "-stale", isAnswer(s):
+			return false
+		}
+	}
+	return false
 }
 
 func isAnswer(s step) bool {
@@ -125,32 +135,49 @@ func tales(tracker trackerKind) *rapid.Generator[tale] {
 			{by: mona, does: "+approved"},
 			{by: otherBot, does: "+feature"},
 		}
-		entry := records + oneOf(t, plainEntries(tracker, onPull)...)
-		endings := []story{
-			{{by: mona, does: entry}},
-			{{by: outsider, does: entry}, {by: otherBot, does: "+low"}},
-			{{by: otherBot, does: entry}},
-			{{by: mona, does: editsComment}},
-			{{by: outsider, does: comments}},
-			{{by: mona, does: "+bug"}, {by: oneOf(t, mona, otherBot), does: "-bug"}},
-			{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}},
-			{{by: otherBot, does: "+closed"}, {by: oneOf(t, otherBot, outsider), does: "-closed"}},
-			{},
-		}
-		if tracker != linear {
-			endings = append(endings, story{{by: outsider, does: retitles}}, story{{by: mona, does: "+@writer"}, {by: mona, does: "-@writer"}})
-		}
 		if onPull {
 			turns = append(story{{by: mona, does: requestsChanges}, {by: mona, does: approves}}, turns...)
-			endings = append(endings, story{{by: outsider, does: oneOf(t, pushesCode, togglesDraft, retargets)}}, story{{by: mona, does: reviews}})
 		}
 		if onPull && tracker == gitea {
 			turns = append(story{{by: outsider, does: pushesCode}, {by: outsider, does: forcePushesDocs}}, turns...)
 		}
 		steps := rapid.Permutation(turns).Draw(t, "turns")[:oneOf(t, 3, 2, 5)]
 		warning := story{{by: oneOf(t, otherBot, mona), does: warns}}
-		return tale{onPull, slices.Concat(steps, warning, oneOf(t, endings...))}
+		return tale{onPull, slices.Concat(steps, warning, afterWarning(t, tracker, onPull))}
 	})
+}
+
+// afterWarning draws up to two steps that may be an answer.
+func afterWarning(t *rapid.T, tracker trackerKind, onPull bool) story {
+	entry := records + evenlyOneOf(t, plainEntries(tracker, onPull)...)
+	endings := []story{
+		{{by: mona, does: entry}},
+		{{by: outsider, does: entry}, {by: otherBot, does: "+low"}},
+		{{by: otherBot, does: entry}},
+		{{by: mona, does: editsComment}},
+		{{by: outsider, does: comments}},
+		{{by: mona, does: "+bug"}, {by: oneOf(t, mona, otherBot), does: "-bug"}},
+		{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}},
+		{{by: otherBot, does: "+closed"}, {by: oneOf(t, otherBot, outsider), does: "-closed"}},
+		{},
+	}
+	if tracker != linear {
+		endings = append(endings, story{{by: outsider, does: retitles}}, story{{by: mona, does: "+@writer"}, {by: mona, does: "-@writer"}})
+		endings = append(endings, story{{by: oneOf(t, mona, otherBot), does: setsMilestone}}, story{{by: mona, does: locksItem}, {by: mona, does: unlocksItem}})
+	}
+	if onPull {
+		endings = append(endings, story{{by: outsider, does: oneOf(t, pushesCode, togglesDraft, retargets)}}, story{{by: mona, does: reviews}})
+	}
+	return evenlyOneOf(t, endings...)
+}
+
+// evenlyOneOf is oneOf without its preference for the first values.
+func evenlyOneOf[T any](t *rapid.T, values ...T) T {
+	index := 0
+	for range 10 {
+		index = 2*index + oneOf(t, 0, 1)
+	}
+	return values[index%len(values)]
 }
 
 var trackersWithHistory = []trackerKind{gitea, github, linear}
