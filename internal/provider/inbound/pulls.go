@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -52,19 +53,21 @@ func (a *applier) applyLinked(ctx context.Context) error {
 	return a.applyPull(ctx)
 }
 
-// applyPull applies a pull request and people's comments on it to the cards that it is linked to. Its feedback
-// comes first, so that a command finds the reviews before it. If that can't be read, the rest is still applied.
+// applyPull applies a pull request and people's comments on it to the cards that it is linked to. Its feedback is
+// stored first, so that a command finds the reviews before it. If that can't be read, the rest is still applied.
 func (a *applier) applyPull(ctx context.Context) error {
 	if !a.Hook.LinkPullRequests || a.m.OnlyExisting {
 		return nil
 	}
-	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
+	comments := a.linkedComments()
 	if a.report.Single && len(comments) == 0 { // a bot's comment stays with the pull request
 		return nil
 	}
 	if _, readsPulls := a.Reader.(provider.PullReader); readsPulls && a.Defers && slices.ContainsFunc(comments, a.needsTrust) {
 		return ErrLookUp // even without a linked card: the comment may have overtaken the webhook that links one
 	}
+	a.otherText = a.news == nil // a webhook has the pull request's text, which no approval of a card covers
+	ordered := history.WithEarlier(ctx, a.earlierComments(ctx))
 	var unread error
 	err := RereadOnOverlap(func() error {
 		asked := a.Store.Now()
@@ -77,12 +80,11 @@ func (a *applier) applyPull(ctx context.Context) error {
 		case read == nil:
 			return a.trackPull(ctx, *a.report.Pull, time.Time{})
 		}
-		return a.trackPull(InLookUp(ctx), *read, asked)
+		return a.trackPull(InLookUp(ordered), *read, asked)
 	})
 	if err != nil {
 		return err
 	}
-	a.otherText = a.news == nil // a webhook has the pull request's text, which no approval of a card covers
 	cards, err := a.links().Cards(ctx, a.Hook.TenantID, a.report.Pull.URL)
 	for i := 0; err == nil && i < len(cards); i++ {
 		a.CardID = cards[i].ID
@@ -92,6 +94,25 @@ func (a *applier) applyPull(ctx context.Context) error {
 		return err
 	}
 	return cmp.Or(err, unread)
+}
+
+// linkedComments returns the comments that linked cards get.
+func (a *applier) linkedComments() []provider.Comment {
+	return slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
+}
+
+// EarlierComments is for a poll that applies a pull request's reviews before it passes the report to Found.
+func (f Feed) EarlierComments(ctx context.Context, r *provider.Report) history.Earlier {
+	a := f.applier(r)
+	a.news = r.News
+	return a.earlierComments(ctx)
+}
+
+func (a *applier) earlierComments(ctx context.Context) history.Earlier {
+	return func(card *tracker.Card, before time.Time) {
+		earlier := slices.DeleteFunc(a.linkedComments(), func(c provider.Comment) bool { return !c.At.Before(before) })
+		_ = a.addComments(ctx, card, earlier) // no comment holds up a review, and applyPull repeats this
+	}
 }
 
 // needsTrust reports whether a comment has to wait for a look-up of its author's access.

@@ -2,12 +2,14 @@ package follow
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -47,17 +49,50 @@ func (t *turn) importDetails(ctx context.Context, some []*github.Found) error {
 	return nil
 }
 
+// changedPull is a changed pull request, with its comments for linked cards.
+type changedPull struct {
+	*github.Found
+	// since is the time from which the comments are news. details reads them at its first call.
+	since   time.Time
+	details func() ([]githubapi.Details, error)
+}
+
+func changedPulls(ctx context.Context, c *githubapi.Client, found []*github.Found) (pulls []changedPull) {
+	for _, f := range found {
+		if !isPull(f) {
+			continue
+		}
+		q := githubapi.DetailsQuery{Comments: true, Since: f.Since.Add(-window.GitHubOverlap)}
+		read := func() ([]githubapi.Details, error) { return c.Details(ctx, []string{f.Issue.NodeID}, q) }
+		pulls = append(pulls, changedPull{Found: f, since: q.Since, details: sync.OnceValues(read)})
+	}
+	return pulls
+}
+
+// earlierComments puts a pull request's comments between its reviews.
+func (t *turn) earlierComments(ctx context.Context, r *repository, p changedPull) history.Earlier {
+	return func(card *tracker.Card, before time.Time) {
+		if !t.Hook.ReadsComments() {
+			return
+		}
+		if details, err := p.details(); err == nil { // linkComments reports the error
+			report := p.Report(t.Hook.TenantID, t.mapping(r, p.Found), details[0])
+			report.News.CommentsSince = p.since
+			t.feed().EarlierComments(ctx, report)(card, before)
+		}
+	}
+}
+
 // linkComments adds people's comments on a changed pull request to the cards that it is linked to.
-func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *repository, f *github.Found) error {
+func (t *turn) linkComments(ctx context.Context, r *repository, p changedPull) error {
 	if !t.Hook.ReadsComments() {
 		return nil
 	}
-	url, err := t.linkedURL(ctx, r, f)
+	url, err := t.linkedURL(ctx, r, p.Found)
 	if url == "" {
 		return err
 	}
-	since := f.Since.Add(-window.GitHubOverlap)
-	details, err := c.Details(ctx, []string{f.Issue.NodeID}, githubapi.DetailsQuery{Comments: true, Since: since})
+	details, err := p.details()
 	if err != nil {
 		return err
 	}
@@ -66,5 +101,5 @@ func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *reposit
 		report.Card.OnlyExisting = false
 		report.Pull = &tracker.PullRequest{URL: url}
 	}
-	return t.apply(ctx, f, details[0], since, f.Until, toLinkedCards)
+	return t.apply(ctx, p.Found, details[0], p.since, p.Until, toLinkedCards)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/feedback"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -82,8 +83,9 @@ func (t *turn) compareOpenPulls(ctx context.Context) error {
 }
 
 // readChanged reads the linked pull requests among some changed issues, unless that was done since their change.
-func (t *turn) readChanged(ctx context.Context, r *repository, found []*github.Found) error {
-	for _, f := range found {
+func (t *turn) readChanged(ctx context.Context, r *repository, pulls []changedPull) error {
+	for _, pull := range pulls {
+		f := pull.Found
 		url, err := t.linkedURL(ctx, r, f)
 		if err != nil {
 			return err
@@ -100,7 +102,7 @@ func (t *turn) readChanged(ctx context.Context, r *repository, found []*github.F
 		case t.hurried():
 			p.Failure = errHurried
 		default:
-			if err := w.Read(ctx, p); err != nil {
+			if err := w.Read(history.WithEarlier(ctx, t.earlierComments(ctx, r, pull)), p); err != nil {
 				return poll.Classify(err)
 			}
 		}

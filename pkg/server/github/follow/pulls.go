@@ -16,24 +16,25 @@ import (
 
 // comparePulls applies the pull requests among some changed issues, their feedback and their comments to linked cards.
 func (t *turn) comparePulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
-	err := t.readChanged(ctx, r, found) // an approval fires before its merge
+	pulls := changedPulls(ctx, c, found)
+	err := t.readChanged(ctx, r, pulls) // an approval fires before its merge
 	if err == nil {
 		err = t.linkPulls(ctx, c, r, found)
 	}
 	if err == nil {
-		err = t.readChanged(ctx, r, found) // those that were just linked
+		err = t.readChanged(ctx, r, pulls) // those that were just linked
 	}
 	if err != nil {
 		return err
 	}
-	for _, f := range found {
+	for _, p := range pulls {
 		var err error
-		if t.hurried() && f.Issue.PullRequest != nil {
+		if t.hurried() {
 			err = errHurried
 		} else {
-			err = t.linkComments(ctx, c, r, f)
+			err = t.linkComments(ctx, r, p)
 		}
-		if err := t.skip(ctx, "comments", err, f); err != nil {
+		if err := t.skip(ctx, "comments", err, p.Found); err != nil {
 			return err
 		}
 	}

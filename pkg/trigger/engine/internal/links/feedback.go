@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -135,12 +136,25 @@ func (l Links) fire(ctx context.Context, card *tracker.Card, pr *tracker.PullReq
 		}
 		return card, event, err
 	}
+	addEarlierComments(ctx, card, pr)
 	changed, err := l.Board.EditFrom(ctx, card, step)
 	for err == nil && changed.Event != nil {
 		changes = append(changes, changed)
+		addEarlierComments(ctx, changed.Card, pr)
 		changed, err = l.Board.Edit(ctx, card.TenantID, card.ID, step)
 	}
 	return changes, err
+}
+
+// addEarlierComments gives a card the comments that precede the next review which it lacks.
+func addEarlierComments(ctx context.Context, card *tracker.Card, pr *tracker.PullRequest) {
+	add := history.EarlierOf(ctx)
+	if add == nil {
+		return
+	}
+	if next, _ := card.Clone().TrackFeedback(pr); next != nil && next.Notice.Review != "" {
+		add(card, next.OccurredAt)
+	}
 }
 
 // trackLink is Card.TrackLink. It reads the subscriptions only for a new link: tenants that don't ask for
