@@ -64,6 +64,9 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 	for i := range changes {
 		e := &changes[i]
 		later := madeAfter(row, e) && (arrivedAfter(row, e) || !needsArrival)
+		if later {
+			action = withoutRenewed(action, &row.Event, e)
+		}
 		if !later || !e.ByPerson() || e.Actor.ID == "" {
 			continue
 		}
@@ -82,6 +85,19 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 	return action, nil
 }
 
+// withoutRenewed keeps an action from removing a label of its event's card that another bot has since added again on
+// the tracker. An answer to one warning is no answer to the next.
+func withoutRenewed(action *trigger.CardAction, event, change *trigger.Event) *trigger.CardAction {
+	if change.Kind != tracker.KindLabeled || change.Actor.Kind != tracker.ActorBot || change.Entry.At.IsZero() {
+		return action
+	}
+	rest := action.Clone()
+	rest.RemoveLabels = slices.DeleteFunc(rest.RemoveLabels, func(label string) bool {
+		return tracker.ContainsFold(change.Added, label) && tracker.ContainsFold(cmp.Or(event.Earlier, event.After).Labels, label)
+	})
+	return rest
+}
+
 // mayBeDecided reports whether withoutDecided has to read the card's history.
 func mayBeDecided(row *trigger.Effect, action *trigger.CardAction, card *tracker.Card) bool {
 	event := &row.Event
@@ -91,6 +107,9 @@ func mayBeDecided(row *trigger.Effect, action *trigger.CardAction, card *tracker
 	_, changed := withoutValues(action, history.Differences(event.After, card.Snapshot()))
 	mayBeChangedBack := card.LastActive().After(event.At)
 	arrivedLate := !event.Entry.At.IsZero() && card.Upstream.Seen.Unix() > event.Entry.At.Unix()
+	if len(action.RemoveLabels) > 0 && card.Rev > row.CardRev && card.External != nil {
+		return true // another bot may have renewed a label
+	}
 	return changed || mayBeChangedBack || arrivedLate || len(event.OvertakenBy) > 0
 }
 
