@@ -26,6 +26,9 @@ func (e *BoardEvent) IsActivity() bool {
 	case "", KindReordered, KindProjected, KindImported, KindDeleted:
 		return false
 	}
+	if e.MayBeOwn {
+		return false
+	}
 	if e.OwnPull {
 		return false // another event reports the activity, whether or not a trigger wants this one
 	}

@@ -204,11 +204,14 @@ type BoardEvent struct {
 	// NamesPulls is set if a pull request's card was moved by the action of a trigger whose on.cards includes pull
 	// requests, or by its undo.
 	NamesPulls bool `json:"-" bson:"names_pulls,omitempty"`
-	// FollowsMinor is set if MinorActivity has led to the change, and no timer was in between.
+	// FollowsMinor is set if MinorActivity has led to the change, and no timer was in between. A review or a push
+	// from before the card's connection has it too.
 	FollowsMinor bool `json:"-" bson:"follows_minor,omitempty"`
 	// FollowsTimer is set if a timer's `do` on a connected card has led to the change, and no launch was in between. Its
 	// write and the `do` actions that it fires are bulk work.
 	FollowsTimer bool `json:"-" bson:"follows_timer,omitempty"`
+	// MayBeOwn is set if the change may be a write of triggerd whose record a restore has lost. It is no activity.
+	MayBeOwn bool `json:"-" bson:"may_be_own,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

@@ -84,6 +84,8 @@ type HookFollow struct {
 	CommentsSince time.Time `json:"comments_since,omitempty,omitzero"`
 	// PullsSince is since when the hook reads the feedback on pull requests; zero if it does not.
 	PullsSince time.Time `json:"pulls_since,omitempty,omitzero"`
+	// ActivitySince is since when the hook reads minor activity.
+	ActivitySince time.Time `json:"activity_since,omitempty,omitzero"`
 	// PullsAfter is the URL of the open pull request after which the next poll continues.
 	PullsAfter string `json:"pulls_after,omitempty"`
 	// PathsAt is when polls had last read, or given up on, the changed paths of all open pull requests.

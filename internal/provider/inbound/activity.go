@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -28,7 +29,7 @@ func (a *applier) minorActivity(card *tracker.Card, deleted time.Time) []entry {
 // activitySince returns the time before which entries are no news. card may be nil.
 func (a *applier) activitySince(card *tracker.Card) (since time.Time) {
 	if a.news != nil {
-		since = a.news.Since.Truncate(time.Second)
+		since = duration.Later(a.news.Since.Truncate(time.Second), a.readsActivitySince())
 	}
 	if card == nil {
 		return since
@@ -43,6 +44,14 @@ func (a *applier) activitySince(card *tracker.Card) (since time.Time) {
 	return duration.Later(duration.Later(since, card.Upstream.Since), forgotten)
 }
 
+// readsActivitySince returns since when the hook reads minor activity. An upgrade fires nothing.
+func (a *applier) readsActivitySince() time.Time {
+	if a.Follow.ActivitySince.IsZero() && !a.Follow.AskedAt.IsZero() { // an earlier version has made the last poll
+		return a.Store.Now()
+	}
+	return a.Follow.ActivitySince
+}
+
 // editsOfComments returns the edits that revise is about to apply. card may be nil.
 func (a *applier) editsOfComments(ctx context.Context, card *tracker.Card) ([]entry, error) {
 	if card == nil || !a.Hook.ReadsComments() || !a.report.Revisions.HasEdits() {
@@ -50,7 +59,10 @@ func (a *applier) editsOfComments(ctx context.Context, card *tracker.Card) ([]en
 	}
 	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
 	reviser := mirror.Reviser{Hook: a.Hook, Report: a.report}
-	return a.activityEntries(reviser.EditEntries(card.Comments(stored))), err
+	edits := slices.DeleteFunc(reviser.EditEntries(card.Comments(stored), a.activitySince(card)), func(edit provider.Action) bool {
+		return edit.At.Before(a.oldUntil)
+	})
+	return a.activityEntries(edits), err
 }
 
 func (a *applier) activityEntries(actions []provider.Action) (entries []entry) {

@@ -138,6 +138,7 @@ func (a *applier) writeEntry(ctx context.Context, cardID string, moment mirror.M
 		if event == nil {
 			return card, nil, err
 		}
+		event.FollowsMinor = !event.OccurredAt.IsZero() && event.OccurredAt.Before(a.oldUntil)
 		if event.Actor.Kind == tracker.ActorBot { // the change may have followed from a launch
 			event.Cause, err = engine.InheritedCause(ctx, a.Store, card.TenantID, card.BoardID, card.ID, now)
 		}

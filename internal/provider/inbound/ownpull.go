@@ -94,6 +94,9 @@ func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
 		return nil
 	}
 	o.change.ListsBases = o.report.ListsBases && !o.change.UpdatedAt.After(issue.UpdatedAt) // the history was read first
+	if o.news == nil && o.reader != nil {                                                   // a chosen base has a webhook of its own, or else a poll finds its entry
+		o.change.ListsBases = issue.Pull.Push != tracker.PushRetargeted
+	}
 	subs, err := pullTriggersOf(ctx, o.Store, o.Hook)
 	if err != nil {
 		return err

@@ -76,6 +76,8 @@ type applier struct {
 	news   *provider.Period
 	asked  time.Time
 	polled bool
+	// oldUntil is the result of connectedAgainAt.
+	oldUntil time.Time
 	// wanted is set if the issue gets a card even if nothing has happened to it.
 	wanted bool
 	// history is that of the issue, if the tracker was asked.
@@ -190,6 +192,10 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 	if card != nil {
 		a.CardID = card.ID
 	}
+	a.oldUntil = a.connectedAgainAt(card)
+	if card, err = a.importAgain(ctx, card, now); err != nil {
+		return err
+	}
 	edits, err := a.editsOfComments(ctx, card)
 	if err == nil && a.onlyRevises() { // first, because a retry finds no edit once the card has the text
 		err = applyEntries(ctx, card, edits)
@@ -207,6 +213,9 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 	}
 	editsBody := card != nil && card.Body != now.Issue.Body
 	planned := changes(now, card, deleted)
+	if err := a.markForgottenWrites(ctx, planned); err != nil {
+		return err
+	}
 	a.entries = inOrder(a.commentEntries(now, before, editsBody), a.otherEntries(card, deleted, planned), edits)
 	if card, err = a.change(ctx, card, planned); err != nil || card == nil {
 		return err

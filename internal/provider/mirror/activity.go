@@ -109,16 +109,18 @@ func mayBeOwn(card *tracker.Card, a *provider.Action) bool {
 	})
 }
 
-// EditEntries returns the edits of people's comments that a report has, and a card's comments lack.
-func (r Reviser) EditEntries(comments []tracker.Comment) (edits []provider.Action) {
+// EditEntries returns the edits of people's comments that a report has, and a card's comments lack. The card may
+// lack the comment itself, if that predates the import. Its edit is then news since a time.
+func (r Reviser) EditEntries(comments []tracker.Comment, since time.Time) (edits []provider.Action) {
 	for i := range r.Report.Revisions.Texts {
 		revision := &r.Report.Revisions.Texts[i]
 		text := r.onCard(revision.Comment)
-		at := slices.IndexFunc(comments, sameAs(&text))
-		if at < 0 {
+		have := &tracker.Comment{Actor: text.Actor, Account: text.Account, EditedAt: since}
+		if at := slices.IndexFunc(comments, sameAs(&text)); at >= 0 {
+			have = &comments[at]
+		} else if !text.At.Before(since) || isOwnComment(&revision.Comment) { // a new comment has an event of its own
 			continue
 		}
-		have := &comments[at]
 		if text.Body == have.Body || !text.EditedAt.After(have.EditedAt) {
 			continue
 		}

@@ -25,6 +25,8 @@ type Change struct {
 	Asked time.Time
 	// Polled is as in tracker.Entry.
 	Polled bool
+	// MayBeOwn is as in tracker.BoardEvent.
+	MayBeOwn bool
 	// Veto, if set, is called within the write of an existing card, and prevents that write with an error.
 	Veto func(*tracker.Card) error
 	// FirstBlockers has the ids of the cards that block the issue. Only a new card gets them, with its first event.

@@ -82,6 +82,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 			event = m.repaired(was, card)
 		case event != nil:
 			event.OccurredAt = g.occurredAt(was)
+			event.MayBeOwn = d.MayBeOwn
 			event.Entry = d.entry()
 		}
 		return card, event, nil

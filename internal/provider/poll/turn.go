@@ -109,7 +109,10 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	if !hook.LinkPullRequests {
 		follow.PullsSince = time.Time{}
 	} else if follow.PullsSince.IsZero() {
-		follow.PullsSince = pullsSince(hook, follow, e)
+		follow.PullsSince = newsSince(hook, follow, e)
+	}
+	if follow.ActivitySince.IsZero() {
+		follow.ActivitySince = newsSince(hook, follow, e)
 	}
 	if follow.Revision != hook.Revision { // the edit may have solved it, and this turn may take a while
 		follow.Problem = ""
@@ -126,9 +129,9 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	return t, now, err
 }
 
-// pullsSince returns since when the feedback on a hook's pull requests is news: since the hook was saved, or, if
-// a version that reads no feedback has polled it, since this replica started.
-func pullsSince(hook *trigger.Hook, follow *trigger.HookFollow, e *entry) time.Time {
+// newsSince returns since when something that a hook has not read so far is news: since the hook was saved, or, if
+// a version that can't read it has polled the hook, since this replica started.
+func newsSince(hook *trigger.Hook, follow *trigger.HookFollow, e *entry) time.Time {
 	if follow.Revision == hook.Revision {
 		return e.since.Truncate(time.Second)
 	}

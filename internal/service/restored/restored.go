@@ -47,3 +47,15 @@ func LostSince(ctx context.Context, store trigger.Tables, row *trigger.Effect) (
 	}
 	return receipt.BackupAt, nil
 }
+
+// Gap returns the period of which a restore has lost all records. Both times are zero if there is none.
+func Gap(ctx context.Context, store trigger.Tables, tenantID string) (backupAt, restoredAt time.Time, _ error) {
+	receipt, err := store.Receipts().Get(ctx, tenantID, receiptID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return backupAt, restoredAt, nil
+	}
+	if err != nil {
+		return backupAt, restoredAt, fmt.Errorf("look for a restore of %s: %w", tenantID, err)
+	}
+	return receipt.BackupAt, receipt.At, nil
+}

@@ -107,6 +107,15 @@ func (i *Issue) Retarget(by, branch string) {
 	})
 }
 
+// RenameBase renames the branch that the pull request is merged into. It sends no webhook.
+func (i *Issue) RenameBase(by, name string) {
+	i.locked(by, func(by *account) {
+		i.pull.base = name
+		i.remember(&past{kind: "AutomaticBaseChangeSucceededEvent", by: by})
+		i.touch()
+	})
+}
+
 // Check completes a check run of an App on the pull request's latest commit.
 func (i *Issue) Check(app *App, name, conclusion string) {
 	i.locked(app.Slug+"[bot]", func(by *account) { i.addCheck(by, &Check{Name: name, Conclusion: conclusion}) })

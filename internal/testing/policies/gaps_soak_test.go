@@ -159,8 +159,8 @@ func TestSoakGiteaSparesAnsweredIssues(t *testing.T) {
 		})
 		r.answer()
 		r.await("the answers", func() bool {
-			cards := r.cardsByTitle()
-			return cards["Item 0."].CommentCount == 2 && cards["Item 1."].CommentCount == 2
+			others := func(e trigger.Event) bool { return e.Kind != tracker.KindCommented || e.Actor.ID != outsider }
+			return len(slices.DeleteFunc(r.Events(t), others)) == 2
 		})
 		r.nameRepository()
 		r.expectOnlyUnansweredClosed()

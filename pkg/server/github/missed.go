@@ -71,6 +71,7 @@ func (f *Found) Report(tenantID string, m Mapping, details githubapi.Details) *p
 	r.Card.OnlyExisting = m.OnlyExisting
 	r.Actions = f.Actions(&m)
 	r.Others = f.others()
+	r.ListsBases = true
 	r.News = &provider.Period{Since: f.Since, Until: f.Until, InferMove: f.InferMove, CommentsSince: f.Since}
 	r.Blockers = BlockerCardIDs(tenantID, f.Repository.HTMLURL, details.Blockers)
 	for i := range details.Comments {

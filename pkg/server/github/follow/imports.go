@@ -232,6 +232,11 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 			t.Import.Elsewhere++
 		}
 	}
+	for _, id := range ids {
+		if err := t.importAgain(ctx, *issues[id], live(cards[id])); err != nil {
+			return err
+		}
+	}
 	changed, err := t.Board.ChangeEach(ctx, t.Hook.TenantID, ids, func(id string) tracker.Changer {
 		create := github.Import(mapping, issues[id])
 		return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {

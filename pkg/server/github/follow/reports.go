@@ -59,3 +59,13 @@ func onlyDetails(r *provider.Report) {
 	r.Project = nil
 	r.Actions = nil
 }
+
+// importAgain applies what has happened to an issue with a card before its repository was connected again. Later
+// changes are left to the comparison.
+func (t *turn) importAgain(ctx context.Context, f github.Found, card *tracker.Card) error {
+	f.Since = t.place(f.Repository.ID).Since
+	if card == nil || !f.Issue.UpdatedAt.After(card.Upstream.Seen) || !f.Issue.UpdatedAt.Before(f.Since) {
+		return nil
+	}
+	return t.skip(ctx, "the issue", t.apply(ctx, &f, githubapi.Details{}, f.Since, f.Since, nil), &f)
+}
