@@ -83,5 +83,17 @@ func (s *sandbox) Hooks() trigger.Table[trigger.Hook]                 { return &
 func (s *sandbox) HookStates() trigger.Table[trigger.HookState]       { return &s.hookStates }
 func (s *sandbox) Subscriptions() trigger.Table[trigger.Subscription] { return &s.subs }
 func (s *sandbox) Projections() trigger.Table[trigger.Projection]     { return &s.projections }
-func (s *sandbox) Pauses() trigger.Table[trigger.Pause]               { return &table[trigger.Pause]{} }
-func (s *sandbox) Replicas() trigger.Table[trigger.Replica]           { return &table[trigger.Replica]{} }
+
+// The other tables are empty.
+
+func (*sandbox) Audit() trigger.Table[trigger.AuditEntry]   { return &table[trigger.AuditEntry]{} }
+func (*sandbox) Bulks() trigger.Table[trigger.Bulk]         { return &table[trigger.Bulk]{} }
+func (*sandbox) BulkRows() trigger.Table[trigger.BulkRows]  { return &table[trigger.BulkRows]{} }
+func (*sandbox) Fleet() trigger.Table[trigger.Fleet]        { return &table[trigger.Fleet]{} }
+func (*sandbox) Instances() trigger.Table[trigger.Instance] { return &table[trigger.Instance]{} }
+func (*sandbox) Pauses() trigger.Table[trigger.Pause]       { return &table[trigger.Pause]{} }
+func (*sandbox) Receipts() trigger.Table[trigger.Receipt]   { return &table[trigger.Receipt]{} }
+func (*sandbox) Replicas() trigger.Table[trigger.Replica]   { return &table[trigger.Replica]{} }
+func (*sandbox) Tenants() trigger.Table[trigger.Tenant]     { return &table[trigger.Tenant]{} }
+func (*sandbox) Tokens() trigger.Table[trigger.Token]       { return &table[trigger.Token]{} }
+func (*sandbox) Usage() trigger.Table[trigger.Usage]        { return &table[trigger.Usage]{} }
