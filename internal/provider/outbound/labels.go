@@ -45,16 +45,17 @@ func (a *Attempt) companions(ctx context.Context, m mirror.Mapping, card *tracke
 }
 
 // plainAdditions returns the labels that another row of the lane adds, unless a comment or a check has to precede them.
+// A listed row has no snapshots.
 func (a *Attempt) plainAdditions(row *trigger.Effect) []string {
 	e := &row.Event
 	sameLane := row.Job() == trigger.JobWriteBack && row.Lane == a.Row.Lane && row.State.Live()
-	if !sameLane || e.Before == nil || e.After == nil {
+	if !sameLane || e.Kind != tracker.KindLabeled {
 		return nil
 	}
-	if e.Moved() || e.ChangesLock() || a.Hook.Writes.PostsComment(e) {
+	if e.ToColumn != "" || slices.Contains(e.Requires, trigger.FeatureLocks) || a.Hook.Writes.PostsComment(e) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(e.After.Labels), e.Before.HasLabel)
+	return e.Added
 }
 
 // sendingAll is mirror.Sending for the first write, and for those of the others that can be sent now. It sets noted to them.

@@ -23,7 +23,7 @@ func TestTheLabelsOfSeveralTriggersShareARequest(t *testing.T) {
 		pull := repo.OpenPull(writer, githubtest.IssueSpec{})
 		time.Sleep(soon)
 		require.Len(t, pull.Labels(), 12)
-		require.LessOrEqual(t, h.github.Count("issues/add-labels"), 4)
+		require.LessOrEqual(t, h.github.Count("issues/add-labels"), 6, "the first five need not wait for others")
 		require.Zero(t, h.reported(tracker.KindLabeled), "echoes")
 
 		h.github.Intercept(func(r githubtest.Request) *githubtest.Answer {
