@@ -142,6 +142,9 @@ components:
           format: multiline
           maxLength: 1048576
           type: string
+        prune:
+          description: delete the triggers that the file has dropped, instead of disabling them. The file must have a policy
+          type: boolean
         secrets:
           description: the secrets that the file refers to
           items:
@@ -1307,7 +1310,10 @@ components:
             - not_due
             - blocked
             - order
+            - unconnected
             - unwarned
+            - answered
+            - issue_open
             - exhausted
             - permanent
             - lease_exhausted
@@ -1754,6 +1760,9 @@ components:
           type: array
         external:
           $ref: "#/components/schemas/External"
+        files:
+          $ref: "#/components/schemas/PullFiles"
+          description: the paths that the card's pull request changes, if they have been read; not for bots and runs
         id:
           type: string
         labels:
@@ -1862,6 +1871,33 @@ components:
           minLength: 1
           type: string
       type: object
+    CardPlan:
+      additionalProperties: false
+      properties:
+        board:
+          type: string
+        cut:
+          description: "why further steps are missing: a limit of the plan, or the engine's loop guard"
+          type: string
+        id:
+          type: string
+        name:
+          type: string
+        pull_request:
+          type: boolean
+        steps:
+          items:
+            $ref: "#/components/schemas/CardStep"
+          type: array
+        title:
+          type: string
+      required:
+        - id
+        - name
+        - title
+        - board
+        - steps
+      type: object
     CardResult:
       additionalProperties: false
       properties:
@@ -1888,6 +1924,87 @@ components:
       required:
         - id
         - result
+      type: object
+    CardStep:
+      additionalProperties: false
+      properties:
+        add_labels:
+          items:
+            type: string
+          type: array
+        assign:
+          items:
+            type: string
+          type: array
+        at:
+          description: when the step is due
+          format: date-time
+          type: string
+        closes:
+          description: it closes the issue or pull request on its tracker
+          type: boolean
+        comment:
+          type: boolean
+        creates:
+          description: it creates another card
+          type: boolean
+        due:
+          description: the new due date, or none
+          type: string
+        error:
+          description: why the condition or the action fails
+          type: string
+        hold:
+          description: the reason for which the launch or action is held or waits, such as approval
+          type: string
+        launch:
+          description: the bot that it launches
+          type: string
+        locks:
+          description: it locks the conversation
+          type: boolean
+        locks_card_only:
+          description: it locks the card, but the connection can't lock the issue
+          type: boolean
+        may_close:
+          description: a project's workflow, or a status that is not known yet, may close the issue
+          type: boolean
+        move:
+          description: the name of the new column
+          type: string
+        old_warning:
+          description: the closing's warning predates the connection, so the check of the history may spare the issue
+          type: boolean
+        projection:
+          description: the projection that mirrors the move
+          type: string
+        promote:
+          description: the bot that it records on the card
+          type: string
+        remove_labels:
+          items:
+            type: string
+          type: array
+        reopens:
+          type: boolean
+        text:
+          description: the step in a few words
+          type: string
+        trigger:
+          description: empty for a projection
+          type: string
+        unassign:
+          items:
+            type: string
+          type: array
+        unlocks:
+          type: boolean
+      required:
+        - at
+        - trigger
+        - text
+        - closes
+        - locks
       type: object
     CardValue:
       additionalProperties: false
@@ -1999,6 +2116,8 @@ components:
           items:
             type: string
           type: array
+        dropped:
+          type: boolean
         forecast:
           items:
             type: string
@@ -2014,10 +2133,16 @@ components:
             format: date-time
             type: string
           type: array
+        notes:
+          items:
+            type: string
+          type: array
         socket:
           type: boolean
         tenant:
           type: string
+        upcoming:
+          type: boolean
         warnings:
           items:
             $ref: "#/components/schemas/Warning"
@@ -2174,6 +2299,9 @@ components:
           type: array
         name:
           type: string
+        operand:
+          description: the first operand of && in when that is false, or else all of when
+          type: string
         short:
           type: string
         wanted:
@@ -2249,6 +2377,12 @@ components:
             type: string
           maxItems: 1000
           type: array
+        import_closed:
+          description: closed items that are not locked become cards, too. Only sweeps that lock see them
+          type: boolean
+        minimal:
+          description: turn on no blockers, links of pull requests or commands. An existing connection keeps those that it has
+          type: boolean
         payload:
           description: events that a webhook caused have its JSON as event.data
           type: boolean
@@ -2464,6 +2598,11 @@ components:
           description: "with since: how many cards changed"
           format: int64
           type: integer
+        caveats:
+          description: those parts of the forecast that say which cards, fields or events it lacks
+          items:
+            type: string
+          type: array
         fired:
           format: int64
           type: integer
@@ -2476,6 +2615,11 @@ components:
           description: "with since: the events after this time were considered"
           format: date-time
           type: string
+        incomplete:
+          description: those caveats that are not about the age of the log
+          items:
+            type: string
+          type: array
         log_from:
           description: "with since: the time of the oldest event in the log"
           format: date-time
@@ -3766,6 +3910,25 @@ components:
         - then
         - does
       type: object
+    Gap:
+      additionalProperties: false
+      properties:
+        cards:
+          description: how many cards lack the fields
+          format: int64
+          type: integer
+        connection:
+          description: the connection whose import has not ended
+          type: string
+        reason:
+          description: a code for what is missing
+          type: string
+        text:
+          type: string
+      required:
+        - reason
+        - text
+      type: object
     GitHubSpec:
       additionalProperties: false
       properties:
@@ -3988,6 +4151,9 @@ components:
             type: string
           maxItems: 100
           type: array
+        import_closed:
+          description: "GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"
+          type: boolean
         link_pull_requests:
           description: link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards
           type: boolean
@@ -4257,7 +4423,7 @@ components:
           maxLength: 1000
           type: string
         warnings:
-          description: the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards
+          description: the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards. The response to an edit also warns of a changed server
           items:
             $ref: "#/components/schemas/Warning"
           maxItems: 1000
@@ -4829,6 +4995,17 @@ components:
         - name
         - why
       type: object
+    Leftover:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        tenant:
+          type: string
+      required:
+        - tenant
+        - name
+      type: object
     ListedCard:
       additionalProperties: false
       properties:
@@ -4944,6 +5121,23 @@ components:
         - comments
         - created_at
         - updated_at
+      type: object
+    Load:
+      additionalProperties: false
+      properties:
+        at:
+          description: the start of the hour
+          format: date-time
+          type: string
+        connection:
+          type: string
+        seconds:
+          format: double
+          type: number
+      required:
+        - connection
+        - at
+        - seconds
       type: object
     LogEntry:
       additionalProperties: false
@@ -5092,7 +5286,7 @@ components:
           format: int64
           type: integer
         cards:
-          description: the first 50
+          description: the first 50, or with all the first 10,000
           items:
             $ref: "#/components/schemas/MatchingCard"
           type: array
@@ -5220,6 +5414,9 @@ components:
             type: string
           type: array
         name:
+          type: string
+        operand:
+          description: the first operand of && in when that is false, or else all of when
           type: string
         short:
           type: string
@@ -5909,6 +6106,92 @@ components:
           maxLength: 255
           type: string
       type: object
+    Plan:
+      additionalProperties: false
+      properties:
+        cardless:
+          description: the schedules and digests that act on no single card, and so have no steps
+          items:
+            type: string
+          type: array
+        cards:
+          description: the cards that have steps, by the time of their first step
+          items:
+            $ref: "#/components/schemas/CardPlan"
+          type: array
+        days:
+          format: int64
+          type: integer
+        from:
+          format: date-time
+          type: string
+        incomplete:
+          description: cards or fields that a trigger reads, and that are missing
+          items:
+            $ref: "#/components/schemas/Gap"
+          type: array
+        load:
+          description: how long the trackers need for the steps of this page
+          items:
+            $ref: "#/components/schemas/Load"
+          type: array
+        next:
+          description: "set if more cards follow: repeat the request with this as continue"
+          type: string
+        notes:
+          description: caveats about the steps of this page
+          items:
+            type: string
+          type: array
+        paused:
+          description: the paused triggers, which are played as if they were resumed now
+          items:
+            type: string
+          type: array
+        scanned:
+          description: how many cards this page covers, with or without steps
+          format: int64
+          type: integer
+        tenant_paused:
+          description: the whole tenant is paused, and is played as if it were resumed now
+          type: boolean
+        totals:
+          $ref: "#/components/schemas/Totals"
+          description: of this page
+        until:
+          format: date-time
+          type: string
+      required:
+        - from
+        - until
+        - days
+        - cards
+        - scanned
+        - totals
+      type: object
+    PlanBody:
+      additionalProperties: false
+      properties:
+        board:
+          description: only the cards of this board
+          maxLength: 63
+          type: string
+        card:
+          description: "only this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"
+          maxLength: 2048
+          type: string
+        days:
+          description: how many days to plan; 30 by default
+          format: int64
+          maximum: 400
+          minimum: 1
+          type: integer
+        file:
+          description: "the contents of a triggers.yaml: plan as if it were applied now. Its secrets are not needed"
+          format: multiline
+          maxLength: 1048576
+          type: string
+      type: object
     PoisonWatch:
       additionalProperties: false
       properties:
@@ -5925,6 +6208,26 @@ components:
         - seq
         - tries
         - since
+      type: object
+    PolicyPause:
+      additionalProperties: false
+      properties:
+        kept:
+          description: the enabled triggers that keep a pause of their own, such as that of a guard or an undo
+          items:
+            $ref: "#/components/schemas/SubscriptionPause"
+          type: array
+        policy:
+          type: string
+        triggers:
+          description: the triggers that are paused with the policy, or that the call has resumed
+          items:
+            $ref: "#/components/schemas/SubscriptionPause"
+          type: array
+      required:
+        - policy
+        - triggers
+        - kept
       type: object
     Practice:
       additionalProperties: false
@@ -6845,6 +7148,16 @@ components:
           description: the pull request is merged
           type: boolean
       type: object
+    PullFiles:
+      additionalProperties: false
+      properties:
+        paths:
+          items:
+            type: string
+          type: array
+        too_many:
+          type: boolean
+      type: object
     PullStatus:
       additionalProperties: false
       properties:
@@ -7120,6 +7433,10 @@ components:
           type: array
         dry_run:
           type: boolean
+        leftovers:
+          items:
+            $ref: "#/components/schemas/Leftover"
+          type: array
       required:
         - changes
       type: object
@@ -8157,6 +8474,13 @@ components:
         paused_why:
           maxLength: 1000
           type: string
+        paused_with_policy:
+          description: resuming its policy ends its pause
+          type: boolean
+        policy:
+          description: the policy whose file owns it
+          maxLength: 1000
+          type: string
         requires:
           description: features that a replica must support to serve it
           items:
@@ -8261,6 +8585,9 @@ components:
           items:
             $ref: "#/components/schemas/CardValue"
           type: array
+        restricted:
+          description: the undo is only for some cards
+          type: boolean
         since:
           description: the beginning of the period. Use it to repeat the undo
           format: date-time
@@ -8757,6 +9084,9 @@ components:
           items:
             $ref: "#/components/schemas/Notice"
           type: array
+        pull_request:
+          description: the change created the card of a pull request
+          type: boolean
         ran:
           description: the trigger that a person ran manually
           type: string
@@ -8857,6 +9187,47 @@ components:
         - status
         - created_at
       type: object
+    Totals:
+      additionalProperties: false
+      properties:
+        changed:
+          format: int64
+          type: integer
+        closed_issues:
+          format: int64
+          type: integer
+        closed_pull_requests:
+          format: int64
+          type: integer
+        cut:
+          format: int64
+          type: integer
+        failed:
+          format: int64
+          type: integer
+        held:
+          format: int64
+          type: integer
+        launches:
+          format: int64
+          type: integer
+        locked:
+          format: int64
+          type: integer
+        may_close:
+          format: int64
+          type: integer
+      required:
+        - changed
+        - closed_issues
+        - closed_pull_requests
+        - may_close
+        - locked
+        - launches
+        - held
+        - failed
+        - cut
+      type: object
     TrackerBody:
       additionalProperties: false
       properties:
@@ -8883,6 +9254,12 @@ components:
             type: string
           maxItems: 1000
           type: array
+        import_closed:
+          description: "Gitea and Forgejo: closed items that are not locked become cards, too. Only sweeps that lock see them"
+          type: boolean
+        minimal:
+          description: a new connection gets no blockers, links of pull requests, commands or default status labels
+          type: boolean
         payload:
           description: events that a webhook caused have its JSON as event.data
           type: boolean
@@ -9001,6 +9378,8 @@ components:
             - outbox_rejected
             - reference_broken
             - label_vanished
+            - repository_unfollowed
+            - token_read_only
             - subscription_failing
             - subscription_paused
             - blocker_cycle
@@ -9008,6 +9387,8 @@ components:
             - budget_uncounted
             - red_base
             - stranded
+            - unconnected
+            - answered
             - held
             - retrying
             - waiting
@@ -9069,11 +9450,27 @@ components:
     UndoBody:
       additionalProperties: false
       properties:
+        cards:
+          description: undo only the changes of these cards, such as octo/hello#12. The trigger's work on other cards stays held
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
+          minItems: 1
+          type: array
         comment:
           description: a correction to post once wherever the trigger's comment was posted, and the undo leaves no value
           format: multiline
           maxLength: 2000
           type: string
+        labels:
+          description: undo only the changes of cards that have one of these labels now, or had it after the change. With cards, both must hold
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 20
+          minItems: 1
+          type: array
         reactions:
           description: also revert what the do of other triggers has changed in reaction
           type: boolean
@@ -9546,7 +9943,10 @@ paths:
               - not_due
               - blocked
               - order
+              - unconnected
               - unwarned
+              - answered
+              - issue_open
               - exhausted
               - permanent
               - lease_exhausted
@@ -12547,7 +12947,10 @@ paths:
               - not_due
               - blocked
               - order
+              - unconnected
               - unwarned
+              - answered
+              - issue_open
               - exhausted
               - permanent
               - lease_exhausted
@@ -14242,6 +14645,135 @@ paths:
         - admin
         - editor
         - viewer
+  /v1/tenants/{tenant}/plan:
+    post:
+      operationId: dry-run-plan
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the next of the previous response. Send the same body again
+          explode: false
+          in: query
+          name: continue
+          schema:
+            description: the next of the previous response. Send the same body again
+            maxLength: 4000
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/PlanBody"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Plan"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: "Show what the triggers do to each card if nobody acts, also with a triggers.yaml that is not applied. Changes nothing. A call works for a few seconds: continue with next."
+      tags:
+        - plan
+      x-roles:
+        - admin
+        - editor
+        - viewer
+  /v1/tenants/{tenant}/policies/{name}/pause:
+    post:
+      operationId: pause-policy
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/NoteBody"
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PolicyPause"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Pause all triggers of the policy. Their launches and actions are held until it is resumed.
+      tags:
+        - policies
+      x-roles:
+        - admin
+        - editor
+  /v1/tenants/{tenant}/policies/{name}/resume:
+    post:
+      operationId: resume-policy
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ResumeBody"
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PolicyPause"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Resume the triggers that were paused with the policy, and release or discard their held launches. Other pauses remain.
+      tags:
+        - policies
+      x-roles:
+        - admin
+        - editor
   /v1/tenants/{tenant}/practice:
     post:
       operationId: start-practice
@@ -15021,6 +15553,13 @@ paths:
             description: "check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"
             maxLength: 20
             type: string
+        - description: list up to 10,000 matching cards instead of 50, and with since as many results
+          explode: false
+          in: query
+          name: all
+          schema:
+            description: list up to 10,000 matching cards instead of 50, and with since as many results
+            type: boolean
         - description: also evaluate the trigger's expressions for one card
           explode: false
           in: query
@@ -15212,6 +15751,13 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
+        - description: list up to 10,000 cards
+          explode: false
+          in: query
+          name: all
+          schema:
+            description: list up to 10,000 cards
+            type: boolean
       responses:
         "200":
           content:
@@ -15341,6 +15887,13 @@ paths:
             description: "check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"
             maxLength: 20
             type: string
+        - description: list up to 10,000 matching cards instead of 50, and with since as many results
+          explode: false
+          in: query
+          name: all
+          schema:
+            description: list up to 10,000 matching cards instead of 50, and with since as many results
+            type: boolean
         - description: also evaluate the trigger's expressions for one card
           explode: false
           in: query
@@ -15686,12 +16239,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
+        - description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
           explode: false
           in: query
           name: continue
           schema:
-            description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
+            description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
             maxLength: 1000
             type: string
       requestBody:
@@ -15737,12 +16290,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
+        - description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
           explode: false
           in: query
           name: continue
           schema:
-            description: the next of the previous response. The period stays that of the first call, and reactions and comment must be the same
+            description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
             maxLength: 1000
             type: string
       requestBody:
@@ -15943,6 +16496,8 @@ tags:
   - name: overview
   - name: pauses
   - name: people
+  - name: plan
+  - name: policies
   - name: practice
   - name: progress
   - name: projections
