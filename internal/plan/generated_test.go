@@ -134,8 +134,7 @@ func (g *generator) play(w *world) {
 	w.comesTrue(p, "paused: "+paused+"\n"+strings.Join(rules, "\n"), func() {
 		w.apply(rules...)
 		if paused != "" {
-			_, _, err := w.operator().SubscriptionResume(w.Context(), tenant, paused, "mona")
-			require.NoError(w, err)
+			w.resume(paused)
 		}
 	})
 }

@@ -85,14 +85,14 @@ func TestSteps(t *testing.T) {
 		rules      []string
 		want, note string
 	}{
-		"a launch":                       {[]string{timer + "bot: bot, then: {succeeded: {move: done}}"}, "Mar 21 launches bot", "doesn't show what follows"},
+		"a launch":                       {[]string{timer + "bot: bot, then: {started: {move: done}}"}, "Mar 21 launches bot", "doesn't show what follows"},
 		"a one-shot label":               {[]string{"name: r, " + nightly + ", if: {labels_all: [go]}, consume: [go], bot: bot, order: card"}, "Mar 20 -go, launches bot", ""},
 		"a promotion":                    {[]string{"name: r, " + nightly + ", bot: bot, mode: promote"}, "Mar 20 promotes to bot", ""},
 		"a new card":                     {[]string{timer + "do: {create: {title: More}}"}, "Mar 21 creates a card", ""},
 		"an approval":                    {[]string{"name: r, " + everyMinute + ", approve: true, do: {move: done}"}, "Mar 20 r is held (approval)", ""},
 		"a status label":                 {[]string{timer + "do: {add_labels: [status/ready]}"}, "Mar 21 moves to ready", ""},
 		"a second finish":                {[]string{timer + "do: {move: dropped}", "name: s, on: {board: team, to: dropped}, for: 1d, do: {move: done}"}, "Mar 21 closes* · Mar 22 moves to done", ""},
-		"a card that leaves":             {[]string{timer + "do: {move: done}", "name: s, on: {board: team}, if: {labels_all: [go]}, for: 2d, on_leave: stop, bot: bot, wait_for_blockers: true"}, "Mar 21 closes*", ""},
+		"a card that leaves":             {[]string{timer + "do: {move: done}", "name: s, on: {board: team}, if: {labels_all: [go]}, for: 1h, approve: true, on_leave: stop, bot: bot, wait_for_blockers: true"}, "Mar 20 s is held (approval) · Mar 21 closes*", ""},
 		"the simulated time":             {[]string{`name: r, ` + nightly + `, when: 'date(event.at, "%m-%d") == "03-01"', do: {add_labels: ['${date(event.at, "%Y")}']}`}, "Mar 1 2001 +2001", ""},
 		"a failure":                      {[]string{"name: r, " + everyMinute + `, when: 'card.labels[5] == "x"', do: {comment: Hi}`}, "Mar 20 r fails", "r fails, first for octo/hello#1: "},
 		"a schedule without cards":       {[]string{timer + "do: {due: 1d, comment: Hi}", `name: report, on: {schedule: "0 9 * * *"}, bot: bot`}, "Mar 21 comment", "not in the plan: report."},

@@ -59,10 +59,12 @@ func newWorld(tb testing.TB) *world {
 	w := &world{TB: tb, store: boardmem.New()}
 	w.engine = engine.New(engine.Params{Store: w.store, Launcher: w, Outward: w, Logger: zerolog.Nop(), Name: "one"})
 	columns := []tracker.Column{{ID: "todo"}, {ID: "ready"}, {ID: "done", Terminal: true}, {ID: "dropped", Terminal: true}}
-	hook := trigger.HookSpec{
-		Provider: "gitea", Server: "https://git.example.com", Repositories: []string{repo}, BoardID: "team", StatusLabels: "status",
+	hook := &trigger.Hook{TenantID: tenant, ID: "forge", Revision: 1}
+	hook.HookSpec = trigger.HookSpec{
+		Provider: "gitea", Server: "https://git.example.com", Repositories: []string{repo}, BoardID: "team", StatusLabels: "status", Comments: true,
 		Columns: trigger.HookColumns{Open: "todo", Closed: "done", NotPlanned: "dropped"},
 	}
+	*hook.TokenField() = "sealed"
 	follow := &trigger.HookFollow{
 		NextAt: time.Now().Add(1000 * day), Import: trigger.HookImport{EndedAt: time.Now()}, Cursors: []trigger.HookCursor{{Repository: repo, Imported: true}},
 		Statuses: []trigger.HookStatus{{ID: "1", Name: "ready", Column: "ready"}, {ID: "2", Name: "dropped", Column: "dropped"}},
@@ -71,7 +73,7 @@ func newWorld(tb testing.TB) *world {
 		w.store.Tenants().Save(ctx, &trigger.Tenant{ID: tenant, Name: tenant, Revision: 1}),
 		w.store.Boards().Save(ctx, &tracker.Board{TenantID: tenant, ID: "team", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}),
 		w.store.Bots().Save(ctx, &trigger.Bot{TenantID: tenant, ID: "bot", Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid", Replay: trigger.ReplaySafe}}),
-		w.store.Hooks().Save(ctx, &trigger.Hook{TenantID: tenant, ID: "forge", Revision: 1, Token: "sealed", HookSpec: hook}),
+		w.store.Hooks().Save(ctx, hook),
 		w.store.HookStates().Save(ctx, &trigger.HookState{TenantID: tenant, ID: trigger.HookFollowID("forge"), Revision: 1, At: time.Now(), Follow: follow}),
 	))
 	return w
@@ -195,6 +197,13 @@ func (w *world) operator() *ops.DeadLetters {
 
 func (w *world) pause(name string) {
 	_, err := w.operator().SubscriptionPause(w.Context(), tenant, name, "mona", "")
+	require.NoError(w, err)
+}
+
+func (w *world) resume(name string) {
+	s, err := w.store.Subscriptions().Get(w.Context(), tenant, name)
+	require.NoError(w, err)
+	_, _, err = w.operator().SubscriptionResume(w.Context(), tenant, s.ID, "mona")
 	require.NoError(w, err)
 }
 

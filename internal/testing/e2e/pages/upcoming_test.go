@@ -20,7 +20,7 @@ const upcomingPolicy = `
 boards:
   - {name: work, columns: [{id: todo}, {id: done, name: Done, terminal: true}]}
 connections:
-  - {name: gitea, provider: gitea, server: %q, repositories: [%s], board: work, columns: {open: todo, closed: done}, token: {env: TOKEN}}
+  - {name: gitea, provider: gitea, server: %q, repositories: [%s], board: work, columns: {open: todo, closed: done}, comments: true, token: {env: TOKEN}}
 triggers:
   - {name: warn-questions, on: {board: work}, if: {labels_all: [question], labels_none: [Stale]}, idle: 2d, do: {add_labels: [Stale], comment: Quiet}}
   - {name: warn, on: {board: work}, if: {labels_none: [Stale, question]}, idle: 16d, do: {add_labels: [Stale], comment: Quiet}}
