@@ -133,6 +133,7 @@ func TestPreviewNeedsNoSecrets(t *testing.T) {
 	require.NoError(t, err)
 	result, err := Preview(t.Context(), file, Params{Store: b.Store, Clock: b.Store})
 	require.NoError(t, err)
+	require.Regexp(t, `^note: new: counts from zero.*title$`, strings.Join(result.Notices(), "\n"))
 	saved, err := b.Subscriptions().List(t.Context(), "acme")
 	require.NoError(t, err)
 	require.Len(t, saved, 2)
