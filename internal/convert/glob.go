@@ -22,7 +22,7 @@ var (
 	// plainChoice matches the extended pattern that means the same as braces.
 	plainChoice = lazyregexp.MustCompile(`@\([\w.-]*\w(\|[\w.-]*\w)+\)`)
 	// globToken matches an escaped character, a class, the start of an extended pattern, stars, or one character.
-	globToken  = lazyregexp.MustCompile(`(?s)\\[[:punct:] ]|\[[!^]?-?(\w-\w|[\w.])+-?\]|(\*+|[?+@!])\(|\*+|.`)
+	globToken  = lazyregexp.MustCompile(`(?s)\\[[:punct:] ]|\[[!^]?-?(\w-\w|[\w.|,+@~= ])+-?\]|(\*+|[?+@!])\(|\*+|.`)
 	classRange = lazyregexp.MustCompile(`\w-\w`)
 	globSymbol = lazyregexp.MustCompile(`[\\*?\[\]{}]`)
 )
@@ -134,7 +134,7 @@ func translateSegment(segment string) (string, error) {
 		case token[0] == '*':
 			tokens[i] = "*"
 		case token == "[", slices.ContainsFunc(classRange.FindAllString(token, -1), isReversed):
-			return "", errors.New("a class other than one of letters, digits and their ranges")
+			return "", errors.New("a class other than one of letters, digits, their ranges and simple punctuation")
 		case strings.HasPrefix(token, "[!"), strings.HasPrefix(token, "[^"):
 			tokens[i] = negatedClass(token[2 : len(token)-1])
 		}

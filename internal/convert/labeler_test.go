@@ -59,6 +59,7 @@ func TestLabeler_AcceptsWhatItsVersionAccepts(t *testing.T) {
 		{"v5", "[{changed-files: ['test/**']}]", rejected},
 		{"v5", "[{changed-files: [{any-glob: a}]}]", rejected},
 		{"v4", "''", absent},
+		{"v4", "'*[.|-]js'", inHello + ` && card.pull_request.files.exists(f, glob(f, "*[.|-]js"))`},
 		{"v4", "[{any: [a], color: red}]", inHello + ` && card.pull_request.files.exists(f, glob(f, "a"))`},
 		{"v4", "[{head-branch: fix}]", inHello},
 		{"v4", "[[a]]", inHello},

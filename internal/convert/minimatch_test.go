@@ -45,7 +45,8 @@ func newGenerator(t *testing.T) *generator {
 	t.Helper()
 	g := &generator{Rand: rand.New(rand.NewPCG(random.Seed(t), 0))}
 	piece := func() string {
-		return g.pick("a", "b", "*", "*", "**", "?", ".", ".md", "[ab]", "[!a]", "[^-b]", "[a-c]", "{a,b}", "{,a}", "{a/b,*}", "{a,{b,**}}", "@(a|ab)", `\[a\]`, "é")
+		return g.pick("a", "b", "*", "*", "**", "?", ".", ".md", "[ab]", "[!a]", "[^-b]", "[a-c]", "{a,b}", "{,a}", "{a/b,*}", "{a,{b,**}}", "@(a|ab)", `\[a\]`, "é",
+			"[.|-]", "[a, b]", "[!+@~=]")
 	}
 	segment := func() string { return g.pick("**", "a", piece(), strings.Join(several(g, piece), "")) }
 	for len(g.patterns) < random.Longer(300) {
@@ -55,7 +56,7 @@ func newGenerator(t *testing.T) *generator {
 			g.patterns = append(g.patterns, pattern)
 		}
 	}
-	name := func() string { return g.pick("a", "a", "b", "b", "ab", "A", ".a", "a.md", "[a]", "é") }
+	name := func() string { return g.pick("a", "a", "b", "b", "ab", "A", ".a", "a.md", "[a]", "é", g.pick("|", "-", ",", "+")) }
 	for range 80 {
 		g.paths = append(g.paths, strings.Join(several(g, name), "/"))
 	}
