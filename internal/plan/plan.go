@@ -30,7 +30,7 @@ const (
 	DaysMax     = 400
 	// stepsMax and evaluationsMax apply to each card. An attempt at a row counts as attemptCost evaluations.
 	stepsMax       = 50
-	evaluationsMax = 10_000
+	evaluationsMax = 4000
 	attemptCost    = 10
 	// cardTimeMax ends a card whose expressions are too slow to use up its evaluations.
 	cardTimeMax = 2 * time.Second

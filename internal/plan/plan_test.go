@@ -78,6 +78,18 @@ func TestA7_PausedAndQueuedWorkCounts(t *testing.T) {
 	})
 }
 
+func TestA7_AHeldTimerFollowsLaterActions(t *testing.T) {
+	virtual(t, func(w *world) {
+		w.issue(day, labeled("Stale"))
+		w.apply(closeStale, "name: later, on: {board: team, to: todo}, for: 8d, do: {assign: [ana]}")
+		w.pause("close")
+		w.pass(9 * day)
+		p := w.plan(1)
+		require.Equal(w, []string{"1: Mar 29 closes*"}, lines(p))
+		w.comesTrue(p, "", func() { w.resume("close") })
+	})
+}
+
 func TestSteps(t *testing.T) {
 	t.Parallel()
 	const timer = "name: r, on: {board: team}, if: {labels_all: [go]}, for: 1d, "
@@ -85,20 +97,25 @@ func TestSteps(t *testing.T) {
 		rules      []string
 		want, note string
 	}{
-		"a launch":                       {[]string{timer + "bot: bot, then: {started: {move: done}}"}, "Mar 21 launches bot", "doesn't show what follows"},
-		"a one-shot label":               {[]string{"name: r, " + nightly + ", if: {labels_all: [go]}, consume: [go], bot: bot, order: card"}, "Mar 20 -go, launches bot", ""},
-		"a promotion":                    {[]string{"name: r, " + nightly + ", bot: bot, mode: promote"}, "Mar 20 promotes to bot", ""},
-		"a new card":                     {[]string{timer + "do: {create: {title: More}}"}, "Mar 21 creates a card", ""},
-		"an approval":                    {[]string{"name: r, " + everyMinute + ", approve: true, do: {move: done}"}, "Mar 20 r is held (approval)", ""},
-		"a status label":                 {[]string{timer + "do: {add_labels: [status/ready]}"}, "Mar 21 moves to ready", ""},
-		"a second finish":                {[]string{timer + "do: {move: dropped}", "name: s, on: {board: team, to: dropped}, for: 1d, do: {move: done}"}, "Mar 21 closes* · Mar 22 moves to done", ""},
-		"a card that leaves":             {[]string{timer + "do: {move: done}", "name: s, on: {board: team}, if: {labels_all: [go]}, for: 1h, approve: true, on_leave: stop, bot: bot, wait_for_blockers: true"}, "Mar 20 s is held (approval) · Mar 21 closes*", ""},
-		"the simulated time":             {[]string{`name: r, ` + nightly + `, when: 'date(event.at, "%m-%d") == "03-01"', do: {add_labels: ['${date(event.at, "%Y")}']}`}, "Mar 1 2001 +2001", ""},
+		"a launch":                    {[]string{timer + "bot: bot, then: {started: {move: done}}"}, "Mar 21 launches bot", "doesn't show what follows"},
+		"a one-shot label":            {[]string{"name: r, " + nightly + ", if: {labels_all: [go]}, consume: [go], bot: bot, order: card"}, "Mar 20 -go, launches bot", ""},
+		"a promotion":                 {[]string{"name: r, " + nightly + ", bot: bot, mode: promote"}, "Mar 20 promotes to bot", ""},
+		"a new card":                  {[]string{timer + "do: {create: {title: More}}"}, "Mar 21 creates a card", ""},
+		"an approval":                 {[]string{"name: r, " + everyMinute + ", approve: true, do: {move: done}"}, "Mar 20 r is held (approval)", ""},
+		"a status label":              {[]string{timer + "do: {add_labels: [status/ready]}"}, "Mar 21 moves to ready", ""},
+		"a second finish":             {[]string{timer + "do: {move: dropped}", "name: s, on: {board: team, to: dropped}, for: 1d, do: {move: done}"}, "Mar 21 closes* · Mar 22 moves to done", ""},
+		"a card that leaves":          {[]string{timer + "do: {move: done}", "name: s, on: {board: team}, if: {labels_all: [go]}, for: 1h, approve: true, on_leave: stop, bot: bot, wait_for_blockers: true"}, "Mar 20 s is held (approval) · Mar 21 closes*", ""},
+		"the simulated time":          {[]string{`name: r, ` + nightly + `, when: 'date(event.at, "%m-%d") == "03-01"', do: {add_labels: ['${date(event.at, "%Y")}']}`}, "Mar 1 2001 +2001", ""},
+		"a sweep that reads the body": {[]string{"name: r, " + nightly + `, when: 'card.body == "Help"', do: {lock: true}`}, "Mar 20 locks", ""},
+		"a lock that awaits the closing": {
+			[]string{timer + "do: {move: archive}", "name: s, on: {board: team}, when: card.finished, for: 1d, do: {lock: true}", "name: t, on: {board: team, to: archive}, for: 5d, do: {move: done}"},
+			"Mar 21 moves to archive · Mar 22 s is held (issue open) · Mar 26 closes · Mar 27 locks", "",
+		},
 		"a failure":                      {[]string{"name: r, " + everyMinute + `, when: 'card.labels[5] == "x"', do: {comment: Hi}`}, "Mar 20 r fails", "r fails, first for octo/hello#1: "},
 		"a schedule without cards":       {[]string{timer + "do: {due: 1d, comment: Hi}", `name: report, on: {schedule: "0 9 * * *"}, bot: bot`}, "Mar 21 comment", "not in the plan: report."},
 		"a sweep that has done its work": {[]string{"name: r, " + everyMinute + ", idle: 300d, do: {add_labels: [old]}"}, "Jan 13 +old", ""},
 		"too many steps":                 {[]string{"name: r, " + everyMinute + ", do: {comment: Hi}"}, "Mar 20 comment (50 times, until Mar 20) · cut: more than 50 steps", "1 card were cut"},
-		"too many evaluations":           {[]string{"name: r, " + everyMinute + ", when: event.at < card.created_at, do: {comment: Hi}"}, "cut: too many evaluations by 2000-03-26", "1 card were cut"},
+		"too many evaluations":           {[]string{"name: r, " + everyMinute + ", when: event.at < card.created_at, do: {comment: Hi}"}, "cut: too many evaluations by 2000-03-22", "1 card were cut"},
 		"a loop": {
 			[]string{timer + "do: {remove_labels: [go]}", "name: s, on: {board: team}, if: {labels_none: [go]}, do: {add_labels: [go]}"},
 			"Mar 21 -go, +go · cut: the loop guard stops r", "",
@@ -106,7 +123,7 @@ func TestSteps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			virtual(t, func(w *world) {
-				w.issue(day, labeled("go"))
+				w.issue(day, labeled("go"), func(card *tracker.Card) { card.Body = "Help" })
 				w.drain()
 				p := w.plan(plan.DaysMax, c.rules...)
 				require.Equal(w, []string{"1: " + c.want}, lines(p))
@@ -114,6 +131,22 @@ func TestSteps(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDormantAndUnconnectedCards(t *testing.T) {
+	virtual(t, func(w *world) {
+		w.issue(day, func(card *tracker.Card) {
+			card.ColumnID = "done"
+			card.ImportedClosed = true
+		})
+		w.issue(70*day, func(card *tracker.Card) {
+			card.External.Provider = "linear"
+			card.Upstream.Seen = time.Now()
+		})
+		w.drain()
+		p := w.plan(30, warn, lock, "name: thank, on: {board: team, to: done}, for: 1d, do: {comment: Thanks}")
+		require.Equal(w, []string{"2: Mar 20 warn is held (unconnected)", "1: Mar 29 locks"}, lines(p))
+	})
 }
 
 func TestOtherCardsAreNotFollowed(t *testing.T) {

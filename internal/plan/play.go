@@ -88,13 +88,14 @@ func (p *play) run(ctx context.Context) error {
 	}
 }
 
-// wakeAfterChange lets the sweeps and rows that wait for a change of the card look at it again.
+// wakeAfterChange lets the sweeps and rows that wait for a change of the card look at it again, once
+// all reactions are done.
 func (p *play) wakeAfterChange() {
-	if p.changes == len(p.box.log) {
+	if p.changes == len(p.box.log) || p.nextPending() != nil {
 		return
 	}
 	p.changes = len(p.box.log)
-	p.rescheduleSweeps()
+	p.scheduleSweeps(p.box.now)
 	for _, row := range p.box.rows {
 		if row.State == trigger.StateWaiting && row.AnnounceAt.IsZero() {
 			row.AnnounceAt = p.box.now

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -142,11 +143,15 @@ func (s *sandbox) EffectMaterialize(_ context.Context, _ string, rows []trigger.
 	return nil, nil
 }
 
-func (s *sandbox) EffectGet(_ context.Context, _, id string) (*trigger.Effect, error) {
+func (s *sandbox) EffectGet(ctx context.Context, tenantID, id string) (*trigger.Effect, error) {
 	if at, exists := s.find(id); exists {
 		return new(*s.rows[at]), nil
 	}
-	return nil, tracker.ErrNotFound
+	stored, err := s.source.EffectGet(ctx, tenantID, id)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil, err
+	}
+	return stored, s.failed(err)
 }
 
 func (s *sandbox) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.Step) error {

@@ -12,17 +12,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// timesCached bounds the cache of a schedule's times.
-const timesCached = 2000
-
 // schedule has the times of a sweep, which all cards share.
 type schedule struct {
 	cron *cron.Schedule
 	// missed is the past time for which the scheduler would start a sweep now, if any. first is the time after that.
 	missed, first time.Time
-	// timedConditions is set if `when` can change with the time alone, and timedAction if the action can.
+	// timedConditions is set if `when` reads the sweep's event, and timedAction if the action depends on its time.
 	timedConditions, timedAction bool
-	after                        map[time.Time]time.Time
+	// after caches next.
+	after map[time.Time]time.Time
 }
 
 func newSchedule(s *trigger.Subscription, now time.Time) (*schedule, error) {
@@ -33,7 +31,7 @@ func newSchedule(s *trigger.Subscription, now time.Time) (*schedule, error) {
 	step, err := s.ScheduleStep(now)
 	sc := &schedule{
 		cron: parsed, missed: step.At, first: step.To.NextAt, after: make(map[time.Time]time.Time),
-		timedConditions: exprtext.ReadsAny(s.When, "event"), timedAction: s.SetsDue(),
+		timedConditions: exprtext.ReadsAny(s.When, "event", "actor"), timedAction: s.SetsDue(),
 	}
 	for field, source := range s.Expressions() {
 		sc.timedAction = sc.timedAction || (field != "when" && exprtext.ReadsAny(source, "event"))
@@ -51,7 +49,7 @@ func (s *schedule) next(after time.Time) time.Time {
 	if !cached {
 		next = s.cron.Next(after).UTC()
 	}
-	if !cached && len(s.after) < timesCached {
+	if !cached && len(s.after) <= evaluationsMax {
 		s.after[after] = next
 	}
 	return next
@@ -63,6 +61,8 @@ type sweep struct {
 	*rule
 	// next is zero while only a change of the card can make the sweep act.
 	next time.Time
+	// probe is the event with which timed conditions are tested, until the card changes.
+	probe *trigger.Event
 }
 
 // startSweeps fires the sweeps that are under way or overdue, and schedules all.
@@ -74,9 +74,10 @@ func (p *play) startSweeps() {
 			p.fire(r, new(r.played.ScheduledSweep(r.schedule.missed)))
 		}
 		if r.schedule != nil {
-			p.sweeps = append(p.sweeps, sweep{rule: r, next: p.firstChance(r, time.Time{})})
+			p.sweeps = append(p.sweeps, sweep{rule: r})
 		}
 	}
+	p.scheduleSweeps(time.Time{})
 }
 
 // awaits reports whether a sweep that is under way has yet to reach the card.
@@ -88,21 +89,37 @@ func (p *play) awaits(r *rule, active *trigger.Sweep) bool {
 	return slices.Compare(order(p.card.Key()), order(&active.Progress.After)) > 0
 }
 
-// rescheduleSweeps computes the next times again, after a change of the card.
-func (p *play) rescheduleSweeps() {
+// scheduleSweeps sets each sweep's first time after another at which it may select the card as it is now.
+func (p *play) scheduleSweeps(after time.Time) {
+	card := p.box.card
+	timeless := &trigger.Event{BoardEvent: tracker.BoardEvent{After: card.Snapshot(), Body: card.BodyForEvent()}}
 	for i := range p.sweeps {
-		if s := &p.sweeps[i]; s.next.IsZero() || s.next.After(p.box.now) {
-			s.next = p.firstChance(s.rule, p.box.now)
+		s := &p.sweeps[i]
+		s.probe = nil
+		if isDue := !s.next.IsZero() && !s.next.After(after); isDue {
+			continue
+		}
+		s.next = time.Time{}
+		mayMatch := s.schedule.timedConditions || p.mayMatch(s.rule, timeless)
+		if mayMatch && s.m.MayHold(card) {
+			s.next = s.schedule.next(duration.Later(after, s.m.QuietAt(card).Add(-time.Nanosecond)))
 		}
 	}
 }
 
-// firstChance returns a sweep's first time after another at which it may select the card as it is now, or zero.
-func (p *play) firstChance(r *rule, after time.Time) time.Time {
-	if !r.m.MayHold(p.box.card) {
-		return time.Time{}
+// mayMatch is the part of Matcher.Selects that rules most cards out, at a fraction of the cost.
+func (p *play) mayMatch(r *rule, e *trigger.Event) bool {
+	holds, err := r.m.WithFiles(p.box.card).HoldsFor(e, e.After)
+	return holds || err != nil
+}
+
+// mayMatchAt is mayMatch for timed conditions.
+func (p *play) mayMatchAt(s *sweep, at time.Time) bool {
+	if s.probe == nil {
+		s.probe = new(s.m.SweepEvent(new(s.played.ScheduledSweep(at)), p.box.card))
 	}
-	return r.schedule.next(duration.Later(after, r.m.QuietAt(p.box.card).Add(-time.Nanosecond)))
+	s.probe.At = at
+	return p.mayMatch(s.rule, s.probe)
 }
 
 func (p *play) fireSweeps() {
@@ -110,6 +127,11 @@ func (p *play) fireSweeps() {
 		s := &p.sweeps[i]
 		at := s.next
 		if at.IsZero() || at.After(p.box.now) {
+			continue
+		}
+		if s.schedule.timedConditions && !p.mayMatchAt(s, at) {
+			p.evaluations++
+			s.next = s.schedule.next(at)
 			continue
 		}
 		fired, busy := p.fire(s.rule, new(s.played.ScheduledSweep(at)))

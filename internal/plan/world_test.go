@@ -58,7 +58,7 @@ func newWorld(tb testing.TB) *world {
 	ctx := tb.Context()
 	w := &world{TB: tb, store: boardmem.New()}
 	w.engine = engine.New(engine.Params{Store: w.store, Launcher: w, Outward: w, Logger: zerolog.Nop(), Name: "one"})
-	columns := []tracker.Column{{ID: "todo"}, {ID: "ready"}, {ID: "done", Terminal: true}, {ID: "dropped", Terminal: true}}
+	columns := []tracker.Column{{ID: "todo"}, {ID: "ready"}, {ID: "done", Terminal: true}, {ID: "dropped", Terminal: true}, {ID: "archive", Terminal: true}}
 	hook := &trigger.Hook{TenantID: tenant, ID: "forge", Revision: 1}
 	hook.HookSpec = trigger.HookSpec{
 		Provider: "gitea", Server: "https://git.example.com", Repositories: []string{repo}, BoardID: "team", StatusLabels: "status", Comments: true,

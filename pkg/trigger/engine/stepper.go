@@ -35,7 +35,7 @@ func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Mat
 func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.Event) error {
 	batch := &matchedBatch{subs: s.targets.subs.subs, reviewed: s.targets.subs.reviewed, targets: s.targets}
 	for i := range events {
-		s.tail.matchEvent(batch, &events[i], s.targets)
+		s.tail.addRows(batch, &events[i], s.targets)
 	}
 	if err := s.tail.restartTimers(ctx, events, batch); err != nil {
 		return err
