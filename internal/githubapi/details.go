@@ -46,6 +46,8 @@ type Details struct {
 	CompleteAfter time.Time
 	// Blockers are the issues that block it and that the token can see. It is nil if that is unknown.
 	Blockers []IssueRef
+	// Pull is the summary of a pull request, if the query has PullsOf.
+	Pull *PullDetails
 }
 
 // DetailsQuery says which details to read.
@@ -53,6 +55,8 @@ type DetailsQuery struct {
 	Comments, Blockers bool
 	// Since is the time from which all comments are needed.
 	Since time.Time
+	// PullsOf, if set, is the repository of the issues. The request then also reads what PullSummaries does.
+	PullsOf *Repository
 }
 
 // blockedByField reads as many blockers as GitHub allows.
@@ -75,6 +79,12 @@ fragment comments on IssueCommentConnection {
 var aboutBlockers = lazyregexp.MustCompile(`(?m)^.*# blockers\n`)
 
 func withoutBlockers(text string) string { return aboutBlockers.ReplaceAllString(text, "") }
+
+// withSummaries adds the summaries of pull requests to a detailsQuery.
+func withSummaries(text string) string {
+	text = strings.Replace(text, "... on PullRequest {", "... on PullRequest { ...summary", 1)
+	return strings.TrimSuffix(text, actorFragment) + summaryFragment
+}
 
 type commentList struct {
 	// TotalCount is nil if the response has no list.
@@ -126,6 +136,7 @@ func (l *blockerList) refs() []IssueRef {
 
 type detailsResponse struct {
 	Nodes [RecentMax]struct {
+		pullNode
 		Comments  commentList
 		BlockedBy *blockerList
 	}
@@ -140,6 +151,9 @@ func (c *Client) Details(ctx context.Context, nodeIDs []string, q DetailsQuery) 
 	text := detailsQuery
 	if !q.Blockers {
 		text = withoutBlockers(text)
+	}
+	if q.PullsOf != nil {
+		text = withSummaries(text)
 	}
 	variables := map[string]any{"ids": nodeIDs, "comments": q.Comments, "last": commentsPage}
 	got, err := query[detailsResponse](ctx, c, text, variables)
@@ -157,7 +171,7 @@ func (c *Client) Details(ctx context.Context, nodeIDs []string, q DetailsQuery) 
 		for n := 1; n < commentPagesMax && size < textsMaxBytes && page.PageInfo.HasPreviousPage && len(comments) > 0 && !comments[0].At.Before(q.Since); n++ {
 			variables["ids"] = nodeIDs[i : i+1]
 			variables["before"] = page.PageInfo.StartCursor
-			older, err := query[detailsResponse](ctx, c, withoutBlockers(text), variables)
+			older, err := query[detailsResponse](ctx, c, withoutBlockers(detailsQuery), variables)
 			if err != nil {
 				return nil, err
 			}
@@ -169,6 +183,9 @@ func (c *Client) Details(ctx context.Context, nodeIDs []string, q DetailsQuery) 
 			comments = slices.Concat(more, comments)
 		}
 		all[i] = Details{Comments: comments, Blockers: got.Nodes[i].BlockedBy.refs()}
+		if p := &got.Nodes[i].pullNode; q.PullsOf != nil && p.Number != 0 && p.fits() {
+			all[i].Pull = p.details(*q.PullsOf, "")
+		}
 		fullPages := len(comments) > 0 && len(comments)%commentsPage == 0 // GitHub returns null for an entry that fails
 		if total := got.Nodes[i].Comments.TotalCount; total != nil && *total == len(comments) {
 			all[i].Complete = true

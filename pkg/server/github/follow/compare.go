@@ -380,11 +380,7 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 		return err
 	}
 	since = t.recent(earlier(since, t.place(r.ID).Since).Add(-window.GitHubOverlap))
-	details, err := t.detailsOf(ctx, c, gaps, since)
-	if err != nil {
-		return err
-	}
-	pulls, err := t.readSummaries(ctx, gaps)
+	details, err := t.detailsWithPulls(ctx, c, gaps, since)
 	if err != nil {
 		return err
 	}
@@ -401,7 +397,7 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 		}
 		err := t.apply(ctx, g, details[i], since, cmp.Or(g.Until, t.SeenAt), nil)
 		if err == nil {
-			t.noteReading(g, &details[i], pulls[g])
+			t.noteReading(g, &details[i])
 		}
 		part := "the access of a comment's author"
 		if isPull(g) {

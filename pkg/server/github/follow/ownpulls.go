@@ -3,6 +3,7 @@ package follow
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -15,47 +16,63 @@ func isPull(f *github.Found) bool { return f.Issue != nil && f.Issue.PullRequest
 // readOwnPulls completes the pull requests among some issues of a repository, in batches. If that fails, package inbound
 // reads them one by one. The error is nil if the turn continues.
 func (t *turn) readOwnPulls(ctx context.Context, found []*github.Found) error {
-	_, err := t.readSummaries(ctx, found)
-	return err
-}
-
-// summaries has what was read of some pull requests.
-type summaries map[*github.Found]*githubapi.PullDetails
-
-// readSummaries is readOwnPulls, and also returns what it has read.
-func (t *turn) readSummaries(ctx context.Context, found []*github.Found) (summaries, error) {
-	read := make(summaries)
 	pulls := slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return !isPull(f) })
 	for some := range slices.Chunk(pulls, githubapi.PullsMax) {
-		if err := t.readPullBatch(ctx, some, read); err != nil && !skippable(ctx, err) {
-			return nil, err
+		if err := t.readPullBatch(ctx, some); err != nil && !skippable(ctx, err) {
+			return err
 		}
 	}
-	return read, nil
+	return nil
 }
 
-func (t *turn) readPullBatch(ctx context.Context, pulls []*github.Found, read summaries) error {
+func (t *turn) readPullBatch(ctx context.Context, pulls []*github.Found) error {
 	repo := pulls[0].Repository
 	c, err := t.client(ctx, repo.FullName)
 	if err != nil {
 		return err
 	}
-	batch, err := c.PullSummaries(ctx, repo, idsOf(pulls))
+	summaries, err := c.PullSummaries(ctx, repo, idsOf(pulls))
+	for i := 0; err == nil && i < len(summaries); i++ {
+		err = t.setPull(ctx, c, pulls[i], summaries[i])
+	}
+	return err
+}
+
+// setPull completes a pull request with its summary, which may be nil, and with its new reviews.
+func (t *turn) setPull(ctx context.Context, c *githubapi.Client, f *github.Found, summary *githubapi.PullDetails) error {
+	if summary == nil {
+		return nil
+	}
+	own, err := lookup.OwnPull(ctx, c, t.Hook, summary, t.reviewsSince(f))
+	if err == nil {
+		f.SetPull(own)
+	}
+	return err
+}
+
+// togetherMax is for how many issues one query reads both details and summaries. Larger queries can time out.
+const togetherMax = 20
+
+// detailsWithPulls is detailsOf and readOwnPulls. It first tries both in one query, which saves a point.
+func (t *turn) detailsWithPulls(ctx context.Context, c *githubapi.Client, gaps []*github.Found, since time.Time) ([]githubapi.Details, error) {
+	needsBoth := t.Hook.ReadsComments() && slices.ContainsFunc(gaps, isPull)
+	if needsBoth && t.failures == 0 && len(gaps) <= togetherMax {
+		q := githubapi.DetailsQuery{Comments: true, Blockers: t.Hook.Blockers, Since: since, PullsOf: &gaps[0].Repository}
+		details, err := c.Details(ctx, idsOf(gaps), q)
+		for i := 0; err == nil && i < len(gaps); i++ {
+			if isPull(gaps[i]) {
+				err = t.setPull(ctx, c, gaps[i], details[i].Pull)
+			}
+		}
+		if !skippable(ctx, err) {
+			return details, err
+		}
+	}
+	details, err := t.detailsOf(ctx, c, gaps, since)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for i, summary := range batch {
-		if summary == nil {
-			continue
-		}
-		own, err := lookup.OwnPull(ctx, c, t.Hook, summary, t.reviewsSince(pulls[i]))
-		if err != nil {
-			return err
-		}
-		pulls[i].SetPull(own)
-		read[pulls[i]] = summary
-	}
-	return nil
+	return details, t.readOwnPulls(ctx, gaps)
 }
 
 // importPulls gives cards to the open pull requests if pull_requests was turned on after the import. This fires nothing.

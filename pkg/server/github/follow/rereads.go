@@ -65,7 +65,8 @@ func (t *turn) noteUpdate(f *github.Found, card *tracker.Card) (known bool) {
 	if same {
 		return false
 	}
-	*u = update{at: f.Issue.UpdatedAt, since: u.since, readUntil: u.readUntil}
+	u.at = f.Issue.UpdatedAt
+	u.explained = false
 	if card != nil {
 		u.oldHead = card.OwnPull.Head
 	}
@@ -87,26 +88,26 @@ func (t *turn) updateOf(f *github.Found) *update {
 	return nil
 }
 
-// noteReading records what was applied of an issue. pull is nil unless a pull request was read with it.
-func (t *turn) noteReading(f *github.Found, details *githubapi.Details, pull *githubapi.PullDetails) {
+// noteReading records what was applied of an issue.
+func (t *turn) noteReading(f *github.Found, details *githubapi.Details) {
 	u := t.updateOf(f)
 	if u == nil {
 		return
 	}
 	u.readUntil = f.Until
+	pull := details.Pull
+	if pull != nil && pull.ReviewedAt.Before(f.Until) {
+		u.reviewedAt = pull.ReviewedAt
+	}
 	if !u.at.Before(f.Until) { // more may happen in that second
 		return
 	}
-	changes := []time.Time{f.Issue.CreatedAt}
+	changes := []time.Time{f.Issue.CreatedAt, u.reviewedAt}
 	for i := range f.History {
 		changes = append(changes, f.History[i].At)
 	}
 	for i := range details.Comments {
 		changes = append(changes, details.Comments[i].At)
-	}
-	if pull != nil && pull.ReviewedAt.Before(f.Until) {
-		changes = append(changes, pull.ReviewedAt)
-		u.reviewedAt = pull.ReviewedAt
 	}
 	pushed := pull != nil && u.oldHead != "" && pull.HeadRefOid != u.oldHead
 	u.explained = pushed || slices.ContainsFunc(changes, func(at time.Time) bool { return u.at.Sub(at) <= window.Skew })
