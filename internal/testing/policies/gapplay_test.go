@@ -86,6 +86,9 @@ func (p unknownHookProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 func playGap(t *testing.T, g gapScene) {
 	t.Helper()
 	inGapRun(t, g, func(t *testing.T, r *gapRun) {
+		if g.loss == dataLost && g.tracker == github {
+			r.courier.delay(time.Second) // so no warning shares a second with its cause
+		}
 		time.Sleep(5 * time.Second)
 		if g.loss != notArrived {
 			r.install()

@@ -19,6 +19,8 @@ import (
 //
 //   - A closing that falls due while no clearing rule is enabled. So such a gap ends before the first closing.
 //   - Steps within two seconds are one edit.
+//   - On GitHub, a comment and a change within one second have no order. Without its data, triggerd takes the change
+//     for an answer.
 //   - No history says who edited a description, so nobody edits one.
 
 // loss is what triggerd lacks during a gap.
