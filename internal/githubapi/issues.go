@@ -89,6 +89,8 @@ type Past struct {
 	By Account
 	// ByAnybody is set if the entry may need no access to the repository.
 	ByAnybody bool
+	// Automatic is set if By has only changed the base branch. The entry explains an update, but is no activity.
+	Automatic bool
 	At        time.Time
 }
 

@@ -12,7 +12,7 @@ import (
 //
 //   - mentions, subscriptions and references from elsewhere;
 //   - a force-push, which has its own event;
-//   - deployments, and what happens to a pull request's base branch;
+//   - deployments, which follow a push, and would hide it;
 //   - the events of projects, which a token may not see, and which triggerd's own writes cause.
 
 // otherEvents has those types without their suffix.
@@ -25,6 +25,7 @@ var otherEvents = []struct {
 	{names: "CommentDeleted Connected ConvertedToDiscussion Disconnected MarkedAsDuplicate Pinned Transferred UnmarkedAsDuplicate Unpinned UserBlocked"},
 	{onlyPulls: true, names: `AutoMergeDisabled AutoMergeEnabled AutoRebaseEnabled AutoSquashEnabled BaseRefChanged ConvertToDraft HeadRefDeleted
 		HeadRefRestored ReadyForReview ReviewDismissed ReviewRequestRemoved ReviewRequested`},
+	{onlyPulls: true, names: "AutomaticBaseChangeFailed AutomaticBaseChangeSucceeded BaseRefDeleted BaseRefForcePushed"},
 	{onlyPulls: true, names: "AddedToMergeQueue RemovedFromMergeQueue", mark: "# recent schema"},
 	{names: "ParentIssueAdded ParentIssueRemoved SubIssueAdded SubIssueRemoved", mark: "# recent schema"},
 	{names: "BlockedByAdded BlockedByRemoved BlockingAdded BlockingRemoved IssueCommentPinned IssueCommentUnpinned", mark: "# newest schema"},
@@ -67,6 +68,8 @@ func (p *Past) other(eventType string) *Past {
 		out.Action = "retargeted"
 	case "ConvertToDraftEvent", "ReadyForReviewEvent":
 		out.Action = "drafted"
+	case "AutomaticBaseChangeFailedEvent", "AutomaticBaseChangeSucceededEvent", "BaseRefDeletedEvent", "BaseRefForcePushedEvent":
+		out.Automatic = true
 	case "CommentDeletedEvent", "ConnectedEvent", "DisconnectedEvent", "BlockingAddedEvent", "BlockingRemovedEvent",
 		"ParentIssueAddedEvent", "ParentIssueRemovedEvent", "ReviewRequestRemovedEvent":
 		out.ByAnybody = true

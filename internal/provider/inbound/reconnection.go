@@ -18,6 +18,9 @@ import (
 // than the hook's latest import. card may be nil.
 func (a *applier) connectedAgainAt(card *tracker.Card) time.Time {
 	imported := a.Follow.Import.BeganAt
+	if imported.IsZero() && a.polled { // the read before a closing can precede the import
+		imported = a.Hook.UpdatedAt
+	}
 	if a.news == nil || card == nil || !card.CreatedAt.Before(imported) {
 		return time.Time{}
 	}

@@ -123,15 +123,27 @@ func (h *History) warningOf(card *tracker.Card, label string, changes history.Ch
 		if w.At.Before(earliestComment) {
 			w.Addition = Addition{Entry: tracker.Entry{At: labeling.At}}
 		}
-		if !card.LastActive().After(labeling.At) {
-			w.knownUntil = card.LastActive()
-		}
+		w.knownUntil = lastActiveBefore(card, labeling, changes)
 	}
 	w.from = w.Entry
 	if !w.Comment.At.IsZero() && !w.Comment.At.Before(earliestComment) {
 		w.from = w.Comment
 	}
 	return w
+}
+
+// lastActiveBefore returns the time of a card's last activity before it got a label; zero if that is unknown.
+func lastActiveBefore(card *tracker.Card, labeling tracker.Labeling, changes history.Changes) time.Time {
+	if !card.LastActive().After(labeling.At) {
+		return card.LastActive()
+	}
+	earlier, _ := changes.Split(labeling.Rev)
+	for i := range slices.Backward(earlier) {
+		if earlier[i].IsActivity() {
+			return earlier[i].At
+		}
+	}
+	return time.Time{}
 }
 
 // precedes reports whether an entry came after the warning, and is no part of the warning's own edit. In doubt, it did.

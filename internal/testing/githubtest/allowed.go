@@ -114,6 +114,7 @@ var fieldNeeds = byName(map[string][]string{
 		within("ReopenedEvent.", "createdAt actor"),
 		within("RenamedTitleEvent.", "createdAt actor currentTitle previousTitle"),
 		whoAndWhen(`AddedToMergeQueue AddedToStack AutoMergeDisabled AutoMergeEnabled AutoRebaseEnabled AutoSquashEnabled BaseRefChanged
+			AutomaticBaseChangeFailed AutomaticBaseChangeSucceeded BaseRefDeleted BaseRefForcePushed
 			BlockedByAdded BlockedByRemoved BlockingAdded BlockingRemoved CommentDeleted Connected ConvertToDraft ConvertedToDiscussion
 			Disconnected HeadRefDeleted HeadRefForcePushed HeadRefRestored IssueCommentPinned IssueCommentUnpinned MarkedAsDuplicate
 			ParentIssueAdded ParentIssueRemoved Pinned ReadyForReview RemovedFromMergeQueue RemovedFromStack ReviewDismissed

@@ -193,7 +193,7 @@ func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 		faults = append(faults, "an unanswered item is open")
 	case !told.isAbandoned() && got[closed]:
 		faults = append(faults, "an answered item is closed")
-	case !told.isAbandoned() && got["stale"]:
+	case !told.isAbandoned() && got["stale"] && !item.isCanceled():
 		faults = append(faults, "an answered item keeps its warning")
 	}
 	for _, l := range r.bots.launchesFor(fmt.Sprintf(`/%d"`, item.number())) { // the end of its URL
@@ -203,6 +203,13 @@ func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 		return append(faults, fmt.Sprintf("old history launched %s at %s", l.trigger, l.at.Sub(r.began)))
 	}
 	return faults
+}
+
+// isCanceled reports whether a status label finishes the item's card, which then has no closing to check. A pull
+// request on Gitea keeps that label if it is reopened during a gap.
+func (i *taleItem) isCanceled() bool {
+	on, ok := i.issue.(*giteaIssue)
+	return ok && slices.Contains(on.State(on.t).Labels, "status/Canceled")
 }
 
 // hasNews reports whether something can explain a launch after the gap.

@@ -175,7 +175,9 @@ func TestSoakGiteaSparesAnsweredIssues(t *testing.T) {
 		r.awaitClosedAndLocked(edited)
 		r.await("a waiting closing for each issue that keeps its warning", func() bool {
 			stale := slices.DeleteFunc(slices.Clone(r.items[:edited]), func(i *taleItem) bool { return !i.read()["stale"] })
-			return len(stale) > 0 && len(stale) == r.countRows(func(row *trigger.Effect) bool { return row.State.Live() && row.Reason == "answered" })
+			return len(stale) > 0 && len(stale) == r.countRows(func(row *trigger.Effect) bool {
+				return row.State == trigger.StateWaiting && row.Reason == trigger.ReasonAnswered
+			})
 		})
 		r.endGap()
 		for n := range edited {

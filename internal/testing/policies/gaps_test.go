@@ -21,6 +21,8 @@ import (
 //   - Steps within two seconds are one edit.
 //   - On GitHub, a comment and a change within one second have no order. Without its data, triggerd takes the change
 //     for an answer.
+//   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
+//     it. So before an import, a push is the last step, and no step is a reference, a deployment or about a project.
 //   - No history says who edited a description, so nobody edits one.
 
 // loss is what triggerd lacks during a gap.
@@ -111,6 +113,14 @@ func gapTale(t *rapid.T, tracker trackerKind, lost loss) tale {
 	middle := afterWarning(t, tracker, onPull)
 	if evenlyOneOf(t, false, false, true) { // or few items would stay unanswered
 		middle = evenlyOneOf(t, nil, story{{by: otherBot, does: "+low"}}, story{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}})
+	}
+	guessesPushes := tracker == github && onPull && lost.endsWithImport()
+	switch {
+	case !guessesPushes || len(middle) == 0:
+	case middle[0].does == pushesCode:
+		last = nil
+	case hasAnyOf(middle[0].does, "Referenced Mentioned ubscribed Deploy Project ConvertedNote ConvertedFromDraft"):
+		middle = middle[1:]
 	}
 	return tale{onPull, slices.Concat(evenlyOneOf(t, beginnings...), middle, last)}
 }

@@ -87,6 +87,7 @@ func TestW17_AnEditOfACommentFromBeforeTheImportIsActivity(t *testing.T) {
 	t.Parallel()
 	withWarnedItems(t, polls, func(t *testing.T, r *gapRun) {
 		r.items[0].do(step{by: mona, does: editsComment})
+		r.items[0].do(step{by: otherBot, does: "+low"}) // on Gitea, the edit alone updates no issue
 		time.Sleep(time.Minute)
 		require.False(t, r.items[0].read()["stale"])
 	})
@@ -139,14 +140,23 @@ func TestW33_ChangesWithoutAConnectionAreOldHistory(t *testing.T) {
 	onBothForges(t, func(t *testing.T, forge trackerKind) {
 		warning, label := step{by: otherBot, does: warns}, step{by: otherBot, does: "+low"}
 		remark := step{by: otherBot, does: comments}
-		playGap(t, gapScene{tracker: forge, feed: polls, closing: byIdleTimer, loss: connectionLost, begins: -time.Second, lasts: 30 * time.Second, tales: []tale{
+		playGap(t, gapScene{tracker: forge, feed: webhooks, closing: byIdleTimer, loss: connectionLost, begins: -time.Second, lasts: 30 * time.Second, tales: []tale{
 			{false, story{warning, label}},
+			{false, story{{by: mona, does: asksForWarning}, label}},
 			{false, story{warning, label, remark, remark}},
 			{false, story{warning, {by: mona, does: "+bug"}}},
 			{true, story{warning, {by: outsider, does: pushesCode}}},
 			{true, story{label, {by: mona, does: approves}, warning}},
 		}})
 	})
+}
+
+func TestW33_ARenamedBaseBeforeTheImportIsNoPush(t *testing.T) {
+	tier.Slow(t)
+	npm.Require(t)
+	t.Parallel()
+	renamed := story{{by: otherBot, does: warns}, {by: mona, does: records + "AutomaticBaseChangeSucceededEvent"}}
+	playGap(t, gapScene{tracker: github, feed: polls, closing: byIdleTimer, loss: notArrived, lasts: time.Minute, tales: []tale{{true, renamed}}})
 }
 
 func TestA3_AnAnswerClearsNoLaterWarning(t *testing.T) {

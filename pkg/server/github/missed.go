@@ -129,6 +129,7 @@ func (f *Found) others() (entries []provider.Action) {
 	for _, p := range f.History {
 		if p.IsOther() && p.By.Login != "" {
 			by := new(userOf(p.By)).person()
+			by.Bot = by.Bot || p.Automatic
 			if p.ByAnybody {
 				by.Presumed = presume("NONE", repositoryOf(&f.Repository))
 			}
