@@ -56,7 +56,7 @@ func TestW33_TheRequestsOfAClosing(t *testing.T) {
 		want        map[string]cost
 	}{
 		"warned before the connection": {true, map[string]cost{"gitea": {8, 17}, "github": {5, 6}, "linear": {7, 4}}},
-		"warned afterwards":            {false, map[string]cost{"gitea": {14, 22}, "github": {8, 6}, "linear": {8, 4}}},
+		"warned afterwards":            {false, map[string]cost{"gitea": {8, 22}, "github": {5, 6}, "linear": {7, 4}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -74,8 +74,8 @@ func TestW33_TheRequestsOfAClosing(t *testing.T) {
 				if !c.warnedFirst {
 					issue.label("seen")
 				}
-				w.addPolicy(trigger.SubscriptionSpec{Idle: "91m"})
-				time.Sleep(30 * time.Minute)
+				w.addPolicy(trigger.SubscriptionSpec{Idle: "151m"})
+				time.Sleep(90 * time.Minute) // the first hour has the daily test of the token
 				assert.Equal(t, c.want[w.spec.Provider], cost{requestsIn(time.Hour), requestsIn(2 * time.Minute)})
 				require.True(t, issue.closed())
 			})
