@@ -117,14 +117,13 @@ type pullInput struct {
 
 // pullFields has the fields that only the endpoints of pull requests return.
 type pullFields struct {
-	Head      ref        `json:"head"`
-	Base      ref        `json:"base"`
-	MergeBase string     `json:"merge_base"`
-	Mergeable bool       `json:"mergeable"`
-	Draft     bool       `json:"draft"`
-	ClosedAt  *time.Time `json:"closed_at"`
-	Additions int        `json:"additions"`
-	Deletions int        `json:"deletions"`
+	Head      ref    `json:"head"`
+	Base      ref    `json:"base"`
+	MergeBase string `json:"merge_base"`
+	Mergeable bool   `json:"mergeable"`
+	Draft     bool   `json:"draft"`
+	Additions int    `json:"additions"`
+	Deletions int    `json:"deletions"`
 }
 
 func (r *repository) branch(name string) *branch {
@@ -145,11 +144,6 @@ func (i *issue) pullFields() pullFields {
 		MergeBase: head.fork, Draft: strings.HasPrefix(i.Title, "WIP:"), Additions: len(head.files),
 	}
 	f.Mergeable = !f.Draft && !i.checking && !slices.ContainsFunc(head.files, func(file string) bool { return slices.Contains(base.files, file) })
-	for _, e := range i.timeline {
-		if i.State == stateClosed && (e.Type == "close" || e.Type == "merge_pull") {
-			f.ClosedAt = &e.CreatedAt
-		}
-	}
 	return f
 }
 
