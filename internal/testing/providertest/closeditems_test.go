@@ -47,9 +47,11 @@ func locksOldItems(h *housekeeping) housekeepingStory {
 	locked.setLock(true)
 	merged.merge()
 	time.Sleep(h.echoes)
+	quietSince := time.Now()
 	return func(t *testing.T, h *housekeeping) {
 		require.Nil(t, h.card("old"))
-		h.call(http.MethodPost, "boards", `{"name": "mirrors", "columns": [{"id": "done"}]}`)
+		board := &tracker.Board{TenantID: tenantID, ID: "mirrors", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "done"}}}}
+		require.NoError(t, h.Mem.Boards().Save(t.Context(), board))
 		mirror := &trigger.Projection{TenantID: tenantID, ID: "mirror", Revision: 1}
 		mirror.FromBoardID = boardID
 		mirror.ToBoardID = "mirrors"
@@ -71,7 +73,7 @@ func locksOldItems(h *housekeeping) housekeepingStory {
 		time.Sleep(h.echoes)
 
 		lock := `name: lock, ` + yearly + `, when: 'card.finished && !card.locked && card.title != "woken"', do: {lock: true}, idle: `
-		require.Contains(t, h.rule(lock+fmt.Sprintf("%.0fs", time.Since(closedAt).Seconds()-h.echoes.Seconds())), "locks 2")
+		require.Contains(t, h.rule(lock+fmt.Sprintf("%.0fs", time.Since(quietSince).Seconds())), "locks 2")
 		h.runAll("lock")
 		h.until("the locks", func() bool { return old.locked() && merged.locked() })
 		time.Sleep(h.echoes)
