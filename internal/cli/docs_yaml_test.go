@@ -130,7 +130,7 @@ func TestDocsYAML(t *testing.T) {
 			if page.Path == "docs/trackers.md" {
 				applyExample(t, store, readersPayloads)
 			}
-			if page.Path == "docs/pull-request-rules.md" {
+			if page.Path == "docs/pull-request-rules.md" || page.Path == switchPage {
 				applyExample(t, store, readersPulls)
 			}
 			if page.Path == "docs/automations.md" { // it asks for its board and its connection first

@@ -22,6 +22,7 @@ const liveLabeler = `
 
 // playLive is `make live`. It follows the guide with two new issues, and with short waits.
 func playLive(s *scratch, page manual.Page) {
+	defer s.closeOwn()
 	quiet := s.open("A test of triggerd: nobody answers")
 	answered := s.open("A test of triggerd: somebody answers")
 	r := s.connect(page)

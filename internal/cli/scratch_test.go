@@ -90,10 +90,10 @@ func (s *scratch) RoundTrip(request *http.Request) (*http.Response, error) {
 	return s.network.RoundTrip(request)
 }
 
-// call sends a person's request about issues, and returns the response's body. It also works during the cleanup.
+// call sends a person's request about issues, and returns the response's body.
 func (s *scratch) call(method, below string, fields map[string]string) []byte {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), wait)
+	ctx, cancel := context.WithTimeout(s.t.Context(), wait)
 	defer cancel()
 	var body bytes.Buffer
 	if fields != nil {
@@ -114,16 +114,20 @@ func (s *scratch) call(method, below string, fields map[string]string) []byte {
 	return data
 }
 
-// open creates an issue, which is closed at the end of the test.
+// open creates an issue that triggerd may change.
 func (s *scratch) open(title string) int64 {
 	s.t.Helper()
 	var issue struct{ Number int64 }
 	require.NoError(s.t, json.Unmarshal(s.call(http.MethodPost, "", map[string]string{"title": title}), &issue))
 	s.own = append(s.own, issue.Number)
-	s.t.Cleanup(func() {
-		s.call(http.MethodPatch, fmt.Sprintf("/%d", issue.Number), map[string]string{"state": "closed"})
-	})
 	return issue.Number
+}
+
+func (s *scratch) closeOwn() {
+	s.t.Helper()
+	for _, number := range s.own {
+		s.call(http.MethodPatch, fmt.Sprintf("/%d", number), map[string]string{"state": "closed"})
+	}
 }
 
 func (s *scratch) comment(number int64, text string) {

@@ -15,6 +15,7 @@ import sqlite3, sys
 path, at, issue = sys.argv[1:]
 with sqlite3.connect(path, timeout=20) as db:
     db.execute("UPDATE issue SET created_unix = ?, updated_unix = ? WHERE id = ?", (at, at, issue))
+    db.execute("UPDATE issue SET closed_unix = ? WHERE id = ? AND is_closed", (at, issue))
     db.execute("UPDATE comment SET created_unix = ?, updated_unix = ? WHERE issue_id = ?", (at, at, issue))
 `
 
