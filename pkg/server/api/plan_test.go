@@ -31,7 +31,7 @@ func (b *bundle) plannedCards(t *testing.T, n int) {
 	t.Helper()
 	editor := b.role(t, trigger.RoleEditor, "acme", "author")
 	for range n {
-		require.Equal(t, http.StatusCreated, b.post(t, editor, "/v1/tenants/acme/cards", `{"board":"issues","title":"A card"}`).Status)
+		require.Equal(t, http.StatusCreated, b.post(t, editor, "/v1/tenants/acme/cards", `{"board":"issues","column":"todo","title":"A card"}`).Status)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestPlan_Input(t *testing.T) {
 	const invalid = `{"file":"triggers: [{name: a, when: card.nope, do: {comment: Hi}}]"}`
 	require.Equal(t, b.post(t, editor, "/v1/tenants/acme/apply", invalid).problem(t).Errors, b.post(t, editor, planPath, invalid).problem(t).Errors)
 
-	const connection = `{"file":"connections: [{name: new, provider: github, repositories: [octo/new], board: issues, columns: {open: todo}, token: {env: T}}]"}`
+	const connection = `{"file":"connections: [{name: new, provider: github, repositories: [octo/new], board: issues, columns: {open: todo, closed: done}, token: {env: T}}]"}`
 	require.Contains(t, b.post(t, editor, planPath, connection).Body, "issues of connection new are not imported yet")
 }
 

@@ -20,7 +20,7 @@ const upcomingPolicy = `
 boards:
   - {name: work, columns: [{id: todo}, {id: done, name: Done, terminal: true}]}
 connections:
-  - {name: gitea, provider: gitea, server: %q, repositories: [%s], board: work, columns: {open: todo, closed: done}, comments: true, token: {env: TOKEN}}
+  - {name: gitea, provider: gitea, server: %q, repositories: [%s], board: work, columns: {open: todo, closed: done}, comments: true, secret: {env: SECRET}, token: {env: TOKEN}}
 triggers:
   - {name: warn-questions, on: {board: work}, if: {labels_all: [question], labels_none: [Stale]}, idle: 2d, do: {add_labels: [Stale], comment: Quiet}}
   - {name: warn, on: {board: work}, if: {labels_none: [Stale, question]}, idle: 16d, do: {add_labels: [Stale], comment: Quiet}}
@@ -40,8 +40,8 @@ func TestNextWeeksClosingsAreThreeClicksAway(t *testing.T) {
 		repo.Open(t, giteatest.Owner, fmt.Sprintf("Dark mode, part %d", n+1))
 	}
 	token := api.ApplySecret{Env: "TOKEN", Text: repo.Token(t, giteatest.Owner, giteatest.Scopes...)}
-	file := api.ApplyBody{File: fmt.Sprintf(upcomingPolicy, repo.URL, repo.Name), Secrets: []api.ApplySecret{token}}
-	require.NoError(t, s.api(t).Post(t.Context(), client.Path("tenants", "home", "apply"), file, nil))
+	file := api.ApplyBody{File: fmt.Sprintf(upcomingPolicy, repo.URL, repo.Name), Secrets: []api.ApplySecret{token, {Env: "SECRET", Text: "the-secret-of-a-test-0123456789"}}}
+	require.NoError(t, s.api(t).Post(t.Context(), client.Path("apply"), file, nil))
 	wait.Until(t, "the import", func() bool {
 		var got plan.Plan
 		require.NoError(t, s.api(t).Post(t.Context(), client.Path("tenants", "home", "plan"), plan.Request{}, &got))
