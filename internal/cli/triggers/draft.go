@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/base/smallfile"
+	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
@@ -21,7 +22,7 @@ import (
 func readDrafts(path, tenant, name string) ([]output.Item, error) {
 	text, err := smallfile.ReadOrStdin(path, triggersfile.MaxBytes)
 	if err != nil {
-		return nil, fmt.Errorf("read the file: %w", err)
+		return nil, fmt.Errorf("--file: read the file: %w", err)
 	}
 	var file *apply.File
 	switch root := rootOf(text); {
@@ -31,6 +32,8 @@ func readDrafts(path, tenant, name string) ([]output.Item, error) {
 		file, err = apply.Parse(path, text)
 	case name != "":
 		return nil, errNameOrDraft
+	case len(text) > input.BodyMaxBytes:
+		return nil, fmt.Errorf("%s: a trigger has at most %d bytes", path, input.BodyMaxBytes)
 	default:
 		draft, err := resource.SubscriptionResource.ParseBody(path, text)
 		return []output.Item{draft}, err
