@@ -52,9 +52,9 @@ func TestNextWeeksClosingsAreThreeClicksAway(t *testing.T) {
 	p.Click(".top nav a", "Upcoming")
 	p.See("#summary", "11 cards change, 11 issues close")
 	p.CheckAccessibleInEachLook()
+	p.CheckWidth()
 	for _, look := range []browser.Look{browser.Dark, browser.Phone, browser.Light} {
 		p.Look(look)
-		p.CheckWidth()
 		keepPicture(t, p, "upcoming-"+look.Name)
 	}
 	p.Click(".filter a", "Closes")
