@@ -86,7 +86,7 @@ func isImported(cursors []trigger.HookCursor, repo string) bool {
 func (all Connections) Replaced(hook *trigger.Hook, card *tracker.Card, action *trigger.CardAction) *trigger.CardAction {
 	lost := &trigger.CardAction{}
 	at := slices.IndexFunc(all, func(c Connection) bool { return hook != nil && c.ID == hook.ID })
-	if at < 0 {
+	if at < 0 || len(action.AddLabels)+len(action.Assign) == 0 {
 		return lost
 	}
 	added := without(action.AddLabels, card.Labels)

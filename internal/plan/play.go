@@ -21,6 +21,8 @@ type play struct {
 	*seed
 	until  time.Time
 	sweeps []sweep
+	// hook is the card's connection, once a step has needed it.
+	hook *trigger.Hook
 	// changes is how many changes of the card wakeAfterChange has seen.
 	changes     int
 	evaluations int
@@ -152,7 +154,7 @@ func (p *play) match(ctx context.Context) error {
 	if len(p.box.unmatched) == 0 {
 		return nil
 	}
-	err := p.engine.Match(ctx, p.TenantID, p.box.unmatched)
+	err := p.engine.Match(ctx, p.TenantID, p.box.unmatched, p.box.hasUnfinished)
 	for _, row := range p.box.created {
 		p.recordCreated(row)
 	}

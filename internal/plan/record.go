@@ -110,7 +110,10 @@ func (p *play) writeBack(ctx context.Context, r *rule, before *tracker.Card, ste
 	if step.Comment {
 		done.Comment = r.saved.Do.Comment
 	}
-	hook := editplan.HookOf(p.planner.Hooks, before.Snapshot())
+	if p.hook == nil {
+		p.hook = editplan.HookOf(p.planner.Hooks, before.Snapshot())
+	}
+	hook := p.hook
 	if step.Move != "" || step.Locks {
 		written, err := p.planner.Plan(before, &trigger.CardAction{Move: done.Move, Lock: done.Lock}, r.saved.On.Cards)
 		if err != nil {

@@ -121,6 +121,10 @@ func (s *sandbox) find(id string) (int, bool) {
 	return slices.BinarySearchFunc(s.rows, id, func(row *trigger.Effect, id string) int { return cmp.Compare(row.ID, id) })
 }
 
+func (s *sandbox) hasUnfinished(subscriptionID string) bool {
+	return slices.ContainsFunc(s.rows, func(row *trigger.Effect) bool { return row.SubscriptionID == subscriptionID && !row.State.Over() })
+}
+
 // insert adds a row unless it exists. The row gets no line, no progress row and no `then`.
 func (s *sandbox) insert(row *trigger.Effect) bool {
 	at, exists := s.find(row.ID)

@@ -100,6 +100,9 @@ func (p *play) scheduleSweeps(after time.Time) {
 			continue
 		}
 		s.next = time.Time{}
+		if s.m.Finished(timeless.After) {
+			continue
+		}
 		mayMatch := s.schedule.timedConditions || p.mayMatch(s.rule, timeless)
 		if mayMatch && s.m.MayHold(card) {
 			s.next = s.schedule.next(duration.Later(after, s.m.QuietAt(card).Add(-time.Nanosecond)))

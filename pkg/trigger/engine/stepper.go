@@ -26,14 +26,18 @@ func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Mat
 	rows.ShareMatchers(&e.Worker.Evaluator.matchers, matchers)
 	active := make(map[string]*activeSubscription, len(subs))
 	for _, s := range subs {
-		active[s.ID] = &activeSubscription{Matcher: matchers.Of(s)}
+		active[s.ID] = &activeSubscription{Matcher: matchers.Of(s).WithBoards(boards)}
 	}
-	return &Stepper{e.Tail, e.Worker.Evaluator, matchTargets{MatchConfig: config, subs: compile(active), boards: boards}}
+	set := compile(active)
+	if len(subs) > 0 { // the cache spares the evaluator its search for opposing actions
+		e.Tail.cache.tenants.Put(subs[0].TenantID, set, tenantsMax)
+	}
+	return &Stepper{e.Tail, e.Worker.Evaluator, matchTargets{MatchConfig: config, subs: set}}
 }
 
-// Match does what the tail does with some events, without the storm guard.
-func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.Event) error {
-	batch := &matchedBatch{subs: s.targets.subs.subs, reviewed: s.targets.subs.reviewed, targets: s.targets}
+// Match does what the tail does with some events, without the storm guard. hasRows says which subscriptions need a review.
+func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.Event, hasRows func(subscriptionID string) bool) error {
+	batch := &matchedBatch{subs: s.targets.subs.subs, reviewed: make(map[string]*activeSubscription), targets: s.targets}
 	for i := range events {
 		s.tail.addRows(batch, &events[i], s.targets)
 	}
@@ -42,6 +46,11 @@ func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.E
 	}
 	if _, err := s.tail.Outbox.EffectMaterialize(ctx, tenantID, batch.rows); err != nil {
 		return err
+	}
+	for id, m := range s.targets.subs.reviewed {
+		if hasRows(id) {
+			batch.reviewed[id] = m
+		}
 	}
 	return s.tail.review(ctx, tenantID, events, batch)
 }
