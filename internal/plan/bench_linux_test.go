@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // fiftyTriggers is ten stale policies, each for the cards with one label. Each card has one of those labels.
@@ -79,7 +80,7 @@ func BenchmarkPlan(b *testing.B) {
 			began := cpuTime(b)
 			var p *plan.Plan
 			for b.Loop() {
-				p = w.allPages(plan.Params{Store: w.store, TenantID: tenant, Days: c.days, Time: 2 * time.Second})
+				p = w.allPages(plan.Params{Store: w.store, TenantID: tenant, Days: c.days, Matchers: &engine.Matchers{}, Time: 2 * time.Second})
 			}
 			stop()
 			watching.Wait()
