@@ -86,15 +86,16 @@ func (p unknownHookProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 func playGap(t *testing.T, g gapScene) {
 	t.Helper()
 	inGapRun(t, g, func(t *testing.T, r *gapRun) {
-		if g.loss == dataLost && g.tracker == github {
-			r.courier.delay(time.Second) // so no warning shares a second with its cause
-		}
 		time.Sleep(5 * time.Second)
 		if g.loss != notArrived {
 			r.install()
 		}
 		time.Sleep(5 * time.Second)
+		if g.loss == dataLost && g.tracker == github {
+			r.courier.delay(time.Second) // so no warning shares a second with its cause
+		}
 		r.playSteps(0)
+		r.courier.delay(0) // a webhook that arrives after the gap is news
 		second := time.Now().Add(75 * time.Second) // by then, triggerd has written its own warnings
 		const offset = 500 * time.Millisecond      // from the steps
 		cues := []cue{{g.begins + offset, r.beginGap}, {g.begins + g.lasts + offset, r.endGap}}

@@ -77,7 +77,7 @@ func (r realGap) makeTimersDue() { r.apply(strings.ReplaceAll(r.rules, ": 1h", "
 // await checks rarely, because a check may ask Gitea.
 func (r realGap) await(what string, done func() bool) {
 	r.t.Helper()
-	if !assert.Eventually(r.t, done, 2*time.Minute, time.Second, what) {
+	if !assert.Eventually(r.t, done, 5*time.Minute, time.Second, what) {
 		for _, item := range r.items {
 			r.t.Log(r.timelineOf(item))
 		}

@@ -23,6 +23,7 @@ import (
 //     for an answer.
 //   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
 //     it. So before an import, a push is the last step, and no step is a reference, a deployment or about a project.
+//   - A webhook that arrives after the gap is news, and so is the creation of its issue within the last ten minutes.
 //   - No history says who edited a description, so nobody edits one.
 
 // loss is what triggerd lacks during a gap.
