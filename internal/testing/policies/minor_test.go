@@ -93,7 +93,8 @@ func TestW17_AnEntryThatWasReadBeforeFiresNothing(t *testing.T) {
 		s.apply(fmt.Sprintf(connection, strings.Replace(s.site.connection, "["+otherBot+"]", "[nobody]", 1)))
 		s.apply(closeStale)
 		time.Sleep(time.Minute)
-		require.True(t, item.read()[closed])
+		require.Zero(t, s.rowCounts()["clear"])
+		require.Equal(t, facts{"attention": true}, item.read(), "only the check before closing finds the answer")
 	})
 }
 
