@@ -160,7 +160,7 @@ func (h *Handover) holdQueued(ctx context.Context, s *trigger.Subscription) (qui
 		if len(queued) == 0 {
 			return nil
 		}
-		_, err := h.store.EffectUpdateMany(ctx, queued, holdStep(queued[0].State, trigger.ReasonPaused, now))
+		_, err := h.store.EffectUpdateMany(ctx, queued, trigger.HandoverHoldStep(queued[0].State, trigger.ReasonPaused, now))
 		return err
 	})
 	return quiet, err

@@ -56,10 +56,10 @@ func (h *Handover) settle(ctx context.Context, old *trigger.Subscription, succes
 			decided[v] = append(decided[v], rows[i])
 		}
 		now := h.store.Now()
-		if err := h.update(ctx, decided[askPerson], holdStep(trigger.StateHeld, trigger.ReasonDisabled, now)); err != nil {
+		if err := h.update(ctx, decided[askPerson], trigger.HandoverHoldStep(trigger.StateHeld, trigger.ReasonDisabled, now)); err != nil {
 			return err
 		}
-		return h.update(ctx, decided[end], endStep(now))
+		return h.update(ctx, decided[end], trigger.HandoverEndStep(now))
 	})
 }
 
@@ -131,7 +131,7 @@ func (h *Handover) pass(ctx context.Context, row *trigger.Effect, m *match.Match
 	case err != nil:
 		return false, err
 	case theirs != nil && theirs.Outcome == trigger.OutcomeSubscriptionDisabled: // the trigger has its former name again
-		return true, h.update(ctx, []trigger.Effect{*theirs}, holdStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now()))
+		return true, h.update(ctx, []trigger.Effect{*theirs}, trigger.HandoverHoldStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now()))
 	case theirs != nil:
 		return true, nil
 	case row.Job().ForBot() && row.EventSeq <= s.ActiveFromSeq:

@@ -177,6 +177,17 @@ func automatic(t *testing.T) []transition {
 		constructor: "Effect.CancelStep",
 		steps:       cancels,
 	}, {
+		name:        "handover",
+		meaning:     "A policy's file has dropped or renamed the trigger, and `apply` holds its unsent rows. A row that `dropped` has ended returns if a later rename restores its trigger",
+		constructor: "HandoverHoldStep",
+		steps: stepsTo(func(from trigger.State) trigger.Step { return trigger.HandoverHoldStep(from, trigger.ReasonPaused, at) },
+			trigger.StatePending, trigger.StateClaimed, trigger.StateWaiting, trigger.StateDone),
+	}, {
+		name:        "dropped",
+		meaning:     "`apply` has ended a held action of a dropped trigger, or has given its event to the renamed trigger",
+		constructor: "HandoverEndStep",
+		steps:       []trigger.Step{trigger.HandoverEndStep(at)},
+	}, {
 		name:        "resume",
 		meaning:     "The trigger was resumed, with or without `--discard`. An ordered row then waits for the earlier ones",
 		constructor: "ReleaseStep",
@@ -214,6 +225,7 @@ var updates = map[string]trigger.Step{
 	"AddressStep":            trigger.AddressStep(trigger.URLValues{}, "{}"),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
+	"KnownAnswerStep":        trigger.KnownAnswerStep(trigger.KnownAnswer{At: at}),
 	"BotLaneStep":            trigger.BotLaneStep("bot"),
 	"WithdrawCommentStep":    trigger.WithdrawCommentStep(&trigger.Effect{State: trigger.StatePending, Event: trigger.Event{Seq: 1}}),
 	"CardWriteStep":          trigger.CardWriteStep(&trigger.LaunchPlan{}, nil),

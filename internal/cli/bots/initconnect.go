@@ -16,7 +16,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -38,7 +37,7 @@ func (c *InitCmd) connect(ctx context.Context, a *call.APIClient, r *repository)
 		if _, err := a.Get(ctx, show.Path("hooks", r.hook.Name, "check"), nil, &checked); err != nil {
 			return "", err
 		}
-		requireWrites(checked.Steps)
+		connecting.RequireWrites(checked.Steps)
 		if r.hook.HasToken && !connecting.HasFailed(checked.Steps) {
 			return c.Board, a.SayAll(keptConnection(r.hook, a.TenantHint(ctx, c.Tenant)))
 		}
@@ -71,7 +70,7 @@ func (c *InitCmd) connect(ctx context.Context, a *call.APIClient, r *repository)
 func (c *InitCmd) post(ctx context.Context, a *call.APIClient, r *repository, follow []string, token string) (made api.Connected, err error) {
 	if r.forge.Info().Forge.OwnRoute {
 		err = a.Post(ctx, call.TenantPath(c.Tenant, r.forge.Info().Name), api.ConnectBody{Follow: follow, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}, &made)
-		requireWrites(made.Steps)
+		connecting.RequireWrites(made.Steps)
 		return made, err
 	}
 	body := api.TrackerBody{Provider: r.forge.Info().Name, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}
@@ -88,18 +87,8 @@ func (c *InitCmd) post(ctx context.Context, a *call.APIClient, r *repository, fo
 		body.Columns = workflow.Columns()
 	}
 	err = a.Post(ctx, call.TenantPath(c.Tenant, "connect"), body, &made)
-	requireWrites(made.Steps)
+	connecting.RequireWrites(made.Steps)
 	return made, err
-}
-
-// requireWrites turns the warning of a token that can't write into a failure, because the workflow's triggers write.
-func requireWrites(steps []connect.Step) {
-	for i := range steps {
-		if s := &steps[i]; s.Name == "writes" && s.State == connect.Waits {
-			s.Name = "permissions"
-			s.State = connect.Failed
-		}
-	}
 }
 
 // keptConnection says that a connection stays as it is, and what of the workflow it can't do.

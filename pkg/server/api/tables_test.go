@@ -275,6 +275,7 @@ func badParameters() []badParameter {
 		{"list-subscription-stats", "limit", "/v1/tenants/acme/stats/subscriptions?limit=" + in, "query.limit"},
 		{"get-subscription-cards", "tenant", "/v1/tenants/" + at + "/subscriptions/x/cards", "path.tenant"},
 		{"get-subscription-progress", "tenant", "/v1/tenants/" + at + "/subscriptions/x/progress", "path.tenant"},
+		{"get-subscription-cards", "all", "/v1/tenants/acme/subscriptions/greet/cards?all=maybe", "query.all"},
 		{"get-subscription-cards", "name", "/v1/tenants/acme/subscriptions/" + at + "/cards", "path.name"},
 		{"get-subscription-progress", "name", "/v1/tenants/acme/subscriptions/" + at + "/progress", "path.name"},
 		{"log-subscription", "tenant", "/v1/tenants/" + at + "/subscriptions/x/log", "path.tenant"},

@@ -166,3 +166,13 @@ func HasFailed(steps []connect.Step, names ...string) bool {
 		return s.State == connect.Failed && (names == nil || slices.Contains(names, s.Name))
 	})
 }
+
+// RequireWrites turns the warning of a token that can't write into a failure, for a caller whose triggers write.
+func RequireWrites(steps []connect.Step) {
+	for i := range steps {
+		if s := &steps[i]; s.Name == "writes" && s.State == connect.Waits {
+			s.Name = "permissions"
+			s.State = connect.Failed
+		}
+	}
+}

@@ -33,7 +33,7 @@ type gitHub struct{ requests atomic.Int64 }
 func (g *gitHub) RoundTrip(r *http.Request) (*http.Response, error) {
 	g.requests.Add(1)
 	text := "{}"
-	if strings.HasSuffix(r.URL.Path, "/hooks") {
+	if strings.HasSuffix(r.URL.Path, "/hooks") || strings.Contains(r.URL.Path, "/issues") {
 		text = "[]"
 	}
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(text)), Request: r}, nil

@@ -11,8 +11,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// probeRequests is how many requests DeniedWrites sends at most.
-const probeRequests = 4
+// probeRequests is how many requests DeniedWrites sends for issues. Pull requests take one more.
+const probeRequests = 3
 
 // Probed implements connection.Prober.
 func (k *check) Probed(ctx context.Context) (names []string, _ error) {
@@ -36,7 +36,11 @@ func (k *check) Probed(ctx context.Context) (names []string, _ error) {
 			}
 		}
 	}
-	k.Requests += probeRequests * min(len(names), connection.CheckedMax)
+	requests := probeRequests
+	if k.Hook.PullRequests {
+		requests++
+	}
+	k.Requests += requests * min(len(names), connection.CheckedMax)
 	return names, nil
 }
 
