@@ -127,7 +127,9 @@ func (a *API) vanishedNames(ctx context.Context, hooks []trigger.Hook, subs []tr
 		},
 	}
 	for i := range subs {
-		if cause := tenant.UnfollowedRepositories(&subs[i]); cause != "" {
+		cause := tenant.UnfollowedRepositories(&subs[i])
+		reported := slices.ContainsFunc(out, func(t ops.Trouble) bool { return t.Cause == cause }) // a policy's triggers share it
+		if cause != "" && !reported {
 			out = append(out, ops.Trouble{Kind: ops.TroubleRepository, Tenant: subs[i].TenantID, Subscription: subs[i].Name(), Cause: cause})
 		}
 		var causes []string

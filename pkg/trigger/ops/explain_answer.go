@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -330,8 +331,8 @@ func (q *question) withoutRow(e *trigger.Event, v match.Verdict) {
 			"It fires the next time they become true.", event)
 	default:
 		q.byCondition(event)
-		if e.Seq > 0 && q.sub.UpdatedAt.After(e.LoggedAt) {
-			q.note("The trigger was edited later, at %s. This result is for its current version.", wording.Time(q.sub.UpdatedAt))
+		if editedAt := cmp.Or(q.sub.ChangedAt, q.sub.UpdatedAt); e.Seq > 0 && editedAt.After(e.LoggedAt) { // a pause is no edit
+			q.note("The trigger was edited later, at %s. This result is for its current version.", wording.Time(editedAt))
 		}
 	}
 }
