@@ -24,7 +24,9 @@ func (c *client) setLock(ctx context.Context, x *tracker.External, w provider.Wr
 		if readErr := c.shortening().get(ctx, issuePath(x), &issue{}); readErr != nil {
 			return provider.Written{}, readErr
 		}
-		err = errors.Join(err, provider.ErrNoLocks)
+		if _, probeErr := c.MayLock(ctx, x.Repo); errors.Is(probeErr, provider.ErrNoLocks) { // otherwise a proxy has responded
+			err = errors.Join(err, provider.ErrNoLocks)
+		}
 	}
 	return provider.Written{At: resp.At}, err
 }

@@ -181,3 +181,18 @@ func TestALockStaysOnTheBoardOfAServerWithoutTheAPI(t *testing.T) {
 		require.Len(t, issue.comments(), 1)
 	})
 }
+
+func TestW32_ALockIsRetriedAfterAProxys404(t *testing.T) {
+	t.Parallel()
+	keepHouseOn(t, "gitea", byPolls, func(t *testing.T, h *housekeeping) {
+		issue := h.closedIssue()
+		h.failing.Store(&failingRequests{http.MethodPut, "/lock", http.StatusNotFound})
+		h.rule(lockOld + "3s")
+		h.until("the comment before the lock", func() bool { return len(issue.comments()) == 1 })
+		time.Sleep(soon)
+		require.False(t, issue.locked())
+		h.failing.Store(nil)
+		time.Sleep(engine.RetryCapDefault) // the backoff is random
+		require.True(t, issue.locked())
+	})
+}
