@@ -103,7 +103,7 @@ func (w *world) resume() {
 func TestA2_ATimerLeavesWhatALaterActionHasSet(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		w := newWorld(t, boardmem.New(), gitHub(t, 1))
-		w.holdTimer("{add_labels: [stale, seen], move: done}", `
+		w.holdTimer("{add_labels: [stale, seen], move: done, comment: Closing., lock: true}", `
   - {name: earlier, on: {board: team}, if: {labels_all: [old]}, outsiders: allow, do: {remove_labels: [seen]}}
   - {name: later, on: {board: team}, if: {labels_all: [keep]}, outsiders: allow, do: {remove_labels: [Stale], move: todo}}`)
 		w.issues[0].label("bob", "keep")
@@ -111,6 +111,8 @@ func TestA2_ATimerLeavesWhatALaterActionHasSet(t *testing.T) {
 		w.resume()
 		require.ElementsMatch(t, []string{"old", "keep", "seen"}, w.cards()[0].Labels)
 		require.Equal(t, "todo", w.cards()[0].ColumnID)
+		require.False(t, w.cards()[0].Locked)
+		require.Zero(t, w.cards()[0].CommentCount)
 	})
 }
 

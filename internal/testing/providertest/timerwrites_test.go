@@ -27,7 +27,15 @@ func TestW33_TimersAndSweepsWaitForAConnection(t *testing.T) {
 		require.Len(t, report.Troubles, 1)
 		require.Equal(t, "timers and sweeps wait for 1 card without a connection", report.Troubles[0].Title())
 
-		hook.Revision = 1
+		halfSetUp := *hook
+		halfSetUp.Revision = 1
+		halfSetUp.UpdatedAt = w.Mem.Now()
+		halfSetUp.Writes.Moves = trigger.Off
+		require.NoError(t, w.Mem.Hooks().Save(t.Context(), &halfSetUp))
+		w.expectOpenAfter(quietWait)
+		require.Equal(t, trigger.ReasonUnconnected, w.onlyRow("close").Reason, "the card would be finished only on the board")
+
+		hook.Revision = 2
 		require.NoError(t, w.Mem.Hooks().Save(t.Context(), hook))
 		w.expectClosedAfter(quietWait)
 	})

@@ -111,16 +111,21 @@ func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
 	if err != nil {
 		return nil, err
 	}
-	edit, _, err := c.editOf(ctx, c.Row, c.Sub, action, c.Card)
+	edit, skipped, err := c.editOf(ctx, c.Row, c.Sub, action, c.Card)
 	if err != nil {
 		return nil, failedPlan(err).Err
 	}
-	if edit.Column == "" {
+	if edit.Column == "" && skipped == nil {
 		return nil, nil
 	}
 	board, err := c.board(ctx, c.Row.TenantID, c.Card.BoardID)
 	if err != nil {
 		return nil, failedPlan(err).Err
+	}
+	for _, column := range board.Columns {
+		if skipped != nil && column.Title() == skipped.To { // the closing's comment and lock would still apply
+			edit.Column = column.ID
+		}
 	}
 	hooks, err := c.Store.Hooks().List(ctx, c.Row.TenantID)
 	return closing.ByMove(hooks, c.Card, board, edit.Column, c.Sub.On.Cards.NamesPulls()), rows.Lookup(err)

@@ -45,6 +45,11 @@ func (x *Executor) withoutOvertaken(ctx context.Context, row *trigger.Effect, su
 		action, _ = withoutValues(action, valuesOf(applied))
 		if applied.Move != "" && other.row.Skipped == nil {
 			action = n.Rewrite(action).CardAction
+			if action.Move != "" && action.Move != applied.Move { // the comment and the lock belong to the move
+				action.Comment = ""
+				action.Lock = nil
+				action.LockReason = ""
+			}
 			action.Move = ""
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -25,9 +26,31 @@ func NeedsConnection(row *trigger.Effect) bool {
 	return (row.Timer != "" || row.Event.Swept()) && !released
 }
 
+// setupTime is how long a connection that was made again may take to get its columns and its writes.
+const setupTime = 24 * time.Hour
+
+// awaitsSetup reports whether a row that has waited for a connection would finish its card, while the new connection
+// would not close the issue yet. Connecting takes several commands, and the issue would then stay open for good.
+func awaitsSetup(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, view *waitView) bool {
+	board := view.boards[card.BoardID]
+	if row.Reason != trigger.ReasonUnconnected || sub.Do == nil || board == nil {
+		return false
+	}
+	hook := editplan.HookFor(view.hooks, card.Snapshot(), (*trigger.Hook).HasToken)
+	if hook == nil || view.now.Sub(hook.UpdatedAt) > setupTime {
+		return false
+	}
+	column := board.Column(sub.Do.Move)
+	finishes := column != nil && column.Terminal && closing.IsOpen(card)
+	return finishes && closing.ByMove(view.hooks, card, board, column.ID, sub.On.Cards.NamesPulls()) == nil
+}
+
 // checkConnection keeps a due row waiting while its card has no connection. sub may be nil.
 func (w *Waits) checkConnection(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, view *waitView) (result trigger.WaitResult, decided bool) {
-	if sub == nil || !NeedsConnection(row) || !editplan.LostConnection(view.hooks, card) {
+	if sub == nil || !NeedsConnection(row) {
+		return result, false
+	}
+	if !editplan.LostConnection(view.hooks, card) && !awaitsSetup(row, sub, card, view) {
 		return result, false
 	}
 	if row.Event.Swept() {
