@@ -56,7 +56,9 @@ func newGenerator(t *testing.T) *generator {
 			g.patterns = append(g.patterns, pattern)
 		}
 	}
-	name := func() string { return g.pick("a", "a", "b", "b", "ab", "A", ".a", "a.md", "[a]", "é", g.pick("|", "-", ",", "+")) }
+	name := func() string {
+		return g.pick("a", "a", "b", "b", "ab", "A", ".a", "a.md", "[a]", "é", g.pick("|", "-", ",", "+"))
+	}
 	for range 80 {
 		g.paths = append(g.paths, strings.Join(several(g, name), "/"))
 	}

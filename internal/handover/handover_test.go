@@ -63,7 +63,7 @@ func TestA6_ARenameServesEachEventOnce(t *testing.T) {
 }
 
 // After the crash, somebody applies the same file, the former one, or one with a third name.
-func TestA6_ARenameCrashesAtEachWrite(t *testing.T) {
+func TestA6_ARenameCrashesAtEachWrite(t *testing.T) { //nolint:tparallel // each crash decides whether another follows
 	t.Parallel()
 	tier.Slow(t)
 	for _, final := range []string{"a", "b", "c"} {
@@ -103,7 +103,7 @@ func eachCrash(t *testing.T, name string, story func(w *world, writes int) bool)
 	}
 }
 
-func TestA6_ARemovalCrashesAtEachWrite(t *testing.T) {
+func TestA6_ARemovalCrashesAtEachWrite(t *testing.T) { //nolint:tparallel // each crash decides whether another follows
 	t.Parallel()
 	eachCrash(t, "removed", func(w *world, writes int) bool {
 		w.apply(named("a"))

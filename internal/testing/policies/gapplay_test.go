@@ -95,7 +95,7 @@ func playGap(t *testing.T, g gapScene) {
 			r.courier.delay(time.Second) // so no warning shares a second with its cause
 		}
 		r.playSteps(0)
-		r.courier.delay(0) // a webhook that arrives after the gap is news
+		r.courier.delay(0)                         // a webhook that arrives after the gap is news
 		second := time.Now().Add(75 * time.Second) // by then, triggerd has written its own warnings
 		const offset = 500 * time.Millisecond      // from the steps
 		cues := []cue{{g.begins + offset, r.beginGap}, {g.begins + g.lasts + offset, r.endGap}}

@@ -22,7 +22,10 @@ func onBothForges(t *testing.T, test func(*testing.T, trackerKind)) {
 	tier.Slow(t)
 	npm.Require(t)
 	for _, forge := range []trackerKind{gitea, github} {
-		t.Run(string(forge), func(t *testing.T) { test(t, forge) })
+		t.Run(string(forge), func(t *testing.T) {
+			t.Parallel()
+			test(t, forge)
+		})
 	}
 }
 

@@ -395,3 +395,25 @@ func TestW33_AnOpenIssueIsNotLocked(t *testing.T) {
 		h.until("the lock", issue.locked)
 	}, byWebhooks)
 }
+
+func TestW33_AClosingWhoseMoveIsSkippedStillLooksForAnswers(t *testing.T) {
+	t.Parallel()
+	onEachClosing(t, []string{"for"}, func(t *testing.T, w *closingWorld) {
+		w.subscribe("clear", clearingRule())
+		w.setPaused("clear", true)
+		w.warn()
+		w.setPaused("close", true)
+		w.issue.comment("Still broken")
+		time.Sleep(2 * quietWait)
+		board := engine.New(engine.Params{Store: w.Mem, Sealer: w.Sealer, Logger: zerolog.Nop()}).Board
+		_, err := board.Edit(t.Context(), tenantID, w.card("one").ID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			event, err := tracker.Edit{Column: "review"}.Apply(card)
+			event.Actor = tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}
+			return card, event, err
+		})
+		require.NoError(t, err)
+		w.setPaused("close", false)
+		w.expectOpenAfter(2 * quietWait)
+		require.Equal(t, trigger.ReasonAnswered, w.onlyRow("close").Reason)
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -96,7 +97,7 @@ func TestTheImportOfClosedItemsReadsAllPages(t *testing.T) {
 	for forge, count := range map[string]int{"gitea": 45, "github": 110} {
 		keepHouseAfter(t, forge, byPolls, func(h *housekeeping) housekeepingStory {
 			for n := range count {
-				h.issue(fmt.Sprint(n)).finish()
+				h.issue(strconv.Itoa(n)).finish()
 			}
 			time.Sleep(time.Hour)
 			return func(t *testing.T, h *housekeeping) {

@@ -76,7 +76,8 @@ func TestW33_TheRequestsOfAClosing(t *testing.T) {
 				}
 				w.addPolicy(trigger.SubscriptionSpec{Idle: "151m"})
 				time.Sleep(90 * time.Minute) // the first hour has the daily test of the token
-				assert.Equal(t, c.want[w.spec.Provider], cost{requestsIn(time.Hour), requestsIn(2 * time.Minute)})
+				measured := cost{requestsIn(time.Hour), requestsIn(2 * time.Minute)}
+				assert.Equal(t, c.want[w.spec.Provider], measured)
 				require.True(t, issue.closed())
 			})
 		})

@@ -26,7 +26,7 @@ func (c *closer) checkAnswers(ctx context.Context) (*Obstacle, error) {
 		return nil, err
 	}
 	var known trigger.KnownAnswer
-	obstacle := suspend(trigger.StateWaiting, trigger.ReasonAnswered)
+	obstacle := suspend(trigger.ReasonAnswered)
 	for _, answer := range answers {
 		clearer := answer.Clearer.Subscription()
 		known = trigger.KnownAnswer{

@@ -36,8 +36,8 @@ func endAs(outcome trigger.Outcome) *Obstacle {
 	return &Obstacle{Fate: trigger.Fate{State: trigger.StateDone, Outcome: outcome}}
 }
 
-func suspend(state trigger.State, reason trigger.Reason) *Obstacle {
-	return &Obstacle{Fate: trigger.Fate{State: state, Reason: reason}}
+func suspend(reason trigger.Reason) *Obstacle {
+	return &Obstacle{Fate: trigger.Fate{State: trigger.StateWaiting, Reason: reason}}
 }
 
 func postpone(wait time.Duration) *Obstacle {

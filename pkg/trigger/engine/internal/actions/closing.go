@@ -148,7 +148,7 @@ func (c *closer) checkClosed(context.Context) (*Obstacle, error) {
 	if c.Row.Event.Swept() {
 		return endAs(trigger.OutcomeNoLongerMatches), nil
 	}
-	return suspend(trigger.StateWaiting, trigger.ReasonIssueOpen), nil
+	return suspend(trigger.ReasonIssueOpen), nil
 }
 
 // rowsOfCard returns all rows of the card, in trigger.ViewSummary.
@@ -172,7 +172,7 @@ func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
 	issue := closing.Issue{Hook: c.hook, Card: c.Card, Rows: ofCard}
 	warnedAt, warned := issue.WarnedAt(c.Matcher, row)
 	if !warned {
-		return suspend(trigger.StateWaiting, trigger.ReasonUnwarned), nil
+		return suspend(trigger.ReasonUnwarned), nil
 	}
 	delay, _ := c.Sub.Delay() // it was validated when it was saved
 	due := warnedAt.Add(delay)
@@ -185,5 +185,5 @@ func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
 	if err := c.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PostponeTimerStep(due)); err != nil {
 		return nil, rows.Lookup(err)
 	}
-	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
+	return suspend(trigger.ReasonNotDue), nil
 }

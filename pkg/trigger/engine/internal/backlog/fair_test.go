@@ -24,8 +24,14 @@ func actionsLane(name string) bulkwork.Lane {
 func onBothStores(t *testing.T, test func(*testing.T, trigger.Store)) {
 	t.Helper()
 	t.Parallel()
-	t.Run("embedded", func(t *testing.T) { test(t, boardmem.New()) })
-	t.Run("MongoDB", func(t *testing.T) { test(t, testdb.Store(t)) })
+	t.Run("embedded", func(t *testing.T) {
+		t.Parallel()
+		test(t, boardmem.New())
+	})
+	t.Run("MongoDB", func(t *testing.T) {
+		t.Parallel()
+		test(t, testdb.Store(t))
+	})
 }
 
 // insert stores an old pending row of a trigger, which is due after those with lower numbers.
