@@ -21,6 +21,7 @@ var foreignText = []string{
 	"internal/cli/kongerror.go",             // kong
 	"internal/text/instant/instant.go",      // typed times
 	"internal/githubapi/client.go",          // GitHub
+	"internal/githubapi/details.go",         // a query in GraphQL
 	"internal/githubapi/graphql.go",         // GitHub
 	"pkg/server/github/writeback/posts.go",  // GitHub
 	"internal/provider/gitea/checks.go",     // the header Content-Range
