@@ -11,7 +11,7 @@ import (
 )
 
 // releaseHeadings are the headings that a release may have, in their order.
-var releaseHeadings = []string{"Upgrading", "Added", "Changed", "Deprecated", "Fixed", "Security"}
+var releaseHeadings = []string{"Highlights", "What changes for existing rules", "Upgrading", "Added", "Changed", "Deprecated", "Fixed", "Security"}
 
 // releaseFaults returns what keeps a release's notes from being one list under the usual headings.
 func releaseFaults(notes string) (faults []string) {
