@@ -141,7 +141,7 @@ func quietSinceLastYear(int) githubtest.IssueSpec {
 func TestSwitchFromActions_InTheReadme(t *testing.T) {
 	t.Parallel()
 	readme := manual.Read(t, "README.md")
-	example := readme.Section(t, "Example: switch from Actions")
+	example := readme.Section(t, "See the plan before anything changes")
 	guide := manual.Read(t, switchPage).Text
 	blocks := slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) })
 	require.NotEmpty(t, blocks)

@@ -48,7 +48,7 @@ func TestReadmeOnMongoDB(t *testing.T) {
 
 func followReadme(t *testing.T, term *terminal) {
 	readme := manual.Read(t, "README.md")
-	example := readme.Section(t, "Example: two replicas on MongoDB")
+	example := readme.Section(t, "Replicas and failed rows")
 
 	term.follow(slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) }))
 	term.await("launched for Fix the login")
