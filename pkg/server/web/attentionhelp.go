@@ -20,7 +20,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleHook:               "docs/trackers.md#when-the-tracker-fails",
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
-	ops.TroublePayload:            "docs/trackers.md#omitted-payloads",
+	ops.TroublePayload:            "docs/reference/connections.md#omitted-payloads",
 	ops.TroubleReference:          "docs/ops/monitoring.md#problems",
 	ops.TroubleRepository:         "docs/trackers.md#a-rule-for-a-repository-that-is-not-connected",
 	ops.TroubleReadOnly:           "docs/trackers.md#a-token-that-cant-write",
