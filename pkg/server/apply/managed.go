@@ -75,8 +75,9 @@ func (t *tenantPlan) recordFile(s *trigger.Subscription) bool {
 		return false
 	}
 	policy := cmp.Or(t.file.policy, s.Policy)
-	recorded := s.ManagedByFile && s.Policy == policy && s.EditedAt.IsZero()
-	s.ManagedByFile = true
+	managed := s.ManagedByFile || !t.Unmanaged
+	recorded := s.ManagedByFile == managed && s.Policy == policy && s.EditedAt.IsZero()
+	s.ManagedByFile = managed
 	s.Policy = policy
 	s.EditedAt = time.Time{}
 	return !recorded
