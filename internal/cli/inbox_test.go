@@ -100,10 +100,10 @@ triggers:
   - {name: label, on: {board: work, to: todo}, if: {labels_all: [go]}, bot: coder}
 `))
 	s.ok(t, "cards", "create", "One", "--board", "work")
-	require.Equal(t, "label Not fired: it fires when the card enters todo, and the card has the label go. "+
+	require.Equal(t, "label Not fired: it fires when the card enters todo, provided that the card has the label go. "+
 		"fix Not fired: it fires when the card enters ready. "+
 		"stale Not fired: it fires when the card is in ready, after 3d. "+
-		"back Not fired: it fires when the card has its pull request closed without a merge, and the card is in ready.",
+		"back Not fired: it fires when the card has its pull request closed without a merge, provided that the card is in ready.",
 		strings.Join(strings.Fields(s.ok(t, "triggers", "explain", "work-1")), " "))
 	s.expect(t, "triggers explain work-1 --json", 0, `"elsewhere"`)
 }

@@ -47,7 +47,10 @@ func (q *question) byCondition(event string) {
 	}
 	said := q.words()
 	if needs := q.needs(said); len(needs) > 0 {
-		q.out.Short = "it fires when " + strings.Join(needs, ", and ")
+		q.out.Short = "it fires when " + needs[0]
+		if len(needs) > 1 {
+			q.out.Short += ", provided that " + strings.Join(needs[1:], " and ")
+		}
 		if delay := said.Delay(); delay != "" {
 			q.out.Short += ", " + delay
 		}
