@@ -180,6 +180,7 @@ func (a *API) register(api *routeTable) {
 	a.registerFetch(api)
 	a.registerBotTest(api)
 	a.registerPractice(api)
+	a.registerExample(api)
 	hookResource(a).register(api)
 	a.registerDeliveries(api)
 	a.registerGitHub(api)

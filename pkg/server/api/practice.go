@@ -68,36 +68,48 @@ func (a *API) practice(ctx context.Context, tenantID string) (*one[Practice], er
 		return nil, a.fail(err)
 	}
 	if sub == nil || board == nil || sub.On.BoardID != board.ID {
-		body := &ApplyBody{File: practiceFile, DryRun: true, Unmanaged: true}
-		plan, err := a.apply(ctx, tenantID, body)
-		if err != nil {
-			return nil, err
-		}
-		var others []string
-		for _, c := range plan.Body.Changes {
-			if c.Action == apply.Updated {
-				others = append(others, c.Kind+" "+c.Name)
-			}
-		}
-		if len(others) > 0 {
-			return nil, huma.Error409Conflict("the practice board needs names that you use for something else: " + strings.Join(others, ", "))
-		}
-		body.DryRun = false
-		if _, err := a.apply(ctx, tenantID, body); err != nil {
+		if err := a.applyAdditions(ctx, tenantID, "the practice board", practiceFile); err != nil {
 			return nil, err
 		}
 		if board, err = a.Store.Boards().Get(ctx, tenantID, PracticeBoard); err != nil {
 			return nil, a.fail(err)
 		}
 	}
-	// The id is always the same, so that there is one such card.
-	id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("triggerd:"+tenantID+"/"+board.ID)).String()
-	card, err := a.cardMake(ctx, tenantID, id, true, &CardBody{
-		Board: PracticeBoard, Column: board.Columns[0].ID, Title: "Say hello",
-		Body: "Move this card to Ready. The bot echo starts, asks you a question, and moves the card to Review.",
+	card, err := a.ensureCard(ctx, board, "", CardBody{
+		Title: "Say hello",
+		Body:  "Move this card to Ready. The bot echo starts, asks you a question, and moves the card to Review.",
 	})
 	if err != nil {
 		return nil, err
 	}
 	return &one[Practice]{Practice{PracticeBoard, card.Body.Name}}, nil
+}
+
+// applyAdditions applies a built-in file, unless that would change an existing resource. what names the file in the error.
+func (a *API) applyAdditions(ctx context.Context, tenantID, what, file string) error {
+	body := &ApplyBody{File: file, DryRun: true, Unmanaged: true}
+	plan, err := a.apply(ctx, tenantID, body)
+	if err != nil {
+		return err
+	}
+	var others []string
+	for _, c := range plan.Body.Changes {
+		if c.Action == apply.Updated {
+			others = append(others, c.Kind+" "+c.Name)
+		}
+	}
+	if len(others) > 0 {
+		return huma.Error409Conflict(what + " needs names that you use for something else: " + strings.Join(others, ", "))
+	}
+	body.DryRun = false
+	_, err = a.apply(ctx, tenantID, body)
+	return err
+}
+
+// ensureCard creates a card in a board's first column. The key determines the card's id, so that there is one such card.
+func (a *API) ensureCard(ctx context.Context, board *tracker.Board, key string, body CardBody) (*made[Card], error) {
+	id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("triggerd:"+board.TenantID+"/"+board.ID+key)).String()
+	body.Board = board.Name()
+	body.Column = board.Columns[0].ID
+	return a.cardMake(ctx, board.TenantID, id, true, &body)
 }

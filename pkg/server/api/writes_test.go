@@ -97,6 +97,7 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		"connect-github":       {http.MethodPost, "/v1/tenants/acme/github", `{"board":"connected"}`, 200, "", "HookList"},
 		"connect-tracker":      {http.MethodPost, "/v1/tenants/acme/connect", `{"provider":"gitea","board":"gitea","server":"https://git.example.com"}`, 200, "", "HookList"},
 		"start-practice":       {http.MethodPost, "/v1/tenants/acme/practice", "", 200, "", "SubscriptionGet"},
+		"add-example":          {http.MethodPost, "/v1/tenants/acme/example", "", 200, "", "SubscriptionList"},
 		"test-bot":             {http.MethodPost, "/v1/tenants/acme/bots/" + servertest.BotID + "/test", "", 200, "", "BotGet"},
 		"dry-run-plan":         {http.MethodPost, "/v1/tenants/acme/plan", `{"days":7}`, 200, "", "SubscriptionList"},
 		"undo-subscription":    {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/undo", `{"labels":["bug"],"reactions":true,"comment":"Sorry."}`, 200, "", "SubscriptionGet"},

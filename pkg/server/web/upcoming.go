@@ -31,7 +31,7 @@ const (
 	cardPlanWait = 3 * time.Second
 )
 
-func (p *Pages) upcomingRoutes() { p.get("/w/{tenant}/upcoming", p.upcoming) }
+func (p *Pages) upcomingRoutes() { p.form("/w/{tenant}/upcoming", p.upcoming, p.addExample) }
 
 // upcomingPage is the data of the page with the plan.
 type upcomingPage struct {
@@ -43,6 +43,10 @@ type upcomingPage struct {
 	Continued bool
 	// Today is the start of the plan's first day, in the reader's zone.
 	Today time.Time
+	// Example is the name of the example's board, if the tenant has the example.
+	Example string
+	// OffersExample is set if an empty plan has the button that adds the example.
+	OffersExample bool
 
 	Kinds                      []stepKind
 	Periods                    []period
@@ -181,6 +185,7 @@ func (d *upcomingPage) readMenus(c *call) error {
 	for i := range triggers {
 		d.Triggers = append(d.Triggers, option{triggers[i].Name, shownName(&triggers[i])})
 	}
+	d.findExample(c, triggers)
 	return err
 }
 

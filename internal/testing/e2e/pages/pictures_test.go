@@ -23,17 +23,55 @@ func keepPicture(t *testing.T, p *browser.Page, name string) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, name+".webp"), p.Picture(), 0o600))
 }
 
+// becomeMaintainer replaces the admin's token with that of an editor who has a name.
+func (s *site) becomeMaintainer(t *testing.T, tenant string) {
+	t.Helper()
+	var person api.MadeToken
+	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "maintainer", Role: "editor", Tenant: tenant}, &person))
+	s.Token = person.Text
+}
+
+// The README's three steps lead from a new server to a plan. A reply changes the plan, and the example can be removed.
+func TestPicturesOfTheExample(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	p := browser.Open(t, s.link(t))
+	p.Click(".top nav a", "Upcoming")
+	p.Click("button", "Add an example")
+	p.See("#summary", "4 cards change")
+	p.CheckAccessible()
+	p.CheckWidth()
+	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 680})
+	p.See(".live", "Live")
+	keepPicture(t, p, "upcoming")
+
+	p.Click("tbody a", "Crash on start")
+	p.Count(1, ".next-steps li")
+	p.Click(".comment textarea", "")
+	p.Type("It still crashes.")
+	p.Click(".comment button", "Comment")
+	p.See(".next-steps li", "+stale")
+
+	p.Click(".top nav a", "Upcoming")
+	p.Click("a", "Remove the example")
+	p.Click("button", "Delete example")
+	p.See("#say", "was deleted")
+	p.Click(".top nav a", "Upcoming")
+	p.See("button", "Add an example")
+}
+
 // The README's first trigger is applied as printed, fires, and is pictured in the editor.
 func TestPicturesOfTheReadme(t *testing.T) {
 	t.Parallel()
 	s := startSupport(t)
-	file := api.ApplyBody{File: manual.Example(t, "README.md", "name: urgent")}
+	s.becomeMaintainer(t, "home")
+	file := api.ApplyBody{File: manual.Example(t, "README.md", "name: urgent"), Unmanaged: true}
 	require.NoError(t, s.api(t).Post(t.Context(), client.Path("tenants", "home", "apply"), file, nil))
 	s.card(t, "Refunds are sent twice", "urgent")
 	s.card(t, "Checkout is down", "urgent")
 	p := s.open(t, "/w/home/cards/support-2")
 	p.See("#panel > .meta", "oncall")
-	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 470})
+	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 404})
 	p.Go(s.URL + "/w/home/triggers/urgent")
 	p.See("#says", "would have fired")
 	p.See(".live", "Live")
@@ -44,9 +82,7 @@ func TestPictures(t *testing.T) {
 	t.Parallel()
 	s := filled(t)
 	s.failed(t)
-	var person api.MadeToken
-	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "maintainer", Role: "editor", Tenant: workspace.Tenant}, &person))
-	s.Token = person.Text
+	s.becomeMaintainer(t, workspace.Tenant)
 	p := s.open(t, to("boards", workspace.Board))
 	keep := func(name string) { keepPicture(t, p, name) }
 	p.See(`[data-column="doing"] .card`, "Needs input")
