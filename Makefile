@@ -33,7 +33,7 @@ start: build ## Serve on this machine, and print a link to sign in
 	@TRIGGERD_MONGO_URI= exec bin/triggerd serve --sign-in-link
 
 .PHONY: demo
-demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
+demo: build ## Watch two launches, a plan, a wrong sweep and its undo (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 # These suites play whole stories, and their tests are slow or need more than Go and git.

@@ -57,19 +57,20 @@ type DemoCmd struct {
 
 // demo is one run of the demo.
 type demo struct {
-	std     output.Streams
-	store   trigger.Store
-	sealer  trigger.Sealer
-	replica *server.Server
-	bot     *demoBot
-	tenant  string
-	secret  string
-	card    string // the name of the card that the deliveries are about
-	shown   int64  // events up to this seq have been shown
+	std      output.Streams
+	commands DemoCommands
+	store    trigger.Store
+	sealer   trigger.Sealer
+	replica  *server.Server
+	bot      *demoBot
+	tenant   string
+	secret   string
+	card     string // the name of the card that the deliveries are about
+	shown    int64  // events up to this seq have been shown
 }
 
 // Run runs the demo.
-func (c *DemoCmd) Run(ctx context.Context, std output.Streams) error {
+func (c *DemoCmd) Run(ctx context.Context, std output.Streams, commands DemoCommands) error {
 	if err := (listenFlags{Listen: c.Listen, InsecureListen: c.Insecure}).check(); err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (c *DemoCmd) Run(ctx context.Context, std output.Streams) error {
 		}
 	}
 	defer closeFn()
-	d := &demo{std: std, store: store, sealer: sealer, tenant: tenant, secret: uuid.NewString()}
+	d := &demo{std: std, commands: commands, store: store, sealer: sealer, tenant: tenant, secret: uuid.NewString()}
 	if d.bot, err = startDemoBot(ctx, d.secret); err != nil {
 		return err
 	}
@@ -349,7 +350,10 @@ func (d *demo) sum(ctx context.Context) error {
 			once++
 		}
 	}
-	d.say("\n%d of %d launches reached the bot exactly once.", once, len(rows))
+	if err := d.showPolicy(ctx, a); err != nil {
+		return err
+	}
+	d.say("%d of %d launches reached the bot exactly once.", once, len(rows))
 	if once < len(rows) || once == 0 {
 		return exit.ErrSilent
 	}
