@@ -89,7 +89,7 @@ func (b *bundle) configuredWrites(t *testing.T) map[string]call {
 	sub := func(id string, enabled bool) string {
 		require.NoError(t, b.Mem.Subscriptions().Save(ctx, &trigger.Subscription{
 			TenantID: "acme", ID: id, Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{
-				Disabled: !enabled, BotID: servertest.BotID, On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindEdited}},
+				Disabled: !enabled, BotID: servertest.BotID, On: trigger.EventFilter{BoardID: "issues", Kinds: []tracker.Kind{tracker.KindEdited}},
 			},
 		}))
 		return "/v1/tenants/acme/subscriptions/" + id

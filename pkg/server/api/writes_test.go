@@ -68,6 +68,11 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 	if _, err := b.Mem.Subscriptions().Get(t.Context(), "acme", "greet"); err != nil {
 		b.Subscribe(t)
 	}
+	greet, err := b.Mem.Subscriptions().Get(t.Context(), "acme", "greet")
+	require.NoError(t, err)
+	greet.On.BoardID = "issues" // a bot for all boards would prevent the example
+	greet.Revision++
+	require.NoError(t, b.Mem.Subscriptions().Save(t.Context(), greet))
 	bulk := func() *trigger.Bulk {
 		got, err := b.api.Dead.BulkPrepare(t.Context(), ops.BulkParams{
 			TenantID: "acme", Action: trigger.ActionDiscard, Filter: trigger.EffectFilter{State: trigger.StateHeld, BotID: "nobody"}, By: "test",
