@@ -103,6 +103,7 @@ func (p *Pages) connectSave(c *call) (string, error) {
 	how, follow := f.Get("how"), list(f.Get("follow"))
 	body := api.ConnectBody{PullRequests: f.Has("pull_requests"), Board: typedName(f.Get("board")), Columns: columnNames(f.Get("columns")), Address: p.server(c)}
 	body.ImportClosed = f.Has("import_closed")
+	body.Minimal = f.Has("minimal")
 	switch how {
 	case "app":
 		// The hook gets what it follows with the App, because a project needs one.
@@ -306,7 +307,9 @@ func (p *Pages) connectMend(c *call) (string, error) {
 	if !hook.IsGitHub() {
 		return c.to("connect", hook.Name), c.api.Post(c.Context(), c.path("connect"), api.TrackerBody{Provider: hook.Provider, Board: hook.BoardID, Address: p.server(c)}, nil)
 	}
-	return c.to("connect", hook.Name), c.api.Post(c.Context(), c.path("github"), api.ConnectBody{Board: hook.BoardID, Address: p.server(c)}, nil)
+	body := api.ConnectBody{Board: hook.BoardID, Address: p.server(c)}
+	body.Minimal = !hook.Commands && !hook.Blockers // or the call would turn on links
+	return c.to("connect", hook.Name), c.api.Post(c.Context(), c.path("github"), body, nil)
 }
 
 // lately is the part of the page that changes when GitHub has sent something.

@@ -48,7 +48,7 @@ func (p *Pages) connectTrackerSave(c *call) (string, error) {
 	body := api.TrackerBody{
 		Provider: c.PathValue("provider"), Follow: list(f.Get("follow")), Server: strings.TrimSpace(f.Get("server")), Token: f.Get("token"),
 		Board: typedName(f.Get("board")), Columns: columnNames(f.Get("columns")), Address: p.server(c), PullRequests: f.Has("pull_requests"),
-		ImportClosed: f.Has("import_closed"),
+		ImportClosed: f.Has("import_closed"), Minimal: f.Has("minimal"),
 	}
 	var made api.Connected
 	if err := c.api.Post(c.Context(), c.path("connect"), body, &made); err != nil {
