@@ -235,6 +235,8 @@ type Query struct {
 	Since time.Time
 	// OnlyPulls leaves out the issues.
 	OnlyPulls bool
+	// SkipImport makes an empty Cursor list only what has changed since Since.
+	SkipImport bool
 }
 
 // Page is a part of what has changed. Reports may repeat, so let polls overlap by a few seconds.

@@ -52,6 +52,9 @@ func cursorOf(q provider.Query) cursor { return positionOf(q).cursor }
 func positionOf(q provider.Query) position {
 	at := position{Read: make(readings)}
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
+	if q.SkipImport && q.Cursor == "" {
+		at.Since = q.Since.Add(-window.GiteaOverlap)
+	}
 	return at
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Memory is what a replica remembers between the polls of a hook, to avoid reading what has not changed. Losing it
@@ -18,6 +19,8 @@ type Memory struct {
 	revision   int64     // of the hook
 	blockersAt time.Time // when blockers were last compared
 	comparison Progress
+	// earlyCursors are those of pollDuringImport; nil unless an import takes several turns.
+	earlyCursors []trigger.HookCursor
 }
 
 // PullMemory is what a Watcher keeps between turns. Its zero value is empty.

@@ -73,27 +73,15 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 			return err
 		}
 	}
-	refused := 0
-	var failed error // is retried soon, but holds up no other repository
-	for i := range follow.Cursors {
-		cursor := &follow.Cursors[i]
-		if !cursor.Imported && (follow.Import.BeganAt.IsZero() || !follow.Import.EndedAt.IsZero()) {
-			follow.Import = trigger.HookImport{BeganAt: began}
-		}
-		if cursor.ReadAt.After(follow.AskedAt) {
-			continue // an earlier turn of this round has read it
-		}
-		err := h.readRepository(ctx, t, cursor)
-		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Permanent && !endsPoll(ctx, err) {
-			failed = err
-		} else if endsPoll(ctx, err) {
-			return err
-		} else if err != nil {
-			t.Note(cursor.Repository, &RepositoryError{err})
-			refused++
-		}
+	if err := h.pollDuringImport(ctx, t); err != nil {
+		return err
 	}
-	t.Outage = refused == len(follow.Cursors)
+	failed, err := h.readRepositories(ctx, t)
+	if err != nil {
+		t.noteInterruption()
+		return err
+	}
+	t.Memory.earlyCursors = nil
 	if err := h.retryUnread(ctx, t); err != nil {
 		return err
 	}
@@ -116,6 +104,33 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 		return err
 	}
 	return cmp.Or(h.importClosed(ctx, t), failed)
+}
+
+// readRepositories reads the repositories that this round has not read yet. failed is an error that is retried soon, but
+// holds up no other repository.
+func (h *Handler) readRepositories(ctx context.Context, t *Turn) (failed, _ error) {
+	follow := t.Follow
+	refused := 0
+	for i := range follow.Cursors {
+		cursor := &follow.Cursors[i]
+		if !cursor.Imported && (follow.Import.BeganAt.IsZero() || !follow.Import.EndedAt.IsZero()) {
+			follow.Import = trigger.HookImport{BeganAt: t.began}
+		}
+		if cursor.ReadAt.After(follow.AskedAt) {
+			continue // an earlier turn of this round has read it
+		}
+		err := h.readRepository(ctx, t, cursor)
+		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Permanent && !endsPoll(ctx, err) {
+			failed = err
+		} else if endsPoll(ctx, err) {
+			return nil, err
+		} else if err != nil {
+			t.Note(cursor.Repository, &RepositoryError{err})
+			refused++
+		}
+	}
+	t.Outage = refused == len(follow.Cursors)
+	return failed, nil
 }
 
 // begin prepares the turn. An edit of the hook empties its memory, because another token may see more.

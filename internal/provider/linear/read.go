@@ -35,6 +35,9 @@ type cursor struct {
 func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Page, _ error) {
 	var at cursor
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
+	if q.SkipImport && q.Cursor == "" {
+		at.Since = q.Since.Add(-window.LinearOverlap)
+	}
 	document, v := queryChanged, vars{"team": q.Repository, "first": issuesPerPage}
 	if at.Since.IsZero() {
 		document = queryOpen

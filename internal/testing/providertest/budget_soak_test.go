@@ -26,6 +26,7 @@ func TestSoakBudget(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				o := newOrganization(t, c.sizes...)
+				assert.NotEmpty(t, o.labelWaits, "labels during the import")
 				o.run("first hour", time.Hour)
 				requests, points := o.run("steady hour", time.Hour)
 				assert.LessOrEqual(t, requests, c.limit)

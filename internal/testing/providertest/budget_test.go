@@ -77,14 +77,33 @@ func newOrganization(t *testing.T, sizes ...repoSize) *organization {
 	}
 	time.Sleep(10 * time.Minute)
 	o.startReplica()
-	for began := time.Now(); o.polledAt().IsZero(); time.Sleep(time.Second) {
-		require.Less(t, time.Since(began), 10*time.Minute, "the import")
+	o.applyGuide()
+	o.awaitImport()
+	return o
+}
+
+// awaitImport lets the first repository get an event every 12 seconds until the import has ended. Each second one is a
+// new pull request.
+func (o *organization) awaitImport() {
+	r := o.hour[0]
+	for second := 1; o.polledAt().IsZero(); second++ {
+		require.Less(o.t, second, 600, "the import")
+		time.Sleep(time.Second)
+		switch second % 24 {
+		case 6:
+			o.openPull(r, "newcomer")
+		case 18:
+			o.act(r)
+		}
+		o.checkLabels()
 	}
 	requests, points := o.gh.Used()
 	imported := o.follow().Import
-	t.Logf("import: %d requests and %d points in %s", requests, points, imported.EndedAt.Sub(imported.BeganAt))
-	o.applyGuide()
-	return o
+	o.t.Logf("import: %d requests and %d points in %s; labels took %s", requests, points, imported.EndedAt.Sub(imported.BeganAt), o.labelWaits)
+}
+
+func (o *organization) openPull(r *activeRepo, author string) {
+	o.unlabeled[r.OpenPull(author, githubtest.IssueSpec{Files: []string{"README.md"}})] = time.Now()
 }
 
 // addRepo adds a repository in which each tenth issue is stale, and each pull request has a bot's review.
@@ -125,7 +144,7 @@ func (o *organization) act(r *activeRepo) {
 	case 0, 3, 6:
 		issue.Comment(person, "Still broken.")
 	case 1:
-		o.unlabeled[r.OpenPull(person, githubtest.IssueSpec{Files: []string{"README.md"}})] = time.Now()
+		o.openPull(r, person)
 	case 2, 7:
 		pull.Review(person, "commented", "Read.")
 	case 4:

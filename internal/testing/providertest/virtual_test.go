@@ -90,11 +90,20 @@ func (w *virtualWorld) connect() {
 
 func (w *virtualWorld) startReplica() {
 	w.t.Helper()
+	w.configure(false)
+	w.makeDoneTerminal()
+	w.runReplica()
+	if w.feed == byWebhooks {
+		w.addWebhook()
+	}
+}
+
+// runReplica starts a replica on the stored configuration.
+func (w *virtualWorld) runReplica() {
+	w.t.Helper()
 	socket, transport := pipenet.Listen(w.t)
 	transport.IdleConnTimeout = time.Minute // or a request may meet the server's closing of its connection
 	w.Client.Transport = transport
-	w.configure(false)
-	w.makeDoneTerminal()
 	launched := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) { return trigger.Launched{}, nil }
 	var err error
 	w.replica, err = server.New(server.Params{
@@ -105,9 +114,6 @@ func (w *virtualWorld) startReplica() {
 	require.NoError(w.t, w.replica.Start(listener.With(w.t.Context(), socket)))
 	w.t.Cleanup(w.replica.Stop)
 	w.t.Cleanup(w.courier.sending.Wait)
-	if w.feed == byWebhooks {
-		w.addWebhook()
-	}
 }
 
 func (w *virtualWorld) makeDoneTerminal() {

@@ -208,11 +208,7 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 		}
 		var found []*github.Found
 		for i := range page {
-			f := &github.Found{Repository: r.Repository, Issue: &page[i], At: at, Since: t.since(r.ID, page[i].Number, place.Since), Until: to}
-			if t.items[r.ID][page[i].Number] == nil && t.knowsItems(r, &page[i]) {
-				f.ItemAt = t.itemsAt
-			}
-			found = append(found, f)
+			found = append(found, t.changedIssue(r, &page[i], at, to))
 		}
 		behind, err := t.behind(ctx, found)
 		if err != nil {
@@ -240,6 +236,15 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 	}
 	t.setPlace(trigger.HookPlace{Repository: r.ID, At: to, Since: to})
 	return nil
+}
+
+// changedIssue describes an issue that was listed at a time, for a comparison up to another.
+func (t *turn) changedIssue(r *repository, issue *github.Issue, at, to time.Time) *github.Found {
+	f := &github.Found{Repository: r.Repository, Issue: issue, At: at, Since: t.since(r.ID, issue.Number, t.place(r.ID).Since), Until: to}
+	if t.items[r.ID][issue.Number] == nil && t.knowsItems(r, issue) {
+		f.ItemAt = t.itemsAt
+	}
+	return f
 }
 
 // knowsItems reports whether an issue that is not among the items is not on the project. The items of pull

@@ -109,7 +109,11 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 }
 
 func (t *turn) work(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{t.readProject, t.listRepositories, t.importIssues, t.compareIssues, t.compareItems, t.compareSkipped, t.compareOpenPulls, t.compareBlockers} {
+	steps := []func(context.Context) error{
+		t.readProject, t.listRepositories, t.pollDuringImport, t.importIssues,
+		t.compareIssues, t.compareItems, t.compareSkipped, t.compareOpenPulls, t.compareBlockers,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -63,6 +63,11 @@ func (t *turn) imported(r *repository) bool {
 	return has(t.ItemsOf, r.ID)
 }
 
+// imports reports whether the import of a repository includes an issue.
+func (r *repository) imports(f *github.Found) bool {
+	return f.Item != nil || (r.listed && f.Issue.State != stateClosed)
+}
+
 func (t *turn) getsCard(f *github.Found) bool { return !isPull(f) || t.Hook.PullRequests }
 
 // importRepository makes cards of a repository's wanted issues, from where an earlier turn or another replica
@@ -95,12 +100,11 @@ func (t *turn) importRepository(ctx context.Context, r *repository, wanted func(
 		var found, open []*github.Found
 		for i := range page {
 			issue := &page[i]
-			item := items[issue.Number]
-			f := &github.Found{Repository: r.Repository, Issue: issue, Item: item, At: at, Since: at}
+			f := &github.Found{Repository: r.Repository, Issue: issue, Item: items[issue.Number], At: at, Since: at}
 			if issue.State != stateClosed {
 				open = append(open, f)
 			}
-			if item == nil && (!r.listed || issue.State == stateClosed) {
+			if !r.imports(f) {
 				continue
 			}
 			if !counted[issue.Number] && (!again || issue.UpdatedAt.After(place.At)) {
