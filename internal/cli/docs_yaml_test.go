@@ -58,7 +58,7 @@ const readersPayloads = `connections:
     secret: {env: JIRA_WEBHOOK_SECRET}
 `
 
-// readersPulls gives pull requests cards on the board work.
+// readersPulls gives pull requests cards on the board work, and their events payloads.
 const readersPulls = `connections:
   - name: github-work
     provider: github
@@ -67,6 +67,7 @@ const readersPulls = `connections:
     columns: {open: todo, closed: done}
     comments: true
     pull_requests: true
+    payload: true
     writes: {close_pull_requests: on}
     secret: {env: GITHUB_WEBHOOK_SECRET}
     token: {env: GITHUB_TOKEN}

@@ -26,6 +26,7 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 		"How do I undo what a trigger changed?":                  "docs/many-cards.md",
 		"How can I see what a rule will do before I turn it on?": "docs/many-cards.md",
 		"check policy in CI":                                     "docs/rules-in-git.md",
+		"which issues will be closed":                            "docs/plan.md",
 		"How do I close stale issues?":                           "docs/automations.md",
 		"How do I connect a GitHub repository?":                  "docs/github.md",
 		"Why didn't my trigger fire?":                            "docs/troubleshooting.md",
@@ -64,6 +65,11 @@ func TestTheAnsweringSectionIsFirst(t *testing.T) {
 		"many repositories":    "docs/switch-from-actions.md#share-one-policy-among-many-repositories",
 		"exempt label":         "docs/switch-from-actions.md#add-an-exempt-label",
 		"label by branch name": "docs/switch-from-actions.md#label-by-branch-name",
+
+		"first-time contributor": "docs/pull-request-rules.md#welcome-a-first-time-contributor",
+		"dependabot":             "docs/pull-request-rules.md#label-or-skip-pull-requests-from-dependabot-or-renovate",
+		"downgrade":              "docs/ops/upgrade.md#roll-back-or-downgrade-to-an-older-version",
+		"remove a user":          "docs/ops/security.md#add-or-remove-a-user",
 	} {
 		found := addresses(t, m, query)
 		require.NotEmpty(t, found, query)

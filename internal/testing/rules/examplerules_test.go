@@ -75,6 +75,42 @@ var exampleRules = []rule{
 		c.issue.Label(mona, "windows", "macos")
 		c.reaches("todo +asked +macos +windows").wasTold("Which version?")
 	}},
+
+	{92, "the guide labels Dependabot's pull request", pulls, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: dependencies"))
+		w.propose("dependabot[bot]", "Bump yaml").is("todo +dependencies")
+		w.propose(ann, "Feature").is("todo")
+	}},
+
+	{93, "a rule for pushes skips Dependabot by the author", pulls, `
+triggers:
+  - name: review
+    on: {board: work, cards: pull_requests, kinds: [pull_request.pushed]}
+    when: card.author != "dependabot[bot]"
+    outsiders: allow
+    do: {add_labels: [review]}`, func(w *world) {
+		w.propose("dependabot[bot]", "Bump yaml").awaitPush().is("todo")
+		w.propose("renovate[bot]", "Update yaml").awaitPush().is("todo +review")
+	}},
+
+	{94, "the guide closes a duplicate", onlyIssues, "", func(w *world) {
+		w.save(manual.Example(w.t, "docs/actions.md", "name: reject"))
+		w.open("Crash").label(mona, "duplicate").is("done +duplicate").wasTold("@eve, we are closing this issue.")
+	}},
+
+	{95, "the guide closes an issue without a response", onlyIssues, "", func(w *world) {
+		w.save(manual.Example(w.t, "docs/time.md", "name: no-response"))
+		other := w.open("Hang")
+		c := w.open("Crash").label(mona, "needs info").is("todo +needs info")
+		w.shorten(time.Second)
+		c.reaches("done +needs info")
+		other.is("todo")
+	}},
+
+	{96, "the guide removes the stale label after an outsider's reply", onlyIssues, "", func(w *world) {
+		w.save(manual.Example(w.t, "docs/time.md", "name: clear"))
+		w.open("Crash", "stale").is("todo +stale").comment(eve, "Still a problem").is("todo")
+	}},
 }
 
 // saveTemplate saves a template of the gallery for the board work.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
 // pullRules are of kinds that public projects run for their pull requests.
@@ -140,14 +141,14 @@ triggers:
 
 // payloadRules read fields that only a webhook has.
 var payloadRules = []rule{
-	{83, "a first contribution is greeted", payloads, `
-triggers:
-  - name: greet
-    on: {board: work, cards: pull_requests, kinds: [card.created]}
-    when: event.data.pull_request.author_association == "FIRST_TIME_CONTRIBUTOR"
-    do: {comment: Welcome}`, func(w *world) {
+	{83, "a first contribution is greeted", payloads, "", func(w *world) {
+		w.save(manual.Example(w.t, pullGuide, "name: welcome"))
 		w.repo.Associate(eve, "FIRST_TIME_CONTRIBUTOR")
-		w.propose(eve, "First").wasTold("Welcome")
+		w.propose(eve, "First").wasTold("Thanks for your first pull request!")
+		w.repo.Associate(eve, "NONE")
+		w.propose(eve, "Unmarked").wasTold("Thanks for your first pull request!")
+		w.repo.Associate(eve, "CONTRIBUTOR")
+		w.propose(eve, "After a merge").wasTold()
 		w.propose(ann, "Another").wasTold()
 	}},
 
