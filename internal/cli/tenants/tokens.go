@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -173,6 +174,8 @@ type AuditCmd struct {
 	Ls auditLsCmd `cmd:"" default:"withargs" help:"List who changed what, newest first."`
 }
 
+const adminForAudit = "an admin's token is required to read the audit log"
+
 type auditLsCmd struct {
 	Tenant string `help:"Only this tenant's log; by default the log of tokens, tenants and the fleet." placeholder:"ID"`
 	Fleet  bool   `env:"-" help:"The log of tokens, tenants and the fleet, even if TRIGGERD_TENANT names a tenant."`
@@ -207,13 +210,16 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 	}
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		if c.Tenant == "" && !c.Fleet {
-			only, _ := a.OnlyTenant(ctx) // without one, the note has a placeholder
+			only, err := a.OnlyTenant(ctx) // without one, the note has a placeholder
+			if call.IsStatus(err, http.StatusNotFound) {
+				return call.Missing(err, adminForAudit)
+			}
 			a.Note("(in the log of tokens, tenants and the fleet; for a tenant's edits, retries, undos and deletions, pass --tenant %s)", cmp.Or(only, "ID"))
 		}
 		if !c.Steps && c.ForPeople() && groupsAudit(ctx, a, path) {
 			query.Set("steps", "false")
 		}
-		return call.NoTenant(c.Tenant, c.List(ctx, a, path, query, []output.Column{
+		err := c.List(ctx, a, path, query, []output.Column{
 			{Head: "WHEN", Path: "at"},
 			{Head: "WHO", Path: "token_name", Cut: true},
 			{Head: "DID", Path: "operation"},
@@ -221,7 +227,11 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 			{Head: "CHANGED", Show: changedThings, Cut: true},
 			{Head: "ROLE", Path: "role", Wide: true},
 			{Head: "STATUS", Path: "status", Wide: true},
-		}))
+		})
+		if c.Tenant == "" || c.Fleet {
+			return call.Missing(err, adminForAudit)
+		}
+		return call.NoTenant(c.Tenant, err)
 	})
 }
 
