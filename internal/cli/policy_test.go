@@ -3,9 +3,11 @@ package cli
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/clitest"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestAPolicyFromApplyToPrune(t *testing.T) {
@@ -38,4 +40,23 @@ func TestAPolicyFromApplyToPrune(t *testing.T) {
 	o.ok(t, "apply", "--check", one)
 	require.Equal(t, 2, o.run(t, "apply", "--check", "--prune", one).code)
 	require.Contains(t, o.ok(t, "apply", "--prune", one), "- trigger thank: deleted")
+}
+
+func TestAPausedPolicyCountsItsEnabledTriggers(t *testing.T) {
+	t.Parallel()
+	o := atServer(t, trigger.RoleEditor)
+	o.ok(t, "apply", clitest.WriteTriggers(t, `policy: tidy
+triggers:
+  - {name: greet, on: {kinds: [card.created]}, do: {comment: Hello}}
+  - {name: thank, on: {kinds: [card.created]}, do: {comment: Thanks}}
+  - {name: eager, on: {kinds: [card.created]}, do: {comment: Soon}}
+  - {name: unused, disabled: true, on: {kinds: [card.created]}, do: {comment: Bye}}
+`))
+	o.ok(t, "triggers", "pause", "eager")
+	assert.Contains(t, o.ok(t, "triggers", "pause", "--policy", "tidy", "--note", "checking"), "of 2 triggers")
+	status := o.run(t, "status").out
+	assert.Contains(t, status, "policy tidy is paused (2 triggers) by t: checking\n    triggerd triggers resume --policy tidy\n")
+	assert.Contains(t, status, "triggerd triggers resume eager\n")
+	assert.NotRegexp(t, "greet|thank|unused", status)
+	assert.Contains(t, o.ok(t, "triggers", "resume", "--policy", "tidy"), "resumed 2 triggers")
 }

@@ -21,6 +21,12 @@ func (c *StatusCmd) troubles(w io.Writer, troubles []ops.Trouble) error {
 	all := ops.FoldTroubles(troubles)
 	for i := range all {
 		t := all[i].Trouble
+		if t.Policy != "" {
+			if err := c.pausedPolicy(w, all, i); err != nil {
+				return err
+			}
+			continue
+		}
 		if texts := len(all[i].CauseIDs); texts > 1 {
 			t.Cause = fmt.Sprintf("%d different errors, such as: %s", texts, t.Cause)
 		}

@@ -12,7 +12,7 @@ import (
 // PolicyPause says what pausing or resuming a policy has done.
 type PolicyPause struct {
 	Policy   string              `json:"policy"`
-	Triggers []SubscriptionPause `json:"triggers" doc:"the triggers that are paused with the policy, or that the call has resumed"`
+	Triggers []SubscriptionPause `json:"triggers" doc:"the triggers that are paused with the policy, or that the call has resumed. A disabled one is listed only if the call has released or discarded its launches"`
 	Kept     []SubscriptionPause `json:"kept" doc:"the enabled triggers that keep a pause of their own, such as that of a guard or an undo"`
 }
 
@@ -64,6 +64,7 @@ func newPolicyPause(policy string, changes []ops.PolicyChange, discards bool) Po
 		}
 		resumed := c.Before.Paused && !c.After.Paused
 		switch {
+		case c.After.Disabled && c.Rows == 0: // its pause matters only once somebody enables it
 		case resumed || pausedby.IsPolicy(c.After.PausedBy):
 			out.Triggers = append(out.Triggers, shown)
 		case c.After.Paused && !c.After.Disabled:

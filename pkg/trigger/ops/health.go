@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -82,6 +83,7 @@ type Trouble struct {
 	Partial           bool   `json:"partial,omitempty" doc:"hook_failing: only a repository or single issues are affected"`
 	Triggers          string `json:"triggers,omitempty" doc:"with hook: the triggers whose changes are among the failed writes, separated by commas"`
 	Unprotected       bool   `json:"unprotected,omitempty" doc:"subscription_paused: a label in the trigger's labels_none was renamed or deleted"`
+	Policy            string `json:"policy,omitempty" doc:"subscription_paused: the trigger was paused with this policy"`
 	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
 	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
@@ -342,6 +344,12 @@ func (h *health) tenant(ctx context.Context, id string) error {
 				held.Count += t.Count
 				t = held
 			}
+		}
+		if pausedby.IsPolicy(s.PausedBy) {
+			if s.Disabled && t.Count == 0 {
+				continue
+			}
+			t.Policy = s.Policy
 		}
 		t.Cause = "by " + wording.Who(s.PausedBy) + wording.Colon(s.PausedWhy)
 		t.Unprotected = s.PausedBy == trigger.PausedByTriggerd
