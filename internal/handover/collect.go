@@ -22,7 +22,7 @@ const (
 )
 
 // Collect turns all that the leaving triggers owe into held rows. Once they are disabled, the tail would skip their
-// events, and workers would end their other rows.
+// events, and workers would end their other rows. Collect also starts the timers of renamed triggers.
 func (h *Handover) Collect(ctx context.Context) error {
 	if err := h.matchBacklog(ctx); err != nil {
 		return fmt.Errorf("match the latest events: %w", err)
@@ -31,6 +31,9 @@ func (h *Handover) Collect(ctx context.Context) error {
 	for _, s := range h.leaving {
 		if err := poll(ctx, until, func() (bool, error) { return h.holdQueued(ctx, s) }); err != nil {
 			return fmt.Errorf("hold the launches of %s: %w", s.Name(), err)
+		}
+		if err := h.passTimers(ctx, s); err != nil {
+			return fmt.Errorf("hand over the timers of %s: %w", s.Name(), err)
 		}
 	}
 	return nil
@@ -71,29 +74,43 @@ func (h *Handover) matchBacklog(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for _, s := range h.leaving {
-			if rows := h.rowsFor(s, events); len(rows) > 0 {
-				if _, err := h.store.EffectMaterialize(ctx, h.tenantID, rows); err != nil {
-					return err
-				}
-			}
+		if err := h.matchEvents(ctx, events); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// rowsFor returns the rows of a leaving trigger for some events. Its timers end anyway, and the tail serves a manual
-// run of a disabled trigger.
+func (h *Handover) matchEvents(ctx context.Context, events []trigger.Event) error {
+	for _, s := range h.leaving {
+		if rows := h.rowsFor(s, events); len(rows) > 0 {
+			if _, err := h.store.EffectMaterialize(ctx, h.tenantID, rows); err != nil {
+				return err
+			}
+		}
+		if err := h.passUnmatchedTimers(ctx, s, events); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// concerns reports whether an event is matched for a leaving trigger. The tail serves a manual run of a disabled trigger.
+func concerns(s *trigger.Subscription, e *trigger.Event) bool {
+	if e.Source == trigger.SourceVoid || e.Undecodable != "" || e.Kind == trigger.KindSubscriptionRun {
+		return false
+	}
+	return e.Seq > s.ActiveFromSeq && (e.Fires == "" || e.Fires == s.ID)
+}
+
+// rowsFor returns the rows of a leaving trigger for some events. A timer gets none, because they would end anyway.
 func (h *Handover) rowsFor(s *trigger.Subscription, events []trigger.Event) (rows []trigger.Effect) {
 	if s.Disabled || s.Timed() {
 		return nil
 	}
 	m := h.matcher(s)
 	for i := range events {
-		switch e := &events[i]; {
-		case e.Source == trigger.SourceVoid, e.Undecodable != "", e.Kind == trigger.KindSubscriptionRun:
-		case e.Seq <= s.ActiveFromSeq, e.Fires != "" && e.Fires != s.ID:
-		case mayFire(m, e):
+		if e := &events[i]; concerns(s, e) && mayFire(m, e) {
 			rows = append(rows, h.heldRow(m, e))
 		}
 	}

@@ -30,6 +30,9 @@ type Handover struct {
 	all, leaving []*trigger.Subscription
 	boards       map[string]*tracker.Board
 	hooks        []trigger.Hook
+	matchers     map[*trigger.Subscription]*match.Matcher
+	// rehearsed takes the place of the log during Rehearse. Its keys are eids.
+	rehearsed map[string]trigger.Event
 }
 
 // Read reads a policy's triggers. listed has the names of those in its file.
@@ -41,6 +44,7 @@ func Read(ctx context.Context, store trigger.Store, tenantID, policy string, lis
 		return nil, err
 	}
 	h := &Handover{store: store, tenantID: tenantID, listed: listed, hooks: hooks, boards: make(map[string]*tracker.Board)}
+	h.matchers = make(map[*trigger.Subscription]*match.Matcher)
 	for i := range boards {
 		h.boards[boards[i].ID] = &boards[i]
 	}
@@ -90,7 +94,10 @@ func sameConditions(a, b *trigger.Subscription) bool {
 }
 
 func (h *Handover) matcher(s *trigger.Subscription) *match.Matcher {
-	return match.Stored(s).WithBoards(h.boards)
+	if h.matchers[s] == nil {
+		h.matchers[s] = match.Stored(s).WithBoards(h.boards)
+	}
+	return h.matchers[s]
 }
 
 // Work counts what a trigger has yet to do.

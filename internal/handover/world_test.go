@@ -159,6 +159,13 @@ func (h hooked) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, ste
 	return h.Store.EffectUpdateMany(ctx, rows, step)
 }
 
+func (h hooked) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
+	if err := h.before(); err != nil {
+		return err
+	}
+	return h.Store.EventInsertMany(ctx, tenantID, events)
+}
+
 // crashes applies a file, and fails after some writes. It returns false if the file needs no more than those.
 func (w *world) crashes(text string, writes int) bool {
 	w.t.Helper()

@@ -129,7 +129,7 @@ func (t *tenant) readUnmatched(ctx context.Context, seeds map[string]*seed) erro
 	return err
 }
 
-// readRows reads the rows of enabled triggers that have yet to act.
+// readRows reads the rows of enabled and leaving triggers that have yet to act.
 func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
 	q := trigger.EffectQuery{
 		TenantID: t.TenantID, CardIDs: slices.Sorted(maps.Keys(seeds)), Limit: rowsPerRead,
@@ -140,7 +140,8 @@ func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
 		for i := range page {
 			row := &page[i]
 			isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
-			if isPlayed && t.byID[row.SubscriptionID] != nil && slices.Contains(q.States, row.State) {
+			hasTrigger := t.byID[row.SubscriptionID] != nil || t.Handover.Leaves(row.SubscriptionID)
+			if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
 				seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
 			}
 			if row.Job() == trigger.JobWriteBack && row.State.Live() && row.Event.Moved() {

@@ -6,6 +6,7 @@
 //
 //   - tenant.go reads the configuration, and cards.go the cards.
 //   - sandbox.go is the store, play.go its clock, and sweeps.go its scheduler.
+//   - handover.go passes on the work of the triggers that a file drops.
 //   - record.go turns the engine's results into steps, and stands in for write-back.
 //   - gaps.go and timers.go also serve the forecast of a single trigger.
 //   - result.go has the response, and words.go its sentences.
@@ -17,6 +18,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -63,6 +65,8 @@ type Params struct {
 	BoardID, CardID string
 	// Matchers, if set, caches the compiled triggers between calls. Use it only for plans of saved triggers.
 	Matchers *engine.Matchers
+	// Handover is set if Store shows a policy's file, which may drop or rename triggers.
+	Handover *handover.Handover
 	// Time is how long the call works. It plans at least one card.
 	Time time.Duration
 	Place

@@ -44,12 +44,7 @@ func (t *tenant) newPlay(s *seed, until time.Time) *play {
 	t.box.cardState = cardState{now: t.now, card: s.card, seq: s.logEnd + seqMargin, unmatched: s.unmatched}
 	for i := range s.rows {
 		row := &s.rows[i]
-		heldByPause := row.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), row.Reason)
-		if heldByPause || row.State == trigger.StateClaimed {
-			row.State = trigger.StatePending
-			row.Reason = ""
-			row.NotBefore = t.now
-		}
+		t.resume(row)
 		row.AnnounceAt = t.now // the file may have changed a waiting row's trigger
 		t.box.insert(row)
 	}
@@ -61,9 +56,22 @@ func (t *tenant) newPlay(s *seed, until time.Time) *play {
 	return &play{tenant: t, seed: s, until: until}
 }
 
+// resume makes a row pending if a pause holds it, or a worker has claimed it.
+func (t *tenant) resume(row *trigger.Effect) {
+	heldByPause := row.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), row.Reason)
+	if heldByPause || row.State == trigger.StateClaimed {
+		row.State = trigger.StatePending
+		row.Reason = ""
+		row.NotBefore = t.now
+	}
+}
+
 // run plays the card until the end of the plan, or until it reaches a limit.
 func (p *play) run(ctx context.Context) error {
 	began := time.Now()
+	if err := p.handOver(ctx); err != nil {
+		return err
+	}
 	p.startSweeps()
 	for {
 		if err := cmp.Or(p.match(ctx), p.box.sourceErr); err != nil {

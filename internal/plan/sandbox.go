@@ -167,6 +167,9 @@ func (s *sandbox) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.
 
 func (s *sandbox) EffectUpdateMany(_ context.Context, rows []trigger.Effect, step trigger.Step) (n int, _ error) {
 	for i := range rows {
+		if rows[i].Outcome == trigger.OutcomeSubscriptionDisabled && step.Allows(&rows[i]) {
+			s.insert(new(rows[i])) // a trigger that has its former name again gets its stored row back
+		}
 		if step.Allows(&rows[i]) && s.update(rows[i].ID, &step) {
 			n++
 		}

@@ -49,6 +49,9 @@ func (a *API) addForecasts(ctx context.Context, result *apply.Result) {
 		case s == nil || s.Disabled:
 		case s.Sweeps() || s.Timed():
 			c.Upcoming = !s.ScheduledOnce()
+			if was, _ := c.Before.(*trigger.Subscription); result.DryRun && (was == nil || was.Disabled) {
+				s.Schedule.Backfill = trigger.Backfill{} // a renamed timer has no rows yet, so all matching cards count
+			}
 			overCards = append(overCards, changed{c, s})
 		default:
 			onEvents = append(onEvents, changed{c, s})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -59,7 +60,7 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	var gaps plan.Gaps
 	if in.Body.File != "" {
 		p.Matchers = nil
-		if p.Store, err = a.storeWithFile(ctx, in.Tenant, in.Body.File, &gaps); err != nil {
+		if err := a.planWithFile(ctx, &p, in.Body.File, &gaps); err != nil {
 			return nil, err
 		}
 	}
@@ -92,22 +93,22 @@ func (a *API) readPlanPlace(in *planInput) (place plan.Place, _ error) {
 	return place, nil
 }
 
-// storeWithFile returns the store as applying a file would leave it, and adds a gap for each new connection. The
+// planWithFile gives p the store as applying a file would leave it, and adds a gap for each new connection. The
 // details of the changes stay here, because they would tell a viewer whether a guessed URL is the stored one.
-func (a *API) storeWithFile(ctx context.Context, tenantID, text string, gaps *plan.Gaps) (trigger.Store, error) {
+func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, gaps *plan.Gaps) error {
 	file, err := apply.Parse("file", []byte(text))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	result, err := apply.Preview(ctx, file.Only(tenantID), apply.Params{Store: a.Store, Clock: a.Store, Tenant: tenantID})
+	result, err := apply.Preview(ctx, file.Only(p.TenantID), apply.Params{Store: a.Store, Clock: a.Store, Tenant: p.TenantID})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var logEnd int64
-	if head, err := a.Store.HeadGet(ctx, tenantID); err == nil {
+	if head, err := a.Store.HeadGet(ctx, p.TenantID); err == nil {
 		logEnd = head.Seq
 	} else if !errors.Is(err, tracker.ErrNotFound) {
-		return nil, err
+		return err
 	}
 	store := &planned.Store{Store: a.Store}
 	for i := range result.Changes {
@@ -127,7 +128,34 @@ func (a *API) storeWithFile(ctx context.Context, tenantID, text string, gaps *pl
 		}
 		planChange(store, c)
 	}
-	return store, nil
+	p.Store = store
+	if file.Policy() != "" {
+		p.Handover, err = readHandover(ctx, p, file.Policy(), result.Changes)
+	}
+	return err
+}
+
+// readHandover returns the handover that an apply reads after it has saved the listed triggers.
+func readHandover(ctx context.Context, p *plan.Params, policy string, changes []apply.Change) (*handover.Handover, error) {
+	midway := &planned.Store{Store: p.Store}
+	listed := make(map[string]bool)
+	for i := range changes {
+		c := &changes[i]
+		next, isTrigger := c.After.(*trigger.Subscription)
+		if !isTrigger {
+			continue
+		}
+		listed[c.Name] = !c.Dropped
+		if was, _ := c.Before.(*trigger.Subscription); c.Dropped {
+			leaving := *was
+			leaving.ChangedAt = next.ChangedAt
+			if leaving.DroppingSince.IsZero() {
+				leaving.DroppingSince = next.ChangedAt
+			}
+			midway.NewTriggers = append(midway.NewTriggers, leaving)
+		}
+	}
+	return handover.Read(ctx, midway, p.TenantID, policy, listed)
 }
 
 // narrowPlan resolves the names of the board and the card.

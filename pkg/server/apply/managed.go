@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
@@ -32,10 +31,6 @@ func (t *tenantPlan) planStatus(path string, c *Change, was, next *trigger.Subsc
 	}
 	pause := t.policy.pause
 	starts := was == nil || was.Disabled
-	isRunningTimer := func(s *trigger.Subscription) bool { return s.Timed() && !isRetired(s) }
-	if startsTimer := starts && next.Timed() && !next.Disabled; startsTimer && slices.ContainsFunc(t.policy.dropped, isRunningTimer) {
-		c.notef("counts from zero, and also fires for matching cards on which a dropped timer has fired. To rename a timer without that, change only its title")
-	}
 	switch {
 	case next.Disabled:
 	case isPaused(next):

@@ -317,6 +317,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 			c.Warnings = append(c.Warnings, lint.BotWarnings(&v.BotSpec)...)
 		case *trigger.Subscription:
+			t.planTimer(c, any(was).(*trigger.Subscription), v)
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)
 			}
