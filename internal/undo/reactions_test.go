@@ -281,9 +281,6 @@ func TestActionsThatTheEngineDiscardedCount(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		w.action("sweep", closeStale)
 		w.fire("sweep", "c1", "c1")
-		for range 20 { // a slow first measurement leaves the clock ahead, and the starting engine would set it back
-			require.NoError(t, w.Store.ClockSync(t.Context()))
-		}
 		u := newUndo(w.Replica, "sweep", w.since)
 		_, err := u.Step(t.Context(), 0)
 		require.NoError(t, err)

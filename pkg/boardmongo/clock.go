@@ -25,10 +25,10 @@ type clock struct {
 // measured has the time of both clocks at one moment.
 type measured struct{ database, machine time.Time }
 
-func (c *clock) now() time.Time {
-	m := c.last.Load()
-	return m.database.Add(c.machine().Sub(m.machine))
-}
+// at returns the database's time at another time of the machine.
+func (m *measured) at(machine time.Time) time.Time { return m.database.Add(machine.Sub(m.machine)) }
+
+func (c *clock) now() time.Time { return c.last.Load().at(c.machine()) }
 
 // Now implements trigger.Clock: the database's time.
 func (s *Store) Now() time.Time { return s.clock.now().UTC().Truncate(time.Millisecond) }
@@ -72,22 +72,29 @@ func (s *Store) ClockSync(ctx context.Context) error {
 // correct adjusts the clock to a measurement and reports whether it jumped. The database's
 // time was t at some moment between before and now. The clock is moved only as far as that
 // proves it wrong, so a slow answer has little effect.
+//
+// The first measurement takes the earliest possible time, because its request includes connecting. So the clock is
+// not ahead, and steps back only if the database's clock does, or is slower than this machine's.
 func (c *clock) correct(t, before time.Time) (jumped bool) {
-	now := c.machine()
-	least, most := t, t.Add(now.Sub(before))
-	if c.last.Load() == nil {
-		c.last.Store(&measured{least.Add(most.Sub(least) / 2), now})
-		return false
+	for {
+		last := c.last.Load()
+		now := c.machine()
+		least := t
+		most := t.Add(now.Sub(before) + time.Millisecond) // the server rounds down
+		was := least
+		if last != nil {
+			was = last.at(now)
+		}
+		is := was
+		if is.Before(least) {
+			is = least
+		} else if is.After(most) {
+			is = most
+		}
+		if c.last.CompareAndSwap(last, &measured{is, now}) {
+			return is.Sub(was).Abs() > clockJump
+		}
 	}
-	was := c.now()
-	is := was
-	if is.Before(least) {
-		is = least
-	} else if is.After(most) {
-		is = most
-	}
-	c.last.Store(&measured{is, now})
-	return is.Sub(was).Abs() > clockJump
 }
 
 // watchMachine begins a new epoch if the machine's wall clock and its monotonic clock

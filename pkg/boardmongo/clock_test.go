@@ -106,7 +106,7 @@ func TestW11_SlowAnswersDoNotMoveTheClock(t *testing.T) {
 			return c.Correct(database, before)
 		}
 		off := func() time.Duration { return c.Now().Sub(time.Now().Add(ahead)) }
-		require.False(t, measure(time.Millisecond, time.Millisecond))
+		require.False(t, measure(time.Millisecond, 0))
 		require.Zero(t, off())
 		require.False(t, measure(9*time.Second, 0))
 		require.False(t, measure(0, 9*time.Second))
@@ -118,6 +118,41 @@ func TestW11_SlowAnswersDoNotMoveTheClock(t *testing.T) {
 		require.True(t, measure(time.Millisecond, time.Millisecond), "another primary's clock, or the server's was set")
 		require.LessOrEqual(t, off().Abs(), 2*time.Millisecond)
 	})
+}
+
+// A clock that is ahead has to step back later, and rows then seem older than their causes.
+func TestW11_DelaysNeverSetTheClockAheadOrBack(t *testing.T) {
+	t.Parallel()
+	type delays struct{ request, response, afterReading time.Duration }
+	for name, measurements := range map[string][]delays{
+		"connecting is slow":     {{request: time.Second}, {}},
+		"a response is slow":     {{response: time.Second}, {}},
+		"the process is starved": {{}, {request: time.Second, afterReading: time.Second}, {}},
+		"the server rounds down": {{}, {request: 400 * time.Microsecond}, {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			now := time.Unix(1e9, 0) // on both machines
+			var stall time.Duration
+			c := boardmongo.NewClock(func() time.Time {
+				read := now
+				now = now.Add(stall)
+				return read
+			})
+			var previous time.Time
+			for _, delay := range measurements {
+				before := now
+				reported := now.Add(delay.request).Truncate(time.Millisecond)
+				now = now.Add(delay.request + delay.response)
+				stall = delay.afterReading
+				c.Correct(reported, before)
+				stall = 0
+				require.WithinRange(t, c.Now(), previous, now)
+				previous = c.Now()
+			}
+			require.Equal(t, now, c.Now())
+		})
+	}
 }
 
 // topology returns the driver's event about one server. Without a connection the kind is
