@@ -24,7 +24,7 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 	changes := make(map[string]int)
 	for _, a := range slices.Concat(r.Actions, r.Others) {
 		a.At = cmp.Or(a.At, r.Issue.UpdatedAt)
-		if !a.At.Before(since) {
+		if !a.At.Before(since) && !followsSnapshot(&a, &r.Issue) {
 			news = append(news, a)
 			changes[subjectOf(&a)]++
 		}
@@ -52,6 +52,12 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 		}
 	}
 	return latest
+}
+
+// followsSnapshot reports whether an entry changed a value after the issue was read. A later report has that change.
+func followsSnapshot(a *provider.Action, i *provider.Issue) bool {
+	updatesIssue := subjectOf(a) != "" && a.Kind != provider.Moved // a move on a project does not
+	return updatesIssue && a.At.After(i.UpdatedAt.Add(window.Skew))
 }
 
 // subjectOf names the value of a card that an entry changes; "" if it changes none.
