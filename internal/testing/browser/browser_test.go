@@ -33,7 +33,10 @@ to.ondrop = e => { e.preventDefault(); log(e.dataTransfer.getData('text/plain'))
 addEventListener('dragend', () => log('end'))`
 	shifting       = top + `<form method="post" action="/form"><button name="name" value="Ada">Send</button></form></main><script src="/shifting.js"></script>`
 	shiftingScript = `addEventListener('mousemove', () => { document.querySelector('h1').style.height = '200px' })`
-	faulty         = top + `<p style="color: #999">Pale</p><img src="/missing.png"><img src="http://triggerd.example/x.png" alt="x"><script>alert(1)</script>
+	slow           = form + `<script src="/slow.js"></script>`
+	slowScript     = `document.forms[0].action = '/form'
+addEventListener('keyup', () => { for (const end = Date.now() + 1100; Date.now() < end;); }, { once: true })`
+	faulty = top + `<p style="color: #999">Pale</p><img src="/missing.png"><img src="http://triggerd.example/x.png" alt="x"><script>alert(1)</script>
 <script src="/fails.js"></script></main>`
 )
 
@@ -52,6 +55,8 @@ func serve(t *testing.T) string {
 	send("/board.js", "text/javascript", boardScript)
 	send("/shifting", "text/html", shifting)
 	send("/shifting.js", "text/javascript", shiftingScript)
+	send("/slow", "text/html", slow)
+	send("/slow.js", "text/javascript", slowScript)
 	send("/faulty", "text/html", faulty)
 	send("/fails.js", "text/javascript", "console.error('oh'); missing()")
 	mux.HandleFunc("POST /form", func(w http.ResponseWriter, r *http.Request) {
@@ -72,6 +77,14 @@ func TestFormByMouse(t *testing.T) {
 		p.See("p", "Ada likes green")
 		p.Gone("button", "")
 	}
+}
+
+func TestFillChoosesAnOptionOnASlowPage(t *testing.T) {
+	t.Parallel()
+	p := Open(t, serve(t)+"/slow")
+	p.Fill("Colour", "gr") // an r by itself chooses red
+	p.Click("button", "Send")
+	p.See("p", "likes green")
 }
 
 func TestClickFollowsAnElementThatMoves(t *testing.T) {

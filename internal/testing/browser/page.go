@@ -331,18 +331,22 @@ func (p *Page) Fill(label, value string) {
 		p.Press("Backspace")
 		return
 	}
-	p.Type(value)
-	if kind == "select" {
-		until(p, func(chosen string) bool { return strings.HasPrefix(chosen, value) }, "chosen")
+	if kind != "select" {
+		p.Type(value)
+		return
 	}
+	// A menu begins a new search if two keys are a second apart, so all keys get the same time.
+	now := input.TimeSinceEpoch(time.Now().UnixMilli()) / 1000
+	p.Type(value, func(key *input.DispatchKeyEventParams) { key.Timestamp = now })
+	until(p, func(chosen string) bool { return strings.HasPrefix(chosen, value) }, "chosen")
 }
 
 // Type types the text where the focus is.
-func (p *Page) Type(text string) {
+func (p *Page) Type(text string, options ...chromedp.KeyOption) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text)))
+	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text, options...)))
 }
 
 var keys = map[string]string{
