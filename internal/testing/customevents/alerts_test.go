@@ -186,9 +186,9 @@ func TestRecipeAlertsInGroups(t *testing.T) {
 	require.Equal(t, map[string]int{"done": 2}, r.columns())
 }
 
+// The test is not parallel: a delivery has 8 seconds, and the workers of other tests can starve it on a slow machine.
 func TestRecipeAlertsInALargeOutage(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	r := start(t, boardmem.New(), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
 	const hosts = 250
 	for _, status := range []string{"firing", "resolved"} {
