@@ -12,6 +12,13 @@ import (
 func (s *store) TenantsSurvey(_ context.Context, q trigger.SuspectQuery) (trigger.Survey, error) {
 	defer s.lock()()
 	withState := func(state trigger.State) iter.Seq[key] { return firstKeys(s.effects.byState, string(state), "") }
+	waitingFor := func(reason trigger.Reason) iter.Seq[key] {
+		return firstKeys(s.effects.byState, string(trigger.StateWaiting), "r", string(reason))
+	}
+	held := []iter.Seq[key]{withState(trigger.StateHeld)}
+	for _, reason := range trigger.HoldingWaits() {
+		held = append(held, waitingFor(reason))
+	}
 	failedPolls := upTo(time.Time{})
 	out := trigger.Survey{
 		Failed:      make(map[string]int),
@@ -20,11 +27,11 @@ func (s *store) TenantsSurvey(_ context.Context, q trigger.SuspectQuery) (trigge
 		Connections: tenantsOf(s.suspects.polls.keys(failedPolls, false)),
 		Unclear: tenantsOf(
 			withState(trigger.StateRunning),
-			firstKeys(s.effects.byState, string(trigger.StateWaiting), "r", string(trigger.ReasonUnwarned)),
+			waitingFor(trigger.ReasonUnwarned),
 			s.suspects.polls.keys(span{failedPolls.to, upTo(q.OverdueBefore).to}, false),
 			s.suspects.hookFaults.keys(span{term(instant(q.Since)), everything.to}, false),
 		),
-		Held: tenantsOf(withState(trigger.StateHeld)),
+		Held: tenantsOf(held...),
 	}
 	for k := range firstKeys(s.effects.byState, unresolved...) {
 		out.Failed[k.tenant] = s.effects.byState.count(ofTenant(k.tenant, unresolved...))

@@ -27,6 +27,7 @@ var (
 	}}}
 	openFailures         = bson.D{{Key: "state", Value: trigger.StateFailed}, {Key: "made_good_by", Value: nil}}
 	unwarnedRows         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonUnwarned}}
+	holdingWaits         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: in(trigger.HoldingWaits())}}
 	doneRuns             = bson.D{{Key: "run", Value: exists}, {Key: "state", Value: trigger.StateDone}}
 	failingSubscriptions = bson.D{{Key: "failing", Value: exists}}
 	ledgersWithProblems  = bson.D{{Key: "problems.problems", Value: exists}}
@@ -43,6 +44,7 @@ func suspectIndexes() []index {
 	return []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
 		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
+		{coll: collEffects, name: "holding_waits", keys: asc("reason", "tenant_id", "state"), partial: holdingWaits},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},
 		{coll: collSubscriptions, name: "failing", keys: asc("failing", "tenant_id"), partial: failingSubscriptions},
 		{coll: collAudit, name: "at_tenant", keys: asc("at", "tenant_id")},

@@ -25,8 +25,12 @@ type Survey struct {
 	// Unclear has those that may have a problem: a running or unwarned row, an overdue poll, or a recently
 	// written hook state with a fault (see Suspects.Changed).
 	Unclear []string
-	// Held has those with a held row.
+	// Held has those with a held row, or with a row that waits for one of HoldingWaits.
 	Held []string
 	// Partial is set if Failed or Held stopped at a limit, after at least 50 tenants.
 	Partial bool
 }
+
+// HoldingWaits returns the reasons of the waits that are reported like holds: a person has to end them, and they raise
+// no alert.
+func HoldingWaits() []Reason { return []Reason{ReasonAnswered, ReasonUnconnected} }

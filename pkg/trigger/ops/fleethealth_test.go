@@ -87,3 +87,43 @@ func TestW30_TheChecksReachEveryBusyTenant(t *testing.T) {
 	_, troubles := fleetStatus(t, store)
 	require.Equal(t, []string{"outage0 retrying"}, troubles)
 }
+
+// waitRecorder records the reasons for which waiting rows are listed.
+type waitRecorder struct {
+	trigger.Store
+	reasons map[trigger.Reason]bool
+}
+
+func (r waitRecorder) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+	if q.State == trigger.StateWaiting && q.Reason != "" {
+		r.reasons[q.Reason] = true
+	}
+	return r.Store.EffectList(ctx, q)
+}
+
+// The reasons are those that a tenant's status asks for, so a new one needs no change of this test.
+func TestW30_ALargeFleetReportsEachWaitThatATenantDoes(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	addTimer := func(tenantID string) {
+		spec := trigger.SubscriptionSpec{For: "1h", WaitForBlockers: true, Do: &trigger.CardAction{Move: "done"}}
+		require.NoError(t, store.Subscriptions().Save(t.Context(), &trigger.Subscription{TenantID: tenantID, ID: "s", Revision: 1, SubscriptionSpec: spec}))
+	}
+	addTenants(t, store, "idle", 60, 0, trigger.Effect{})
+	addTimer("idle0")
+	asked := waitRecorder{store, make(map[trigger.Reason]bool)}
+	_, err := health(t.Context(), asked, "idle0")
+	require.NoError(t, err)
+	delete(asked.reasons, trigger.ReasonOrder)   // the first row of the line reveals the tenant
+	delete(asked.reasons, trigger.ReasonBlocked) // docs/ops/monitoring.md states this limit
+	require.NotEmpty(t, asked.reasons)
+
+	var want []string
+	for reason := range asked.reasons {
+		addTenants(t, store, string(reason), 1, 1, trigger.Effect{State: trigger.StateWaiting, Reason: reason})
+		addTimer(string(reason) + "0")
+		want = append(want, fmt.Sprintf("%s0 %[1]s", reason))
+	}
+	_, troubles := fleetStatus(t, store)
+	require.ElementsMatch(t, want, troubles)
+}

@@ -36,6 +36,8 @@ func (b *suite) TestW30_TenantsSurvey(t *testing.T) {
 		"made-good":   {State: trigger.StateFailed, MadeGoodBy: "later"},
 		"blocked":     {State: trigger.StateWaiting, Reason: trigger.ReasonBlocked},
 		"unwarned":    {State: trigger.StateWaiting, Reason: trigger.ReasonUnwarned},
+		"answered":    {State: trigger.StateWaiting, Reason: trigger.ReasonAnswered},
+		"unconnected": {State: trigger.StateWaiting, Reason: trigger.ReasonUnconnected},
 		"held":        {State: trigger.StateHeld},
 		"discarded":   {State: trigger.StateDiscarded},
 	})
@@ -64,7 +66,8 @@ func (b *suite) TestW30_TenantsSurvey(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, trigger.Survey{
 		Failed: map[string]int{"failed": 2}, Unconfirmed: []string{"unconfirmed"}, Triggers: []string{"failing", "storm"},
-		Connections: []string{"failed-poll"}, Unclear: []string{"overdue", "refused", "running", "unwarned"}, Held: []string{"held"},
+		Connections: []string{"failed-poll"}, Unclear: []string{"overdue", "refused", "running", "unwarned"},
+		Held: []string{"answered", "held", "unconnected"},
 	}, got)
 }
 
