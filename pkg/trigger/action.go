@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -187,7 +188,7 @@ func (e *Effect) Since() Since {
 	case e.Job() == JobThen:
 		return e.Cue.Since
 	case e.Timer != "": // it fires when its time is up
-		return Since{Rev: e.CardRev, At: e.DueAt}
+		return Since{Rev: e.CardRev, At: cmp.Or(e.FiredAt, e.DueAt)}
 	case IsEffectEvent(e.Event.Kind): // it shows the card as the reported row's event left it
 		return Since{Rev: e.CardRev, At: e.Event.At}
 	}

@@ -243,6 +243,9 @@ type Effect struct {
 	NotBefore time.Time `json:"not_before"`
 	// DueAt is when a row that waits for time is due. After any wait, it is when that ended.
 	DueAt time.Time `json:"due_at,omitempty,omitzero"`
+	// FiredAt is when the announcer first found a timer due. It outlasts further waits, unless the timer counts again.
+	// Versions before 0.9.0 don't set it.
+	FiredAt time.Time `json:"fired_at,omitempty,omitzero"`
 	// Timer is the Timer.ID of a subscription with `for` when the row was written.
 	Timer string `json:"timer,omitempty"`
 	// Idle is the subscription's idle, if activity on the card postpones the row.

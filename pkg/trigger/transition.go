@@ -104,7 +104,9 @@ func IgnoreBlockersStep(names []string) Step {
 }
 
 // PostponeTimerStep stores a later time at which a claimed timer is due (W33, a mishap closes nothing).
-func PostponeTimerStep(due time.Time) Step { return SetField("due_at", due, StateClaimed) }
+func PostponeTimerStep(due time.Time) Step {
+	return Step{From: []State{StateClaimed}, Set: map[string]any{"due_at": due, "fired_at": time.Time{}}}
+}
 
 // RenderStep stores a claimed row's request body (W12, same key, same bytes).
 func RenderStep(body string) Step { return SetField("rendered", body, StateClaimed) }

@@ -164,6 +164,8 @@ type WaitResult struct {
 	CheckAt time.Time
 	// Postponed makes CheckAt the time at which the row is due.
 	Postponed bool
+	// FiredAt, if set, replaces the row's. A postponed row otherwise loses its own.
+	FiredAt time.Time
 	// Timer is set if another timer takes the row over. Idle is then that timer's.
 	Timer, Idle string
 	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action, or if
@@ -186,6 +188,9 @@ func (r WaitResult) Step(at time.Time) Step {
 	if r.Timer != "" {
 		set["timer"] = r.Timer
 		set["idle"] = r.Idle
+	}
+	if r.Postponed || !r.FiredAt.IsZero() {
+		set["fired_at"] = r.FiredAt
 	}
 	switch {
 	case r.Postponed:

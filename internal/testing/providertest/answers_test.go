@@ -405,13 +405,7 @@ func TestW33_AClosingWhoseMoveIsSkippedStillLooksForAnswers(t *testing.T) {
 		w.setPaused("close", true)
 		w.issue.comment("Still broken")
 		time.Sleep(2 * quietWait)
-		board := engine.New(engine.Params{Store: w.Mem, Sealer: w.Sealer, Logger: zerolog.Nop()}).Board
-		_, err := board.Edit(t.Context(), tenantID, w.card("one").ID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			event, err := tracker.Edit{Column: "review"}.Apply(card)
-			event.Actor = tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}
-			return card, event, err
-		})
-		require.NoError(t, err)
+		w.editAsPerson(tracker.Edit{Column: "review"})
 		w.setPaused("close", false)
 		w.expectOpenAfter(2 * quietWait)
 		require.Equal(t, trigger.ReasonAnswered, w.onlyRow("close").Reason)

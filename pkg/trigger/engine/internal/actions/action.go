@@ -106,6 +106,16 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if edit, w.skipped, err = x.editOf(ctx, row, sub, action, card); err != nil {
 		return w, err
 	}
+	skipsClosing, err := x.skipsClosing(ctx, row, sub, w.skipped, card)
+	if err != nil {
+		return w, err
+	}
+	if skipsClosing { // the comment and the lock belong to the move
+		action = action.Clone()
+		action.Comment = ""
+		edit.Lock = nil
+		edit.LockReason = ""
+	}
 	if w.event, err = edit.Apply(card); err != nil {
 		return w, rows.Permanent("the card can't take the change: %v", err)
 	}

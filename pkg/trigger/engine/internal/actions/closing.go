@@ -123,7 +123,7 @@ func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
 		return nil, failedPlan(err).Err
 	}
 	for _, column := range board.Columns {
-		if skipped != nil && column.Title() == skipped.To { // the closing's comment and lock would still apply
+		if skipped != nil && column.Title() == skipped.To { // the rest of the closing would still apply
 			edit.Column = column.ID
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -136,4 +137,29 @@ func withoutValues(action *trigger.CardAction, values []history.Difference) (res
 		differs = differs || len(f.Values()) < had
 	}
 	return rest, differs
+}
+
+// skipsClosing reports whether a person's move has kept a timer or a sweep from finishing its card or closing its
+// issue. skipped may be nil.
+func (x *Executor) skipsClosing(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, skipped *trigger.SkippedMove, card *tracker.Card) (bool, error) {
+	timed := row.Job() == trigger.JobDo && (row.Timer != "" || row.Event.Swept())
+	if !timed || skipped == nil || skipped.Reason != trigger.SkipPersonMoved {
+		return false, nil
+	}
+	board, err := x.board(ctx, row.TenantID, card.BoardID)
+	if err != nil {
+		return false, err
+	}
+	var hooks []trigger.Hook
+	if x.Store != nil && card.External != nil {
+		if hooks, err = x.Store.Hooks().List(ctx, row.TenantID); err != nil {
+			return false, rows.Lookup(err)
+		}
+	}
+	for _, column := range board.Columns {
+		if column.Title() == skipped.To {
+			return column.Terminal || closing.ByMove(hooks, card, board, column.ID, sub.On.Cards.NamesPulls()) != nil, nil
+		}
+	}
+	return false, nil
 }

@@ -103,10 +103,10 @@ func (f firing) durationEnd() time.Time {
 	return f.row.Event.At.Add(delay)
 }
 
-// firedAt returns when a timer was released, or else the time of the row's event.
+// firedAt returns when a timer was found due, or else the time of the row's event.
 func firedAt(row *trigger.Effect) time.Time {
 	if row.Timer != "" {
-		return row.DueAt
+		return cmp.Or(row.FiredAt, row.DueAt)
 	}
 	return row.Event.At
 }

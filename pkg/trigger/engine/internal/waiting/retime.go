@@ -21,10 +21,14 @@ func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tra
 		return ended(trigger.OutcomeNoLongerMatches)
 	}
 	delay, _ := sub.Delay() // it was validated when it was saved
-	return trigger.WaitResult{
+	result := trigger.WaitResult{
 		Fate:    trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue},
 		CheckAt: duration.Later(row.Event.At.Add(delay), sub.Timer.Since), Postponed: true, Timer: sub.Timer.ID, Idle: sub.Idle,
 	}
+	if !row.Event.At.Add(delay).After(row.FiredAt) { // the new duration had passed too
+		result.FiredAt = row.FiredAt
+	}
+	return result
 }
 
 // HadTimer returns the test for cards that met the subscription's previous conditions at the edit. Their timers

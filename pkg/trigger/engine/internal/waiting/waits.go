@@ -47,7 +47,7 @@ func (w *Waits) Decide(ctx context.Context, due []trigger.Effect) error {
 		if v, err := w.check(ctx, &due[i], view); err != nil {
 			errs = append(errs, err)
 		} else {
-			groups.Add(v, &due[i])
+			groups.Add(view.withFiring(&due[i], v), &due[i])
 		}
 	}
 	marks := rows.LaneMarks{}
@@ -222,6 +222,23 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		v.Lane = lane
 	}
 	return v, nil
+}
+
+// withFiring records in a result that a timer's time is up. Changes from then on win over the timer's action, however
+// long the row still waits (A2, in order; A3, people win).
+func (v *waitView) withFiring(row *trigger.Effect, result trigger.WaitResult) trigger.WaitResult {
+	card := v.cards[row.CardID]
+	due := row.Timer != "" && !result.Postponed && !result.State.Over()
+	if !due || card == nil || row.AwaitsTurn() {
+		return result
+	}
+	if _, waits := v.awaitsPoll(row, card); waits { // the poll's changes may precede the timer's end
+		return result
+	}
+	if row.FiredAt.IsZero() || trigger.IdleAt(card, row.Idle).After(row.FiredAt) {
+		result.FiredAt = v.now
+	}
+	return result
 }
 
 func ended(outcome trigger.Outcome) trigger.WaitResult {
