@@ -22,6 +22,8 @@ type HistoryQuery struct {
 	Since time.Time
 	// Labels extends that to the latest addition of each of these labels.
 	Labels []string
+	// CardCreatedAt is the time from which the card's log has the pushes.
+	CardCreatedAt time.Time
 }
 
 // Start returns the time from which to read, as long as it is unknown when the labels were added.
@@ -41,7 +43,9 @@ type History struct {
 	News *Report
 	// Past has all entries that the query needs. That includes triggerd's own comments, and those that no card gets.
 	Past *Report
-	// OmitsPushes is set if a push has no entry, and only updates its pull request.
+	// HasReviews is set if News has the pull request with all its reviews.
+	HasReviews bool
+	// OmitsPushes is set if a push may have no entry, and only update its pull request.
 	OmitsPushes bool
 }
 

@@ -66,7 +66,7 @@ func (f Feed) requestHistory(ctx context.Context, q closing.Query) (*provider.Hi
 		return nil, err
 	}
 	news := connectedAt(f.Hook, follow, q.Card.External.Repo).Truncate(time.Second)
-	found, err := reader.ReadHistory(ctx, q.Card.External, provider.HistoryQuery{News: news, Since: q.Since, Labels: q.Labels})
+	found, err := reader.ReadHistory(ctx, q.Card.External, provider.HistoryQuery{News: news, Since: q.Since, Labels: q.Labels, CardCreatedAt: q.Card.CreatedAt})
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (f Feed) requestHistory(ctx context.Context, q closing.Query) (*provider.Hi
 		return nil, &trigger.LaunchError{Message: f.Hook.Title() + " does not show the issue", Status: http.StatusNotFound, Definite: true}
 	}
 	issue := &found.News.Issue
-	if pulls := f.ownPullReader(); pulls != nil && issue.PullRequest {
+	if pulls := f.ownPullReader(); pulls != nil && issue.PullRequest && !found.HasReviews {
 		issue.Pull, err = pulls.ReadOwnPull(ctx, &issue.External)
 	}
 	return found, err

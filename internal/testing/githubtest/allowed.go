@@ -53,7 +53,7 @@ var operationNeeds = byName(map[string][]string{
 	permIssues: {"issues/create"},
 	permIssuesOrPulls: within("issues/", `list-for-repo get update lock unlock list-labels-on-issue add-labels set-labels remove-label
 		add-assignees remove-assignees list-comments get-comment create-comment update-comment`),
-	permPullRequests: {"pulls/get", "pulls/list-files"},
+	permPullRequests: {"pulls/get", "pulls/list-commits", "pulls/list-files"},
 	permChecks:       within("checks/", "create get update list-for-ref list-annotations"),
 	permActions: within("actions/", `create-workflow-dispatch get-workflow-run cancel-workflow-run list-workflow-runs list-workflow-runs-for-repo
 		list-jobs-for-workflow-run download-job-logs-for-workflow-run`),

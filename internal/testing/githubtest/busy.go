@@ -59,10 +59,11 @@ func (i *Issue) addUsualReview() {
 	i.addUsualRun(&Run{workflow: &Workflow{File: "copilot-pull-request-reviewer", id: 1}, by: by, event: "dynamic", Conclusion: "failure"}, "Agent")
 }
 
-// addUsualChecks adds the checks of a new head commit.
+// addUsualChecks records a new head commit, and adds its checks.
 func (i *Issue) addUsualChecks(pusher *account) {
 	r, gh := i.Repo, i.Repo.gh
 	i.pull.pusher = pusher
+	i.pull.commits = append(i.pull.commits, pullCommit{id: i.pull.head, by: pusher, at: gh.now()})
 	if r.quiet {
 		return
 	}

@@ -27,6 +27,7 @@ func (i *Issue) ForcePush(by string, paths ...string) {
 			return
 		}
 		i.pull.setFiles(paths)
+		i.pull.commits = nil
 		i.push(by, "")
 	})
 }

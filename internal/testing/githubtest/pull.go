@@ -14,6 +14,7 @@ type pull struct {
 	branch, base string
 	draft        bool
 	files        []string // the changed paths, in order
+	commits      []pullCommit
 	pusher       *account
 	reviews      []*Review
 	threads      []*Thread

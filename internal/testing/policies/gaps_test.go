@@ -22,7 +22,7 @@ import (
 //   - On GitHub, a comment and a change within one second have no order. Without its data, triggerd takes the change
 //     for an answer.
 //   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
-//     it. So before an import, a push is the last step, and no step is a reference, a deployment or about a project.
+//     it. So before an import, no step is a reference, a deployment or about a project.
 //   - A webhook that arrives after the gap is news, and so is the creation of its issue within the last ten minutes.
 //   - No history says who edited a description, so nobody edits one.
 
@@ -116,11 +116,7 @@ func gapTale(t *rapid.T, tracker trackerKind, lost loss) tale {
 		middle = evenlyOneOf(t, nil, story{{by: otherBot, does: "+low"}}, story{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}})
 	}
 	guessesPushes := tracker == github && onPull && lost.endsWithImport()
-	switch {
-	case !guessesPushes || len(middle) == 0:
-	case middle[0].does == pushesCode:
-		last = nil
-	case hasAnyOf(middle[0].does, "Referenced Mentioned ubscribed Deploy Project ConvertedNote ConvertedFromDraft"):
+	if guessesPushes && len(middle) > 0 && hasAnyOf(middle[0].does, "Referenced Mentioned ubscribed Deploy Project ConvertedNote ConvertedFromDraft") {
 		middle = middle[1:]
 	}
 	return tale{onPull, slices.Concat(evenlyOneOf(t, beginnings...), middle, last)}

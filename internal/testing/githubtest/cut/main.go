@@ -33,7 +33,7 @@ var operations = strings.Fields(`
 	pulls/get checks/list-annotations
 	checks/create checks/get checks/list-for-ref checks/update repos/get-combined-status-for-ref
 
-	pulls/list-files repos/get-collaborator-permission-level
+	pulls/list-commits pulls/list-files repos/get-collaborator-permission-level
 	repos/get repos/list-for-authenticated-user repos/list-for-org repos/list-for-user
 	users/get-authenticated users/get-by-username rate-limit/get
 

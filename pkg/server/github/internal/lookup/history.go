@@ -14,7 +14,7 @@ import (
 var _ provider.HistoryReader = Reader{}
 
 // ReadHistory implements provider.HistoryReader. Beyond the requests of Read, it needs at most one for the comments
-// of a short history.
+// of a short history. If it has to infer pushes, it needs two more, and saves two of ReadOwnPull.
 func (r Reader) ReadHistory(ctx context.Context, issue *tracker.External, q provider.HistoryQuery) (*provider.History, error) {
 	s, err := r.begin(ctx, issue, q.News)
 	if err != nil {
@@ -25,15 +25,33 @@ func (r Reader) ReadHistory(ctx context.Context, issue *tracker.External, q prov
 		return nil, err
 	}
 	var details githubapi.Details
-	if since := commentsSince(q, s.report(details)); !s.found.Issue.UpdatedAt.Before(since) {
-		if details, err = s.readDetails(ctx, githubapi.DetailsQuery{Comments: true, Since: since}); err != nil {
+	timeline := s.report(details)
+	wanted := githubapi.DetailsQuery{Comments: true, Since: commentsSince(q, timeline)}
+	if mayHidePush(q, timeline) {
+		wanted.PullsOf = &s.found.Repository
+	}
+	if !s.found.Issue.UpdatedAt.Before(wanted.Since) {
+		if details, err = s.readDetails(ctx, wanted); err != nil {
 			return nil, err
 		}
 	}
 	past := s.report(details)
 	news := past.From(s.from.Truncate(time.Second))
 	news.News.CommentsSince = s.from
-	return &provider.History{News: news, Past: past, OmitsPushes: true}, nil
+	if wanted.PullsOf != nil {
+		if details.Pull == nil {
+			return nil, nil
+		}
+		pushes, err := s.inferPushes(ctx, details.Pull, past)
+		if err != nil {
+			return nil, err
+		}
+		past.Others = append(past.Others, pushes...)
+		if news.Issue.Pull, err = OwnPull(ctx, s.client, r.Hook, details.Pull, time.Time{}); err != nil {
+			return nil, err
+		}
+	}
+	return &provider.History{News: news, Past: past, HasReviews: details.Pull != nil, OmitsPushes: true}, nil
 }
 
 // commentsSince returns the time from which a query needs the comments. A warning's comment can precede its label.
