@@ -6220,7 +6220,7 @@ components:
         policy:
           type: string
         triggers:
-          description: the triggers that are paused with the policy, or that the call has resumed
+          description: the triggers that are paused with the policy, or that the call has resumed. A disabled one is listed only if the call has released or discarded its launches
           items:
             $ref: "#/components/schemas/SubscriptionPause"
           type: array
@@ -9400,6 +9400,9 @@ components:
         partial:
           description: "hook_failing: only a repository or single issues are affected"
           type: boolean
+        policy:
+          description: "subscription_paused: the trigger was paused with this policy"
+          type: string
         projection:
           type: string
         reason:
@@ -13905,6 +13908,41 @@ paths:
         - admin
         - editor
         - viewer
+  /v1/tenants/{tenant}/example:
+    post:
+      operationId: add-example
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/NoBody"
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Board"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Create the board example with a few cards and a stale policy, for trying the plan. Existing resources are not changed.
+      tags:
+        - example
+      x-roles:
+        - admin
+        - editor
   /v1/tenants/{tenant}/export:
     get:
       operationId: export-tenant
@@ -16487,6 +16525,7 @@ tags:
   - name: connect
   - name: effects
   - name: events
+  - name: example
   - name: export
   - name: github
   - name: hooks
