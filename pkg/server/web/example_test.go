@@ -16,13 +16,14 @@ func TestOnlyEditorsAddAndRemoveTheExample(t *testing.T) {
 	editor := s.as(t, trigger.RoleEditor)
 	viewer := s.as(t, trigger.RoleViewer)
 	require.NotContains(t, viewer.get(t, path).Body, add)
-	require.Equal(t, http.StatusForbidden, viewer.post(t, path).Status)
+	viewer.post(t, path).shows(t, "editor", "0 cards change")
 	require.NotContains(t, editor.get(t, path+"?board=issues").Body, add)
 	for range 2 {
 		editor.get(t, path).shows(t, add)
 		editor.post(t, path, "zone", "Asia/Tokyo").shows(t, "4 cards change", "days in Asia/Tokyo", remove)
 		require.NotContains(t, viewer.get(t, path).Body, remove)
 		require.NotContains(t, editor.get(t, path+"?days=1").Body, add)
+		require.NotContains(t, editor.get(t, "/w/acme/triggers").Body, "managed by a file")
 		editor.submit(t, editor.get(t, "/w/acme/boards/example/delete"), "contents")
 	}
 
