@@ -68,9 +68,9 @@ func Cards() []Card {
 	}
 }
 
-// Escapes reports whether the example's cards could make a trigger launch a bot or create a card. boardID is empty
+// MayLaunchOrCreate reports whether the example's cards could make a trigger launch a bot or create a card. boardID is empty
 // while the board doesn't exist. Conditions on the card are ignored, because other triggers' actions can meet them.
-func Escapes(s *trigger.SubscriptionSpec, boardID string) bool {
+func MayLaunchOrCreate(s *trigger.SubscriptionSpec, boardID string) bool {
 	onlyEditsTheCard := s.Do != nil && s.Do.Create == nil
 	if s.Disabled || onlyEditsTheCard {
 		return false

@@ -35,7 +35,7 @@ func (d *demo) showPolicy(ctx context.Context, a *call.APIClient) error {
 	if err := a.Post(ctx, call.TenantPath(d.tenant, "example"), nil, nil); err != nil {
 		return err
 	}
-	d.say("\nOn a second board, a policy warns quiet cards and closes them a week later. It spares the pinned Roadmap.")
+	d.say("\nOn a board without a tracker, a policy warns quiet cards, and later moves them to Closed. It spares the pinned Roadmap.")
 	d.say("\n$ triggerd plan")
 	if err := d.commands.Plan(ctx, a, d.tenant); err != nil {
 		return err

@@ -87,7 +87,7 @@ func (e *exampleState) obstacle() string {
 		return "the board " + example.Board + " is in use. To see a plan without a board, run `triggerd demo`"
 	}
 	for i := range e.subscriptions {
-		if s := &e.subscriptions[i]; example.Escapes(&s.SubscriptionSpec, e.boardID) {
+		if s := &e.subscriptions[i]; example.MayLaunchOrCreate(&s.SubscriptionSpec, e.boardID) {
 			return "its cards could fire the trigger " + s.Name() + ". Limit that trigger to another board, or run `triggerd demo`"
 		}
 	}
