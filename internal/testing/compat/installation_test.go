@@ -150,6 +150,9 @@ func (in *installation) call(method, path, body string, into any) {
 	require.NoError(t, err)
 	request.Header.Set("Authorization", "Bearer "+in.Token)
 	request.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPut {
+		request.Header.Set("If-Match", "*")
+	}
 	response, err := http.DefaultClient.Do(request)
 	require.NoError(t, err)
 	defer func() { _ = response.Body.Close() }()
