@@ -9,8 +9,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// earlyShare is after how much of a turn pollDuringImport leaves the rest to the import.
-const earlyShare = 10 * time.Second
+// changePollBudget is after how much of a turn pollDuringImport leaves the rest to the import.
+const changePollBudget = 10 * time.Second
 
 // noteInterruption starts pollDuringImport if the turn ends before an import does.
 func (t *Turn) noteInterruption() {
@@ -35,7 +35,7 @@ func (h *Handler) pollDuringImport(ctx context.Context, t *Turn) error {
 	}
 	cursors := t.Memory.earlyCursors
 	slices.SortStableFunc(cursors, func(a, b trigger.HookCursor) int { return a.ReadAt.Compare(b.ReadAt) })
-	for i := 0; i < len(cursors) && h.Store.Now().Sub(t.began) < earlyShare; {
+	for i := 0; i < len(cursors) && h.Store.Now().Sub(t.began) < changePollBudget; {
 		more, err := h.applyEarly(ctx, t, &cursors[i])
 		if endsPoll(ctx, err) {
 			return err

@@ -5,12 +5,16 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // slowImport opens issues for four pages of an import, and lets each page take a whole turn.
@@ -93,4 +97,55 @@ func TestAPullRequestIsLabeledDuringAnImport(t *testing.T) {
 		require.Len(w.t, w.firings(), 1)
 		require.Empty(w.t, before.labels())
 	}, byPolls)
+}
+
+// GitHub's polls overlap by a minute, which here reaches back before the repository was connected.
+func TestAnEarlierCommentFiresNothingDuringAnImport(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w, gh := gitHubPullWorld(t)
+		old := w.slowImport()
+		added := w.Spec.Repositories
+		w.Spec.Repositories = []string{gh.Repo("octo/empty").Name}
+		w.connect()
+		old[0].comment("/fix")
+		time.Sleep(5 * time.Second)
+
+		w.editHook(func(hook *trigger.Hook) { hook.Repositories = append(hook.Repositories, added...) })
+		time.Sleep(5 * time.Second)
+		old[0].label("agent")
+		time.Sleep(50 * time.Second)
+		require.Equal(t, map[string]int{"Old 0: labeled": 1}, w.fired())
+		require.Zero(t, w.follow().Import.EndedAt)
+	})
+}
+
+// The change is older than the overlap, follows a full page with one time, and is first listed in vain.
+func TestAFailedPollIsRepeatedDuringAnImport(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w, gh := gitHubPullWorld(t)
+		old := w.slowImport()
+		w.startReplica()
+		time.Sleep(25 * time.Second)
+		w.replica.Stop()
+		for _, issue := range old[:101] {
+			issue.label("seen")
+		}
+		time.Sleep(time.Second)
+		old[101].label("agent")
+		time.Sleep(2 * time.Minute)
+
+		var failed atomic.Bool
+		gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
+			if r.Operation == "issues/list-for-repo" && !failed.Swap(true) {
+				return &githubtest.Answer{Status: http.StatusBadGateway}
+			}
+			return nil
+		})
+		w.runReplica()
+		time.Sleep(35 * time.Second)
+		require.Equal(t, map[string]int{"Old 101: labeled": 1}, w.fired())
+		require.Zero(t, w.follow().Import.EndedAt)
+	})
 }

@@ -18,11 +18,11 @@ import (
 func (t *turn) pollDuringImport(ctx context.Context) error {
 	importing := !t.Import.BeganAt.IsZero() && t.Import.EndedAt.IsZero()
 	if !importing || !t.Fast {
-		t.earlyPlaces = nil
+		t.polledUntil = nil
 		return nil
 	}
-	if t.earlyPlaces == nil {
-		t.earlyPlaces = make(map[int64]time.Time)
+	if t.polledUntil == nil {
+		t.polledUntil = make(map[int64]time.Time)
 	}
 	byToken := make(map[string][]githubapi.Repository)
 	for i := range t.repos {
@@ -43,30 +43,33 @@ func (t *turn) pollDuringImport(ctx context.Context) error {
 	return nil
 }
 
-// earlyPlace returns from when on pollDuringImport lists the issues of a repository.
-func (t *turn) earlyPlace(id int64) time.Time {
-	return duration.Later(t.earlyPlaces[id], t.place(id).At)
+// pollFrom returns from when on pollDuringImport lists the issues of a repository.
+func (t *turn) pollFrom(id int64) time.Time {
+	return duration.Later(t.polledUntil[id], t.place(id).At)
 }
 
-// pollEarly applies a page of each changed repository, beginning with the one that is furthest behind.
+func (t *turn) notePolled(id int64, until time.Time) {
+	t.polledUntil[id] = duration.Later(t.polledUntil[id], until)
+}
+
+// pollEarly reads each changed repository, beginning with the one that is furthest behind.
 func (t *turn) pollEarly(ctx context.Context, owner string, repos []githubapi.Repository) error {
 	c, err := t.client(ctx, owner)
 	if err != nil {
 		return err
 	}
-	slices.SortStableFunc(repos, func(a, b githubapi.Repository) int { return t.earlyPlace(a.ID).Compare(t.earlyPlace(b.ID)) })
-	changed, err := c.Changed(ctx, repos, t.Hook.PullRequests, t.earlyPlace(repos[0].ID))
+	slices.SortStableFunc(repos, func(a, b githubapi.Repository) int { return t.pollFrom(a.ID).Compare(t.pollFrom(b.ID)) })
+	changed, err := c.Changed(ctx, repos, t.Hook.PullRequests, t.pollFrom(repos[0].ID))
 	if err != nil {
 		return err
 	}
 	to := t.settled(t.Began)
 	for _, r := range repos {
-		since := t.earlyPlace(r.ID)
-		t.earlyPlaces[r.ID] = to.Add(-window.GitHubOverlap)
 		if !slices.ContainsFunc(changed, func(other githubapi.Repository) bool { return other.ID == r.ID }) {
+			t.notePolled(r.ID, to.Add(-window.GitHubOverlap))
 			continue
 		}
-		if err := t.applyEarly(ctx, c, t.repository(r.ID), since, to); err != nil && !skippable(ctx, err) {
+		if err := t.readEarly(ctx, c, t.repository(r.ID), to); err != nil && !skippable(ctx, err) {
 			return err
 		}
 		if err := t.Pause(ctx); err != nil {
@@ -76,16 +79,32 @@ func (t *turn) pollEarly(ctx context.Context, owner string, repos []githubapi.Re
 	return nil
 }
 
-// applyEarly applies the first page of the issues that were updated since a time.
-func (t *turn) applyEarly(ctx context.Context, c *githubapi.Client, r *repository, since, to time.Time) error {
-	at := t.Store.Now()
-	page, next, err := listIssues(ctx, c, r.FullName, githubapi.IssueQuery{Since: since})
-	if err != nil {
-		return err
+// readEarly applies the changed issues of a repository. Its position moves only after a page is applied.
+func (t *turn) readEarly(ctx context.Context, c *githubapi.Client, r *repository, to time.Time) error {
+	q := githubapi.IssueQuery{Since: t.pollFrom(r.ID)}
+	for {
+		at := t.Store.Now()
+		page, next, err := listIssues(ctx, c, r.FullName, q)
+		if err != nil && !disabled(err) {
+			return err
+		}
+		if err := t.applyEarly(ctx, r, page, at, to); err != nil {
+			return err
+		}
+		if next == "" {
+			t.notePolled(r.ID, to.Add(-window.GitHubOverlap))
+			return nil
+		}
+		q.Next = next
+		t.notePolled(r.ID, page[len(page)-1].UpdatedAt)
+		if err := t.pauseAt(ctx, q.Since, t.pollFrom(r.ID)); err != nil {
+			return err
+		}
 	}
-	if next != "" {
-		t.earlyPlaces[r.ID] = page[len(page)-1].UpdatedAt
-	}
+}
+
+// applyEarly applies the changes up to a time from a page that was listed at another.
+func (t *turn) applyEarly(ctx context.Context, r *repository, page []github.Issue, at, to time.Time) error {
 	var found []*github.Found
 	for i := range page {
 		f := t.changedIssue(r, &page[i], at, to)

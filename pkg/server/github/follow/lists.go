@@ -34,8 +34,8 @@ type lists struct {
 	// answers is what GitHub has said of owners and single repositories, by name, while the repositories are
 	// being listed. That can take several turns.
 	answers map[string]answer
-	// earlyPlaces says how far pollDuringImport has read each repository. Losing it costs only requests.
-	earlyPlaces map[int64]time.Time
+	// polledUntil says how far pollDuringImport has read each repository. Losing it costs only requests.
+	polledUntil map[int64]time.Time
 
 	itemList
 	watchedPulls
