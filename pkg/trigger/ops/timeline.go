@@ -292,6 +292,17 @@ func newTimelineComment(c *tracker.Comment) *TimelineComment {
 	return &TimelineComment{c.ID, tracker.Clip(c.Body, commentShownBytes), len(c.Body) > commentShownBytes, c.URL, c.ByOutsider()}
 }
 
+// isSecondTimer reports whether a backfill's row has ended because one of the card's own events had started the same timer.
+func (t *timeline) isSecondTimer(row *trigger.Effect) bool {
+	if row.Event.Kind != trigger.KindTimerStarted || row.Outcome != trigger.OutcomeNoLongerMatches {
+		return false
+	}
+	return slices.ContainsFunc(t.rows, func(other trigger.Effect) bool {
+		sameTimer := other.SubscriptionID == row.SubscriptionID && other.Timer == row.Timer
+		return sameTimer && other.EventSeq < row.EventSeq && other.State != trigger.StateDiscarded
+	})
+}
+
 // entry tells of an event, or returns nil if there is nothing to tell.
 func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	out := &TimelineEntry{
@@ -309,6 +320,9 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		r := &t.rows[i]
 		if e.Seq == 0 || r.EventSeq != e.Seq {
 			continue
+		}
+		if t.isSecondTimer(r) {
+			return nil
 		}
 		sub := &trigger.Subscription{}
 		if at := slices.IndexFunc(t.subs, func(s trigger.Subscription) bool { return s.ID == r.SubscriptionID }); at >= 0 {
