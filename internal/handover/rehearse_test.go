@@ -95,7 +95,7 @@ func TestA7_ThePlanOfARenamedTimerComesTrue(t *testing.T) {
 		renamed := tidy(nudges("b", "for: 20s"))
 		var dry apply.Result
 		w.post("apply", api.ApplyBody{File: renamed, DryRun: true}, &dry)
-		require.Contains(w.t, dry.String(), "3 cards", "the forecast counts all matching cards")
+		require.Contains(w.t, dry.String(), "2 cards", "the timer has fired for the third card")
 		w.requirePlanComesTrue(renamed, 4)
 	})
 }

@@ -99,7 +99,7 @@ func (h *Handover) startTimers(ctx context.Context, heirs []*trigger.Subscriptio
 	}
 	_, err = board.New(h.store, zerolog.Nop()).Relay.Append(ctx, h.tenantID, events, read)
 	if errors.Is(err, trigger.ErrEventExists) {
-		return nil // the card has changed since its event was appended
+		return nil // an interrupted apply has appended it
 	}
 	return err
 }

@@ -140,7 +140,7 @@ func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
 		for i := range page {
 			row := &page[i]
 			isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
-			hasTrigger := t.byID[row.SubscriptionID] != nil || t.Handover.Leaves(row.SubscriptionID)
+			hasTrigger := t.byID[row.SubscriptionID] != nil || t.handover.Leaves(row.SubscriptionID)
 			if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
 				seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
 			}

@@ -9,12 +9,12 @@ import (
 
 // handOver does to the card's rows what applying the file does about the triggers that it drops or renames.
 func (p *play) handOver(ctx context.Context) error {
-	leaves := func(row trigger.Effect) bool { return p.Handover.Leaves(row.SubscriptionID) }
+	leaves := func(row trigger.Effect) bool { return p.handover.Leaves(row.SubscriptionID) }
 	hasWork := len(p.unmatched) > 0 || slices.ContainsFunc(p.rows, leaves)
-	if p.Handover == nil || !hasWork {
+	if p.handover == nil || !hasWork {
 		return nil
 	}
-	events, err := p.Handover.Rehearse(ctx, p.box, p.unmatched)
+	events, err := p.handover.Rehearse(ctx, p.box, p.unmatched)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -65,8 +64,6 @@ type Params struct {
 	BoardID, CardID string
 	// Matchers, if set, caches the compiled triggers between calls. Use it only for plans of saved triggers.
 	Matchers *engine.Matchers
-	// Handover is set if Store shows a policy's file, which may drop or rename triggers.
-	Handover *handover.Handover
 	// Time is how long the call works. It plans at least one card.
 	Time time.Duration
 	Place

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -26,6 +28,8 @@ type tenant struct {
 	connections Connections
 	box         *sandbox
 	engine      *engine.Stepper
+	// handover is nil unless the store shows a policy's file.
+	handover *handover.Handover
 	// tailFarBehind is set if the log has more unmatched events than the plan reads.
 	tailFarBehind bool
 }
@@ -46,6 +50,9 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*te
 	t := &tenant{Params: p, now: p.Store.Now(), byID: make(map[string]*rule), box: &sandbox{source: p.Store}}
 	if t.Matchers == nil {
 		t.Matchers = &engine.Matchers{}
+	}
+	if withFile, ok := p.Store.(*planned.Store); ok {
+		t.handover = withFile.Handover
 	}
 	if err := t.box.readConfig(ctx, p.TenantID); err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func Timers(ctx context.Context, store trigger.Store, s *trigger.Subscription, c
 			return true, nil
 		}
 		p := t.newPlay(s, t.now)
-		if err := cmp.Or(p.match(ctx), p.decide(ctx)); err != nil {
+		if err := cmp.Or(p.handOver(ctx), p.match(ctx), p.decide(ctx)); err != nil {
 			return false, err
 		}
 		if timer := p.timer(t.rules[0]); timer != nil {

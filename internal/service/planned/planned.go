@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,6 +18,8 @@ type Store struct {
 	NewHooks       []trigger.Hook
 	NewTriggers    []trigger.Subscription
 	NewProjections []trigger.Projection
+	// Handover is set if the resources come from a policy's file, which may drop or rename triggers.
+	Handover *handover.Handover
 }
 
 // Boards implements trigger.Tables.

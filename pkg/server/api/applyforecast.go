@@ -24,7 +24,7 @@ const (
 )
 
 // addForecasts says what each new or changed trigger of a result will do. It writes nothing, and never fails.
-func (a *API) addForecasts(ctx context.Context, result *apply.Result) {
+func (a *API) addForecasts(ctx context.Context, policy string, result *apply.Result) {
 	limit := forecastTime
 	if result.DryRun {
 		limit = dryRunTime
@@ -49,9 +49,6 @@ func (a *API) addForecasts(ctx context.Context, result *apply.Result) {
 		case s == nil || s.Disabled:
 		case s.Sweeps() || s.Timed():
 			c.Upcoming = !s.ScheduledOnce()
-			if was, _ := c.Before.(*trigger.Subscription); result.DryRun && (was == nil || was.Disabled) {
-				s.Schedule.Backfill = trigger.Backfill{} // a renamed timer has no rows yet, so all matching cards count
-			}
 			overCards = append(overCards, changed{c, s})
 		default:
 			onEvents = append(onEvents, changed{c, s})
@@ -63,12 +60,20 @@ func (a *API) addForecasts(ctx context.Context, result *apply.Result) {
 		if i == forecastsMax && !result.DryRun {
 			cancel()
 		}
-		explainer := ops.NewExplainer(stores[c.change.Tenant])
+		store := stores[c.change.Tenant]
+		explainer := ops.NewExplainer(store)
 		explainer.Time = forecastTime / time.Duration(len(onEvents)+1)
 		if c.trigger.Timed() {
 			explainer.Time = 0 // its forecast needs no past events
 		}
-		dry, err := forecastOf(ctx, explainer, c.trigger)
+		var dry *ops.DryRun
+		var err error
+		if result.DryRun && c.trigger.Timed() && store.Handover == nil { // a renamed timer has no rows yet
+			store.Handover, err = readHandover(ctx, store, c.change.Tenant, policy, result.Changes)
+		}
+		if err == nil {
+			dry, err = forecastOf(ctx, explainer, c.trigger)
+		}
 		if err != nil && ctx.Err() == nil {
 			a.Logger.Warn().Err(err).Str("tenant", c.change.Tenant).Str("subscription", c.trigger.Name()).Msg("API: a forecast failed")
 		}

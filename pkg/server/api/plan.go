@@ -129,20 +129,21 @@ func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, gap
 		planChange(store, c)
 	}
 	p.Store = store
-	if file.Policy() != "" {
-		p.Handover, err = readHandover(ctx, p, file.Policy(), result.Changes)
-	}
+	store.Handover, err = readHandover(ctx, store, p.TenantID, file.Policy(), result.Changes)
 	return err
 }
 
-// readHandover returns the handover that an apply reads after it has saved the listed triggers.
-func readHandover(ctx context.Context, p *plan.Params, policy string, changes []apply.Change) (*handover.Handover, error) {
-	midway := &planned.Store{Store: p.Store}
+// readHandover returns the handover that an apply reads after it has saved the listed triggers; nil without a policy.
+func readHandover(ctx context.Context, store *planned.Store, tenantID, policy string, changes []apply.Change) (*handover.Handover, error) {
+	if policy == "" {
+		return nil, nil
+	}
+	midway := &planned.Store{Store: store}
 	listed := make(map[string]bool)
 	for i := range changes {
 		c := &changes[i]
 		next, isTrigger := c.After.(*trigger.Subscription)
-		if !isTrigger {
+		if !isTrigger || c.Tenant != tenantID {
 			continue
 		}
 		listed[c.Name] = !c.Dropped
@@ -155,7 +156,7 @@ func readHandover(ctx context.Context, p *plan.Params, policy string, changes []
 			midway.NewTriggers = append(midway.NewTriggers, leaving)
 		}
 	}
-	return handover.Read(ctx, midway, p.TenantID, policy, listed)
+	return handover.Read(ctx, midway, tenantID, policy, listed)
 }
 
 // narrowPlan resolves the names of the board and the card.

@@ -17,14 +17,14 @@ func (t *tenantPlan) planTimer(c *Change, was, next *trigger.Subscription) {
 	isFormer := func(s *trigger.Subscription) bool { return handover.SameTimer(s, next) && s.Schedule.Backfill.Done }
 	former := slices.IndexFunc(p.dropped, isFormer)
 	isRunning := func(s *trigger.Subscription) bool { return s.Timed() && !isRetired(s) }
-	owesCards := func(s *trigger.Subscription) bool { return !s.DroppingSince.IsZero() && handover.SameTimer(s, was) }
+	hasUnfinishedHandover := func(s *trigger.Subscription) bool { return !s.DroppingSince.IsZero() && handover.SameTimer(s, was) }
 	switch starts := was == nil || was.Disabled; {
 	case starts && former >= 0 && t.wholeStore() != nil:
 		next.Schedule.Backfill.Done = true
 		c.notef("replaces %s, whose running timers count from zero again. To rename a timer without that, change only its title", p.dropped[former].Name())
 	case starts && slices.ContainsFunc(p.dropped, isRunning):
 		c.notef("counts from zero, and also fires for matching cards on which a dropped timer has fired. To rename a timer without that, change only its title")
-	case !starts && former < 0 && slices.ContainsFunc(slices.Concat(p.dropped, p.relisted), owesCards):
+	case !starts && former < 0 && slices.ContainsFunc(slices.Concat(p.dropped, p.relisted), hasUnfinishedHandover):
 		// The file has changed since an interrupted rename, so the handover may not recognize the timer.
 		next.Schedule.Backfill = trigger.Backfill{}
 		next.Timer.Previous = nil
