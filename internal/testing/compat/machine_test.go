@@ -37,6 +37,7 @@ type machine struct {
 	env           []string
 	runnerProcess *os.Process
 	runnerExited  chan struct{}
+	stopServer    func()
 	// api is for polling, which costs much more with a command.
 	api *installation
 }
@@ -72,10 +73,11 @@ func (m *machine) start(v versions, agent *acptest.Agent) (stop func()) {
 	})
 	token := tokenText.FindString(m.run("tokens", "create", uuid.NewString(), "--role", "admin"))
 	m.api = &installation{t: t, replica: server, Token: token}
+	m.stopServer = sync.OnceFunc(func() { server.Stop(t) })
 	stopRunner := m.startRunner()
 	return func() {
 		stopRunner()
-		server.Stop(t)
+		m.stopServer()
 		forgetest.Shell(t, agent.Bin, `cp session-* "$1"`, m.path("sessions"))
 	}
 }
@@ -109,8 +111,10 @@ func (m *machine) startRunner() (stop func()) {
 	return stop
 }
 
-// killRunner ends the runner as a power cut does.
+// killRunner ends the runner as a power cut does. The server stops first, because the runner's watchdog survives, and
+// would report the run as failed.
 func (m *machine) killRunner() {
+	m.stopServer()
 	require.NoError(m.t, m.runnerProcess.Kill())
 	<-m.runnerExited
 }
