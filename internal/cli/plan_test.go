@@ -43,9 +43,9 @@ func TestPlan(t *testing.T) {
 	require.Contains(t, s.run(t, "plan", "--board", "absent").err, "no board has this name")
 }
 
+// The test is not parallel, because a card's plan is also cut after two seconds.
 func TestPlan_InPages(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newPullServer(t)
 	for n := range 101 {
 		s.ok(t, "cards", "create", "--board", "work", "--title", strconv.Itoa(n))

@@ -41,6 +41,7 @@ func TestT11_OnlySweepsThatLockSeeImportedClosedItems(t *testing.T) {
 
 func locksOldItems(h *housekeeping) housekeepingStory {
 	old, woken, locked, merged := h.issue("old"), h.issue("woken"), h.issue("locked"), h.pull("merged")
+	stillOpenAt := time.Now()
 	old.finish()
 	closedAt := time.Now()
 	woken.finish()
@@ -66,7 +67,7 @@ func locksOldItems(h *housekeeping) housekeepingStory {
 		require.Nil(t, h.card("locked"))
 		require.True(t, h.card("merged").PullRequest.Merged)
 		require.Equal(t, "done", h.card("merged").ColumnID)
-		require.WithinDuration(t, closedAt, h.card("old").Moves[0].At, 3*time.Second)
+		require.WithinRange(t, h.card("old").Moves[0].At, stillOpenAt.Truncate(time.Second), closedAt.Add(time.Second))
 		require.Contains(t, h.call(http.MethodGet, "hooks/"+hookID+"/check", ""), "3 closed items imported")
 		h.rule(`name: timer, on: {board: conformance}, when: card.finished, for: 1s, do: {comment: Timer.}`)
 		h.runAll("other")

@@ -85,8 +85,8 @@ func TestPlan_Input(t *testing.T) {
 	require.Contains(t, b.post(t, editor, planPath, connection).Body, "issues of connection new are not imported yet")
 }
 
+// The test is not parallel, because each forecast has only a share of forecastTime.
 func TestApply_ADryRunForecastsAllAndSaysEachCaveatOnce(t *testing.T) {
-	t.Parallel()
 	b := setup(t)
 	b.plannedCards(t, 1)
 	lines := []string{"triggers:"}
