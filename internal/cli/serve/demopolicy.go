@@ -35,7 +35,8 @@ func (d *demo) showPolicy(ctx context.Context, a *call.APIClient) error {
 	if err := a.Post(ctx, call.TenantPath(d.tenant, "example"), nil, nil); err != nil {
 		return err
 	}
-	d.say("\nOn a board without a tracker, a policy warns quiet cards, and later moves them to Closed. It spares the pinned Roadmap.")
+	d.say("\nOn a second board, a policy warns quiet cards, and later moves them to Closed.")
+	d.say("It spares the pinned Roadmap. The board has no tracker, so no issue closes.")
 	d.say("\n$ triggerd plan")
 	if err := d.commands.Plan(ctx, a, d.tenant); err != nil {
 		return err
