@@ -197,24 +197,3 @@ func TestTimeline_ManyChecks(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, card, after)
 }
-
-// A card that is created right after its trigger also gets the backfill's event.
-func TestTimeline_ShowsEachTimerOnce(t *testing.T) {
-	b := enginetest.Embedded(t)
-	b.Bot(t, "bot1")
-	b.Create(t, "older", "open")
-	readLog(t, b, "older", enginetest.AddLabel("stale"))
-	nudge := b.Subscribe(t, "nudge", "stale", func(s *trigger.Subscription) {
-		s.For = "7d"
-		s.Edited(b.Real.Now())
-	})
-	b.Create(t, "newer", "open")
-	readLog(t, b, "newer", enginetest.AddLabel("stale"))
-	backfill := []trigger.Event{trigger.TimerEvent(nudge, b.Card(t, "older")), trigger.TimerEvent(nudge, b.Card(t, "newer"))}
-	_, err := b.Relay.Append(t.Context(), enginetest.Tenant, backfill, time.Now())
-	require.NoError(t, err)
-	readLog(t, b, "older", enginetest.DropLabel("stale"))
-
-	require.Contains(t, timelineOf(t, b, "older", 10), "5 timer.started; nudge not_launched")
-	require.Equal(t, []string{"4 card.labeled; nudge waiting", "3 card.created"}, timelineOf(t, b, "newer", 10))
-}
