@@ -2,6 +2,7 @@ package policies
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/poll"
@@ -89,6 +90,22 @@ func (h *history) overtaken(change *moment) bool {
 // unlisted reports whether a change is in an issue's first three minutes, which Linear's history lacks.
 func (h *history) unlisted(change *moment) bool {
 	return h.tracker == linear && change.at-h.moments[0].at <= unlistedFor
+}
+
+// withdrawsUndatedWarning reports whether the check before closing has removed a person's warning that neither the
+// history nor a webhook of its own has dated. Any comment may then be an answer.
+func (h *history) withdrawsUndatedWarning(action *moment) bool {
+	removed := action.changed()
+	if !strings.HasPrefix(action.row, "undo:") || len(removed) != 1 {
+		return false
+	}
+	changes := changesOf(removed[0], h.between(0, action.at-1))
+	if len(changes) == 0 {
+		return false
+	}
+	warning := &changes[len(changes)-1]
+	bySnapshot := h.feed != webhooks || h.overtaken(warning) || h.beganCard(warning)
+	return !warning.action && h.unlisted(warning) && bySnapshot
 }
 
 // beganCard reports whether the card began with a change, because a later webhook overtook the creation.
