@@ -92,9 +92,9 @@ func (h *history) unlisted(change *moment) bool {
 	return h.tracker == linear && change.at-h.moments[0].at <= unlistedFor
 }
 
-// withdrawsUndatedWarning reports whether the check before closing has removed a person's warning that neither the
-// history nor a webhook of its own has dated. Any comment may then be an answer.
-func (h *history) withdrawsUndatedWarning(action *moment) bool {
+// withdrawsUnorderedWarning reports whether the check before closing has removed a person's warning because an earlier
+// request may be its answer: nothing has dated the warning, or GitHub gives both the same second.
+func (h *history) withdrawsUnorderedWarning(action *moment) bool {
 	removed := action.changed()
 	if !strings.HasPrefix(action.row, "undo:") || len(removed) != 1 {
 		return false
@@ -105,7 +105,10 @@ func (h *history) withdrawsUndatedWarning(action *moment) bool {
 	}
 	warning := &changes[len(changes)-1]
 	bySnapshot := h.feed != webhooks || h.overtaken(warning) || h.beganCard(warning)
-	return !warning.action && h.unlisted(warning) && bySnapshot
+	undated := h.unlisted(warning) && bySnapshot
+	sameSecond := h.requests(warning.at.Truncate(time.Second), warning.at)
+	tied := h.tracker == github && slices.ContainsFunc(sameSecond, func(m moment) bool { return m.by != warning.by })
+	return !warning.action && (undated || tied)
 }
 
 // beganCard reports whether the card began with a change, because a later webhook overtook the creation.
