@@ -29,7 +29,7 @@ func (w *virtualWorld) slowImport() (issues []*standInIssue) {
 	w.transport = roundTripper(func(r *http.Request) (*http.Response, error) {
 		if isImportPage(r) {
 			if err := retry.Sleep(r.Context(), 21*time.Second); err != nil {
-				return nil, err
+				return nil, &trigger.LaunchError{Message: "no response", Cause: err}
 			}
 		}
 		return next.RoundTrip(r)
