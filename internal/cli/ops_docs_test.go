@@ -35,7 +35,7 @@ func TestOpsDocs_TokensAndAudit(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
 	var printed strings.Builder
-	for _, args := range slices.Concat(opsSection(t, "security.md", "Tokens"), opsSection(t, "security.md", "Audit log")) {
+	for _, args := range slices.Concat(opsSection(t, "security.md", "Create or revoke an API token"), opsSection(t, "security.md", "Audit log: who changed what")) {
 		printed.WriteString(o.ok(t, args...))
 	}
 	require.Contains(t, printed.String(), "trg_")
