@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -165,7 +166,7 @@ func (r *report) write(ctx context.Context, p Part) error {
 				return err
 			}
 		}
-		id, err := p.Create(ctx)
+		id, err := r.create(ctx, p)
 		if err != nil {
 			le := (*trigger.LaunchError)(nil)
 			if first && errors.As(err, &le) && le.Definite { // nothing was made, so there is nothing to look for
@@ -179,6 +180,24 @@ func (r *report) write(ctx context.Context, p Part) error {
 	p.Post.Digest = p.Digest
 	r.Row.Posted.At = r.Store.Now() // after the response, so that a later comment has certainly followed the post
 	return r.Save(ctx)
+}
+
+// slowRequest is how long a failed request must have taken to count as timed out, here or at the tracker's gateway.
+const slowRequest = 2 * time.Second
+
+// create sends the request for a new part. A tracker may still finish a request that has timed out, so the retry then
+// waits before it looks for the part.
+func (r *report) create(ctx context.Context, p Part) (string, error) {
+	sent := r.Store.Now()
+	id, err := p.Create(ctx)
+	timedOut := errors.Is(ctx.Err(), context.DeadlineExceeded) || r.Store.Now().Sub(sent) >= slowRequest
+	failure, ok := errors.AsType[*trigger.LaunchError](err)
+	if !ok || failure.Definite || !timedOut {
+		return id, err
+	}
+	delayed := *failure
+	delayed.RetryAfter = max(failure.RetryAfter, window.Request)
+	return "", &delayed
 }
 
 // key is how the launch's comment and check run are found. It tells nothing about the tenant.
