@@ -69,19 +69,11 @@ func timed(text string) (out phrase) {
 	from := 0
 	for _, found := range timestamp.FindAllStringIndex(text, -1) {
 		if t, err := time.Parse(time.RFC3339, text[found[0]:found[1]]); err == nil {
-			out = append(out, withPreposition(text[from:found[0]], t), at(t))
+			out = append(out, text[from:found[0]], at(t))
 			from = found[1]
 		}
 	}
 	return append(out, text[from:])
-}
-
-// withPreposition replaces a final "at" with "on" if the time that follows is on another day in every zone.
-func withPreposition(text string, t time.Time) string {
-	if before, ok := strings.CutSuffix(text, " at "); ok && time.Until(t).Abs() > 24*time.Hour {
-		return before + " on "
-	}
-	return text
 }
 
 // icon draws a symbol of the sprite. Its name comes from templates and constants alone.
