@@ -60,7 +60,7 @@ func TestW32_ACommentPrecedesItsLabels(t *testing.T) {
 		w.rejected.Store(&rejectedWrites{warningText, http.StatusServiceUnavailable})
 		w.warn()
 		require.NotContains(t, w.issue.labels(), "seen")
-		time.Sleep(5 * quietWait)
+		time.Sleep(2*quietWait + w.timing.RetryCap) // the retry after the first minute has a random delay
 		require.Contains(t, w.issue.labels(), "seen", "a comment that keeps failing blocks no label")
 	})
 }
