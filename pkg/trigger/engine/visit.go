@@ -136,7 +136,7 @@ func (w *EffectWorker) reschedule(ctx context.Context, v *visit, due time.Time) 
 	if w.Epochs.Epoch() != v.epoch { // the lane and its rows may have been read from two different primaries
 		return admission.Blocked, nil
 	}
-	notDue := due.IsZero() || due.After(w.Clock.Now())
+	notDue := due.IsZero() || due.Truncate(time.Millisecond).After(w.Clock.Now()) // the stores round down
 	applied, err := w.Lanes.LaneReschedule(ctx, v.Lane, due)
 	if applied && notDue {
 		return admission.Served, err
