@@ -42,7 +42,7 @@ func (d deed) on(before facts, number int) facts {
 func (o *oracle) checkDeeds(deeds map[string]deed) {
 	for _, m := range o.moments {
 		_, modelled := deeds[m.by]
-		o.expect(modelled || !m.action || o.withdrawsUnorderedWarning(&m), "a trigger without a model acted", "%q at %s", m.by, m.at)
+		o.expect(modelled || !m.action || o.withdrawsAnsweredWarning(&m), "a trigger without a model acted", "%q at %s", m.by, m.at)
 	}
 	for name, d := range deeds {
 		done := slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.held })

@@ -2,7 +2,6 @@ package policies
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/poll"
@@ -92,23 +91,21 @@ func (h *history) unlisted(change *moment) bool {
 	return h.tracker == linear && change.at-h.moments[0].at <= unlistedFor
 }
 
-// withdrawsUnorderedWarning reports whether the check before closing has removed a person's warning because an earlier
-// request may be its answer: nothing has dated the warning, or GitHub gives both the same second.
-func (h *history) withdrawsUnorderedWarning(action *moment) bool {
-	removed := action.changed()
-	if !strings.HasPrefix(action.row, "undo:") || len(removed) != 1 {
-		return false
+// mayFollowWarning reports whether the tracker can't show that a request came before a warning: nothing has dated the
+// warning's label, or GitHub gives both the same second.
+func (h *history) mayFollowWarning(request, warning *moment, label string) bool {
+	if h.tracker == github {
+		return request.by != warning.by && request.at.Truncate(time.Second) == warning.at.Truncate(time.Second)
 	}
-	changes := changesOf(removed[0], h.between(0, action.at-1))
-	if len(changes) == 0 {
-		return false
-	}
-	warning := &changes[len(changes)-1]
-	bySnapshot := h.feed != webhooks || h.overtaken(warning) || h.beganCard(warning)
-	undated := h.unlisted(warning) && bySnapshot
-	sameSecond := h.requests(warning.at.Truncate(time.Second), warning.at)
-	tied := h.tracker == github && slices.ContainsFunc(sameSecond, func(m moment) bool { return m.by != warning.by })
-	return !warning.action && (undated || tied)
+	bySnapshot := h.feed != webhooks || h.overtaken(warning) || h.beganCard(warning) || h.readBeforeWebhook(warning, label)
+	return !warning.action && h.unlisted(warning) && bySnapshot
+}
+
+// readBeforeWebhook reports whether a poll or a look-up has found a change of a fact before its webhook arrived.
+func (h *history) readBeforeWebhook(change *moment, fact string) bool {
+	return slices.ContainsFunc(h.learned, func(e moment) bool {
+		return e.at >= change.at && e.at < change.delivered && e.before[fact] != e.after[fact]
+	})
 }
 
 // beganCard reports whether the card began with a change, because a later webhook overtook the creation.

@@ -65,6 +65,7 @@ func (s *stage) playMistake(players []*player, mistake string) (restored int) {
 	_, byOthers := changedCards(events[earlier:])
 	for _, p := range players {
 		id := events[slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && strings.HasPrefix(e.After.Title, p.title) })].CardID
+		p.checkWithdrawals(events, earlier)
 		if slices.Contains(swept, id) && !slices.Contains(byOthers, id) {
 			require.Equal(s.t, began[p], s.cardFacts(id), "the card %q after %s", p.title, rule)
 			require.Equal(s.t, began[p], p.read(), "the issue %q after %s", p.title, rule)
@@ -92,6 +93,8 @@ func (s *stage) forecast(draft string) (ids []string) {
 func changedCards(events []trigger.Event) (swept, byOthers []string) {
 	for i := range events {
 		switch e := &events[i]; {
+		case isWithdrawal(e):
+			byOthers = append(byOthers, e.CardID)
 		case e.Source != trigger.SourceBoard, e.Action == nil, e.IsUndo():
 		case strings.Contains(e.Action.Effect, "mistake"):
 			swept = append(swept, e.CardID)
