@@ -187,14 +187,14 @@ func (s *stage) administer(method, path, body string) {
 	require.Less(s.t, got.Status, 300, "%s: %s", path, got.Body)
 }
 
-// faultsOf judges an item by its tale, the tracker and the bot's requests alone.
+// faultsOf judges an item by its tale, the tracker and the bot's requests.
 func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 	switch got := item.read(); {
 	case told.isAbandoned() && !got[closed]:
 		faults = append(faults, "an unanswered item is open")
 	case !told.isAbandoned() && got[closed]:
 		faults = append(faults, "an answered item is closed")
-	case !told.isAbandoned() && got["stale"] && !item.isCanceled():
+	case !told.isAbandoned() && got["stale"] && !item.isCanceled() && !r.wasClearedWithoutConnection(item):
 		faults = append(faults, "an answered item keeps its warning")
 	}
 	for _, l := range r.bots.launchesFor(fmt.Sprintf(`/%d"`, item.number())) { // the end of its URL
@@ -211,6 +211,18 @@ func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 func (i *taleItem) isCanceled() bool {
 	on, ok := i.issue.(*giteaIssue)
 	return ok && slices.Contains(on.State(on.t).Labels, "status/Canceled")
+}
+
+// wasClearedWithoutConnection reports whether an action removed a card's warning while no connection could write that.
+func (r *gapRun) wasClearedWithoutConnection(item *taleItem) bool {
+	if r.plan.loss != connectionLost {
+		return false
+	}
+	return slices.ContainsFunc(r.Events(r.t), func(e trigger.Event) bool {
+		inGap := e.At.After(r.recovered.Add(-r.plan.lasts)) && e.At.Before(r.recovered)
+		clears := e.Action != nil && slices.Contains(e.Removed, "stale")
+		return inGap && clears && e.After.External.Number == int64(item.number())
+	})
 }
 
 // hasNews reports whether something can explain a launch after the gap.

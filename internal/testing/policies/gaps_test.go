@@ -3,6 +3,7 @@ package policies
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,7 +23,9 @@ import (
 //   - On GitHub, a comment and a change within one second have no order. Without its data, triggerd takes the change
 //     for an answer.
 //   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
-//     it. So before an import, no step is a reference, a deployment or about a project.
+//     it. So before an import, no step is a reference, a deployment or about a project. Neither does such a
+//     step follow an entry without a webhook, which counts as activity only when a poll finds it.
+//   - An action that is applied just after the connection's deletion removes a warning only from the card.
 //   - A webhook that arrives after the gap is news, and so is the creation of its issue within the last ten minutes.
 //   - No history says who edited a description, so nobody edits one.
 
@@ -115,11 +118,13 @@ func gapTale(t *rapid.T, tracker trackerKind, lost loss) tale {
 	if evenlyOneOf(t, false, false, true) { // or few items would stay unanswered
 		middle = evenlyOneOf(t, nil, story{{by: otherBot, does: "+low"}}, story{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}})
 	}
-	guessesPushes := tracker == github && onPull && lost.endsWithImport()
+	beginning := evenlyOneOf(t, beginnings...)
+	mayBeFoundLate := strings.HasPrefix(beginning[0].does, records)
+	guessesPushes := tracker == github && onPull && (lost.endsWithImport() || mayBeFoundLate)
 	if guessesPushes && len(middle) > 0 && hasAnyOf(middle[0].does, "Referenced Mentioned ubscribed Deploy Project ConvertedNote ConvertedFromDraft") {
 		middle = middle[1:]
 	}
-	return tale{onPull, slices.Concat(evenlyOneOf(t, beginnings...), middle, last)}
+	return tale{onPull, slices.Concat(beginning, middle, last)}
 }
 
 func TestGeneratedGaps(t *testing.T) {
