@@ -331,22 +331,19 @@ func (p *Page) Fill(label, value string) {
 		p.Press("Backspace")
 		return
 	}
-	if kind != "select" {
-		p.Type(value)
+	if kind == "select" { // a slow page interrupts a menu's search by typing
+		until(p, yes, "choose", label, value)
 		return
 	}
-	// A menu begins a new search if two keys are a second apart, so all keys get the same time.
-	now := input.TimeSinceEpoch(time.Now().UnixMilli()) / 1000
-	p.Type(value, func(key *input.DispatchKeyEventParams) { key.Timestamp = now })
-	until(p, func(chosen string) bool { return strings.HasPrefix(chosen, value) }, "chosen")
+	p.Type(value)
 }
 
 // Type types the text where the focus is.
-func (p *Page) Type(text string, options ...chromedp.KeyOption) {
+func (p *Page) Type(text string) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text, options...)))
+	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text)))
 }
 
 var keys = map[string]string{

@@ -49,6 +49,17 @@
     title: () => document.title,
     visibility: () => document.visibilityState,
     notifications: () => window.notified.map(({ title, body, visibility }) => ({ title, body, visibility })),
-    chosen: () => words(document.activeElement.selectedOptions?.[0]?.text),
+    // Picks the option with this text from the menu with this label, or else the first that begins with the text.
+    choose(name, text) {
+      if (this.field(name) !== 'select') return false
+      const menu = document.activeElement
+      const options = [...menu.options].filter(o => !o.disabled && !o.hidden && words(o.text).startsWith(text))
+      const option = options.find(o => words(o.text) === text) ?? options[0]
+      if (!option) return false
+      if (option.selected) return true
+      option.selected = true
+      for (const type of ['input', 'change']) menu.dispatchEvent(new Event(type, { bubbles: true }))
+      return true
+    },
   }
 })()
