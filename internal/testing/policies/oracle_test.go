@@ -106,7 +106,8 @@ func (o *oracle) checkEdges(name string, holds condition) {
 		}
 		fired := slices.ContainsFunc(firings, func(f firing) bool { return f.at >= lastFalse && f.at <= p.from+reach })
 		unseen := len(changesOf(closed, o.between(p.from, p.from))) > 0 && o.closedAgainUnseen(p.from)
-		o.expect(fired || !lasted || unseen, name+" missed a change", "at %s", p.from)
+		overwritten := o.lostCrossing(holds, p.from+reach)
+		o.expect(fired || !lasted || unseen || overwritten, name+" missed a change", "at %s", p.from)
 	}
 	unexplained := firings
 	for _, p := range o.occasions(holds) {
