@@ -63,6 +63,45 @@ func TestARevertedWriteExplainsNoLaterChange(t *testing.T) {
 	}
 }
 
+// Five seconds after triggerd's write, people revert it and repeat it within one second. Their webhooks arrive reversed.
+func TestARepetitionOfAnOwnWriteOvertakesItsOpposite(t *testing.T) {
+	t.Parallel()
+	const written, repeated = time.Minute, time.Minute + 5*time.Second
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	webhook := func(order int, at time.Duration, action provider.Kind) *Change {
+		d := labeledIssue(t, maintainer, "text", at)
+		d.Status = nil
+		d.Issue.Closed = action == provider.Closed
+		if action == provider.Unlabeled {
+			d.Issue.Labels = []provider.Named{}
+		}
+		d.Action = action
+		d.Value = agentLabel
+		d.Sender = maintainer
+		d.ID = fmt.Sprintf("%08x-0000-11f0-8000-000000000000", order)
+		return d
+	}
+	for own, opposite := range map[provider.Kind]provider.Kind{
+		provider.Reopened: provider.Closed, provider.Closed: provider.Reopened,
+		provider.Labeled: provider.Unlabeled, provider.Unlabeled: provider.Labeled,
+	} {
+		want, _ := mergeAll(t, m, nil, []*Change{webhook(1, time.Second, own)})
+		card, _ := mergeAll(t, m, nil, []*Change{webhook(1, time.Second, opposite)})
+		card.ColumnID = want.ColumnID
+		card.Labels = want.Clone().Labels
+		w, at := Unsent(m, card)[0], openedAt.Add(written)
+		for _, step := range []tracker.Changer{Sending(m, w, "row", at), Sent(m, w, provider.Written{At: at, Added: agentLabel})} {
+			_, _, err := step(card, at)
+			require.NoError(t, err)
+		}
+
+		card, _ = mergeAll(t, m, card, []*Change{webhook(4, repeated, own), webhook(3, repeated, opposite)})
+		require.Empty(t, tracker.KindOfChange(want, card), "%s, then an earlier webhook", own)
+		card, _ = mergeAll(t, m, card, []*Change{webhook(5, repeated, opposite)})
+		require.NotEmpty(t, tracker.KindOfChange(want, card), "%s, then a later webhook", own)
+	}
+}
+
 // While triggerd removes a label, a person removes it and adds it again. triggerd's request arrives last, but the
 // person's addition is reported after its response.
 func TestACardFollowsARemovalThatOvertookAPerson(t *testing.T) {

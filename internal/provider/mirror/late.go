@@ -21,6 +21,12 @@ func (g *merge) isLateWebhook(key string, f tracker.Fact, at time.Time) bool {
 	return g.d.ID != "" && awaited && isInHistory(key) && !at.After(f.At.Add(window.Late))
 }
 
+// mayRepeatOwnWrite reports whether a webhook that counts as a late echo can also be a person's change, which has
+// overtaken its opposite. The mirror then needs the webhook's id, because only that orders two changes of one second.
+func (g *merge) mayRepeatOwnWrite(key string, f tracker.Fact, at time.Time) bool {
+	return f.Delivery == tracker.OwnWrite && isInHistory(key) && at.After(f.At) && DeliveryOrder(g.d.ID) != 0
+}
+
 // isRemovedSince reports whether a `labeled` webhook is about a label that triggerd has just removed, and
 // that the webhook's own snapshot no longer has.
 func (g *merge) isRemovedSince(key, value string, at time.Time) bool {

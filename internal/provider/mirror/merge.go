@@ -392,7 +392,8 @@ func (g *merge) applyAction(key string, c change) {
 	}
 	unreported := f.Quiet && value != "" && !isText(key) && !at.Before(up.Since) && g.hasValue(g.card, key, value)
 	if same && covered && !unreported || isStatus(key) && same && value == "" {
-		if !at.Before(f.At) && laterID && g.d.ID != "" {
+		isLatest := laterID || g.mayRepeatOwnWrite(key, f, at)
+		if !at.Before(f.At) && isLatest && g.d.ID != "" {
 			f.At, f.Delivery = at, g.d.ID
 			f.Seq = max(f.Seq, g.d.Seq)
 			storeFact(up, key, f)

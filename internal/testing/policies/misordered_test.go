@@ -82,3 +82,18 @@ func TestT12_WebhooksOutOfOrder(t *testing.T) { //nolint:tparallel // in virtual
 		t.Run(seed, func(t *testing.T) { expectNoFaults(t, s) })
 	}
 }
+
+// Soon after triggerd has reopened an issue, a person's reopening overtakes the close of the same second.
+func TestAReopeningThatLooksLikeAnEchoOvertakesAClose(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	stories := staggered(time.Minute, 20300*time.Millisecond, story{
+		{by: writer, does: opens},
+		{after: later, by: mona, does: "+closed"},
+		{after: 1100 * time.Millisecond, by: writer, does: comments},
+		{after: 1100 * time.Millisecond, by: mona, does: "+waiting"},
+		{after: 2900 * time.Millisecond, by: writer, does: "comment, +closed", late: 2 * time.Second},
+		{after: atOnce, by: mona, does: "-closed"},
+	})
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: webhooks, echo: latest, stories: stories})
+}
