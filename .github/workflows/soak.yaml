@@ -14,7 +14,7 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --shm-size 4g --volume /tmp # for a Docker engine and databases of its own
-    timeout-minutes: 120 # 90 for the soak, and the rest for an empty build cache
+    timeout-minutes: 210 # 180 for the soak, and the rest for an empty build cache
     steps:
       - uses: actions/checkout@v4
         with:
