@@ -23,7 +23,8 @@ func (a *applier) minorActivity(card *tracker.Card, deleted time.Time) []entry {
 	if a.report.Partial {
 		return nil
 	}
-	return a.activityEntries(mirror.MinorEntries(a.m, card, a.report, duration.Later(deleted, a.activitySince(card))))
+	found := mirror.MinorEntries(a.m, card, a.report, duration.Later(deleted, a.activitySince(card)))
+	return a.activityEntries(slices.DeleteFunc(found, func(action provider.Action) bool { return action.At.Before(a.idleFrom) }))
 }
 
 // activitySince returns the time before which entries are no news. card may be nil.
@@ -87,7 +88,7 @@ func (a *applier) placeOfMinor(action *provider.Action) tracker.Entry {
 	return place
 }
 
-// noteActivity gives the card an event of minor activity, unless another event has reported the entry.
+// noteActivity gives the card an event of minor activity, unless another event has reported or superseded the entry.
 func (a *applier) noteActivity(ctx context.Context, card *tracker.Card, action *provider.Action) (*tracker.Card, error) {
 	account, counts, err := a.activeAccount(ctx, card, action.By)
 	if !counts {
@@ -108,6 +109,9 @@ func (a *applier) noteActivity(ctx context.Context, card *tracker.Card, action *
 		changes, err := history.Read(ctx, a.Store, card)
 		if err != nil || mirror.IsReported(action, changes) {
 			return nil, nil, err
+		}
+		if mirror.IsSuperseded(action, card, changes) {
+			return nil, nil, nil
 		}
 		return card, &tracker.BoardEvent{
 			Kind: tracker.KindPlanningChanged, Notice: &tracker.Notice{Name: what, Result: tracker.MinorActivity},

@@ -78,6 +78,8 @@ type applier struct {
 	polled bool
 	// oldUntil is the result of connectedAgainAt.
 	oldUntil time.Time
+	// idleFrom is as in closing.Query.
+	idleFrom time.Time
 	// wanted is set if the issue gets a card even if nothing has happened to it.
 	wanted bool
 	// history is that of the issue, if the tracker was asked.

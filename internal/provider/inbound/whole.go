@@ -38,6 +38,7 @@ func (h *Handler) ReadHistory(ctx context.Context, q closing.Query) (*closing.Hi
 	}
 	a := f.applier(found.News)
 	a.polled = true
+	a.idleFrom = q.IdleFrom
 	if err := a.apply(ctx, a.found(asked)); err != nil {
 		return nil, err
 	}

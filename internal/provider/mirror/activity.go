@@ -149,3 +149,17 @@ func IsReported(a *provider.Action, changes history.Changes) bool {
 		return recent && e.IsActivity() && (anonymous || e.Actor.ID == a.By.Login)
 	})
 }
+
+// IsSuperseded reports whether the card's quiet time began no earlier than an entry, and a trigger has acted in that
+// time. The entry would not have postponed the action, so it must not take back a warning or a closing.
+func IsSuperseded(a *provider.Action, card *tracker.Card, changes history.Changes) bool {
+	quietFrom := card.LastActive().Add(window.Skew)
+	if a.At.After(quietFrom) {
+		return false
+	}
+	return slices.ContainsFunc(changes, func(e trigger.Event) bool {
+		isDo := e.Action != nil && e.Action.Launch == ""
+		hasOwnCause := e.FollowsTimer || e.OccurredAt.After(quietFrom) // a response to activity has the activity's time
+		return isDo && hasOwnCause && e.At.After(quietFrom)
+	})
+}

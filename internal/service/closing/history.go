@@ -17,6 +17,9 @@ type Query struct {
 	Card   *tracker.Card
 	Since  time.Time
 	Labels []string
+	// IdleFrom, if set, begins the period in which activity prevents the closing. Earlier minor activity gets no event,
+	// which would count from now.
+	IdleFrom time.Time
 }
 
 // History is the response to a Query. All its times are the tracker's.

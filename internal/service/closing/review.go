@@ -61,8 +61,14 @@ func (r *Review) FindWarnings(e trigger.Event, card *tracker.Card, subs []trigge
 // Query returns what has to be read for the review.
 func (r *Review) Query(hook *trigger.Hook, card *tracker.Card, now time.Time) Query {
 	q := Query{Hook: hook, Card: card, Since: now, Labels: r.labels}
-	if r.Closer.Subscription().Idle != "" {
-		q.Since = card.LastActive().Add(time.Second)
+	idle := r.Closer.Subscription().Idle
+	if idle == "" {
+		return q
+	}
+	q.Since = card.LastActive().Add(time.Second)
+	if len(r.labels) == 0 { // otherwise an older entry may answer the warning, or show that it came too early
+		period, _ := duration.Parse(idle) // it was validated when it was saved
+		q.IdleFrom = now.Add(-period)
 	}
 	return q
 }

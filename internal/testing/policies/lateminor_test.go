@@ -1,0 +1,41 @@
+package policies
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
+)
+
+// The review's look-up finds the new base before its webhook arrives, so only the history says who chose it.
+func TestW17_OldMinorActivityClearsNoLaterWarning(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	expectRightPulls(t, scene{policy: pullPolicy, tracker: github, feed: webhooks, stories: []story{{
+		{by: writer, does: opens},
+		{after: 65 * time.Second, by: mona, does: reviews, mishap: reversed},
+		{after: 1100 * time.Millisecond, by: writer, does: retargets, late: 10 * time.Second},
+		{after: 1100 * time.Millisecond, by: mona, does: approves, late: 10 * time.Second},
+	}}})
+}
+
+// The webhooks overtake each other and change nothing, so the read before closing is the first to find the assignment.
+func TestW33_OldMinorActivityPostponesNoClosing(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	_, faults := playVirtual(t, scene{
+		policy: families, tracker: github, feed: webhooks,
+		stories: []story{{
+			{by: outsider, does: opens},
+			{after: 9 * time.Second, by: writer, does: "+@writer", late: 10 * time.Second},
+			{after: 3 * time.Second, by: writer, does: "-@writer"},
+		}},
+		epilogue: func(s *stage, players []*player) {
+			time.Sleep(30 * time.Second)
+			require.Equal(s.t, 1, s.playMistake(players, `"if":{"columns":["todo"]},"idle":"1m","do":{"move":"dropped"}`))
+		},
+	})
+	require.Empty(t, faults)
+}
