@@ -69,8 +69,9 @@ func TestAWriteThatShouldHaveMatchedIsNotSilent(t *testing.T) {
 		})
 		r.launchFor(t, 2*time.Minute)
 		r.Subscribe(t, Tenant, "other", "bot", "next")
-		stop := r.StartAll(t)
 		r.CreateCard(t, Tenant, "c2", "next")
+		r.Drain(t, Tenant) // a running worker could preclaim the row, and only a claim frees slots
+		stop := r.StartAll(t)
 		Pass(time.Second)
 		stop()
 		require.Equal(t, 1, r.Count(t, trigger.StateRunning), "the other slots are free")
