@@ -179,8 +179,8 @@ func (a *automation) advance(d time.Duration) {
 func (a *automation) connect() *githubtest.Repo {
 	gh := githubtest.New(a.t)
 	repo := gh.Repo("octo/hello")
+	a.server.api.Connections.PublicURL = a.URL // before a poll reads it
 	a.apply(strings.Replace(a.examples[followGitHub], "provider: github", "provider: github\n    server: "+gh.URL, 1))
-	a.server.api.Connections.PublicURL = a.URL
 	a.post("github", `{"board":"team"}`)
 	return repo
 }
