@@ -14,16 +14,17 @@ import (
 func TestASweepShowsOnOverviewAndItsBoard(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	s.run(t)
+	editor := s.as(t, trigger.RoleEditor)
+	viewer := s.as(t, trigger.RoleViewer)
+	editor.post(t, "/w/acme/pause").shows(t, "All changes are processed") // the pause keeps the sweep from ending
+
+	s.run(t) // a running worker would notice the pause only after some seconds
 	token := s.token(t, trigger.RoleEditor)
 	for _, board := range []string{"swept", "other"} {
 		s.do(t, token, http.MethodPost, "/boards", `{"name": "`+board+`", "columns": [{"id": "todo"}]}`, nil)
 	}
 	s.do(t, token, http.MethodPost, "/cards", `{"board": "swept", "column": "todo", "title": "Old"}`, nil)
 	s.do(t, token, http.MethodPost, "/subscriptions", `{"name": "mark", "title": "Mark all", "on": {"board": "swept", "schedule": "0 0 29 2 *"}, "do": {"add_labels": ["old"]}}`, nil)
-	editor := s.as(t, trigger.RoleEditor)
-	viewer := s.as(t, trigger.RoleViewer)
-	editor.post(t, "/w/acme/pause").shows(t, "All changes are processed") // the pause keeps the sweep from ending
 
 	started := editor.post(t, "/w/acme/triggers/mark/run-all")
 	started.shows(t, "Mark all is running")
