@@ -39,3 +39,17 @@ func TestW33_OldMinorActivityPostponesNoClosing(t *testing.T) {
 	})
 	require.Empty(t, faults)
 }
+
+// The webhooks overtake each other and change nothing, but the label has answered the warning.
+func TestW33_ChangesThatCancelOutAnswerAWarning(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	histories, faults := playVirtual(t, scene{policy: templates, tracker: github, feed: webhooks, stories: []story{{
+		{by: writer, does: opens},
+		{after: later, by: mona, does: "+stale"},
+		{after: 20 * time.Second, by: mona, does: "+confirmed", late: 10 * time.Second},
+		{after: 3 * time.Second, by: mona, does: "-confirmed"},
+	}}})
+	require.Empty(t, faults)
+	require.Len(t, histories[0].firingsOf("stale-clear"), 1, "%s", histories[0])
+}

@@ -78,6 +78,14 @@ func (h *history) cancelsOut(change *moment, fact string) bool {
 	})
 }
 
+// onlyHistoryAnswers reports whether a person has answered a warning before a time, with changes that cancel out.
+// triggerd may then find the answer as late as in the read before the closing.
+func (h *history) onlyHistoryAnswers(warning *moment, before time.Duration) bool {
+	return slices.ContainsFunc(h.requests(warning.at+1, before), func(m moment) bool {
+		return slices.ContainsFunc(m.changed(), func(fact string) bool { return h.cancelsOut(&m, fact) })
+	})
+}
+
 // overtaken reports whether the webhook of a later request came first, or an action's echo may have. On Gitea,
 // triggerd reads the timeline instead.
 func (h *history) overtaken(change *moment) bool {

@@ -261,7 +261,8 @@ func (o *oracle) checkWarningsStay() {
 		raced := i > 1 && changes[i-2].at >= warning.at-o.lag // the card may have had an earlier warning
 		// If the card began with the warning, an earlier comment sees the warning too.
 		misordered := removal.cause.text != "" && o.beganCard(&warning)
-		o.expect(caused || raced || misordered, "stale-clear removed a warning without activity", "at %s", removal.at)
+		foundLate := o.onlyHistoryAnswers(&warning, removal.at)
+		o.expect(caused || raced || misordered || foundLate, "stale-clear removed a warning without activity", "at %s", removal.at)
 	}
 }
 
