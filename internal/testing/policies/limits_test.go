@@ -86,6 +86,15 @@ func (h *history) onlyHistoryAnswers(warning *moment, before time.Duration) bool
 	})
 }
 
+// crossedByList reports whether a person and an action have changed assignees at the same time on Gitea. Its API takes
+// only the whole list, so the later request can undo the earlier one.
+func (h *history) crossedByList(change *moment, fact string) bool {
+	isAssignee := func(fact string) bool { return fact[0] == '@' }
+	return h.tracker == gitea && isAssignee(fact) && slices.ContainsFunc(h.between(change.at-h.write, change.at+h.write), func(m moment) bool {
+		return m.action != change.action && slices.ContainsFunc(m.changed(), isAssignee)
+	})
+}
+
 // overtaken reports whether the webhook of a later request came first, or an action's echo may have. On Gitea,
 // triggerd reads the timeline instead.
 func (h *history) overtaken(change *moment) bool {

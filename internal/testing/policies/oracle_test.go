@@ -294,6 +294,7 @@ func (o *oracle) checkLastChanges() {
 			}
 			return m.action && m.at >= last.at-o.write
 		})
+		crossed = crossed || o.crossedByList(&last, fact)
 		replaced := o.tracker == linear && fact[0] == '@' && !o.issue[fact] && !unassigned(o.issue)
 		o.expect(crossed || replaced || o.issue[fact] == last.after[fact], "a change was lost", "%s at %s", fact, last.at)
 	}
