@@ -41,6 +41,16 @@ func (e *BoardEvent) IsActivity() bool {
 	return e.Action == nil && (e.ByPerson() || e.ByRun != "")
 }
 
+// CountsFrom returns the time from which an activity postpones idle, given the time at which triggerd found it.
+// MinorActivity may be found days later, so it counts from the end of its own second.
+func (e *BoardEvent) CountsFrom(found time.Time) time.Time {
+	dated := e.Notice != nil && e.Notice.Result == MinorActivity && !e.OccurredAt.IsZero()
+	if own := e.OccurredAt.Truncate(time.Second).Add(time.Second); dated && own.Before(found) {
+		return own.UTC()
+	}
+	return found
+}
+
 // LastActive returns the time of the card's latest activity. Earlier versions don't record that, so any of their
 // writes counts.
 func (c *Card) LastActive() time.Time {
@@ -63,7 +73,7 @@ func (c *Card) TrackActivity(was *Card, e *BoardEvent) {
 	switch {
 	case e == nil:
 	case e.IsActivity():
-		c.noteActivity(now, now)
+		c.noteActivity(e.CountsFrom(now), now)
 	case e.NewComment != nil && e.NewComment.Actor.Kind == ActorHuman: // it was imported without an event
 		c.noteActivity(e.NewComment.At, now)
 	}

@@ -13,6 +13,9 @@ func TestTrackActivity(t *testing.T) {
 	person := Actor{Kind: ActorHuman, ID: "mona"}
 	bot := Actor{Kind: ActorBot, ID: "ci"}
 	known := &Card{Rev: 1, ActiveRev: 1, ActiveAt: day(1), UpdatedAt: day(5)}
+	minorAt := func(at time.Time) *BoardEvent {
+		return &BoardEvent{Kind: KindPlanningChanged, Actor: person, Notice: &Notice{Result: MinorActivity}, OccurredAt: at}
+	}
 	for name, c := range map[string]struct {
 		was   *Card
 		event *BoardEvent
@@ -25,6 +28,8 @@ func TestTrackActivity(t *testing.T) {
 		"an echo, which is no news": {known, nil, 1},
 		"an imported comment":       {known, &BoardEvent{NewComment: &Comment{Actor: person, At: day(4)}}, 4},
 		"a comment from the future": {known, &BoardEvent{NewComment: &Comment{Actor: person, At: day(20)}}, 9},
+		"old minor activity":        {known, minorAt(day(4).Add(-time.Second)), 4},
+		"undated minor activity":    {known, minorAt(time.Time{}), 9},
 		"an import":                 {nil, &BoardEvent{Kind: KindImported}, 3},
 		"after an earlier version":  {&Card{Rev: 2, ActiveRev: 1, ActiveAt: day(1), UpdatedAt: day(5)}, nil, 5},
 	} {

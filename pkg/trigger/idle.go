@@ -26,7 +26,7 @@ func RestartEvent(s *Subscription, activity *Event) Event {
 	e.Bulk = "restart:" + e.Bulk // it is no storm, and its launch is no bulk work
 	e.Seq = activity.Seq
 	e.EID = activity.EID
-	e.At = activity.At
+	e.At = activity.CountsFrom(activity.At)
 	e.LoggedAt = activity.LoggedAt
 	e.Card = activity.Card
 	e.After = activity.After

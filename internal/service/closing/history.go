@@ -18,7 +18,7 @@ type Query struct {
 	Since  time.Time
 	Labels []string
 	// IdleFrom, if set, begins the period in which activity prevents the closing. Earlier minor activity gets no event,
-	// which would count from now.
+	// which would start a second timer that is already due.
 	IdleFrom time.Time
 }
 

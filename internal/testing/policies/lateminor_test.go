@@ -1,12 +1,14 @@
 package policies
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The review's look-up finds the new base before its webhook arrives, so only the history says who chose it.
@@ -35,6 +37,7 @@ func TestW33_OldMinorActivityPostponesNoClosing(t *testing.T) {
 		epilogue: func(s *stage, players []*player) {
 			time.Sleep(30 * time.Second)
 			require.Equal(s.t, 1, s.playMistake(players, `"if":{"columns":["todo"]},"idle":"1m","do":{"move":"dropped"}`))
+			require.False(s.t, slices.ContainsFunc(s.Events(s.t), func(e trigger.Event) bool { return e.IsMinor() }))
 		},
 	})
 	require.Empty(t, faults)
@@ -52,4 +55,16 @@ func TestW33_ChangesThatCancelOutAnswerAWarning(t *testing.T) {
 	}}})
 	require.Empty(t, faults)
 	require.Len(t, histories[0].firingsOf("stale-clear"), 1, "%s", histories[0])
+}
+
+// Only the read before the closing finds the label that came and went. It answers nothing, because it is not the author's.
+func TestW33_LateMinorActivityCountsFromItsOwnTime(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: webhooks, stories: []story{{
+		{by: outsider, does: opens},
+		{after: later, by: mona, does: "+waiting"},
+		{after: 20 * time.Second, by: mona, does: "+confirmed", late: 10 * time.Second},
+		{after: 3 * time.Second, by: mona, does: "-confirmed"},
+	}}})
 }
