@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -83,13 +84,34 @@ func (t *trace) endingOfReaction(row *trigger.Effect, c consequence) ending {
 // card has by then, so one that continues sends nothing that was undone.
 func (t *trace) endingOfWrite(row *trigger.Effect) ending {
 	needless := len(t.edit.left[row.CardRev]) == 0 || row.State == trigger.StateFailed
+	uncovered := slices.Concat(t.edit.offset[row.CardRev], t.offsetEarlier(t.caused[row.CardRev].event))
 	switch {
-	case needless && !slices.ContainsFunc(t.edit.offset[row.CardRev], t.mayBeUnwritten):
+	case needless && !slices.ContainsFunc(uncovered, t.mayBeUnwritten):
 		return discardRow
 	case hasUnpostedComment(row):
 		return withdrawComment
 	}
 	return keepRow
+}
+
+// offsetEarlier returns the values of a change that an earlier undo has reverted without an edit. The write-back of
+// that undo lacks them.
+func (t *trace) offsetEarlier(e *trigger.Event) (offset []key) {
+	isChange := func(r tracker.Reverted) bool { return r.Rev == e.CardRev }
+	for i := range t.events {
+		if undo := &t.events[i]; slices.ContainsFunc(undo.Reverts, isChange) {
+			edited := changedKeys(undo)
+			offset = append(offset, slices.DeleteFunc(changedKeys(e), func(k key) bool { return slices.Contains(edited, k) })...)
+		}
+	}
+	return offset
+}
+
+func changedKeys(e *trigger.Event) (keys []key) {
+	for _, d := range history.Differences(e.Before, e.After) {
+		keys = append(keys, key(d.Key))
+	}
+	return keys
 }
 
 // mayBeUnwritten reports whether the card's issue may differ in a value.

@@ -3,6 +3,7 @@ package policies
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/undo"
@@ -46,6 +48,17 @@ func TestGeneratedChains(t *testing.T) { //nolint:tparallel // the scenes add to
 	if usualSeeds || tally.played >= manyScenes {
 		assert.NotContains(t, []int{tally.interrupted, tally.Cards, tally.Corrections, tally.Ended.Actions, tally.Ended.Comments}, 0)
 	}
+}
+
+// A reaction removes the sweep's label, and GitHub's pacing delays that write until both undos have ended.
+func TestA5_ARepeatedUndoKeepsTheWriteThatRestoresALabel(t *testing.T) {
+	tier.Slow(t)
+	npm.Require(t)
+	t.Parallel()
+	c := chainOf(9164331588471351778)
+	require.Contains(t, c.rules, "remove_labels: [stale]")
+	c.killAt = math.MaxInt32 // after the first undo
+	synctest.Test(t, func(t *testing.T) { playChain(t, c, &chainTally{}) })
 }
 
 // chainRun plays a chain.
