@@ -145,6 +145,14 @@ var knownDrills = map[string]drill{
 			{kind: bugRenamed, at: 114 * time.Second, lasts: 70 * time.Second},
 		},
 	},
+	"a repository that was not found at a restart is read again": {
+		tracker: github, feed: webhooks, rules: twoTimers,
+		plots: []plot{{acts: []act{{20 * time.Second, "+confirmed"}}}},
+		incidents: []incident{
+			{kind: serverDown, at: 10 * time.Second, lasts: 5 * time.Minute},
+			{kind: allNotFound, at: 5 * time.Minute, lasts: 45 * time.Second},
+		},
+	},
 	"an unlisted reply keeps its issue open": {
 		tracker: github, feed: polls, rules: twoTimers,
 		plots:     []plot{{acts: []act{{150 * time.Second, comments}}}},

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// listEvery is how often the repositories are listed, unless the hook was edited or is polled.
+	// listEvery is how often the repositories are listed, unless the hook was edited or is polled, or one was missing.
 	listEvery = time.Hour
 	// itemsEvery is how much time passes for each 100 items of a project before they are read again.
 	itemsEvery = time.Minute
@@ -31,6 +31,7 @@ type lists struct {
 	reposAt  time.Time
 	repos    []repository // by id
 	unlisted []string     // why some are missing
+	rejected bool         // GitHub did not show one of them
 	// answers is what GitHub has said of owners and single repositories, by name, while the repositories are
 	// being listed. That can take several turns.
 	answers map[string]answer
@@ -102,7 +103,11 @@ func (t *turn) listRepositories(ctx context.Context) error {
 	if t.Fast { // no webhook reports the issues of a new repository
 		every = t.Timing.Every
 	}
+	if t.rejected && t.answers == nil { // a brief 404 must not stop a repository's polls and timers for an hour
+		every = min(every, t.Timing.Every)
+	}
 	if t.revision != t.Hook.Revision || t.Began.Sub(t.reposAt) >= every {
+		t.rejected = false
 		t.revision, t.reposAt, t.answers = t.Hook.Revision, t.Began, make(map[string]answer)
 	}
 	listing := t.answers != nil
@@ -202,6 +207,7 @@ func (t *turn) ask(ctx context.Context, name string) ([]githubapi.Repository, er
 		}
 	}
 	if is.err != nil {
+		t.rejected = true
 		t.Note(name, &inbound.RepositoryError{Err: is.err})
 	}
 	return is.repos, nil
