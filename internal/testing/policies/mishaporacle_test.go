@@ -163,7 +163,17 @@ func (e *ending) judgeProgress() {
 		return // its changes may arrive by an import or a repair, which fire nothing
 	}
 	answers := all.count(func(c issueChange) bool { return c.isReply() && c.before["needs info"] && !c.before[closed] })
-	e.harmIf(answers > 0 && !e.state["attention"], "a reply fired no rule")
+	e.harmIf(answers > 0 && !e.state["attention"] && !e.replyArrivedWithinSwap(), "a reply fired no rule")
 	endsUnresolved := e.state[closed] && lastClose.Equal(all.latest(issueChange.isUnresolvedClose))
 	e.harmIf(endsUnresolved && all.count(posting(unresolvedText)) == 0, "an unresolved close fired no rule")
+}
+
+// replyArrivedWithinSwap reports whether an outage has delayed a reply's webhook until a person had removed the label
+// that its rule requires, and has delayed that of the replacing label even longer. The action is then skipped (A4).
+func (e *ending) replyArrivedWithinSwap() bool {
+	removal := slices.IndexFunc(e.events, func(event trigger.Event) bool { return event.ByPerson() && slices.Contains(event.Removed, "needs info") })
+	reply := slices.IndexFunc(e.events, func(event trigger.Event) bool { return event.ByPerson() && event.Comment != nil })
+	addition := slices.IndexFunc(e.events, func(event trigger.Event) bool { return slices.Contains(event.Added, "waiting") })
+	fired := slices.ContainsFunc(e.rows, func(row trigger.Effect) bool { return strings.HasPrefix(row.SubscriptionID, "replied") })
+	return e.run.drill.feed == webhooks && fired && 0 <= removal && removal < reply && reply < addition
 }
