@@ -3,6 +3,10 @@
 package closing
 
 import (
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -14,6 +18,14 @@ const labelField = "label"
 // IsOpen reports whether a card follows an issue or a pull request that was open when triggerd last heard of it. card may be nil.
 func IsOpen(card *tracker.Card) bool {
 	return card != nil && card.External != nil && editplan.IsOpen(card)
+}
+
+// MayBeReopening reports whether a card's issue is closed, and a request that moves the issue is on its way.
+func MayBeReopening(card *tracker.Card, now time.Time) bool {
+	return !IsOpen(card) && slices.ContainsFunc(card.Upstream.Sent, func(s tracker.Sent) bool {
+		moves := s.Field == editplan.WriteState || s.Field == editplan.WriteStatus
+		return moves && s.Until.IsZero() && !s.Waits && now.Sub(s.At) < window.Request
+	})
 }
 
 // writerOf returns the connection that is for a card. It may have no token.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -56,6 +57,9 @@ func (c *Candidate) CheckClosing(ctx context.Context) (*Obstacle, error) {
 	}
 	if !c.actsUnasked() {
 		return nil, nil
+	}
+	if c.readsIssue() && closing.MayBeReopening(c.Card, c.Board.Clock.Now()) { // a closed issue would skip the checks
+		return postpone(window.Pieces), nil
 	}
 	action, err := c.asCloser(ctx)
 	if action == nil {
