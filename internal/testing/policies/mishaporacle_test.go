@@ -171,7 +171,9 @@ func (e *ending) judgeProgress() {
 // replyArrivedWithinSwap reports whether an outage has delayed a reply's webhook until a person had removed the label
 // that its rule requires, and has delayed that of the replacing label even longer. The action is then skipped (A4).
 func (e *ending) replyArrivedWithinSwap() bool {
-	removal := slices.IndexFunc(e.events, func(event trigger.Event) bool { return event.ByPerson() && slices.Contains(event.Removed, "needs info") })
+	removal := slices.IndexFunc(e.events, func(event trigger.Event) bool {
+		return event.ByPerson() && slices.Contains(event.Removed, "needs info")
+	})
 	reply := slices.IndexFunc(e.events, func(event trigger.Event) bool { return event.ByPerson() && event.Comment != nil })
 	addition := slices.IndexFunc(e.events, func(event trigger.Event) bool { return slices.Contains(event.Added, "waiting") })
 	fired := slices.ContainsFunc(e.rows, func(row trigger.Effect) bool { return strings.HasPrefix(row.SubscriptionID, "replied") })
