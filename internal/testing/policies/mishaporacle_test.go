@@ -164,7 +164,9 @@ func (e *ending) judgeProgress() {
 	}
 	answers := all.count(func(c issueChange) bool { return c.isReply() && c.before["needs info"] && !c.before[closed] })
 	e.harmIf(answers > 0 && !e.state["attention"] && !e.replyArrivedWithinSwap(), "a reply fired no rule")
-	endsUnresolved := e.state[closed] && lastClose.Equal(all.latest(issueChange.isUnresolvedClose))
+	// On Gitea, a person's close counts as not planned if a rule's close has already written its status label.
+	closedAsDropped := lastClose.Equal(all.latest(adding(dropped)))
+	endsUnresolved := e.state[closed] && !closedAsDropped && lastClose.Equal(all.latest(issueChange.isUnresolvedClose))
 	e.harmIf(endsUnresolved && all.count(posting(unresolvedText)) == 0, "an unresolved close fired no rule")
 }
 
