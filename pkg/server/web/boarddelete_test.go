@@ -21,6 +21,7 @@ func TestDeletingThePracticeBoard(t *testing.T) {
 	const path = "/w/acme/boards/practice/delete"
 	page := v.get(t, path)
 	require.Regexp(t, `(?s)deletes 1 card,.*1 trigger: say-hello\.`, page.Body)
+	require.NotContains(t, page.Body, "data-stream", "a live page would read itself again during the deletion")
 	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).submit(t, page, "contents").Status)
 
 	v.post(t, "/w/acme/boards/practice/new-card", "column", "done", "title", "Added meanwhile")

@@ -37,7 +37,8 @@ const liveCards = 50
 
 // Stream returns the address of the page's stream; "" if it has none.
 func (v *view) Stream() string {
-	if v.Me == nil || v.Tenant == "" {
+	_, confirms := v.Data.(*confirmation) // a live page would read itself again while its subject is deleted
+	if v.Me == nil || v.Tenant == "" || confirms {
 		return ""
 	}
 	query := url.Values{}
