@@ -61,6 +61,21 @@ func TestA7_RunningTimersKeepTheirStart(t *testing.T) {
 	})
 }
 
+func TestA7_ALaunchApprovesTheTextForLaterOnes(t *testing.T) {
+	virtual(t, func(w *world) {
+		id := w.issue(day, func(card *tracker.Card) { card.Author = outsider })
+		w.edit(id, tracker.Account{}, tracker.Edit{AddLabels: []string{"accepted"}})
+		w.pass(time.Minute)
+		rules := []string{
+			"name: first, on: {board: team}, for: 1d, if: {labels_all: [accepted]}, bot: bot, outsiders: ignore",
+			"name: later, on: {board: team}, for: 3d, if: {columns: [todo]}, bot: bot, outsiders: ignore",
+		}
+		p := w.plan(5, rules...)
+		require.Contains(w, p.Summary(), "2 launches")
+		w.comesTrue(p, "", func() { w.apply(rules...) })
+	})
+}
+
 func TestA7_PausedAndQueuedWorkCounts(t *testing.T) {
 	virtual(t, func(w *world) {
 		id := w.issue(70 * day)

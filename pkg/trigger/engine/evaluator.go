@@ -198,6 +198,14 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	return v.checkAndPerform(ctx, row)
 }
 
+// recordApproval stores on the card the approval with which its text has passed the checks.
+func (c *candidate) recordApproval(ctx context.Context) (err error) {
+	if c.acceptedText != nil && !outsiders.DecidesNothing(c.row, c.bot) {
+		c.card, err = c.acceptedText.Record(ctx, c.card)
+	}
+	return rows.Lookup(err)
+}
+
 // checkAndPerform makes an attempt at a launch, a promotion or a `do`.
 func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Evaluation {
 	if err := v.restoreConsumed(ctx, row); err != nil {
@@ -216,10 +224,8 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	}
 	c := &candidate{v: v, row: row, sub: sub, m: m}
 	obstacle, checkErr := c.firstObstacle(ctx)
-	if c.acceptedText != nil && !outsiders.DecidesNothing(row, c.bot) {
-		if c.card, err = c.acceptedText.Record(ctx, c.card); err != nil {
-			return Evaluation{Err: rows.Lookup(err)}
-		}
+	if err := c.recordApproval(ctx); err != nil {
+		return Evaluation{Err: err}
 	}
 	if obstacle != nil {
 		return v.applyObstacle(ctx, c, obstacle)

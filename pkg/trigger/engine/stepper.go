@@ -60,13 +60,17 @@ func (s *Stepper) Decide(ctx context.Context, due []trigger.Effect) error {
 	return s.tail.waits.Decide(ctx, due)
 }
 
-// Attempt is Evaluator.Evaluate. A launch or a promotion only passes its checks, and consumes its labels.
+// Attempt is Evaluator.Evaluate. A launch or a promotion only passes its checks, records its approval, and consumes
+// its labels.
 func (s *Stepper) Attempt(ctx context.Context, row *trigger.Effect, m *match.Matcher) Evaluation {
 	if !row.Job().ForBot() {
 		return s.v.Evaluate(ctx, row)
 	}
 	c := &candidate{v: s.v, row: row, sub: m.Subscription(), m: m}
 	obstacle, err := c.firstObstacle(ctx)
+	if err := c.recordApproval(ctx); err != nil {
+		return Evaluation{Err: err}
+	}
 	if obstacle != nil {
 		return s.v.applyObstacle(ctx, c, obstacle)
 	}
