@@ -45,7 +45,9 @@ func (p *Past) History() *closing.History {
 	}
 	h.Entries = slices.Concat(h.Entries, p.comments(), p.reviews())
 	if at := p.doubtfulPush(h); !at.IsZero() {
-		h.Entries = append(h.Entries, p.entryOf(&provider.Action{Kind: provider.Pushed, By: r.Issue.Author, At: at}))
+		push := p.entryOf(&provider.Action{Kind: provider.Pushed, By: r.Issue.Author, At: at})
+		push.GuessedPush = true
+		h.Entries = append(h.Entries, push)
 	}
 	return h
 }

@@ -40,6 +40,8 @@ type Entry struct {
 	Account tracker.Account
 	// NeedsTrust is set if the entry does not count as an outsider's.
 	NeedsTrust bool
+	// GuessedPush is set for an update of a pull request that no entry explains.
+	GuessedPush bool
 	// Events are those that the card would have got, without their actor and their card.
 	Events []tracker.BoardEvent
 }
@@ -86,12 +88,28 @@ func loggedEntries(changes history.Changes) (entries []Entry) {
 		}
 		entry := Entry{Entry: e.Entry, Actor: e.Actor, Account: e.Account, Events: []tracker.BoardEvent{e.BoardEvent}}
 		entry.At = cmp.Or(e.Entry.At, e.OccurredAt, e.At)
-		if e.Kind == tracker.KindPlanningChanged && e.Notice != nil && e.Notice.Commit != "" {
+		if reportsNewHead(e) {
 			entry.Events = PushEvents(tracker.PushNewHead)
 		}
 		entries = append(entries, entry)
 	}
 	return entries
+}
+
+// rulesOutPush reports whether a card's log shows that an update of its pull request was no push. The log must reach
+// back to the warning, which the card has got with the revision rev.
+func rulesOutPush(card *tracker.Card, changes history.Changes, rev int64, update time.Time) bool {
+	from := update.Add(-window.Skew)
+	followsHead := card.CreatedAt.Before(from) && !card.OwnPull.UpdatedAt.Before(update)
+	logsWarning := len(changes) > 0 && changes[0].CardRev <= rev
+	mayHaveNewHead := slices.ContainsFunc(changes, func(e trigger.Event) bool {
+		return !e.At.Before(from) && (e.Kind == tracker.KindImported || reportsNewHead(&e))
+	})
+	return followsHead && logsWarning && !mayHaveNewHead
+}
+
+func reportsNewHead(e *trigger.Event) bool {
+	return e.Kind == tracker.KindPlanningChanged && e.Notice != nil && e.Notice.Commit != ""
 }
 
 // warning is the moment from which answers count for one label. Its zero value lets all history count.

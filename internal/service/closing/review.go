@@ -150,7 +150,8 @@ func (r *Review) Answers(ctx context.Context, card *tracker.Card, h *History, ch
 		w := h.warningOf(card, label, changes)
 		_, later := changes.Split(rev)
 		entries := slices.DeleteFunc(slices.Concat(h.Entries, loggedEntries(later)), func(e Entry) bool {
-			return !w.precedes(&e) || !e.At.After(r.Excused)
+			refuted := e.GuessedPush && rulesOutPush(card, changes, rev, e.At)
+			return refuted || !w.precedes(&e) || !e.At.After(r.Excused)
 		})
 		slices.SortStableFunc(entries, func(a, b Entry) int { return b.At.Compare(a.At) })
 		for _, m := range r.clearers[label] {

@@ -3,7 +3,6 @@ package policies
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -23,8 +22,7 @@ import (
 //   - On GitHub, a comment and a change within one second have no order. Without its data, triggerd takes the change
 //     for an answer.
 //   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
-//     it. So before an import, no step is a reference, a deployment or about a project. Neither does such a
-//     step follow an entry without a webhook, which counts as activity only when a poll finds it.
+//     it. So before an import, no step is a reference, a deployment or about a project.
 //   - An action that is applied just after the connection's deletion removes a warning only from the card.
 //   - A webhook that arrives after the gap is news, and so is the creation of its issue within the last ten minutes.
 //   - No history says who edited a description, so nobody edits one.
@@ -119,8 +117,7 @@ func gapTale(t *rapid.T, tracker trackerKind, lost loss) tale {
 		middle = evenlyOneOf(t, nil, story{{by: otherBot, does: "+low"}}, story{{by: otherBot, does: "+bug"}, {by: otherBot, does: "-bug"}})
 	}
 	beginning := evenlyOneOf(t, beginnings...)
-	mayBeFoundLate := strings.HasPrefix(beginning[0].does, records)
-	guessesPushes := tracker == github && onPull && (lost.endsWithImport() || mayBeFoundLate)
+	guessesPushes := tracker == github && onPull && lost.endsWithImport()
 	if guessesPushes && len(middle) > 0 && hasAnyOf(middle[0].does, "Referenced Mentioned ubscribed Deploy Project ConvertedNote ConvertedFromDraft") {
 		middle = middle[1:]
 	}

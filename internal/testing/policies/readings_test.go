@@ -237,6 +237,16 @@ func TestW17_EachEntryIsActivityOrAnException(t *testing.T) {
 	}
 }
 
+// The poll finds mona's label after the bot's entry was made. GitHub's history doesn't explain that entry's update.
+func TestW33_AnUpdateWithoutANewHeadIsNoPush(t *testing.T) {
+	tier.Slow(t)
+	npm.Require(t)
+	t.Parallel()
+	steps := story{{by: mona, does: "+approved"}, {by: otherBot, does: warns}, {by: otherBot, does: records + "ConvertedNoteToIssueEvent"}}
+	all := []tale{{true, steps}}
+	expectAbandonedClosed(t, all, readVirtual(t, github, onceAtTheEnd, all))
+}
+
 // turnTales returns sequences on a pull request, and how each must end.
 func turnTales() (all []tale, endings []facts) {
 	add := func(ending facts, steps ...step) {
