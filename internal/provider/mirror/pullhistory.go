@@ -51,7 +51,7 @@ func (p *PullChange) Entries(card *tracker.Card) []PullEntry {
 	push.BeforeClose = ended
 	all = slices.Insert(all, index, push)
 
-	fields := entry(tracker.Entry{}, p.trackFields) // a webhook shows the fields of its own moment
+	fields := entry(tracker.Entry{}, p.trackFields, p.trackOvertakenBase) // a webhook shows the fields of its own moment
 	if p.HasHistory {
 		fields = entry(placeOf(p.latest(card, provider.Retargeted, provider.Drafted)), p.trackTarget)
 	}
@@ -135,6 +135,16 @@ func (p *PullChange) trackTarget(card *tracker.Card) *tracker.BoardEvent {
 	}
 	card.PullRequest.Draft = next.Draft
 	card.PullRequest.Base = next.Base
+	return p.fieldsEvent(card)
+}
+
+// trackOvertakenBase reports the activity of a chosen base whose webhook came late. Another webhook has then brought
+// the base, which counted as renamed.
+func (p *PullChange) trackOvertakenBase(card *tracker.Card) *tracker.BoardEvent {
+	writtenSince := !card.UpdatedAt.Before(p.UpdatedAt) // or a tracker's fast clock would repeat the event
+	if p.Push != tracker.PushRetargeted || !writtenSince || !card.LastActive().Before(p.UpdatedAt) {
+		return nil
+	}
 	return p.fieldsEvent(card)
 }
 

@@ -138,6 +138,21 @@ func TestW34_NoLaterReportMakesActivityOfARenamedBase(t *testing.T) {
 	}
 }
 
+func TestW34_AChosenBaseIsActivityIfItsWebhookIsOvertaken(t *testing.T) {
+	t.Parallel()
+	withWarnedItems(t, webhooks, func(t *testing.T, r *gapRun) {
+		item := r.items[1]
+		r.courier.delay(10 * time.Second)
+		item.do(step{by: outsider, does: retargets})
+		time.Sleep(5 * time.Second)
+		r.courier.delay(0)
+		item.do(step{by: otherBot, does: "+low"})
+		time.Sleep(20 * time.Second)
+
+		require.False(t, item.read()["stale"])
+	})
+}
+
 func TestW33_ChangesWithoutAConnectionAreOldHistory(t *testing.T) {
 	t.Parallel()
 	onBothForges(t, func(t *testing.T, forge trackerKind) {
