@@ -67,11 +67,20 @@ type Object = map[string]any
 // Do sends a request as an account, and decodes its response into into, unless that is nil.
 func (s *Server) Do(tb testing.TB, login, method, path string, body, into any) {
 	tb.Helper()
-	status, text := requestWith(tb, s.client, "token "+s.all[login], method, s.URL+"/api/v1"+path, body)
+	status, text := requestWith(tb, s.client, s.authorization(login), method, s.URL+"/api/v1"+path, body)
 	require.Less(tb, status, 300, "%s %s: %s", method, path, text)
 	if into != nil {
 		require.NoError(tb, json.Unmarshal(text, into))
 	}
+}
+
+// authorization returns the header with which a person acts. A real Gitea hashes a token 10,000 times for each request,
+// and a password only twice with these settings.
+func (s *Server) authorization(login string) string {
+	if s.database != "" {
+		return basicAuthorization(login)
+	}
+	return "token " + s.all[login]
 }
 
 func request(tb testing.TB, authorization, method, url string, body any) (status int, response []byte) {

@@ -120,8 +120,7 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 	server := start()
 	s := newServer(tb, url, func(tb testing.TB, login string, scopes []string) string {
 		tb.Helper()
-		basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(login+":"+password))
-		status, text := request(tb, basic, http.MethodPost, url+"/api/v1/users/"+login+"/tokens", Object{"name": uuid.NewString(), "scopes": scopes})
+		status, text := request(tb, basicAuthorization(login), http.MethodPost, url+"/api/v1/users/"+login+"/tokens", Object{"name": uuid.NewString(), "scopes": scopes})
 		require.Equal(tb, http.StatusCreated, status, "%s", text)
 		var token struct{ SHA1 string }
 		require.NoError(tb, json.Unmarshal(text, &token))
@@ -140,6 +139,11 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 	}
 	s.Do(tb, Owner, http.MethodPost, "/orgs", Object{"username": Org}, nil)
 	return s
+}
+
+// basicAuthorization names an account by its address, which a rename doesn't change.
+func basicAuthorization(login string) string {
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(login+"@example.com:"+password))
 }
 
 // runAs returns the account that Gitea runs as, and its credential unless that is the test's own.
