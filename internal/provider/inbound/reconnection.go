@@ -47,7 +47,7 @@ func (a *applier) importAgain(ctx context.Context, card *tracker.Card, now *mirr
 	}
 	snapshot := *now
 	snapshot.Asked = a.asked
-	repair := a.guardLabels(ctx, a.Hook.ID, mirror.Repair(a.m, &snapshot, a.oldUntil))
+	repair := a.guardLabels(ctx, a.Hook.ID, mirror.ImportAgain(a.m, &snapshot, a.oldUntil))
 	changed, err := a.Board.Edit(ctx, card.TenantID, card.ID, func(card *tracker.Card, at time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		next, event, err := repair(card, at)
 		if next != nil { // as for a new card, idle counts from the last update

@@ -16,7 +16,18 @@ var unknownSetter = tracker.Account{Login: "unknown", Presumed: tracker.Outsider
 // an import. Polls still list the issues that were updated from polledUntil on, so those are left to them.
 func Repair(m Mapping, snapshot *Change, polledUntil time.Time) tracker.Changer {
 	return func(was *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		if was == nil || was.BoardID != m.BoardID || m.changedSince(was, snapshot, polledUntil) {
+		if was == nil || m.changedSince(was, snapshot, polledUntil) {
+			return nil, nil, nil
+		}
+		return ImportAgain(m, snapshot, polledUntil)(was, now)
+	}
+}
+
+// ImportAgain is Repair for a snapshot from before a new connection. It also applies if triggerd has just written to the
+// issue, because a poll would report the snapshot's changes as news.
+func ImportAgain(m Mapping, snapshot *Change, oldUntil time.Time) tracker.Changer {
+	return func(was *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if was == nil || was.BoardID != m.BoardID {
 			return nil, nil, nil
 		}
 		d := *snapshot
@@ -33,7 +44,9 @@ func Repair(m Mapping, snapshot *Change, polledUntil time.Time) tracker.Changer 
 			card.ColumnID = was.ColumnID
 			card.Upstream.Confirmed.Move = was.Upstream.Confirmed.Move
 		}
-		(&merge{Mapping: m, d: &d, card: card, now: now}).converge(polledUntil)
+		if !m.changedSince(was, snapshot, oldUntil) {
+			(&merge{Mapping: m, d: &d, card: card, now: now}).converge(oldUntil)
+		}
 		if reflect.DeepEqual(withoutTimes(was), withoutTimes(card)) {
 			return nil, nil, nil
 		}

@@ -76,6 +76,28 @@ func TestW15_ARepairKeepsSetters(t *testing.T) {
 	require.Empty(t, card.Approvals)
 }
 
+func TestAnOwnWriteMakesNoNewsOfOldHistory(t *testing.T) {
+	r := newRepairing(t)
+	r.issue.Title = "Renamed without a connection"
+	r.issue.UpdatedAt = r.issue.UpdatedAt.Add(time.Hour)
+	old := r.snapshot()
+	old.Asked = time.Now().Add(-time.Second)
+	r.card.Labels = []string{"p2"}
+	for key, fact := range r.card.Upstream.Facts {
+		if fact.Value == "p1" {
+			r.card.Upstream.Facts[key] = tracker.Fact{At: time.Now(), Delivery: tracker.OwnWrite}
+		}
+	}
+	require.Nil(t, r.repair(), "a comparison leaves the issue to the polls")
+
+	card, event, err := ImportAgain(r.m, old, time.Now().Add(-time.Minute))(r.card, time.Now())
+	require.NoError(t, err)
+	require.NotNil(t, card)
+	require.Equal(t, tracker.KindImported, event.Kind)
+	require.Equal(t, r.issue.Title, card.Title)
+	require.Equal(t, []string{"p2"}, card.Labels)
+}
+
 func TestARepairKeepsAnUnsentMove(t *testing.T) {
 	r := newRepairing(t)
 	r.issue.Status = provider.Status{}
