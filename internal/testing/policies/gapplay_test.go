@@ -190,7 +190,7 @@ func (s *stage) administer(method, path, body string) {
 // faultsOf judges an item by its tale, the tracker and the bot's requests.
 func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 	switch got := item.read(); {
-	case told.isAbandoned() && !got[closed]:
+	case told.isAbandoned() && !got[closed] && !r.lostSecondWarning(item, told):
 		faults = append(faults, "an unanswered item is open")
 	case !told.isAbandoned() && got[closed]:
 		faults = append(faults, "an answered item is closed")
@@ -223,6 +223,17 @@ func (r *gapRun) wasClearedWithoutConnection(item *taleItem) bool {
 		clears := e.Action != nil && slices.Contains(e.Removed, "stale")
 		return inGap && clears && e.After.External.Number == int64(item.number())
 	})
+}
+
+// lostSecondWarning reports whether the action for an answer to the first warning has also cost the item its second.
+func (r *gapRun) lostSecondWarning(item *taleItem, told tale) bool {
+	withdrawal := slices.IndexFunc(told.steps, func(s step) bool { return s.does == "-stale" })
+	if withdrawal < 0 || withdrawal+1 == len(told.steps) || told.steps[withdrawal+1].does != warns {
+		return false
+	}
+	untilResume := r.recovered.Sub(r.acted[item][withdrawal+1])
+	resumedBeforePoll := r.plan.loss == rulePaused && r.feed != webhooks && untilResume > 0 && untilResume < virtualBounds(r.scene).lag
+	return resumedBeforePoll || r.wasClearedWithoutConnection(item)
 }
 
 // hasNews reports whether something can explain a launch after the gap.

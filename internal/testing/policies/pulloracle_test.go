@@ -101,8 +101,9 @@ func (h *pullHistory) judgePushes() {
 	verbs := append([]string{opens, opensDraft, retargets}, pullPushes...)
 	pushes := h.timesOf(func(a pullAct) bool { return slices.Contains(verbs, a.verb) })
 	h.expect(len(h.firings["pushed"]) <= len(pushes), "more events than pushes", h.firings["pushed"])
-	for _, at := range pushes {
-		h.expect(h.firedSoonAfter("pushed", at), "a push has no event", at)
+	for i, at := range pushes {
+		mayShareNext := i+1 < len(pushes) && pushes[i+1]-at <= h.lag // the paths were outdated before they were read
+		h.expect(mayShareNext || h.firedSoonAfter("pushed", at), "a push has no event", at)
 	}
 }
 
