@@ -241,8 +241,16 @@ func (h *housekeeping) sweep(cards trigger.Cards, do string) string {
 	return said
 }
 
+// undo continues an undo to its end. A write that is on its way can take more than one call.
 func (h *housekeeping) undo(name string) {
-	h.call(http.MethodPost, "subscriptions/"+name+"/undo", `{"since": "1h"}`)
+	path := "subscriptions/" + name + "/undo"
+	query := ""
+	h.until("the end of the undo", func() bool {
+		var step struct{ Next string }
+		require.NoError(h.t, json.Unmarshal([]byte(h.call(http.MethodPost, path+query, `{"since": "1h"}`)), &step))
+		query = "?continue=" + step.Next
+		return step.Next == ""
+	})
 }
 
 func (h *housekeeping) move(title, column string) {
