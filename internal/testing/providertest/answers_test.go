@@ -257,7 +257,13 @@ func (w *closingWorld) answerDuringPause() {
 	w.warn()
 	w.issue.comment("Still broken")
 	w.expectOpenAfter(3 * quietWait)
-	require.Equal(w.t, trigger.ReasonAnswered, w.onlyRow("close").Reason)
+	// The answer restarts an idle timer, which may then get a new row.
+	query := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting}, Limit: 10}
+	waiting, err := w.Mem.EffectList(w.t.Context(), query)
+	require.NoError(w.t, err)
+	require.Len(w.t, waiting, 1)
+	require.Equal(w.t, "close", waiting[0].SubscriptionID)
+	require.Equal(w.t, trigger.ReasonAnswered, waiting[0].Reason)
 }
 
 func TestW33_AnAnsweredIssueWaitsForAPausedTrigger(t *testing.T) {
