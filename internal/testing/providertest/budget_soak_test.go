@@ -36,7 +36,9 @@ func TestSoakBudget(t *testing.T) {
 	}
 }
 
-func TestSoakGiteaCommentCost(t *testing.T) {
+// The bound needs a Gitea that finishes a comment within a second. So the test is in the soak's part policies, which
+// runs beside no other part.
+func TestSoakCommentCostOnGitea(t *testing.T) {
 	repo := giteatest.StartGitea(t).Repo(t)
 	c := newCommentCost(t, repo)
 	w := newWorld(t, c.subject, false)
