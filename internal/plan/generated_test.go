@@ -20,12 +20,14 @@ import (
 )
 
 // generator makes policies whose result doesn't depend on a race. Each action changes one value, each value has at
-// most one reaction, each sweep has its own time, and no timer ends at the time of a sweep.
+// most one reaction, each sweep has its own time, and no timer ends at the time of a sweep or of another timer.
 type generator struct {
 	*rand.Rand
 	// hours are those that no sweep has yet, and causes the changes that have no reaction yet.
 	hours  []int
 	causes []string
+	// waits counts the durations that timers have got.
+	waits int
 }
 
 func pick[T any](g *generator, values ...T) T { return values[g.IntN(len(values))] }
@@ -68,7 +70,13 @@ func (g *generator) effect() string {
 	return "do: {" + change + pick(g, "", "", ", comment: Hello") + "}" + trust
 }
 
-func (g *generator) wait() string { return strconv.Itoa(601+10*g.IntN(700)) + "m" }
+// wait returns whole hours and a number of minutes that no other timer has. The minutes are powers of two, so that
+// chains of timers also end at different times.
+func (g *generator) wait() string {
+	minutes := 1 << g.waits
+	g.waits++
+	return fmt.Sprintf("%dh%dm", 10+g.IntN(117), minutes)
+}
 
 func (g *generator) schedule() string {
 	return fmt.Sprintf(`on: {board: team, schedule: "30 %d * * %s", zone: %s}`, take(g, &g.hours), pick(g, "*", "0,3", "1-5"), "Europe/Berlin")
