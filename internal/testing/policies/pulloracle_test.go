@@ -112,6 +112,15 @@ func (h *pullHistory) isUndone(toggle pullAct) bool {
 	return len(h.timesOf(func(a pullAct) bool { return a.verb == toggle.verb && (a.at-toggle.at).Abs() <= h.lag })) > 1
 }
 
+// awaitsSecondRound reports whether only the check before a closing has found the last toggles. Their activity has then
+// removed the warning, so the timers have begun again.
+func (h *pullHistory) awaitsSecondRound() bool {
+	last := h.acts[len(h.acts)-1]
+	endsUnseen := (last.verb == togglesDraft || last.verb == togglesClosed) && h.isUndone(last)
+	revivedLate := slices.ContainsFunc(h.firings["revive"], func(at time.Duration) bool { return at > last.at+h.lag })
+	return !h.closed && endsUnseen && revivedLate
+}
+
 func (h *pullHistory) judgeCloses() {
 	closes := len(h.firings["close"])
 	for i, a := range h.acts {

@@ -70,9 +70,21 @@ func (s *stage) playPullStories(stories []story) (histories []*pullHistory) {
 		})
 	}
 	playing.Wait()
-	time.Sleep(warnAfter + closeAfter + 3*(s.bounds.lag+s.bounds.work) + writeMax)
+	untilClosed := warnAfter + closeAfter + 3*(s.bounds.lag+s.bounds.work) + writeMax
+	time.Sleep(untilClosed)
 
+	histories = s.collectPulls(players)
+	for i, h := range histories {
+		if h.awaitsSecondRound() {
+			time.Sleep(untilClosed)
+			histories[i] = s.collectPulls(players)[i]
+		}
+	}
 	assert.False(s.t, bystander.read()[closed], "a rule for pull requests has closed an issue")
+	return histories
+}
+
+func (s *stage) collectPulls(players []*pullPlayer) (histories []*pullHistory) {
 	rows, err := s.Mem.EffectList(s.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
 	require.NoError(s.t, err)
 	events := s.Events(s.t)
