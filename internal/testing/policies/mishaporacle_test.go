@@ -93,8 +93,30 @@ func (e *ending) judgeWrite(c issueChange, past issuePast) {
 		e.harmIf(past.latest(adding("waiting")).After(past.latest(issueChange.isReply)), "an action overrode a person's later label")
 	}
 	if posting(unresolvedText)(c) {
-		e.harmIf(past.count(posting(unresolvedText)) >= past.count(issueChange.isUnresolvedClose), "a rule fired without an unresolved close")
+		lacksCause := past.count(posting(unresolvedText)) >= past.count(issueChange.isUnresolvedClose)
+		e.harmIf(lacksCause && !e.closeOvertookLostLabel(past), "a rule fired without an unresolved close")
 	}
+}
+
+// closeOvertookLostLabel reports whether the webhook of the resolving label was lost, and another webhook has closed the
+// card while the issue's history could not be read. triggerd then applies that webhook as it is.
+func (e *ending) closeOvertookLostLabel(past issuePast) bool {
+	lost := e.run.drill.feed == webhooks && e.isDuring(past.latest(adding("confirmed")), serverDown)
+	failsReads := []incidentKind{tokenRejected, requestsFail, allNotFound}
+	if e.title == e.run.issues[0].title {
+		failsReads = append(failsReads, issueUnreadable, issueNotFound)
+	}
+	return lost && slices.ContainsFunc(e.events, func(event trigger.Event) bool {
+		closesUnresolved := event.ToColumn == "done" && !snapshotFacts(event.After)["confirmed"]
+		return closesUnresolved && e.isDuring(event.At, failsReads...)
+	})
+}
+
+func (e *ending) isDuring(moment time.Time, kinds ...incidentKind) bool {
+	at := e.run.timeOf(moment)
+	return slices.ContainsFunc(e.run.drill.incidents, func(i incident) bool {
+		return slices.Contains(kinds, i.kind) && i.at <= at && at <= i.at+i.lasts
+	})
 }
 
 // judgeClose ignores what people did after triggerd's last look.
