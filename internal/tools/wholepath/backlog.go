@@ -126,8 +126,18 @@ func (s *system) fillBacklog(ctx context.Context, b *bot, n int) ([]*change, err
 
 // awaitMatching waits until triggerd has matched all events. A peer has no such step.
 func (s *system) awaitMatching(ctx context.Context) error {
-	for tenant := 0; s.binary != "" && tenant < *tenants; {
-		out, err := call(ctx, "GET", 1, fmt.Sprintf("/v1/tenants/t%d", tenant), nil, "Authorization", "Bearer "+s.admin)
+	for tenant := 0; s.binary != "" && tenant < *tenants; tenant++ {
+		if err := s.awaitTenant(ctx, fmt.Sprint("t", tenant)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitTenant is awaitMatching for one tenant.
+func (s *system) awaitTenant(ctx context.Context, tenant string) error {
+	for {
+		out, err := call(ctx, "GET", 1, "/v1/tenants/"+tenant, nil, "Authorization", "Bearer "+s.admin)
 		if err != nil {
 			return err
 		}
@@ -136,12 +146,10 @@ func (s *system) awaitMatching(ctx context.Context) error {
 			return err
 		}
 		if log.Cursor >= log.Seq {
-			tenant++
-		} else {
-			time.Sleep(100 * time.Millisecond)
+			return nil
 		}
+		time.Sleep(100 * time.Millisecond)
 	}
-	return nil
 }
 
 // drain resumes the launches, and waits for them. Its times count from the first launch, because servers poll

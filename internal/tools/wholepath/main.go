@@ -21,6 +21,7 @@ var (
 	backlog   = flag.Bool("backlog", false, "with -moves: pause the launches, make the changes, and measure only the drain (triggerd and River)")
 	bulk      = flag.Int("bulk", 0, "with -moves: move this many cards in one request, up to 500 (triggerd and River)")
 	fleet     = flag.String("fleet", "", "with -moves: workloads, each with the time that a proxy adds to a round trip to MongoDB: plain@5ms,line@50ms. They are plain, reports, backlog, ends, order, line and idle")
+	sceneList = flag.String("scenes", "", "in place of trials: play these scenes or groups of scenes, such as badday or bad,window-5. An unknown name lists them")
 	suspend   = flag.Duration("starve", 0, "during a trial, suspend MongoDB for this long after every -starve-after that it has run")
 	slice     = flag.Duration("starve-after", 10*time.Millisecond, "how long a starved MongoDB runs between two suspensions")
 	mongoPID  = flag.Int("mongo-pid", 0, "the process that -starve suspends")
@@ -35,7 +36,7 @@ var (
 	cardsMin  = flag.Int("cards", 400, "cards of all tenants together; at least as many as the rate are made")
 	replicas  = flag.Int("replicas", 2, "servers of each system; the embedded store has one")
 	route     = flag.String("route", "turns", "which server gets a change: turns, tenant (always the same one), or first (the others stand by)")
-	runs      = flag.Int("runs", 1, "how often the highest rates are searched, or the trials of -moves run; the result is the median")
+	runs      = flag.Int("runs", 1, "how often the highest rates are searched, or the trials of -moves or the scenes run; the result is the median")
 	source    = flag.String("source", "api", "how changes arrive: api, or github for signed webhooks (triggerd only)")
 	oneShot   = flag.Bool("one-shot", false, "each change sets a label that the launch consumes (triggerd only)")
 	perMinute = flag.Int("max-per-minute", 10000, "limit of the storm guard; set 0 for more than 160 changes a second in a tenant")
@@ -62,6 +63,9 @@ func run() error {
 	defer stop()
 	if *peer != "" {
 		return servePeer(ctx)
+	}
+	if *sceneList != "" {
+		return compareScenes(ctx)
 	}
 	return measure(ctx)
 }

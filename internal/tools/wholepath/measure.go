@@ -69,7 +69,7 @@ func measure(ctx context.Context) (err error) {
 	default:
 		err = c.highestRates(ctx)
 	}
-	return errors.Join(err, c.check(ctx), c.save())
+	return errors.Join(err, c.check(ctx), saveJSON(c))
 }
 
 // trial runs one trial, and prints it.
@@ -246,11 +246,12 @@ func (c *comparison) check(ctx context.Context) error {
 	return nil
 }
 
-func (c *comparison) save() error {
+// saveJSON writes the results to the file of -json.
+func saveJSON[T comparison | table](results *T) error {
 	if *jsonFile == "" {
 		return nil
 	}
-	out, err := json.MarshalIndent(c, "", "  ")
+	out, err := json.MarshalIndent(results, "", "  ")
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ const maxReplicas = 10
 func parseSystem(text string) (*system, error) {
 	name, binary, _ := strings.Cut(text, "=")
 	parts := strings.SplitN(name, ":", 3)
-	s := &system{name: name, kind: parts[0], binary: binary, replicas: *replicas, route: *route}
+	s := &system{name: name, kind: parts[0], binary: binary, replicas: *replicas, tenants: *tenants, route: *route}
 	if binary != "" {
 		s.name += "=" + filepath.Base(binary)
 	}

@@ -18,6 +18,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -36,6 +37,7 @@ type system struct {
 	wire          *wireCounter // or nil
 	pg            *pgx.Conn
 	replicas      int
+	tenants       int // how many of t0, t1 and so on it has
 	route         string
 	servers       []*exec.Cmd
 	admin         string
@@ -135,40 +137,25 @@ func (s *system) start(ctx context.Context, cards int) error {
 	if s.kind == "memory" {
 		s.tokens, s.cards = nil, nil
 	}
-	logFile, err := os.Create(filepath.Join(s.dir, "log"))
-	if err != nil {
+	if err := os.WriteFile(filepath.Join(s.dir, "log"), nil, 0o600); err != nil {
 		return err
 	}
-	defer func() { _ = logFile.Close() }()
 	for i := range s.replicas {
 		if i > 0 && s.mongo == nil && s.pg == nil {
 			break
 		}
-		c := s.command(ctx, "serve", "--listen", address(1+i), "--debug-listen", address(11+i), "--bot-networks", "127.0.0.1/32")
-		if s.binary == "" {
-			c = exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], "-peer", s.kind, s.database, address(1+i))...) //nolint:gosec // this program
-		} else if s.tokens == nil && i == 0 {
-			c.Args = append(c.Args, "--apply", filepath.Join(s.dir, "triggers.yaml"))
-		}
-		if *fleet != "" {
-			c.Args = append(c.Args, "--public-url", "http://"+address(1)) // for reports
-		}
-		c.Stdout, c.Stderr = logFile, logFile
-		if err := c.Start(); err != nil {
+		if err := s.startServer(ctx, i); err != nil {
 			return err
-		}
-		s.servers = append(s.servers, c)
-		for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-			if _, err := call(ctx, "GET", 1+i, "/readyz", nil); err == nil {
-				break
-			} else if time.Since(began) > 2*time.Minute || ctx.Err() != nil {
-				return err
-			}
 		}
 	}
 	if err := s.signIn(ctx); err != nil {
 		return err
 	}
+	return s.addCards(ctx, cards)
+}
+
+// addCards creates cards until the system has that many.
+func (s *system) addCards(ctx context.Context, cards int) error {
 	var g errgroup.Group
 	g.SetLimit(16)
 	made := len(s.cards) < cards
@@ -181,6 +168,35 @@ func (s *system) start(ctx context.Context, cards int) error {
 		seeded().Shuffle(len(s.cards), func(i, j int) { s.cards[i], s.cards[j] = s.cards[j], s.cards[i] })
 	}
 	return g.Wait()
+}
+
+// startServer starts the server with an index, and waits until it is ready.
+func (s *system) startServer(ctx context.Context, i int) error {
+	logFile, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = logFile.Close() }()
+	c := s.command(ctx, "serve", "--listen", address(1+i), "--debug-listen", address(11+i), "--bot-networks", "127.0.0.1/32")
+	if s.binary == "" {
+		c = exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], "-peer", s.kind, s.database, address(1+i))...) //nolint:gosec // this program
+	} else if s.tokens == nil && i == 0 {
+		c.Args = append(c.Args, "--apply", filepath.Join(s.dir, "triggers.yaml"))
+	}
+	if *fleet != "" || *sceneList != "" {
+		c.Args = append(c.Args, "--public-url", "http://"+address(1)) // for reports
+	}
+	c.Stdout, c.Stderr = logFile, logFile
+	if err := c.Start(); err != nil {
+		return err
+	}
+	s.servers = slices.Insert(s.servers, i, c)
+	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+		_, err := call(ctx, "GET", 1+i, "/readyz", nil)
+		if err == nil || time.Since(began) > 2*time.Minute || ctx.Err() != nil {
+			return err
+		}
+	}
 }
 
 // signIn makes the tokens, and shows each to each server, which looks up unknown ones slowly.
@@ -202,8 +218,9 @@ func (s *system) signIn(ctx context.Context) error {
 		if s.admin = string(token.Find(out)); s.admin == "" {
 			return errors.Join(fmt.Errorf("no admin token in: %s", out), err)
 		}
+		s.tokens = []string{}
 	}
-	for t := range *tenants {
+	for t := range s.tenants {
 		if t == len(s.tokens) {
 			body := fmt.Appendf(nil, `{"name":"t%d","role":"editor","tenant":"t%[1]d"}`, t)
 			out, err := call(ctx, "POST", 1, "/v1/tokens", body, "Authorization", "Bearer "+s.admin)

@@ -39,7 +39,7 @@ type wireCounter struct {
 func startWireCounter(ctx context.Context, uri string) (*wireCounter, error) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Port() == "" || u.Query().Get("directConnection") != "true" {
-		return nil, errors.New("-wire and -fleet: -mongo must have one host, its port and directConnection=true")
+		return nil, errors.New("-wire, -fleet and -scenes: -mongo must have one host, its port and directConnection=true")
 	}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestLimiterAcceptsItsCapacity(t *testing.T) {
+	for _, l := range []limiter{{perSecond: 5}, {perSecond: 50}, {perSecond: 5, bucket: true}, {perSecond: 50, bucket: true}} {
+		var all []arrival
+		for ms := range int64(2000 * limitSeconds) {
+			a := arrival{at: time.UnixMilli(300 + ms)}
+			a.status = l.respond(a)
+			all = append(all, a)
+		}
+		if got := countAccepted(firstOf(all, limitSeconds*time.Second)); got != l.capacity() {
+			t.Errorf("%+v: accepted %d requests, want %d", l, got, l.capacity())
+		}
+		afterRest := arrival{at: time.Unix(3600, 0)}
+		burst := 0
+		for l.respond(afterRest) == http.StatusOK {
+			burst++
+		}
+		if burst != l.perSecond {
+			t.Errorf("%+v: accepted a burst of %d", l, burst)
+		}
+	}
+}
+
+func TestLowerBoundsStayMarked(t *testing.T) {
+	delays := []amount{{Value: 9}, {Value: 1}, {Value: 7, AtLeast: true}, {Value: 2.5}, {Value: 2}}
+	if got := middle(delays).String() + " " + worst(delays).String(); got != "2.50 >9.00" {
+		t.Errorf("got the median and the worst %s", got)
+	}
+}
+
+func TestSelectScenes(t *testing.T) {
+	stages, err := selectScenes("order,dead,bad,dead-500")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, scenes := range stages {
+		for _, sc := range scenes {
+			got = append(got, sc.name)
+		}
+		got = append(got, "|")
+	}
+	if strings.Join(got, " ") != "bad dead-500 dead-503 | order |" {
+		t.Errorf("got the stages %v", got)
+	}
+	if _, err := selectScenes("bad,worse"); err == nil {
+		t.Error("an unknown scene was accepted")
+	}
+}
