@@ -43,6 +43,9 @@ func allScenes() []scene {
 		neighboursScene(),
 		orderScene(),
 		healthyScene(),
+		rateScene("rate-plain", noInterruption),
+		rateScene("rate-kill", killReplica),
+		rateScene("rate-pause", pauseBot),
 	}
 }
 

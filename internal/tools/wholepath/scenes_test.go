@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,20 @@ func TestLowerBoundsStayMarked(t *testing.T) {
 	delays := []amount{{Value: 9}, {Value: 1}, {Value: 7, AtLeast: true}, {Value: 2.5}, {Value: 2}}
 	if got := middle(delays).String() + " " + worst(delays).String(); got != "2.50 >9.00" {
 		t.Errorf("got the median and the worst %s", got)
+	}
+}
+
+func TestMeasuresOfARate(t *testing.T) {
+	var all []arrival
+	for second, requests := range map[int64]int{0: 10, 9: 200, 18: 250, 19: 40} {
+		all = append(all, slices.Repeat([]arrival{{at: time.Unix(second, 0)}}, requests)...)
+	}
+	slices.SortFunc(all, func(a, b arrival) int { return a.at.Compare(b.at) })
+	if got := mostWithin(all, 10*time.Second); got != 450 {
+		t.Errorf("got at most %d requests in ten seconds, want 450", got)
+	}
+	if got := shareOfRate(all, 4*time.Second).Value; got != 0.625 {
+		t.Errorf("got the share %v, want 500 of 800", got)
 	}
 }
 
