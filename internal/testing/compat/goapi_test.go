@@ -29,10 +29,11 @@ const (
 	release060 release = "86d41fb7"
 	release070 release = "1b0bd069"
 	release080 release = "9661c3f9"
+	release090 release = "a062bd36"
 )
 
 // supportedReleases must keep working without exceptions. The oldest is first.
-var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080}
+var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080, release090}
 
 // since reports whether a supported release is the given one, or a later one.
 func (r release) since(first release) bool {

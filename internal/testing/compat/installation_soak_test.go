@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -26,10 +25,7 @@ import (
 func (in *installation) install(binary, name string, replacements ...string) {
 	t := in.t
 	in.SealKey = seal.NewKey()
-	text, err := os.ReadFile(filepath.Join("testdata", name))
-	require.NoError(t, err)
-	file := filepath.Join(t.TempDir(), "triggers.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(strings.NewReplacer(replacements...).Replace(string(text))), 0o600))
+	file := editedCopy(t, name, replacements...)
 	if in.mongo != nil {
 		in.run(binary, "apply", "-f", file)
 	} else { // only a server creates the data file

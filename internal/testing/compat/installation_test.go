@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -80,6 +81,16 @@ func inspect[T any](in *installation, read func(*testing.T, trigger.Store) T) T 
 	require.NoError(in.t, err)
 	defer func() { require.NoError(in.t, store.Close()) }()
 	return read(in.t, store)
+}
+
+// editedCopy copies a file of testdata, and returns the path of the copy. replacements are pairs of old and new text.
+func editedCopy(t *testing.T, name string, replacements ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("testdata", name))
+	require.NoError(t, err)
+	file := filepath.Join(t.TempDir(), "triggers.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(strings.NewReplacer(replacements...).Replace(string(text))), 0o600))
+	return file
 }
 
 func (in *installation) storeFlags() []string {
