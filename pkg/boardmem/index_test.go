@@ -127,6 +127,8 @@ func calls(now time.Time) map[string][][]any {
 		"EffectList":         lists,
 		"EffectsHeld":        {{}},
 		"EffectsUnannounced": {{now, 10}, {now.Add(2 * time.Hour), 3}},
+		"EffectsDue":         {{now.Add(2 * time.Hour), []string(nil), 3}},
+		"TenantsOverdue":     {{"", now, 10}},
 		"EffectNextDue":      {{tenant, "bot:b"}},
 		"EffectsOver":        {{tenant, "", int64(5000), 3}},
 		"EffectRemoveMany":   {{tenant, []string{row}, now}},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -37,9 +38,23 @@ func (s *store) RunsList(_ context.Context, tenantID, botID, beforeID string, li
 
 // RunsWithUsage implements trigger.RunIndex.
 func (s *store) RunsWithUsage(_ context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	return s.records(usageSpan(tenantID, botID, since), unlimited), nil
+}
+
+// BotUsageSince implements trigger.BudgetSummer.
+func (s *store) BotUsageSince(_ context.Context, tenantID, botID string, midnight time.Time) (used *trigger.RunUsage, _ error) {
+	defer s.lock()()
+	for k := range s.effects.runs.keys(usageSpan(tenantID, botID, midnight), true) {
+		used = used.Add(s.effects.readFields(k, recordFields).Run.UsageSince(midnight))
+	}
+	return clone.Of(used), nil
+}
+
+// usageSpan selects a bot's rows with usage that were last written at or after a time.
+func usageSpan(tenantID, botID string, since time.Time) span {
 	within := prefixed(runsWithUsage, tenantID, botID)
 	within.from = term(runsWithUsage, tenantID, botID, instant(since))
-	return s.records(within, unlimited), nil
+	return within
 }
 
 // records returns the last rows of a span of the index runs, backwards.

@@ -80,13 +80,22 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 	live := func(state trigger.State, when bson.D) bson.D {
 		return bson.D{anyTenant, {Key: "state", Value: state}, {Key: "not_before", Value: when}}
 	}
-	if err := s.countDue(ctx, out, now, live(trigger.StatePending, due), pauses, most); err != nil {
-		return err
-	}
-	empty, err := s.emptyIndexes(ctx)
+	noneLive, err := s.indexEmpty(ctx, indexLive, trigger.StatePending, trigger.StateClaimed)
 	if err != nil {
 		return err
 	}
+	out.Effects[trigger.FleetReady] = 0
+	out.Effects[trigger.FleetPaused] = 0
+	if !noneLive {
+		if err := s.countDue(ctx, out, now, live(trigger.StatePending, due), pauses, most); err != nil {
+			return err
+		}
+	}
+	noneParked, err := s.indexEmpty(ctx, indexParked, trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld, trigger.StateDiscarded)
+	if err != nil {
+		return err
+	}
+	empty := map[string]bool{indexLive: noneLive, indexParked: noneParked}
 	for _, c := range []struct {
 		what, index string
 		filter      bson.D
@@ -118,23 +127,10 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 	return nil
 }
 
-// emptyIndexes reports which indexes have no row. That spares an idle installation a query for each state.
-func (s *Store) emptyIndexes(ctx context.Context) (map[string]bool, error) {
-	empty := make(map[string]bool)
-	for _, index := range []struct {
-		name   string
-		states []trigger.State
-	}{
-		{indexLive, []trigger.State{trigger.StatePending, trigger.StateClaimed}},
-		{indexParked, []trigger.State{trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld, trigger.StateDiscarded}},
-	} {
-		found, err := s.tallies(ctx, collEffects, index.name, bson.D{anyTenant, {Key: "state", Value: in(index.states)}}, 1, bson.D{{Key: "_id", Value: nil}})
-		if err != nil {
-			return nil, err
-		}
-		empty[index.name] = len(found) == 0
-	}
-	return empty, nil
+// indexEmpty reports whether the index of some states has no row. That spares an idle installation a query for each state.
+func (s *Store) indexEmpty(ctx context.Context, index string, states ...trigger.State) (bool, error) {
+	found, err := s.tallies(ctx, collEffects, index, bson.D{anyTenant, {Key: "state", Value: in(states)}}, 1, bson.D{{Key: "_id", Value: nil}})
+	return len(found) == 0, err
 }
 
 // countDue counts the due rows that the filter matches, apart from those that are paused or in a bulk lane.
@@ -151,7 +147,6 @@ func (s *Store) countDue(ctx context.Context, out *trigger.FleetNumbers, now tim
 	if err != nil {
 		return err
 	}
-	out.Effects[trigger.FleetReady], out.Effects[trigger.FleetPaused] = 0, 0
 	paused, read := trigger.CoveredBy(pauses), int64(0)
 	for _, l := range lanes {
 		read += l.N

@@ -208,6 +208,10 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 20)
 			return err
 		}},
+		{"EffectsDue", "trigger_effects", []string{"announce_at"}, func() error { _, err := store.EffectsDue(ctx, now, []string{tenant}, 100); return err }},
+		{"TenantsOverdue", "trigger_effects", []string{"announce_at", "schedule_due_at"}, func() error { _, err := store.TenantsOverdue(ctx, tenant, now, 100); return err }},
+		{"EffectsInLines", "trigger_effects", []string{"line"}, func() error { _, err := store.EffectsInLines(ctx, tenant, []string{"a", "b"}, 2); return err }},
+		{"BotUsageSince", "trigger_effects", []string{"runs_with_usage"}, func() error { _, err := store.BotUsageSince(ctx, tenant, "b2", now); return err }},
 		{"EffectUpdateMany", "trigger_effects", []string{"_id_"}, func() error {
 			_, err := store.EffectUpdateMany(ctx, []trigger.Effect{{ID: rows[2], TenantID: tenant, State: trigger.StateFailed}}, trigger.SetField("announce_at", now, trigger.StateFailed))
 			return err
@@ -358,7 +362,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			t.Logf("%-24s %-13s %s", q.name, find.name, p)
 			require.Empty(t, p.Scans, "%s: %s", q.name, find.name)
 			pipelines := 1
-			if q.name == "HooksConnected" { // a $unionWith
+			if q.name == "HooksConnected" || q.name == "TenantsOverdue" { // a $unionWith
 				pipelines = 2
 			}
 			require.Len(t, p.Indexes, pipelines, "%s: %s", q.name, find.name)

@@ -25,4 +25,10 @@ func TestW18_ALongLineIsNotScanned(t *testing.T) {
 	plan := planOf(t, w.store, w.sent.finds()[0].body)
 	require.Equal(t, []string{"line"}, plan.Indexes)
 	require.LessOrEqual(t, plan.Read, 3)
+
+	w.sent.reset()
+	_, err = w.store.EffectsInLines(t.Context(), waiter, []string{"empty", "timed"}, 2)
+	require.NoError(t, err)
+	require.Len(t, w.sent.finds(), 1)
+	require.LessOrEqual(t, planOf(t, w.store, w.sent.finds()[0].body).Read, 10)
 }

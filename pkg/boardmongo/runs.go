@@ -58,13 +58,17 @@ func (s *Store) RunsList(ctx context.Context, tenantID, botID, beforeID string, 
 	return rows, nil
 }
 
-// RunsWithUsage implements trigger.RunIndex.
-func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
-	filter := slices.Concat(
+// withUsage matches a bot's rows with usage that were last written at or after a time.
+func withUsage(tenantID, botID string, since time.Time) bson.D {
+	return slices.Concat(
 		bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "run.usage", Value: exists}},
 		filterBy(trigger.EffectFilter{BotID: botID, UpdatedFrom: since}),
 	)
-	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexUsage).SetProjection(recordFields))
+}
+
+// RunsWithUsage implements trigger.RunIndex.
+func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	rows, err := s.findRows(ctx, withUsage(tenantID, botID, since), options.Find().SetHint(indexUsage).SetProjection(recordFields))
 	if err != nil {
 		return nil, fmt.Errorf("list the runs of %s with usage: %w", tenantID, err)
 	}

@@ -163,7 +163,7 @@ func indexes() []index {
 		{coll: collEffects, name: indexRuns, keys: asc("tenant_id", "_id", "bot_id"), partial: bson.D{{Key: "run", Value: exists}}},
 		{coll: collEffects, name: indexUsage, keys: asc("tenant_id", "bot_id", "updated_at"), partial: bson.D{{Key: "run.usage", Value: exists}}},
 		{coll: collEffects, name: indexChanges, keys: asc("tenant_id", "subscription_id", "done_at"), partial: bson.D{changedCard}},
-		{coll: collEffects, name: "announce_at", keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
+		{coll: collEffects, name: indexAnnounce, keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
 		// Building it creates the collection, which a transaction across shards can't do.
 		{coll: collOutbox, name: indexOutbox, keys: asc(fieldRejected, "tenant_id", "_id")},
 		{coll: collAudit, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},

@@ -61,6 +61,23 @@ func (b Budget) ReachedBy(used *RunUsage) bool {
 	return (b.Cost > 0 && cost >= b.Cost) || (b.Tokens > 0 && tokens >= b.Tokens)
 }
 
+// BudgetSummer is an optional interface of a Store that is a RunIndex. Without it, each check of a daily budget
+// fetches all of the day's runs.
+type BudgetSummer interface {
+	// BotUsageSince adds up Run.UsageSince for the rows of RunsWithUsage; nil if none has such usage.
+	BotUsageSince(ctx context.Context, tenantID, botID string, midnight time.Time) (*RunUsage, error)
+}
+
+// UsageSince returns what the launch has used since the start of a day in UTC; nil if that is nothing. r may be nil.
+func (r *Run) UsageSince(midnight time.Time) (used *RunUsage) {
+	for _, day := range r.ByDay() {
+		if !day.At.Before(midnight) {
+			used = used.Add(day.Usage)
+		}
+	}
+	return used
+}
+
 // BudgetUsed returns what the bot's runs have reported today; nil if that is nothing. It is summed from the
 // rows, so no crash can lose or double a report. For a bot without a budget, it reads nothing and returns nil.
 func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time) (used *RunUsage, err error) {
@@ -71,19 +88,21 @@ func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time
 	if !ok {
 		return nil, errors.New("daily_budget needs a store that implements trigger.RunIndex")
 	}
-	midnight := now.Truncate(duration.Day)
-	rows, err := index.RunsWithUsage(ctx, b.TenantID, b.ID, midnight)
-	if err != nil {
+	if used, err = b.usageSince(ctx, index, now.Truncate(duration.Day)); err != nil {
 		return nil, fmt.Errorf("sum today's usage of the bot %s: %w", b.Name(), err)
 	}
-	for i := range rows {
-		for _, day := range rows[i].Run.ByDay() {
-			if !day.At.Before(midnight) {
-				used = used.Add(day.Usage)
-			}
-		}
-	}
 	return used, nil
+}
+
+func (b *Bot) usageSince(ctx context.Context, index RunIndex, midnight time.Time) (used *RunUsage, _ error) {
+	if store, ok := index.(BudgetSummer); ok {
+		return store.BotUsageSince(ctx, b.TenantID, b.ID, midnight)
+	}
+	rows, err := index.RunsWithUsage(ctx, b.TenantID, b.ID, midnight)
+	for i := range rows {
+		used = used.Add(rows[i].Run.UsageSince(midnight))
+	}
+	return used, err
 }
 
 // Begun reports whether the launch has had a run, or its bot may have started one. Runs that were deferred before

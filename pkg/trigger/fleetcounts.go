@@ -76,6 +76,8 @@ type FleetNumbers struct {
 	// OldestReadySeconds is how long the oldest ready row has been due; 0 if there is
 	// none.
 	OldestReadySeconds float64 `json:"oldest_ready_seconds"`
+	// OverdueSeconds is how long the oldest timer, schedule or run event has been due. FleetCount leaves it 0.
+	OverdueSeconds float64 `json:"overdue_seconds,omitempty"`
 	// TenantsBehind is the number of tenants with unread events. Lag is the number of
 	// these events, LagWorst the largest number of one tenant.
 	TenantsBehind int64 `json:"tenants_behind"`

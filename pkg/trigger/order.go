@@ -35,6 +35,13 @@ type QueueIndex interface {
 	EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]Effect, error)
 }
 
+// LineReader is an optional interface of a Store that is a QueueIndex. Without it, a batch of ordered launches
+// needs a read for each line.
+type LineReader interface {
+	// EffectsInLines is EffectsInLine for several distinct order keys, by key. Short lines share one read.
+	EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]Effect, error)
+}
+
 // OrderKey returns what the rows share that are ordered with a row for the card; "" without an Order.
 func (s *Subscription) OrderKey(cardID string) string {
 	switch s.Order {

@@ -21,6 +21,7 @@ type Set struct {
 	// Features and guards need these. LogMissing names them.
 	Blockers  trigger.BlockerIndex
 	Connected trigger.ConnectedHooks
+	Due       trigger.DueIndex
 	Fleet     trigger.FleetIndex
 	Format    FormatChecker
 	Links     trigger.LinkIndex
@@ -42,6 +43,7 @@ type Set struct {
 	Commands   CommandObserver
 	Histories  HistoryLister
 	Launches   trigger.LaunchCounter
+	Lines      trigger.LineReader
 	Reserver   trigger.SeqReserver
 	RestPoller RestPoller
 	Secrets    SecretIndex
@@ -59,6 +61,7 @@ type Set struct {
 func Of(store any) (s Set) {
 	s.Blockers, _ = store.(trigger.BlockerIndex)
 	s.Connected, _ = store.(trigger.ConnectedHooks)
+	s.Due, _ = store.(trigger.DueIndex)
 	s.Fleet, _ = store.(trigger.FleetIndex)
 	s.Format, _ = store.(FormatChecker)
 	s.Links, _ = store.(trigger.LinkIndex)
@@ -76,6 +79,7 @@ func Of(store any) (s Set) {
 	s.Commands, _ = store.(CommandObserver)
 	s.Histories, _ = store.(HistoryLister)
 	s.Launches, _ = store.(trigger.LaunchCounter)
+	s.Lines, _ = store.(trigger.LineReader)
 	s.Reserver, _ = store.(trigger.SeqReserver)
 	s.RestPoller, _ = store.(RestPoller)
 	s.Secrets, _ = store.(SecretIndex)
@@ -95,6 +99,7 @@ func (s Set) LogMissing(log *zerolog.Logger) {
 	}{
 		{s.Blockers != nil, "trigger.BlockerIndex", "wait_for_blockers"},
 		{s.Connected != nil, "trigger.ConnectedHooks", "tokens for trackers other than GitHub"},
+		{s.Due != nil, "trigger.DueIndex", "serving timers and run events beside another tenant's backlog, and reporting their lag"},
 		{s.Fleet != nil, "trigger.FleetIndex", "listing the worst tenants first in the status of more than 50 tenants"},
 		{s.Format != nil || s.SingleProcess, "CheckFormat", "the readiness checks of the data's format and of the seal key"},
 		{s.Links != nil, "trigger.LinkIndex", "link_pull_requests, finding a card by its link, the guard against two cards for one link, and the order of alerts"},

@@ -17,6 +17,22 @@ func (s Set) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit
 	return s.Queues.EffectsInLine(ctx, tenantID, orderKey, limit)
 }
 
+// EffectsInLines is that of trigger.LineReader. Without the interface, it reads one line after the other.
+func (s Set) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	if s.Lines != nil && len(orderKeys) > 1 {
+		return s.Lines.EffectsInLines(ctx, tenantID, orderKeys, limit)
+	}
+	lines := make(map[string][]trigger.Effect, len(orderKeys))
+	for _, key := range orderKeys {
+		line, err := s.EffectsInLine(ctx, tenantID, key, limit)
+		if err != nil {
+			return nil, err
+		}
+		lines[key] = line
+	}
+	return lines, nil
+}
+
 // CardsBlockedBy is that of trigger.BlockerIndex. It fails without the index.
 func (s Set) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
 	if s.Blockers == nil {

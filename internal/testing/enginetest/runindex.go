@@ -22,3 +22,8 @@ func (f *Faults) RunsWithUsage(ctx context.Context, tenantID, botID string, sinc
 func (f *Faults) CardLinksGet(ctx context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
 	return f.Store.(trigger.RunIndex).CardLinksGet(ctx, tenantID, cardIDs)
 }
+
+// BotUsageSince implements trigger.BudgetSummer.
+func (f *Faults) BotUsageSince(ctx context.Context, tenantID, botID string, midnight time.Time) (*trigger.RunUsage, error) {
+	return f.Store.(trigger.BudgetSummer).BotUsageSince(ctx, tenantID, botID, midnight)
+}

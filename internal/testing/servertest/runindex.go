@@ -22,3 +22,8 @@ func (f *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since
 func (f *Store) CardLinksGet(ctx context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
 	return f.Store.(trigger.RunIndex).CardLinksGet(ctx, tenantID, cardIDs)
 }
+
+// BotUsageSince implements trigger.BudgetSummer.
+func (f *Store) BotUsageSince(ctx context.Context, tenantID, botID string, midnight time.Time) (*trigger.RunUsage, error) {
+	return f.Store.(trigger.BudgetSummer).BotUsageSince(ctx, tenantID, botID, midnight)
+}

@@ -100,3 +100,40 @@ func (b *suite) TestW19_AClaimIsRouted(t *testing.T) {
 		require.ElementsMatch(t, c.want, got, lane)
 	}
 }
+
+func (b *suite) TestW18_LinesAreReadTogether(t *testing.T) {
+	reader, ok := b.store.(trigger.LineReader)
+	if !ok {
+		t.Skip("the store does not implement trigger.LineReader")
+	}
+	var rows []trigger.Effect
+	want := make(map[string][]string)
+	for key, length := range map[string]int{"a": 1, "b": 7, "c": 3, "long": 40, "z": 2} {
+		for i := range length + 1 {
+			row := effect(len(rows)+1, lane, b.store.Now())
+			row.OrderKey = key
+			switch i {
+			case 0:
+				row.State = trigger.StateHeld
+				row.Reason = trigger.ReasonApproval
+			case 1, 2:
+				want[key] = append(want[key], row.ID)
+			}
+			rows = append(rows, row)
+		}
+	}
+	b.materialize(t, rows...)
+	for _, keys := range [][]string{nil, {"c", "a"}, {"b", "c"}, {"z", "long", "a", "none"}} {
+		lines, err := reader.EffectsInLines(t.Context(), tenant, keys, 2)
+		require.NoError(t, err)
+		for _, key := range keys {
+			require.Equal(t, want[key], rowIDs(lines[key]), "%s of %v", key, keys)
+			n, err := b.store.EffectUpdateMany(t.Context(), lines[key], trigger.SetField("rank", 1, trigger.StatePending))
+			require.NoError(t, err)
+			require.Len(t, lines[key], n)
+		}
+	}
+	lines, err := reader.EffectsInLines(t.Context(), "other", []string{"a", "b"}, 2)
+	require.NoError(t, err)
+	require.Empty(t, lines["a"])
+}

@@ -92,3 +92,49 @@ func (b *suite) TestW28_DeferredRowsThatAreTried(t *testing.T) {
 	}
 	require.ElementsMatch(t, want, got)
 }
+
+func (b *suite) TestW28_TheStoreSumsADay(t *testing.T) {
+	store, ok := b.store.(trigger.BudgetSummer)
+	if !ok {
+		t.Skip("the store does not implement trigger.BudgetSummer")
+	}
+	now := b.store.Now()
+	midnight := now.Truncate(24 * time.Hour)
+	yesterday := midnight.Add(-time.Millisecond)
+	n := 0
+	add := func(botID string, run trigger.Run) {
+		n++
+		row := effect(n, lane, now)
+		row.BotID = botID
+		row.UpdatedAt = now
+		row.Run = &run
+		b.materialize(t, row)
+	}
+	on := func(at time.Time, total *trigger.RunUsage, earlier ...trigger.RunDay) trigger.Run {
+		return trigger.Run{Usage: total, Days: append(earlier, trigger.RunDay{At: at, Usage: total})}
+	}
+	usd := func(cost float64) *trigger.RunUsage { return &trigger.RunUsage{Cost: &cost, Currency: "USD"} }
+	sum := func(tenantID string) *trigger.RunUsage {
+		used, err := store.BotUsageSince(t.Context(), tenantID, "coder", midnight)
+		require.NoError(t, err)
+		return used
+	}
+	add("other", on(now, usd(100)))
+	add("coder", on(yesterday, usd(100)))
+	require.Nil(t, sum(tenant))
+
+	add("coder", on(midnight, usd(0.1)))
+	add("coder", on(now, usd(0.2)))
+	require.Equal(t, usd(0.3), sum(tenant), "the tokens are unknown")
+
+	add("coder", on(now, usd(101), trigger.RunDay{At: yesterday, Usage: usd(100)}))
+	add("coder", trigger.Run{Usage: usd(2), HeardAt: now}) // as version 0.4.0 stored it
+	add("coder", on(now, usd(4).Add(&trigger.RunUsage{Cost: new(8.0), Currency: "EUR"})))
+	add("coder", on(now, &trigger.RunUsage{Cost: new(16.0), InputTokens: new(int64(5))}))
+	add("coder", on(now, &trigger.RunUsage{InputTokens: new(int64(1e12)), OutputTokens: new(int64(0))}))
+	used := sum(tenant)
+	require.Equal(t, []trigger.Cost{{Cost: 16}, {Cost: 8, Currency: "EUR"}, {Cost: 7.3, Currency: "USD"}}, used.Costs())
+	require.Equal(t, new(int64(1e12+5)), used.InputTokens)
+	require.Equal(t, new(int64(0)), used.OutputTokens)
+	require.Nil(t, sum("other"))
+}
