@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -32,6 +33,22 @@ func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderK
 	return capability.Of(outbox).EffectsInLine(ctx, tenantID, orderKey, 2)
 }
 
+// ReadLines is ReadLine for several lines of a tenant, by order key.
+func ReadLines(ctx context.Context, outbox trigger.EffectOutbox, tenantID string, orderKeys []string) (map[string][]trigger.Effect, error) {
+	return capability.Of(outbox).EffectsInLines(ctx, tenantID, orderKeys, 2)
+}
+
+// OrderKeys returns the distinct order keys of some rows.
+func OrderKeys(rows []trigger.Effect) (keys []string) {
+	for i := range rows {
+		if key := rows[i].OrderKey; key != "" {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
 // JoinLine makes a new row that would be pending wait for its turn.
 func JoinLine(row *trigger.Effect) {
 	if row.OrderKey != "" && row.State == trigger.StatePending && !row.CreatesAwaitedCard() {
@@ -55,21 +72,19 @@ func NextLineCheck(row *trigger.Effect, line []trigger.Effect, now time.Time) ti
 func AdvanceLines(
 	ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, rows []trigger.Effect,
 ) (lines map[string][]trigger.Effect, woke bool, err error) {
+	keys := OrderKeys(rows)
+	if len(keys) == 0 {
+		return nil, false, nil
+	}
 	for range retry.Attempts(ctx) {
-		lines = make(map[string][]trigger.Effect)
+		if lines, err = ReadLines(ctx, outbox, rows[0].TenantID, keys); err != nil {
+			return nil, woke, err
+		}
 		var first, second []trigger.Effect
 		now := clock.Now()
 		marks := LaneMarks{}
-		for i := range rows {
-			key := rows[i].OrderKey
-			if _, read := lines[key]; read || key == "" {
-				continue
-			}
-			line, err := ReadLine(ctx, outbox, rows[i].TenantID, key)
-			if err != nil {
-				return nil, woke, err
-			}
-			lines[key] = line
+		for _, key := range keys {
+			line := lines[key]
 			if len(line) > 0 && line[0].AwaitsTurn() {
 				first = append(first, line[0])
 				marks.Due(line[0].TenantID, line[0].Lane, now)
