@@ -9369,6 +9369,7 @@ components:
             - secret_sealed
             - log_not_read
             - events_not_logged
+            - overdue
             - failed
             - reconcile
             - needs_input

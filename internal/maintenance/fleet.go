@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -142,7 +143,32 @@ func (w *FleetWatch) count(ctx context.Context, now time.Time, previous *trigger
 	if err == nil && w.Health != nil {
 		err = w.addHealth(ctx, &n, w.latestHealth(previous), now, pauses)
 	}
+	if err == nil {
+		err = w.addOverdue(ctx, &n, now)
+	}
 	return n, err
+}
+
+// addOverdue adds the lag of timers, schedules and run events, and a problem for each tenant whose lag is long. The
+// health check would be too late for that, because it rests for minutes on a slow database.
+func (w *FleetWatch) addOverdue(ctx context.Context, n *trigger.FleetNumbers, now time.Time) error {
+	index := capability.Of(w.Store).Due
+	if index == nil {
+		return nil
+	}
+	tenants, err := index.TenantsOverdue(ctx, "", now, fleetMax)
+	var problems int64
+	for _, t := range tenants {
+		lag := now.Sub(t.Since)
+		n.OverdueSeconds = max(n.OverdueSeconds, lag.Seconds())
+		if lag >= trigger.OverdueAfter {
+			problems++
+		}
+	}
+	if n.Problems != nil {
+		n.Problems["overdue"] = map[string]int64{"critical": problems}
+	}
+	return err
 }
 
 // addHealth adds the result of the health check, and moves the rows that wait for a limit out of the ready ones.

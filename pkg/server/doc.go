@@ -11,8 +11,8 @@
 //   - Sweeper: Relays events that a crash left on cards. Every 2 s.
 //   - Event outbox: Turns the documents of event_outbox into custom events, 32 tenants at a time. Every 1.35 s.
 //   - Lane sweep*: Repairs lanes, and releases held rows whose pause has ended. Every 5 s.
-//   - Scheduler*: Appends events for cron schedules, and starts "for" for existing cards. Every 2 s.
-//   - Announcer*: Serves rows whose announce_at has come. Every 2 s or on wake-up.
+//   - Scheduler*: Appends events for cron schedules, and starts "for" for existing cards, 64 triggers at a time. Every 2 s.
+//   - Announcer*: Serves rows whose announce_at has come, 64 tenants at a time. Every 2 s or on wake-up.
 //   - Janitor*: Deletes old events and finished rows. Every 10 min.
 //   - Reaper*: Deletes the data of deleted tenants. Every 15 s.
 //   - Fleet*: Counts for the fleet metrics. Every 15 s.

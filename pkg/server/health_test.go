@@ -193,6 +193,12 @@ func situations() []situation {
 			metrics: map[string]float64{"triggerd_fleet_unlogged_events": 1}, arrange: func(s *scene) { s.unloggedEvent(s.ago) },
 		},
 		{
+			name: "a timer is overdue", problems: []string{"overdue critical"}, alerts: []string{"TriggerdTimersLate page"},
+			arrange: func(s *scene) {
+				s.launch(trigger.StateWaiting, because(trigger.ReasonNotDue), func(e *trigger.Effect) { e.AnnounceAt = s.ago })
+			},
+		},
+		{
 			name: "an event is not matched", problems: []string{"log_not_read critical"}, alerts: []string{"TriggerdTailStands page"},
 			arrange: func(s *scene) {
 				_, err := s.Mem.HeadLift(s.t.Context(), "acme")

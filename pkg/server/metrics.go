@@ -253,6 +253,8 @@ func (s *Server) fleetFamilies() []family {
 		by("triggerd_fleet_effects", "Effects in the database.", "state", func(n *trigger.FleetNumbers) map[string]int64 { return n.Effects }),
 		number("triggerd_fleet_oldest_ready_seconds", "How long the oldest ready effect has been due.",
 			func(n *trigger.FleetNumbers) float64 { return n.OldestReadySeconds }),
+		number("triggerd_fleet_overdue_seconds", "How long the oldest timer, schedule or run event has been due.",
+			func(n *trigger.FleetNumbers) float64 { return n.OverdueSeconds }),
 		number("triggerd_fleet_tenants_behind", "Tenants with events that are not matched yet.",
 			func(n *trigger.FleetNumbers) float64 { return float64(n.TenantsBehind) }),
 		number("triggerd_fleet_event_lag", "Events that are not matched yet.", func(n *trigger.FleetNumbers) float64 { return float64(n.Lag) }),

@@ -88,6 +88,17 @@ groups:
             They start nothing until they do, and nothing is lost. The log says why ("sweeper: a round failed"): usually the
             database rejects writes. `triggerd fsck` lists the cards.
 
+      - alert: TriggerdTimersLate
+        expr: max(triggerd_fleet_problems{kind="overdue"}) > 0
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: Timers, schedules or the events of runs are more than a minute late.
+          action: >-
+            `triggerd status` shows which tenants are behind. If their counts fall, a backlog is draining. Otherwise search the log
+            for "announcer:" and "scheduler:". See docs/troubleshooting.md.
+
       - alert: TriggerdWebhooksFail
         expr: sum(rate(triggerd_webhooks_total{code=~"5.."}[5m])) / sum(rate(triggerd_webhooks_total{code=~"2..|5.."}[5m])) > 0.25
         for: 5m

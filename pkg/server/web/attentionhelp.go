@@ -13,6 +13,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleNoReplica:          "docs/ops/deploy.md#health-checks-and-shutdown",
 	ops.TroubleSecret:             "docs/ops/security.md#the-seal-key",
 	ops.TroubleLog:                "docs/troubleshooting.md#events-are-not-matched",
+	ops.TroubleOverdue:            "docs/troubleshooting.md#timers-or-schedules-are-late",
 	ops.TroubleUnlogged:           "docs/troubleshooting.md#events-are-not-matched",
 	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
 	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",

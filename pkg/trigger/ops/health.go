@@ -60,14 +60,14 @@ const (
 // troubleKinds lists all kinds, the worst first.
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
-		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutbox,
+		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutbox,
 		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -251,6 +251,9 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 		return err
 	}
 	h.out.Troubles = append(h.out.Troubles, rejected...)
+	if err := h.overdue(ctx, tenantID); err != nil {
+		return err
+	}
 	return h.unlogged(ctx, tenantID)
 }
 

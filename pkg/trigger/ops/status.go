@@ -97,7 +97,7 @@ func sortBySeverity(troubles []Trouble) {
 // severities returns the severities that a kind can have. The first one is the default.
 func (k TroubleKind) severities() []Severity {
 	switch k {
-	case TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleReconcile:
+	case TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleReconcile:
 		return []Severity{SeverityCritical}
 	case TroubleWaiting:
 		return []Severity{SeverityCritical, SeverityWarning, SeverityInfo}

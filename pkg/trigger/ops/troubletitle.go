@@ -48,6 +48,8 @@ func (t *Trouble) Title() string {
 		return of("event") + " not processed"
 	case TroubleUnlogged:
 		return of("event") + " not in the log yet"
+	case TroubleOverdue:
+		return of("check") + " of timers, schedules or runs overdue"
 	case TroubleFailed:
 		switch {
 		case t.Reason == trigger.ReasonPoison && t.Subscription != "":

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/fair"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -22,13 +22,8 @@ import (
 const (
 	// AnnounceEvery is the interval of the announcer's rounds.
 	AnnounceEvery = 2 * time.Second
-	// stepInAfter is how long a row waits for the preferred replica.
-	stepInAfter = 10 * time.Second
 	// announceRetry is how long rows are postponed that could not be announced.
 	announceRetry = 10 * time.Second
-	pageSize      = 100
-	// pagesMax bounds one call, so that the loop can stop.
-	pagesMax = 100
 	// failedRunKept is how long a row whose run failed or was lost waits for a person. It owes nothing
 	// more, so it is discarded then.
 	failedRunKept = 30 * 24 * time.Hour
@@ -60,6 +55,8 @@ type Announcer struct {
 	announced atomic.Int64
 	polls     polls
 	uptime    uptime
+	pool      fair.Pool
+	fronts    backlogFronts // only the loop uses it
 }
 
 // NewAnnouncer returns the announcer of a replica.
@@ -67,12 +64,16 @@ func NewAnnouncer(s trigger.Store, m *maintenance.Membership, relay *board.Relay
 	a := &Announcer{Outbox: s, Runs: runs, Relay: relay, Clock: s, Logger: m.Logger, Prefers: m.Prefers, waits: waits}
 	a.Loop = loop.New(loop.Config{
 		Logger: m.Logger, Interval: AnnounceEvery, Failed: "announcer: a round failed; will retry",
-		Last: func(context.Context) { a.polls.inFlight.Wait() },
+		Last: func(context.Context) {
+			a.pool.Drain()
+			a.polls.inFlight.Wait()
+		},
 	}, a.round)
+	a.pool.Wake = a.Wake
 	return a
 }
 
-// page is some due rows of one tenant.
+// page is some due rows. A duty gets those of one tenant.
 type page struct {
 	rows   []trigger.Effect
 	readAt time.Time
@@ -99,49 +100,6 @@ var duties = []struct {
 
 // Announced counts the events that this announcer has appended.
 func (a *Announcer) Announced() int64 { return a.announced.Load() }
-
-// round announces what is due. A replica that is not preferred leaves each row to
-// the preferred one for stepInAfter. Each minute another replica may be the preferred one, so
-// that no run is lost because one replica can't reach the service that knows its state.
-func (a *Announcer) round(ctx context.Context) error {
-	due := a.Clock.Now()
-	if a.Prefers != nil && !a.Prefers(fmt.Sprint("announce ", due.Unix()/60)) {
-		due = due.Add(-stepInAfter)
-	}
-	return a.announce(ctx, due, func() { a.uptime.recordRead(a.Clock.Now(), a.Interval) })
-}
-
-// Announce announces the rows that were marked at due or before. It may be called at any time.
-func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
-	return a.announce(ctx, due, func() {})
-}
-
-// announce is Announce. It calls onRead after each successful read.
-func (a *Announcer) announce(ctx context.Context, due time.Time, onRead func()) error {
-	var errs []error
-	for range pagesMax {
-		readAt := loop.WallTime()
-		all, err := a.Outbox.EffectsUnannounced(ctx, due, pageSize)
-		if err != nil {
-			return errors.Join(append(errs, err)...)
-		}
-		onRead()
-		slices.SortFunc(all, func(x, y trigger.Effect) int {
-			return cmp.Or(cmp.Compare(x.TenantID, y.TenantID), x.AnnounceAt.Compare(y.AnnounceAt), cmp.Compare(x.ID, y.ID))
-		})
-		var tenants rows.Groups[string]
-		for i := range all {
-			tenants.Add(all[i].TenantID, &all[i])
-		}
-		for _, ofTenant := range tenants.All() {
-			errs = append(errs, a.serve(ctx, page{ofTenant, readAt}))
-		}
-		if err := errors.Join(errs...); err != nil && ctx.Err() != nil || len(all) < pageSize {
-			return err
-		}
-	}
-	return errors.Join(errs...)
-}
 
 // serve carries out the duties for a page. After an error it postpones the rows, so that they don't hold
 // up others.

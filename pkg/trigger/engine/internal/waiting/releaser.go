@@ -7,6 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/fair"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -31,13 +32,16 @@ type Releaser struct {
 // replicas may call it at any time.
 func (r *Releaser) ReleaseAll(ctx context.Context) error {
 	subs, err := r.Outbox.EffectsHeld(ctx)
-	errs := []error{err}
+	round := new(fair.Pool).Begin(ctx)
 	for _, key := range subs {
-		if _, err := r.Release(ctx, key); err != nil {
-			errs = append(errs, fmt.Errorf("release held rows of %s/%s: %w", key.TenantID, key.SubscriptionID, err))
-		}
+		round.Go(key.TenantID, key.TenantID, func() error {
+			if _, err := r.Release(ctx, key); err != nil {
+				return fmt.Errorf("release held rows of %s/%s: %w", key.TenantID, key.SubscriptionID, err)
+			}
+			return nil
+		})
 	}
-	return errors.Join(errs...)
+	return errors.Join(err, round.Wait())
 }
 
 // Release releases the subscription's held rows page by page, until none is left or the

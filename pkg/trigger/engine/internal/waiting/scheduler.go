@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/fair"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
@@ -27,8 +27,9 @@ const (
 	scheduleStepIn = 10 * time.Second
 	// schedulesMax is the most schedules in one round. Those of many tenants are due at the
 	// same minute.
-	schedulesMax     = 10_000
-	scheduleParallel = 16
+	schedulesMax = 10_000
+	// schedulesPerTenant is how many schedules of one tenant are served at once.
+	schedulesPerTenant = 16
 	// earlierLaunches is how many of a subscription's newest rows may still be in progress.
 	earlierLaunches = 20
 )
@@ -54,40 +55,42 @@ type Scheduler struct {
 
 	waits  *Waits
 	warned cache.Seen
+	pool   fair.Pool
 }
 
 // NewScheduler returns the scheduler of a replica.
 func NewScheduler(m *maintenance.Membership, waits *Waits) *Scheduler {
 	s := &Scheduler{Store: waits.Store, Relay: waits.Relay, Logger: m.Logger, Prefers: m.Prefers, waits: waits}
-	s.Loop = loop.New(loop.Config{Logger: m.Logger, Interval: ScheduleEvery, Failed: "scheduler: a round failed; will retry"}, s.round)
+	s.pool.PerTenant = schedulesPerTenant
+	s.Loop = loop.New(loop.Config{
+		Logger: m.Logger, Interval: ScheduleEvery, Failed: "scheduler: a round failed; will retry",
+		Last: func(context.Context) { s.pool.Drain() },
+	}, s.round)
 	return s
 }
 
-// round serves all schedules that are due. One that fails does not hold up the others.
+// round begins to serve all schedules that are due. One that is slow or fails does not hold up the others.
 func (s *Scheduler) round(ctx context.Context) error {
 	now := s.Store.Now()
 	due := now
 	if s.Prefers != nil && !s.Prefers("schedules") {
 		due = due.Add(-scheduleStepIn)
 	}
+	round := s.pool.Begin(ctx)
 	keys, err := s.Store.SchedulesDue(ctx, due, schedulesMax)
 	if err != nil {
 		return err
 	}
-	var serving sync.WaitGroup
-	slots := make(chan struct{}, scheduleParallel)
 	for _, key := range keys {
-		slots <- struct{}{}
-		serving.Go(func() {
-			defer func() { <-slots }()
+		round.Go(key.TenantID, key.TenantID+"/"+key.SubscriptionID, func() error {
 			err := loop.Safely(func() error { return s.serve(ctx, key, now) })
 			if err != nil && ctx.Err() == nil && s.warned.First(key.SubscriptionID+err.Error()) {
 				s.Logger.Warn().Err(err).Str("tenant", key.TenantID).Str("subscription", key.SubscriptionID).Msg("scheduler: a schedule could not be processed; will retry")
 			}
+			return nil
 		})
 	}
-	serving.Wait()
-	return nil
+	return round.Detach()
 }
 
 // serve launches for a schedule if it is due, and moves it.

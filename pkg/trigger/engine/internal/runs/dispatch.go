@@ -1,0 +1,175 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/fair"
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// The announcer serves tenants concurrently, and each tenant's pages in order (T6, fair between tenants). Usually one
+// read returns all due rows. If there are more, the announcer lists their ids, so that one tenant's backlog hides no
+// other tenant. The key of each job is its tenant.
+
+const (
+	// stepInAfter is how long a row waits for the preferred replica.
+	stepInAfter = 10 * time.Second
+	pageSize    = 100
+	// pagesMax bounds the reads of one call, so that the loop can stop.
+	pagesMax = 100
+	// listSize is how many ids one read of a backlog returns.
+	listSize = 10_000
+)
+
+// preferred reports whether this replica announces first. Each minute another replica may be the preferred one, so
+// that no run is lost because one replica can't reach the service that knows its state.
+func (a *Announcer) preferred() bool {
+	return a.Prefers == nil || a.Prefers(fmt.Sprint("announce ", a.Clock.Now().Unix()/60))
+}
+
+// round begins to announce what is due. A replica that is not preferred leaves each row to the preferred one for
+// stepInAfter.
+func (a *Announcer) round(ctx context.Context) error {
+	due := a.Clock.Now()
+	preferred := a.preferred()
+	if !preferred {
+		due = due.Add(-stepInAfter)
+	}
+	round := a.pool.Begin(ctx)
+	first, err := a.read(ctx, due)
+	if err != nil {
+		return err
+	}
+	recordRead := func() { a.uptime.recordRead(a.Clock.Now(), a.Interval) }
+	recordRead()
+	switch index := capability.Of(a.Outbox).Due; {
+	case len(first.rows) < pageSize:
+		a.dispatch(ctx, round, first)
+	case index != nil:
+		err = a.dispatchBacklog(ctx, round, index, due, preferred)
+	default: // the store shows further rows only after these
+		err = a.announce(ctx, due, recordRead)
+	}
+	return errors.Join(err, round.Detach())
+}
+
+// Announce announces the rows that were marked at due or before, and waits for that. It may be called at any time.
+func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
+	return a.announce(ctx, due, func() {})
+}
+
+// announce is Announce. It calls onRead after each successful read.
+func (a *Announcer) announce(ctx context.Context, due time.Time, onRead func()) error {
+	var errs []error
+	for range pagesMax {
+		p, err := a.read(ctx, due)
+		if err != nil {
+			return errors.Join(append(errs, err)...)
+		}
+		onRead()
+		round := new(fair.Pool).Begin(ctx)
+		a.dispatch(ctx, round, p)
+		errs = append(errs, round.Wait())
+		if len(p.rows) < pageSize || ctx.Err() != nil {
+			break
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// read returns due rows of any tenants.
+func (a *Announcer) read(ctx context.Context, due time.Time) (p page, err error) {
+	p.readAt = loop.WallTime()
+	p.rows, err = a.Outbox.EffectsUnannounced(ctx, due, pageSize)
+	return p, err
+}
+
+// dispatch queues a job for each tenant that has rows in the result of read.
+func (a *Announcer) dispatch(ctx context.Context, round *fair.Round, all page) {
+	slices.SortFunc(all.rows, oldestFirst)
+	for tenantID, ofTenant := range byTenant(all.rows).All() {
+		round.Go(tenantID, tenantID, func() error { return a.serve(ctx, page{ofTenant, all.readAt}) })
+	}
+}
+
+// backlogFronts has the id of each tenant's oldest due row, as a replica saw it at some time.
+type backlogFronts struct {
+	at  time.Time
+	ids map[string]string
+}
+
+// dispatchBacklog queues a job for each page of each tenant that has no job yet. The rows of a long backlog are old
+// even while the preferred replica works on them. So another replica takes only a tenant whose oldest row has stayed
+// the same for stepInAfter.
+func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, index trigger.DueIndex, due time.Time, preferred bool) error {
+	earlier := a.fronts
+	if !preferred && time.Since(earlier.at) < stepInAfter {
+		return nil
+	}
+	a.fronts = backlogFronts{at: time.Now(), ids: make(map[string]string)}
+	except := round.SkipBusy()
+	for range pagesMax {
+		listed, err := index.EffectsDue(ctx, due, except, listSize)
+		if err != nil {
+			return err
+		}
+		for tenantID, ofTenant := range byTenant(listed).All() {
+			except = append(except, tenantID)
+			ids := make([]string, len(ofTenant))
+			for i := range ofTenant {
+				ids[i] = ofTenant[i].ID
+			}
+			a.fronts.ids[tenantID] = ids[0]
+			if !preferred && earlier.ids[tenantID] != ids[0] {
+				continue
+			}
+			for some := range slices.Chunk(ids, pageSize) {
+				round.Go(tenantID, tenantID, func() error {
+					if preferred && !a.preferred() { // the next minute's replica continues
+						return nil
+					}
+					return a.serveListed(ctx, tenantID, some)
+				})
+			}
+		}
+		if len(listed) < listSize {
+			break
+		}
+	}
+	return nil
+}
+
+// serveListed reads some rows of a tenant, and serves those that are still due.
+func (a *Announcer) serveListed(ctx context.Context, tenantID string, ids []string) error {
+	readAt := loop.WallTime()
+	listed, err := a.Runs.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids}.Select(trigger.ViewWhole))
+	if err != nil {
+		return fmt.Errorf("read the due rows of %s: %w", tenantID, err)
+	}
+	now := a.Clock.Now()
+	due := slices.DeleteFunc(listed, func(row trigger.Effect) bool {
+		return row.AnnounceAt.IsZero() || row.AnnounceAt.After(now) || !slices.Contains(trigger.States(), row.State)
+	})
+	slices.SortFunc(due, oldestFirst)
+	return a.serve(ctx, page{due, readAt})
+}
+
+func oldestFirst(x, y trigger.Effect) int {
+	return cmp.Or(x.AnnounceAt.Compare(y.AnnounceAt), cmp.Compare(x.ID, y.ID))
+}
+
+func byTenant(all []trigger.Effect) *rows.Groups[string] {
+	var tenants rows.Groups[string]
+	for i := range all {
+		tenants.Add(all[i].TenantID, &all[i])
+	}
+	return &tenants
+}
