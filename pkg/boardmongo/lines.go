@@ -4,28 +4,78 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// longLinesAtOnce is how many lines EffectsInLines reads concurrently if one command is not enough.
-const longLinesAtOnce = 32
+const (
+	// lineReadsAlone is how many reads of lines may be in flight before further ones share commands. Sharing would slow
+	// down a few long lines.
+	lineReadsAlone = 8
+	// shortLine is the mean length of the lines that one command reads together.
+	shortLine = 4
+	// longLinesAtOnce is how many lines are read concurrently if one command is not enough.
+	longLinesAtOnce = 32
+)
+
+// lineReads lets a tenant's concurrent reads of lines share commands. Hundreds of launches may end with one settle,
+// and each then reads its line.
+type lineReads struct {
+	inFlight atomic.Int64
+	group    batch.Group[lineQuery, map[string][]trigger.Effect]
+}
+
+type lineQuery struct {
+	orderKeys []string
+	limit     int
+}
 
 var lineFields = asc("tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at",
 	"kind", "subscription_id", "bot_id", "card_id", "slot", "bulk", "order_key")
 
-// EffectsInLines implements trigger.LineReader. One command reads whole lines, because a query can't limit each
-// line. If long lines use up that command's limit, the remaining lines get a command each.
+// EffectsInLines implements trigger.LineReader. A shared command begins after each of its calls, so it sees every
+// write that was acknowledged before (W18, order).
 func (s *Store) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	defer s.lines.inFlight.Add(-1)
+	if s.lines.inFlight.Add(1) <= lineReadsAlone {
+		return s.readLines(ctx, tenantID, orderKeys, limit)
+	}
+	ctx, cancel := s.op(ctx)
+	defer cancel()
+	send := func(ctx context.Context, calls []*batch.Call[lineQuery, map[string][]trigger.Effect]) error {
+		var all lineQuery
+		for _, c := range calls {
+			all.orderKeys = append(all.orderKeys, c.In.orderKeys...)
+			all.limit = max(all.limit, c.In.limit)
+		}
+		slices.Sort(all.orderKeys)
+		lines, err := s.readLines(ctx, tenantID, slices.Compact(all.orderKeys), all.limit)
+		for _, c := range calls {
+			c.Out = make(map[string][]trigger.Effect, len(c.In.orderKeys))
+			for _, key := range c.In.orderKeys {
+				line := lines[key]
+				c.Out[key] = slices.Clone(line[:min(len(line), c.In.limit)])
+			}
+		}
+		return err
+	}
+	return s.lines.group.Do(ctx, tenantID, tenantID, lineQuery{orderKeys, limit}, send)
+}
+
+// readLines reads whole lines with one command, because a query can't limit each line. If long lines use up that
+// command's limit, the remaining lines get a command each.
+func (s *Store) readLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
 	lines := make(map[string][]trigger.Effect, len(orderKeys))
 	if len(orderKeys) == 0 {
 		return lines, nil
 	}
-	most := 2 * limit * len(orderKeys)
+	most := limit + shortLine*(len(orderKeys)-1)
 	rows, err := s.findInLines(ctx, tenantID, orderKeys, most)
 	if err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ type Store struct {
 
 	reads, tokenReads batch.Group[[]query, [][]bson.Raw]
 	writes            batch.Group[write, bool]
+	lines             lineReads
 	chainsInFlight    atomic.Int32
 	seqs              seqGuesses
 	refs              refsCache

@@ -19,7 +19,7 @@ func (s Set) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit
 
 // EffectsInLines is that of trigger.LineReader. Without the interface, it reads one line after the other.
 func (s Set) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
-	if s.Lines != nil && len(orderKeys) > 1 {
+	if s.Lines != nil {
 		return s.Lines.EffectsInLines(ctx, tenantID, orderKeys, limit)
 	}
 	lines := make(map[string][]trigger.Effect, len(orderKeys))

@@ -385,10 +385,3 @@ func (f *Faults) InsertsWithSlots() bool {
 	store, ok := f.Store.(interface{ InsertsWithSlots() bool })
 	return ok && store.InsertsWithSlots()
 }
-
-// EffectsInLines implements trigger.LineReader.
-func (f *Faults) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
-	return UnlessDead(f, func() (map[string][]trigger.Effect, error) {
-		return f.Store.(trigger.LineReader).EffectsInLines(ctx, tenantID, orderKeys, limit)
-	})
-}

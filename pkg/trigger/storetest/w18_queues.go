@@ -108,7 +108,7 @@ func (b *suite) TestW18_LinesAreReadTogether(t *testing.T) {
 	}
 	var rows []trigger.Effect
 	want := make(map[string][]string)
-	for key, length := range map[string]int{"a": 1, "b": 7, "c": 3, "long": 40, "z": 2} {
+	for key, length := range map[string]int{"a": 1, "b": 5, "c": 3, "long": 40, "z": 2} {
 		for i := range length + 1 {
 			row := effect(len(rows)+1, lane, b.store.Now())
 			row.OrderKey = key

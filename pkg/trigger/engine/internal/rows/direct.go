@@ -64,7 +64,8 @@ const recheckMax = 16
 // the rows that will have been second by then.
 func Successor(ctx context.Context, outbox trigger.EffectOutbox, index trigger.QueueIndex, left *trigger.Effect, now time.Time) (*trigger.Effect, error) {
 	soon := int(lineCheckMin / max(now.Sub(left.ClaimedAt), time.Millisecond))
-	line, err := index.EffectsInLine(ctx, left.TenantID, left.OrderKey, 1+min(max(soon, 1), recheckMax))
+	lines, err := capability.Of(index).EffectsInLines(ctx, left.TenantID, []string{left.OrderKey}, 1+min(max(soon, 1), recheckMax))
+	line := lines[left.OrderKey]
 	if err != nil || len(line) == 0 {
 		return nil, err
 	}

@@ -30,7 +30,8 @@ const (
 
 // ReadLine returns the first two rows of a line.
 func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderKey string) ([]trigger.Effect, error) {
-	return capability.Of(outbox).EffectsInLine(ctx, tenantID, orderKey, 2)
+	lines, err := ReadLines(ctx, outbox, tenantID, []string{orderKey})
+	return lines[orderKey], err
 }
 
 // ReadLines is ReadLine for several lines of a tenant, by order key.
