@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -47,7 +48,7 @@ func (r *Run) AskAt(now time.Time) time.Time {
 		return now.Add(time.Second)
 	}
 	most := max(followMax, now.Sub(r.HeardAt)/10)
-	return now.Add(min(max(followMin, now.Sub(r.StartedAt)/10), most))
+	return now.Add(retry.Growing(now.Sub(r.StartedAt), followMin, most))
 }
 
 // hasPendingInput reports whether an answer or a stop request waits for a bot that receives them

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -181,7 +182,7 @@ func (s *Subscription) ScheduleStep(now time.Time) (step ScheduleStep, err error
 	step.Busy = step.To
 	step.To.pass(c, first, last, at, why)
 	if s.Overlap == OverlapQueue {
-		step.Busy.DueAt = now.Add(min(max(now.Sub(first)/10, time.Second), time.Minute))
+		step.Busy.DueAt = now.Add(retry.Growing(now.Sub(first), time.Second, time.Minute))
 	} else {
 		step.Busy.pass(c, first, last, time.Time{}, SkipOverlap)
 	}

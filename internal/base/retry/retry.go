@@ -35,3 +35,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return ctx.Err()
 	}
 }
+
+// Growing returns when to look again at something that has waited for age: after a tenth of that, within the bounds.
+// A long wait thus costs few checks, and its end is noticed at most a tenth late.
+func Growing(age, least, most time.Duration) time.Duration { return min(max(age/10, least), most) }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/disarm"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -49,7 +50,7 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 	n := news{Post: post, conclusion: conclusionOf(launch)}
 	switch {
 	case launch.State == trigger.StateRunning:
-		n.again = min(max(lookMin, now.Sub(launch.LatestRun().StartedAt)/10), lookMax)
+		n.again = retry.Growing(now.Sub(launch.LatestRun().StartedAt), lookMin, lookMax)
 	case launch.State == trigger.StateHeld && launch.Reason.AsksPerson():
 		n.again = waitMax
 	case n.conclusion != "":
@@ -59,13 +60,13 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 		return news{}
 	default:
 		waited := now.Sub(duration.Later(launch.CreatedAt, launch.DueAt))
-		n.again = min(max(lookMax, waited/10), waitMax)
+		n.again = retry.Growing(waited, lookMax, waitMax)
 		switch {
 		case posted, launch.Deferred():
 		case waited < quietWait:
 			return news{again: quietWait - waited}
 		case post.Why == "", launch.Reason == trigger.ReasonNotDue:
-			return news{again: min(max(lookMin, waited/10), waitMax)}
+			return news{again: retry.Growing(waited, lookMin, waitMax)}
 		}
 	}
 	return n

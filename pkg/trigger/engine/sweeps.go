@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -66,7 +67,7 @@ func (c *candidate) checkOverlap(ctx context.Context) (*Obstacle, error) {
 		}
 		if other.SubscriptionID == row.SubscriptionID && other.ID < row.ID && other.InProgress() {
 			age := c.v.Board.Clock.Now().Sub(row.CreatedAt)
-			obstacle := postpone(min(max(age/10, time.Second), overlapWaitMax))
+			obstacle := postpone(retry.Growing(age, time.Second, overlapWaitMax))
 			obstacle.Behind = other
 			return obstacle, nil
 		}

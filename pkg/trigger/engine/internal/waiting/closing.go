@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -50,7 +51,7 @@ func (w *Waits) checkClosing(ctx context.Context, row *trigger.Effect, sub *trig
 	}
 	waited := view.now.Sub(cmp.Or(row.DueAt, row.CreatedAt))
 	result.Fate = trigger.Fate{State: trigger.StateWaiting, Reason: row.Reason}
-	result.CheckAt = view.now.Add(min(max(waited/10, time.Second), closingCheckMax).Truncate(time.Second))
+	result.CheckAt = view.now.Add(retry.Growing(waited, time.Second, closingCheckMax).Truncate(time.Second))
 	return result, true
 }
 

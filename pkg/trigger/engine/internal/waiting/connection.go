@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -60,6 +61,6 @@ func (w *Waits) checkConnection(row *trigger.Effect, sub *trigger.Subscription, 
 	}
 	waited := view.now.Sub(cmp.Or(row.DueAt, row.CreatedAt))
 	result.Fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonUnconnected}
-	result.CheckAt = view.now.Add(min(max(waited/10, connectionCheckMin), connectionCheckMax).Truncate(connectionCheckMin))
+	result.CheckAt = view.now.Add(retry.Growing(waited, connectionCheckMin, connectionCheckMax).Truncate(connectionCheckMin))
 	return result, true
 }

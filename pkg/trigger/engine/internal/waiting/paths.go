@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/service/oldpaths"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -22,7 +23,7 @@ func (w *Waits) postponeForPaths(ctx context.Context, sub *trigger.Subscription,
 		return false, err
 	}
 	now := w.Store.Now()
-	pause := min(max(now.Sub(sweep.At)/10, time.Second), window.PollWait)
+	pause := retry.Growing(now.Sub(sweep.At), time.Second, window.PollWait)
 	_, err = moveSchedule(ctx, w.Store, sub, sub.WithSweep(sweep, now.Add(pause)))
 	return true, err
 }

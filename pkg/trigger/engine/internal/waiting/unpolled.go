@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -87,7 +88,7 @@ func (w *Waits) sweepAwaitsPoll(ctx context.Context, sub *trigger.Subscription) 
 	at := sub.Schedule.Sweep.At
 	late, err := w.latePollsOf(ctx, sub.TenantID, []string{sub.On.BoardID}, now)
 	waits = slices.ContainsFunc(late, func(p latePoll) bool { return p.follow.AskedAt.Before(at) || p.readNothingSince(at) })
-	return now.Add(min(now.Sub(at)/10, window.PollWait)), waits, err
+	return now.Add(retry.Growing(now.Sub(at), 0, window.PollWait)), waits, err
 }
 
 // latePollsOf returns the late polls of some boards. The id "" stands for all.
@@ -121,7 +122,7 @@ func (v *waitView) awaitsPoll(row *trigger.Effect, card *tracker.Card) (until ti
 	idleAt := duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle))
 	for _, p := range v.latePolls {
 		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.readAt(card.External).Before(idleAt) {
-			pause := min(max(v.now.Sub(idleAt)/10, time.Second), window.PollWait)
+			pause := retry.Growing(v.now.Sub(idleAt), time.Second, window.PollWait)
 			return duration.Later(v.now, p.follow.NextAt).Add(pause), true
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retired"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -194,7 +195,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return trigger.WaitResult{Fate: notDue, CheckAt: at, Postponed: true}, nil
 	}
 	if row.Timer != "" && retired.Is(card) { // the timer is kept, because the repository may return
-		pause := min(max(view.now.Sub(row.DueAt)/10, time.Minute), time.Hour)
+		pause := retry.Growing(view.now.Sub(row.DueAt), time.Minute, time.Hour)
 		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(pause.Truncate(time.Minute))}, nil
 	}
 	if result, decided := w.checkConnection(row, sub, card, view); decided {
