@@ -269,7 +269,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	}
 	wait := backoff(row.Attempts, base, limit)
 	if ev.Uncounted { // the attempts don't add up, so the wait grows with the time for which they have failed
-		wait = min(max(s.At.Sub(cmp.Or(row.FailingSince, s.At))/10, time.Second), time.Minute)
+		wait = retry.Growing(s.At.Sub(cmp.Or(row.FailingSince, s.At)), time.Second, time.Minute)
 	}
 	started := !row.DeliveryStartedAt.IsZero()
 	if s.FailingSince = row.FailingSince; s.FailingSince.IsZero() || row.Attempts <= 1 && !ev.Uncounted {

@@ -64,7 +64,7 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait 
 	}
 	if !counted {
 		tomorrow := now.Truncate(24 * time.Hour).Add(24 * time.Hour)
-		return min(tomorrow.Sub(now), max(dayWaitMin, now.Sub(row.CreatedAt)/10), dayWaitMax), nil
+		return min(tomorrow.Sub(now), retry.Growing(now.Sub(row.CreatedAt), dayWaitMin, dayWaitMax)), nil
 	}
 	// If this replica dies before the row is written, the launch counts twice, which is better
 	// than not at all.

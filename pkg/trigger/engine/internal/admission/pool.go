@@ -19,6 +19,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -167,7 +168,7 @@ func (p *Pool) roomLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil ti
 }
 
 // laneLimit returns how many rows a lane may have in flight.
-func (p *Pool) laneLimit() int { return max(1, p.size*3/8) }
+func (p *Pool) laneLimit() int { return waitcause.LaneShare(p.size) }
 
 // Take takes a slot, even if none is free.
 func (p *Pool) Take(lane rows.Lane) {

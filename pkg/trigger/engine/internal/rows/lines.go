@@ -62,7 +62,7 @@ func JoinLine(row *trigger.Effect) {
 // NextLineCheck returns when the announcer checks a row again that awaits its turn in an advanced line.
 func NextLineCheck(row *trigger.Effect, line []trigger.Effect, now time.Time) time.Time {
 	if len(line) < 2 || row.ID <= line[1].ID {
-		return now.Add(min(max(now.Sub(row.CreatedAt)/10, lineCheckMin), lineCheckMax))
+		return now.Add(retry.Growing(now.Sub(row.CreatedAt), lineCheckMin, lineCheckMax))
 	}
 	return now.Add(lineCheckRest)
 }
