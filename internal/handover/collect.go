@@ -165,7 +165,7 @@ func (h *Handover) holdQueued(ctx context.Context, s *trigger.Subscription) (qui
 		var queued []trigger.Effect
 		for i := range rows {
 			row := &rows[i]
-			if row.LaunchAnyway || row.Reason == trigger.ReasonNotDue {
+			if row.LaunchAnyway || row.Reason.AwaitsTime() {
 				continue
 			}
 			quiet = false

@@ -116,7 +116,7 @@ func WorkOf(ctx context.Context, store trigger.Store, s *trigger.Subscription) (
 			row := &rows[i]
 			awaitsPerson := row.State == trigger.StateHeld && !isPaused(row)
 			switch {
-			case row.Reason == trigger.ReasonNotDue:
+			case row.Reason.AwaitsTime():
 				w.Timers++
 			case row.Job().ForBot(), awaitsPerson:
 				w.Launches++

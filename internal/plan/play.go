@@ -178,7 +178,7 @@ func (p *play) decide(ctx context.Context) error {
 	for _, row := range p.box.rows {
 		if row.State == trigger.StateWaiting && !row.AnnounceAt.IsZero() && !row.AnnounceAt.After(p.box.now) {
 			due = append(due, *row)
-			p.box.readsPast = p.box.readsPast || (p.isStored(row) && row.Reason != trigger.ReasonNotDue)
+			p.box.readsPast = p.box.readsPast || (p.isStored(row) && !row.Reason.AwaitsTime())
 		}
 	}
 	if len(due) == 0 {

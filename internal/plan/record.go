@@ -43,7 +43,7 @@ func (p *play) recordCreated(row *trigger.Effect) {
 
 // recordHold records a row if it now waits for a person, another card or a connection.
 func (p *play) recordHold(row *trigger.Effect) {
-	waits := row.State == trigger.StateWaiting && row.Reason != trigger.ReasonNotDue
+	waits := row.State == trigger.StateWaiting && !row.Reason.AwaitsTime()
 	if (waits || row.State == trigger.StateHeld) && !slices.Contains(p.held, row) {
 		p.held = append(p.held, row)
 		p.record(CardStep{Trigger: tracker.NameOf(row.SubscriptionID), Hold: string(row.Reason)})

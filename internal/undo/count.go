@@ -62,7 +62,7 @@ func (t *trace) hasFired(row *trigger.Effect) bool {
 // reactionOf counts a row that has had an effect, or is about to. A timer that is not due does not count.
 func reactionOf(row *trigger.Effect) Reaction {
 	r := Reaction{Trigger: tracker.NameOf(row.SubscriptionID)}
-	underWay := !row.State.Over() && row.Reason != trigger.ReasonNotDue && row.Reason != trigger.ReasonChanged
+	underWay := !row.State.Over() && !row.Reason.AwaitsTime() && row.Reason != trigger.ReasonChanged
 	launched := row.Outcome.Launched() || row.Outcome == trigger.OutcomePromoted
 	switch {
 	case row.Job() == trigger.JobDo && (underWay || row.Outcome.Changed()):

@@ -2,14 +2,6 @@ package trigger
 
 import "time"
 
-// More reasons of rows that wait to close or lock an issue (W33, a mishap closes nothing).
-const (
-	// ReasonAnswered rows have found an answer to their warning, and wait for the trigger that removes its label.
-	ReasonAnswered Reason = "answered"
-	// ReasonIssueOpen rows would lock a finished card, and wait until its issue is closed.
-	ReasonIssueOpen Reason = "issue_open"
-)
-
 // KnownAnswer is what the check before closing an issue has last found of answers to the warning.
 type KnownAnswer struct {
 	// At is the tracker's time of the latest answer. A release excuses no later one.

@@ -2,10 +2,10 @@ package trigger
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/text/format1"
 )
 
@@ -201,9 +201,7 @@ func (r Reason) ofRun() bool { return r == ReasonRunFailed || r == ReasonRunLost
 
 // AsksPerson reports whether rows that are held for this reason ask a person: may the bot be
 // launched? An event tells of them (KindEffectHeld).
-func (r Reason) AsksPerson() bool {
-	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonRounds || r == ReasonOutsider || r == ReasonOutsiderEdit || r == ReasonNotPlanned
-}
+func (r Reason) AsksPerson() bool { return waitcause.Of(r).EndedBy == waitcause.ByApproval }
 
 // PauseReasons lists the reasons of held rows that a resume releases.
 func PauseReasons() []Reason { return []Reason{ReasonPaused, ReasonStorm} }
@@ -262,6 +260,9 @@ type Effect struct {
 	Bulk bool `json:"bulk,omitempty"`
 	// Behind is the id of the first row in the line of a row that awaits its turn. Like Blockers, it is not stored.
 	Behind string `json:"-"`
+	// Postponed is why a check last handed the row back. WaitsFor is not stored: see ops.NameWaits.
+	Postponed *Postponement `json:"postponed,omitempty"`
+	WaitsFor  *Wait         `json:"-"`
 	// Person is the tracker.PersonKey of who caused the row or last ran it again; "" if no person did.
 	Person string `json:"person,omitempty"`
 	// Repository is the RepositoryOf a launch when it was last determined; "" if it is unknown.
@@ -449,15 +450,6 @@ func PoisonID(eventID string) string { return eventID + "!" }
 func EffectEventID(effectID string) string {
 	event, _, _ := strings.Cut(effectID, "|")
 	return event
-}
-
-// IdempotencyKey returns the key that is sent to the bot: BaseKey, followed by
-// "#<generation>" if an operator ran the row again.
-func (e *Effect) IdempotencyKey() string {
-	if e.Generation == 0 {
-		return e.BaseKey()
-	}
-	return e.BaseKey() + "#" + strconv.Itoa(e.Generation)
 }
 
 // Unannounced reports whether an event has yet to report something about the row.

@@ -30,7 +30,3 @@ type Survey struct {
 	// Partial is set if Failed or Held stopped at a limit, after at least 50 tenants.
 	Partial bool
 }
-
-// HoldingWaits returns the reasons of the waits that are reported like holds: a person has to end them, and they raise
-// no alert.
-func HoldingWaits() []Reason { return []Reason{ReasonAnswered, ReasonUnconnected} }

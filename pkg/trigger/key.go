@@ -210,3 +210,12 @@ func ParseShortID(short string) (parts ShortIDParts, ok bool) {
 	parts.Hook, parts.Subscription = hook, subscription
 	return parts, tracker.ValidName(hook) && (!tells || tracker.ValidName(subscription))
 }
+
+// IdempotencyKey returns the key that is sent to the bot: BaseKey, followed by
+// "#<generation>" if an operator ran the row again.
+func (e *Effect) IdempotencyKey() string {
+	if e.Generation == 0 {
+		return e.BaseKey()
+	}
+	return e.BaseKey() + "#" + strconv.Itoa(e.Generation)
+}

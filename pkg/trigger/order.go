@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -18,9 +19,6 @@ const (
 	// OrderTrigger orders all launches of the subscription.
 	OrderTrigger Order = "trigger"
 )
-
-// ReasonOrder rows wait until the earlier rows with their OrderKey have been sent.
-const ReasonOrder Reason = "order"
 
 // featureOrder is required by subscriptions with an Order.
 const featureOrder = "order"
@@ -73,17 +71,12 @@ func LineStates() []State {
 
 // OutOfLineReasons lists the reasons of rows that hold up no later one. They wait for a person, or
 // for a blocker, whose own launch may be a later one.
-func OutOfLineReasons() []Reason {
-	return []Reason{ReasonApproval, ReasonCardLimit, ReasonRounds, ReasonOutsider, ReasonOutsiderEdit, ReasonDisabled, ReasonDeleted, ReasonChanged, ReasonBlocked, ReasonUnconnected, ReasonNotPlanned, ReasonUnwarned, ReasonAnswered, ReasonIssueOpen}
-}
+func OutOfLineReasons() []Reason { return waitcause.OutOfLine[Reason]() }
 
 // InLine reports whether later rows with the same OrderKey wait for the row.
 func (e *Effect) InLine() bool {
-	return e.OrderKey != "" && slices.Contains(LineStates(), e.State) && !slices.Contains(OutOfLineReasons(), e.Reason)
+	return e.OrderKey != "" && slices.Contains(LineStates(), e.State) && !waitcause.Of(e.Reason).LeavesLine
 }
-
-// AwaitsTurn reports whether the row waits for an earlier one.
-func (e *Effect) AwaitsTurn() bool { return e.State == StateWaiting && e.Reason == ReasonOrder }
 
 // Ordered reports whether the row may be sent only as the first in its line. It need not be if its
 // subscription has lost its order, or a person has released it from a wait since its last retry or rerun.

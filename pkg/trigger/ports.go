@@ -203,6 +203,8 @@ type Settle struct {
 	// HandBack returns a row that was not tried: the attempt does not count. It is not
 	// applied if DeliveryStartedAt is set.
 	HandBack bool
+	// Postponed, if set, is the new Effect.Postponed of a pending row.
+	Postponed *Postponement
 	// Uncount does the same for a row whose DeliveryStartedAt may be set, if it is
 	// certain that nothing was sent.
 	Uncount bool

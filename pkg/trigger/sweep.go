@@ -98,7 +98,7 @@ func (e *Event) Swept() bool {
 
 // InProgress reports whether the row is a launch, a promotion or a `do` that is under way. A timer is not.
 func (e *Effect) InProgress() bool {
-	waits := e.State == StateWaiting && e.Reason != ReasonNotDue
+	waits := e.State == StateWaiting && !e.Reason.AwaitsTime()
 	return e.Job() != JobThen && (e.State.Live() || e.State == StateRunning || waits)
 }
 

@@ -265,6 +265,9 @@ func (s *Settle) Step() Step {
 		step.Attempts = -1
 	case StatePending:
 		step.Set["not_before"] = s.NotBefore
+		if s.Postponed != nil {
+			step.Set["postponed"] = s.Postponed
+		}
 		if s.Error != nil {
 			step.Set["failing_since"], step.Set["lost"] = s.FailingSince, 0
 		}

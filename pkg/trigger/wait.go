@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -28,7 +29,40 @@ const (
 	ReasonBlocked Reason = "blocked"
 	// ReasonUnwarned rows would close an issue, and wait until it has their trigger's required label, with its comment.
 	ReasonUnwarned Reason = "unwarned"
+	// ReasonAnswered rows have found an answer to their warning, and wait for the trigger that removes its label.
+	ReasonAnswered Reason = "answered"
+	// ReasonIssueOpen rows would lock a finished card, and wait until its issue is closed.
+	ReasonIssueOpen Reason = "issue_open"
+	// ReasonOrder rows wait until the earlier rows with their OrderKey have been sent.
+	ReasonOrder Reason = "order"
 )
+
+// HoldingWaits returns the reasons of the waits that are reported like holds: a person has to end them, and they raise
+// no alert.
+func HoldingWaits() []Reason { return []Reason{ReasonAnswered, ReasonUnconnected} }
+
+// AwaitsTime reports whether rows with this reason are timers, which wait only for their due time.
+func (r Reason) AwaitsTime() bool { return waitcause.Of(r).EndedBy == waitcause.ByClock }
+
+// AwaitsTurn reports whether the row waits for an earlier one.
+func (e *Effect) AwaitsTurn() bool { return e.State == StateWaiting && e.Reason == ReasonOrder }
+
+// Postponement says why a check has handed a claimed row back.
+type Postponement struct {
+	// Cause is a code of docs/reference/waits.md, and Args has the values for its texts.
+	Cause string            `json:"cause"`
+	Args  map[string]string `json:"args,omitempty"`
+	// ClaimID is the claim that found the cause. Nothing clears a postponement: it is void once the row has another
+	// claim id, which versions that don't know this field also set.
+	ClaimID string `json:"claim_id"`
+}
+
+// Wait describes what a row waits for, where its state and reason don't say so.
+type Wait struct {
+	Code string `json:"code" doc:"the cause, such as no_worker"`
+	Text string `json:"text" doc:"the cause in a few words"`
+	Next string `json:"next_step,omitempty" doc:"details, and what ends the wait"`
+}
 
 // ReasonNotPlanned rows are held, because a blocker of their card has ended in HookColumns.NotPlanned.
 const ReasonNotPlanned Reason = "not_planned"

@@ -163,7 +163,7 @@ func (c *command) stop(ctx context.Context) error {
 	})
 	for i := range launches {
 		row := &launches[i]
-		unsent := row.State == trigger.StatePending && !row.Deferred() || row.State == trigger.StateHeld || row.State == trigger.StateWaiting && row.Reason != trigger.ReasonNotDue
+		unsent := row.State == trigger.StatePending && !row.Deferred() || row.State == trigger.StateHeld || row.State == trigger.StateWaiting && !row.Reason.AwaitsTime()
 		if !unsent && !c.decided(row) {
 			continue
 		}
@@ -263,7 +263,7 @@ func (c *command) retry(ctx context.Context) error {
 	seen := make(map[string]bool)
 	for _, row := range slices.Backward(c.known()) {
 		skipped := row.State.Over() && !row.Outcome.Launched() && !c.decided(&row)
-		if !row.Job().ForBot() || skipped || row.Reason == trigger.ReasonNotDue {
+		if !row.Job().ForBot() || skipped || row.Reason.AwaitsTime() {
 			continue
 		}
 		if seen[row.BotID] && !row.AwaitsBase() {

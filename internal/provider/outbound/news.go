@@ -65,7 +65,7 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 		case posted, launch.Deferred():
 		case waited < quietWait:
 			return news{again: quietWait - waited}
-		case post.Why == "", launch.Reason == trigger.ReasonNotDue:
+		case post.Why == "", launch.Reason.AwaitsTime():
 			return news{again: retry.Growing(waited, lookMin, waitMax)}
 		}
 	}

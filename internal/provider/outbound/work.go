@@ -98,7 +98,7 @@ func (w *work) decisive() *trigger.Effect {
 }
 
 func isOnItsWay(row *trigger.Effect) bool {
-	return !row.State.Over() && !row.State.Parked() && row.Reason != trigger.ReasonNotDue
+	return !row.State.Over() && !row.State.Parked() && !row.Reason.AwaitsTime()
 }
 
 // lastLaunch returns the newest launch that has reached its bot or failed, or nil.

@@ -93,7 +93,7 @@ func (a *API) nameBlockers(ctx context.Context, tenantID string, effects []Effec
 	for i, row := range rows {
 		effects[i].Blockers = row.Blockers
 		effects[i].Behind = row.Behind
-		if row.Idle != "" && row.Reason == trigger.ReasonNotDue {
+		if row.Idle != "" && row.Reason.AwaitsTime() {
 			effects[i].NotBefore = &row.NotBefore
 		}
 	}

@@ -92,7 +92,7 @@ func (d *cardPage) findReplaced(c *call) error {
 
 // isTimer reports whether an effect only waits for its trigger's time to pass.
 func isTimer(e *api.Effect) bool {
-	return e.State == trigger.StateWaiting && e.Reason == trigger.ReasonNotDue
+	return e.State == trigger.StateWaiting && e.Reason.AwaitsTime()
 }
 
 // currentWork returns the launches that are in progress or need a person, the running ones first, and the

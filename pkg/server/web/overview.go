@@ -66,7 +66,7 @@ func (p *Pages) overview(c *call) (*page, error) {
 	data.Later = ops.Count{N: len(later.Items), AtLeast: later.Next != ""}
 	data.Queued = data.Waiting
 	for i := range later.Items {
-		if e := &later.Items[i]; e.Job().ForBot() && e.Reason == trigger.ReasonOrder { // Waiting has these too
+		if e := &later.Items[i]; e.Job().ForBot() && e.Row().AwaitsTurn() { // Waiting has these too
 			data.Queued.N = max(0, data.Queued.N-1)
 		}
 	}

@@ -237,7 +237,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		outsiders.DecideTrustFirst(&row, s)
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
-			if !row.State.Over() && row.Reason != trigger.ReasonNotDue {
+			if !row.State.Over() && !row.Reason.AwaitsTime() {
 				out.rows = append(out.rows, rows.NewProgress(&row, t.Clock))
 			}
 		}

@@ -146,21 +146,6 @@ func newestIn(ctx context.Context, store trigger.Store, tenantID string, state t
 	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit}.Select(view))
 }
 
-// newestAwaitingTurn returns the tenant's newest rows that wait for an earlier one. If no trigger has an
-// order it reads only one row, because many may wait for time or for blockers.
-func newestAwaitingTurn(ctx context.Context, store trigger.Store, tenantID string, limit int, view trigger.View) ([]trigger.Effect, error) {
-	waiting := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting}, Limit: 1}
-	if rows, err := store.EffectList(ctx, waiting.Select(view)); err != nil || len(rows) == 0 {
-		return nil, err // this spares decoding the triggers
-	}
-	subs, err := store.Subscriptions().List(ctx, tenantID)
-	if err != nil || !slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.Order != "" }) {
-		return nil, err
-	}
-	filter := trigger.EffectFilter{State: trigger.StateWaiting, Reason: trigger.ReasonOrder}
-	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit}.Select(view))
-}
-
 // countedFrom returns the time of the oldest launch in latest; nil if none is missing.
 func (a *activity) countedFrom() *time.Time {
 	if a.complete {

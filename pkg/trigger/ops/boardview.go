@@ -411,7 +411,7 @@ func urgency(row *trigger.Effect, rows []*trigger.Effect) int {
 		return urgentDecision
 	case row.State == trigger.StateRunning:
 		return urgentRunning
-	case row.State == trigger.StateWaiting && row.Reason == trigger.ReasonNotDue:
+	case row.State == trigger.StateWaiting && row.Reason.AwaitsTime():
 		return urgentLater
 	case row.State.Live(), row.State == trigger.StateWaiting:
 		return urgentQueued

@@ -44,7 +44,7 @@ func isUnfiredTimer(row *trigger.Effect) bool {
 	case trigger.OutcomeNoLongerMatches, trigger.OutcomeCardGone, trigger.OutcomeSubscriptionDisabled:
 		return row.Timer != ""
 	default:
-		return row.State == trigger.StateWaiting && row.Reason == trigger.ReasonNotDue
+		return row.State == trigger.StateWaiting && row.Reason.AwaitsTime()
 	}
 }
 

@@ -17,7 +17,7 @@ func postponeIdle(ctx context.Context, store trigger.Store, tenantID string, row
 	var ids []string
 	byCard := make(map[string][]*trigger.Effect)
 	for _, row := range rows {
-		if row != nil && row.Idle != "" && row.Reason == trigger.ReasonNotDue {
+		if row != nil && row.Idle != "" && row.Reason.AwaitsTime() {
 			ids = append(ids, row.CardID)
 			byCard[row.CardID] = append(byCard[row.CardID], row)
 		}

@@ -163,7 +163,7 @@ func Progressed(was, is *trigger.Effect) bool {
 // It reports whether the row is due now.
 func WakeProgress(ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, launch *trigger.Effect) (woke bool, err error) {
 	id := launch.ProgressID()
-	if id == "" || launch.Reason == trigger.ReasonNotDue { // nothing is posted about a timer
+	if id == "" || launch.Reason.AwaitsTime() { // nothing is posted about a timer
 		return false, nil
 	}
 	for range retry.Attempts(ctx) {

@@ -59,7 +59,6 @@ func (w *Waits) checkClosing(ctx context.Context, row *trigger.Effect, sub *trig
 func afterClose(sub *trigger.Subscription, card *tracker.Card, now time.Time) (_ trigger.WaitResult, waits bool) {
 	delay, _ := sub.Delay() // it was validated when it was saved
 	due := closing.StateChangedAt(card).Add(delay)
-	notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
 	return trigger.WaitResult{Fate: notDue, CheckAt: due, Postponed: true}, due.After(now)
 }
 

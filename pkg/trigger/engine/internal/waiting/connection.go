@@ -34,7 +34,7 @@ const setupTime = 24 * time.Hour
 // would not close the issue yet. Connecting takes several commands, and the issue would then stay open for good.
 func awaitsSetup(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, view *waitView) bool {
 	board := view.boards[card.BoardID]
-	if row.Reason != trigger.ReasonUnconnected || sub.Do == nil || board == nil {
+	if !awaitsConnection(row) || sub.Do == nil || board == nil {
 		return false
 	}
 	hook := editplan.HookFor(view.hooks, card.Snapshot(), (*trigger.Hook).HasToken)
@@ -64,3 +64,5 @@ func (w *Waits) checkConnection(row *trigger.Effect, sub *trigger.Subscription, 
 	result.CheckAt = view.now.Add(retry.Growing(waited, connectionCheckMin, connectionCheckMax).Truncate(connectionCheckMin))
 	return result, true
 }
+
+func awaitsConnection(row *trigger.Effect) bool { return row.Reason == trigger.ReasonUnconnected }

@@ -13,7 +13,7 @@ import (
 func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitView) (err error) {
 	q := trigger.EffectQuery{TenantID: due[0].TenantID}
 	for i := range due {
-		if mayBeReplaced(&due[i]) || waitsToClose(&due[i]) || due[i].Reason == trigger.ReasonUnconnected {
+		if mayBeReplaced(&due[i]) || waitsToClose(&due[i]) || awaitsConnection(&due[i]) {
 			q.CardIDs = append(q.CardIDs, due[i].CardID)
 		}
 	}

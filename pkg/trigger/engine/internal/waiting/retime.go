@@ -22,7 +22,7 @@ func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tra
 	}
 	delay, _ := sub.Delay() // it was validated when it was saved
 	result := trigger.WaitResult{
-		Fate:    trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue},
+		Fate:    notDue,
 		CheckAt: duration.Later(row.Event.At.Add(delay), sub.Timer.Since), Postponed: true, Timer: sub.Timer.ID, Idle: sub.Idle,
 	}
 	if !row.Event.At.Add(delay).After(row.FiredAt) { // the new duration had passed too

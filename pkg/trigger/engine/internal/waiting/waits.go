@@ -18,6 +18,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
+// notDue is the fate of a timer that continues to wait.
+var notDue = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
+
 // A row waits for time (`for`) or for its card's blockers in the state waiting (W17, waits). Only the
 // announcer releases it: when the row's AnnounceAt has come, it reads the row, then the cards, and
 // writes the row unless that has changed meanwhile. Each write that makes a row wait sets
@@ -167,7 +170,6 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	}
 	fate := row.WaitFate(sub)
 	card := view.cards[row.CardID]
-	notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
 	switch {
 	case fate.State.Over():
 		return trigger.WaitResult{Fate: fate}, nil
