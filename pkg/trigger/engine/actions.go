@@ -29,18 +29,12 @@ func (v *Evaluator) actions() *actions.Executor {
 }
 
 // forDo returns a check that applies only to the rows of `do`.
-func forDo(run func(*actions.Candidate, context.Context) (*actions.Obstacle, error)) check {
-	return check{run: func(c *candidate, ctx context.Context) (*Obstacle, error) {
-		if c.row.Job() != trigger.JobDo {
+func forDo(run func(*actions.Checks, context.Context) (*rows.Obstacle, error)) check {
+	return check{run: func(c *candidate, ctx context.Context) (*rows.Obstacle, error) {
+		if c.Row.Job() != trigger.JobDo {
 			return nil, nil
 		}
-		action := &actions.Candidate{Executor: c.v.actions(), Row: c.row, Sub: c.sub, Matcher: c.m, Card: c.card, Foreseen: c.foreseen}
-		obstacle, err := run(action, ctx)
-		c.card = action.Card
-		if obstacle == nil {
-			return nil, err
-		}
-		return &Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait}, err
+		return run(&actions.Checks{Executor: c.v.actions(), Candidate: &c.Candidate}, ctx)
 	}}
 }
 
@@ -49,10 +43,12 @@ func (v *Evaluator) afterAction(ctx context.Context, row *trigger.Effect, result
 	switch {
 	case result.Lane != "":
 		return v.moveToLane(ctx, row, result.Lane)
+	case result.Postponed != nil:
+		return handBack(row, result.Postponed)
 	case result.Declined:
 		return v.close(ctx, row, Evaluation{Outcome: result.Outcome})
 	}
-	return Evaluation{Outcome: result.Outcome, Err: result.Err, Wait: result.Wait, Again: result.Again}
+	return Evaluation{Outcome: result.Outcome, Err: result.Err, Again: result.Again}
 }
 
 // followThen marks a launch whose subscription has gained `then` since the launch was created.
@@ -101,14 +97,11 @@ func (p actionsPort) EventFor(row *trigger.Effect, sub *trigger.Subscription, ca
 
 func (p actionsPort) LendSlot() (done func()) { return p.v.lendSlot() }
 
-func (p actionsPort) Recheck(ctx context.Context, action *actions.Candidate) (*actions.Obstacle, error) {
-	c := &candidate{v: p.v, row: action.Row, sub: action.Sub, m: action.Matcher, card: action.Card, foreseen: action.Foreseen}
-	for _, check := range []func(context.Context) (*Obstacle, error){c.checkConditions, c.checkIdle, c.checkSwept} {
-		switch obstacle, err := check(ctx); {
-		case err != nil:
-			return nil, err
-		case obstacle != nil:
-			return &actions.Obstacle{Fate: obstacle.Fate, Wait: obstacle.Wait}, nil
+func (p actionsPort) Recheck(ctx context.Context, action rows.Candidate) (*rows.Obstacle, error) {
+	c := &candidate{Candidate: action, v: p.v}
+	for _, check := range []func(context.Context) (*rows.Obstacle, error){c.checkConditions, c.checkIdle, c.checkSwept} {
+		if obstacle, err := check(ctx); obstacle != nil || err != nil {
+			return obstacle, err
 		}
 	}
 	return nil, nil

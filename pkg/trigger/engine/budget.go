@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -36,14 +37,14 @@ func (w *EffectWorker) withCurrentBudget(ctx context.Context, bot *trigger.Bot) 
 }
 
 // checkBudget reads the usage after the claim, so it also sees a report that was stored while the row was claimed.
-func (c *candidate) checkBudget(ctx context.Context) (*Obstacle, error) {
-	if c.foreseen || c.row.Begun() || c.row.Job() != trigger.JobLaunch {
+func (c *candidate) checkBudget(ctx context.Context) (*rows.Obstacle, error) {
+	if c.Foreseen || c.Row.Begun() || c.Row.Job() != trigger.JobLaunch {
 		return nil, nil
 	}
-	if over, err := overBudget(ctx, c.v.Outbox, c.bot, c.v.Board.Clock.Now()); err != nil || !over {
+	if over, err := overBudget(ctx, c.v.Outbox, c.Bot, c.v.Board.Clock.Now()); err != nil || !over {
 		return nil, rows.Lookup(err)
 	}
-	obstacle := postpone(recentFor)
-	obstacle.restartsRetries = true
+	obstacle := rows.Postpone(waitcause.Budget, recentFor)
+	obstacle.RestartsRetries = true
 	return obstacle, nil
 }

@@ -59,6 +59,8 @@ type Evaluation struct {
 
 	// rival is the better-ranked row for which the row waits, if any.
 	rival *trigger.Effect
+	// postponed is the cause of Wait, if the settle has to store it.
+	postponed *trigger.Postponement
 }
 
 // retryFor returns how long after the first failed attempt the row is tried again.
@@ -200,8 +202,8 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 
 // recordApproval stores on the card the approval with which its text has passed the checks.
 func (c *candidate) recordApproval(ctx context.Context) (err error) {
-	if c.acceptedText != nil && !outsiders.DecidesNothing(c.row, c.bot) {
-		c.card, err = c.acceptedText.Record(ctx, c.card)
+	if c.acceptedText != nil && !outsiders.DecidesNothing(c.Row, c.Bot) {
+		c.Card, err = c.acceptedText.Record(ctx, c.Card)
 	}
 	return rows.Lookup(err)
 }
@@ -222,7 +224,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if err != nil {
 		return Evaluation{Err: err}
 	}
-	c := &candidate{v: v, row: row, sub: sub, m: m}
+	c := &candidate{v: v, Candidate: rows.Candidate{Row: row, Sub: sub, Matcher: m}}
 	obstacle, checkErr := c.firstObstacle(ctx)
 	if err := c.recordApproval(ctx); err != nil {
 		return Evaluation{Err: err}
@@ -240,7 +242,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if err := rows.ReadColumnNames(ctx, v.Config.Boards(), row, sub); err != nil {
 		return Evaluation{Err: err}
 	}
-	return v.perform(ctx, row, sub, c.bot, c.card)
+	return v.perform(ctx, row, sub, c.Bot, c.Card)
 }
 
 // perform carries out a row that has passed all checks.
@@ -298,41 +300,46 @@ func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *tr
 }
 
 // applyObstacle postpones, holds or ends a row that has failed a check.
-func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle) Evaluation {
-	row := c.row
-	if o.lane != "" {
-		return v.moveToLane(ctx, row, o.lane)
+func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *rows.Obstacle) Evaluation {
+	row := c.Row
+	if o.Lane != "" {
+		return v.moveToLane(ctx, row, o.Lane)
 	}
-	if o.screened {
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.bot.ID)); err != nil {
+	if o.Screened {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.Bot.ID)); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
-		row.Lane = trigger.LaneBot(c.bot.ID)
+		row.Lane = trigger.LaneBot(c.Bot.ID)
 	}
-	if o.restartsRetries && row.DeferralsCount() {
+	if o.RestartsRetries && row.DeferralsCount() {
 		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), row.AwaitBudgetStep()); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
 	}
-	if o.restartsRetries && !row.FailingSince.IsZero() {
-		return Evaluation{Again: o.Wait}
+	if o.RestartsRetries && !row.FailingSince.IsZero() {
+		return Evaluation{Again: o.Wait()}
 	}
 	if o.State == trigger.StatePending {
-		return Evaluation{Wait: o.Wait, rival: o.Rival}
+		return handBack(row, o)
 	}
 	if o.State != trigger.StateDone {
 		return v.close(ctx, row, Evaluation{To: o.State, Reason: o.Reason})
 	}
 	ev := v.close(ctx, row, Evaluation{Outcome: o.Outcome})
-	if o.departure == nil || ev.Outcome != o.Outcome {
+	if o.Departure == nil || ev.Outcome != o.Outcome {
 		return ev
 	}
 	// This ends the row. The worker's settle then counts as applied.
-	step := row.CancelStep(*o.departure, v.Board.Clock.Now())
+	step := row.CancelStep(*o.Departure, v.Board.Clock.Now())
 	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return Evaluation{Outcome: step.Apply(*row).Outcome}
+}
+
+// handBack returns the evaluation of a row that an obstacle postpones.
+func handBack(row *trigger.Effect, o *rows.Obstacle) Evaluation {
+	return Evaluation{Wait: o.Wait(), rival: o.Rival, postponed: o.Postponement(row)}
 }
 
 // close ends or holds a row that may not launch, and returns ev for it. If the row has a

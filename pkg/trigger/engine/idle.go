@@ -89,52 +89,54 @@ func yetToBegin(row *trigger.Effect) bool {
 
 // checkTimer lets a due timer wait again if an edit has replaced it since, as during a pause. The announcer then
 // computes its time again. A timer also waits if its card's repository was archived or deleted since.
-func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
-	replaced := c.sub != nil && c.sub.Timed() && c.row.Timer != "" && c.row.Timer != c.sub.Timer.ID
-	skipped := c.row.Timer != "" && c.card != nil && retired.Is(c.card)
+func (c *candidate) checkTimer(context.Context) (*rows.Obstacle, error) {
+	replaced := c.Sub != nil && c.Sub.Timed() && c.Row.Timer != "" && c.Row.Timer != c.Sub.Timer.ID
+	skipped := c.Row.Timer != "" && c.Card != nil && retired.Is(c.Card)
 	waitsAgain := replaced || skipped
-	if !waitsAgain || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
+	if !waitsAgain || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
 		return nil, nil
 	}
-	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
+	return rows.Suspend(trigger.ReasonNotDue), nil
 }
 
 // checkConnection also moves the timers that an earlier version has released, whichever lane they are in.
-func (c *candidate) checkConnection(ctx context.Context) (*Obstacle, error) {
+func (c *candidate) checkConnection(ctx context.Context) (*rows.Obstacle, error) {
 	tables := c.v.capabilities().tables
-	ofIssue := c.card != nil && c.card.External != nil
-	concerned := ofIssue && (rows.IsTimedDo(c.row) || waiting.NeedsConnection(c.row))
-	if !concerned || c.foreseen || tables == nil {
+	ofIssue := c.Card != nil && c.Card.External != nil
+	concerned := ofIssue && (rows.IsTimedDo(c.Row) || waiting.NeedsConnection(c.Row))
+	if !concerned || c.Foreseen || tables == nil {
 		return nil, nil
 	}
-	hooks, err := tables.Hooks().List(ctx, c.row.TenantID)
+	hooks, err := tables.Hooks().List(ctx, c.Row.TenantID)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
-	unwritten := yetToBegin(c.row) && actions.WrittenBy(c.row, c.card) == ""
-	if unwritten && waiting.NeedsConnection(c.row) && editplan.LostConnection(hooks, c.card) {
-		return suspend(trigger.StateWaiting, trigger.ReasonUnconnected), nil
+	unwritten := yetToBegin(c.Row) && actions.WrittenBy(c.Row, c.Card) == ""
+	if unwritten && waiting.NeedsConnection(c.Row) && editplan.LostConnection(hooks, c.Card) {
+		return rows.Suspend(trigger.ReasonUnconnected), nil
 	}
-	if lane := rows.PacedLane(c.row, c.card, hooks); lane != "" && lane != c.row.Lane {
-		return &Obstacle{Fate: trigger.Fate{State: trigger.StatePending}, lane: lane}, nil
+	if lane := rows.PacedLane(c.Row, c.Card, hooks); lane != "" && lane != c.Row.Lane {
+		obstacle := rows.Requeue()
+		obstacle.Lane = lane
+		return obstacle, nil
 	}
 	return nil, nil
 }
 
 // checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It
 // ends the timer of a card that was finished meanwhile.
-func (c *candidate) checkIdle(ctx context.Context) (*Obstacle, error) {
-	if c.row.Idle == "" || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
+func (c *candidate) checkIdle(ctx context.Context) (*rows.Obstacle, error) {
+	if c.Row.Idle == "" || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
 		return nil, nil
 	}
-	boards, err := c.v.boards(ctx, c.row.TenantID)
+	boards, err := c.v.boards(ctx, c.Row.TenantID)
 	switch {
 	case err != nil:
 		return nil, rows.Lookup(err)
-	case !c.m.WithBoards(boards).MayHold(c.card):
-		return endAs(trigger.OutcomeNoLongerMatches), nil
-	case trigger.IdleAt(c.card, c.row.Idle).After(c.row.DueAt):
-		return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
+	case !c.Matcher.WithBoards(boards).MayHold(c.Card):
+		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
+	case trigger.IdleAt(c.Card, c.Row.Idle).After(c.Row.DueAt):
+		return rows.Suspend(trigger.ReasonNotDue), nil
 	}
 	return nil, nil
 }

@@ -2,10 +2,10 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -23,7 +23,7 @@ type issueReader interface {
 // issueReader returns the reader of the card's issue, if there is one. A preview has none.
 func (c *candidate) issueReader() (issueReader, bool) {
 	reader := c.v.capabilities().issues
-	isIssue := c.card != nil && c.card.External != nil && !c.card.Deleted
+	isIssue := c.Card != nil && c.Card.External != nil && !c.Card.Deleted
 	return reader, reader != nil && isIssue
 }
 
@@ -37,39 +37,27 @@ func (v *Evaluator) lendSlot() (done func()) {
 
 // confirmBlockers is checkBlockers with what the tracker lists now. The webhook of a blocker or of its dependency
 // may be late, and some trackers send none (W17, waits).
-func (c *candidate) confirmBlockers(ctx context.Context) (*Obstacle, error) {
+func (c *candidate) confirmBlockers(ctx context.Context) (*rows.Obstacle, error) {
 	reader, ok := c.issueReader()
-	if !ok || !c.row.AwaitsBlockers(c.sub) {
+	if !ok || !c.Row.AwaitsBlockers(c.Sub) {
 		return nil, nil
 	}
 	defer c.v.lendSlot()()
-	ignored, unread := reader.ReadBlockers(ctx, c.card)
+	ignored, unread := reader.ReadBlockers(ctx, c.Card)
 	current := *c // the launch keeps the text that has passed checkOutsiders
-	obstacle, err := current.reloadCard(ctx)
+	obstacle, err := current.ReloadCard(ctx, c.v.Board.CardGet)
 	if obstacle == nil && err == nil {
 		obstacle, err = current.checkBlockers(ctx)
 	}
 	if obstacle == nil && err == nil && unread != nil {
 		var wait time.Duration
-		if wait, err = rows.RetryReading(c.row, c.card, "the blockers", unread); wait > 0 {
-			obstacle = postpone(wait)
+		if wait, err = rows.RetryReading(c.Row, c.Card, "the blockers", unread); wait > 0 {
+			obstacle = rows.Postpone(waitcause.TrackerRead, wait)
 		}
 	}
-	if obstacle != nil || err != nil || slices.Equal(ignored, c.row.IgnoredBlockers) {
+	if obstacle != nil || err != nil || slices.Equal(ignored, c.Row.IgnoredBlockers) {
 		return obstacle, err
 	}
-	c.row.IgnoredBlockers = ignored
-	return nil, rows.Lookup(c.v.Outbox.EffectUpdate(ctx, c.row.Fence(), trigger.IgnoreBlockersStep(ignored)))
-}
-
-// reloadCard replaces the card that the claim has read.
-func (c *candidate) reloadCard(ctx context.Context) (*Obstacle, error) {
-	card, err := c.v.root().card(ctx, c.row)
-	if errors.Is(err, tracker.ErrNotFound) {
-		return endAs(trigger.OutcomeCardGone), nil
-	}
-	if err == nil {
-		c.card = card
-	}
-	return nil, rows.Lookup(err)
+	c.Row.IgnoredBlockers = ignored
+	return nil, rows.Lookup(c.v.Outbox.EffectUpdate(ctx, c.Row.Fence(), trigger.IgnoreBlockersStep(ignored)))
 }

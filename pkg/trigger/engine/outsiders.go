@@ -16,25 +16,25 @@ func (v *Evaluator) screen() outsiders.Screen {
 }
 
 func (c *candidate) outsiderFate(ctx context.Context, text *outsiders.TextCheck) (trigger.Fate, error) {
-	return c.v.screen().Fate(ctx, outsiders.Candidate{Row: c.row, Sub: c.sub, Matcher: c.m, Bot: c.bot, Card: c.card}, text)
+	return c.v.screen().Fate(ctx, c.Candidate, text)
 }
 
 // checkTrust ends a row whose `when` fails once actor.trusted is known.
-func (c *candidate) checkTrust(ctx context.Context) (*Obstacle, error) {
-	if err := c.v.screen().ResolveTrust(ctx, c.row, c.sub); err != nil {
+func (c *candidate) checkTrust(ctx context.Context) (*rows.Obstacle, error) {
+	if err := c.v.screen().ResolveTrust(ctx, c.Row, c.Sub); err != nil {
 		return nil, err
 	}
-	if c.sub == nil || !rows.TrustDecides(c.sub, &c.row.Event) || c.m.Undecided(&c.row.Event) {
+	if c.Sub == nil || !rows.TrustDecides(c.Sub, &c.Row.Event) || c.Matcher.Undecided(&c.Row.Event) {
 		return nil, nil
 	}
 	return c.checkConditions(ctx)
 }
 
 // checkOutsiders also ends a released row if a later one took its place during the hold (W15, outsiders).
-func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
+func (c *candidate) checkOutsiders(ctx context.Context) (*rows.Obstacle, error) {
 	var text *outsiders.TextCheck
-	if c.card != nil {
-		text = c.v.screen().NewTextCheck(c.row, c.m, c.card)
+	if c.Card != nil {
+		text = c.v.screen().NewTextCheck(c.Row, c.Matcher, c.Card)
 	}
 	fate, err := c.outsiderFate(ctx, text)
 	if err != nil {
@@ -43,21 +43,21 @@ func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
 	if fate.State == trigger.StatePending {
 		c.acceptedText = text
 	}
-	switch replaced, err := c.v.screen().ReplacedWhileHeld(ctx, c.row); {
+	switch replaced, err := c.v.screen().ReplacedWhileHeld(ctx, c.Row); {
 	case err != nil:
 		return nil, rows.Lookup(err)
 	case replaced:
-		return endAs(trigger.OutcomeLaunchedSince), nil
+		return rows.EndAs(trigger.OutcomeLaunchedSince), nil
 	}
-	return unlessPending(fate), nil
+	return rows.UnlessPending(fate), nil
 }
 
 // Outsiders says whether a launch for an event would be held or ignored because of an outsider; "" if neither. A
 // digest is never held.
 func (k *Checker) Outsiders(ctx context.Context, m *match.Matcher, e *trigger.Event, card *tracker.Card) (trigger.Outsiders, error) {
 	row := rows.New(m.Subscription(), e, k.v.Board.Clock)
-	c := &candidate{v: k.v, row: &row, sub: m.Subscription(), m: m, card: card, foreseen: true}
-	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.sub.Type() == ruletype.Digest {
+	c := &candidate{v: k.v, Candidate: rows.Candidate{Row: &row, Sub: m.Subscription(), Matcher: m, Card: card, Foreseen: true}}
+	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.Sub.Type() == ruletype.Digest {
 		return "", err
 	}
 	switch fate, err := c.outsiderFate(ctx, k.v.screen().NewTextCheck(&row, m, card)); {

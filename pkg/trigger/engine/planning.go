@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -20,35 +21,35 @@ type planningReader interface {
 
 // completePlanning gives the card and the row's event the planning fields that the trigger reads, if a version up to
 // 0.6.0 stored them without. The checks that follow then match against the real values.
-func (c *candidate) completePlanning(ctx context.Context) (*Obstacle, error) {
-	event := &c.row.Event
-	if c.card == nil || !event.After.LacksPlanning() || !rows.ReadsAny(c.sub, exprtext.PlanningPaths...) {
+func (c *candidate) completePlanning(ctx context.Context) (*rows.Obstacle, error) {
+	event := &c.Row.Event
+	if c.Card == nil || !event.After.LacksPlanning() || !rows.ReadsAny(c.Sub, exprtext.PlanningPaths...) {
 		return nil, nil
 	}
-	if reader := c.v.capabilities().planning; reader != nil && c.card.LacksPlanning() && !c.card.Deleted {
-		card, err := reader.ReadPlanning(ctx, c.card)
+	if reader := c.v.capabilities().planning; reader != nil && c.Card.LacksPlanning() && !c.Card.Deleted {
+		card, err := reader.ReadPlanning(ctx, c.Card)
 		if err != nil {
 			return c.unreadPlanning(err)
 		}
-		c.card = card
+		c.Card = card
 	}
-	event.Earlier = withPlanning(event.Earlier, c.card)
-	event.Before = withPlanning(event.Before, c.card)
-	event.After = withPlanning(event.After, c.card)
+	event.Earlier = withPlanning(event.Earlier, c.Card)
+	event.Before = withPlanning(event.Before, c.Card)
+	event.After = withPlanning(event.After, c.Card)
 	return nil, nil
 }
 
 // unreadPlanning says what becomes of a row whose card's tracker could not be asked.
-func (c *candidate) unreadPlanning(err error) (*Obstacle, error) {
+func (c *candidate) unreadPlanning(err error) (*rows.Obstacle, error) {
 	// Not wrapped: the tracker's *trigger.LaunchError would count against the bot.
-	unread := fmt.Errorf("read the milestone, type, priority and age of %s: %s", c.card.Name(), err.Error())
+	unread := fmt.Errorf("read the milestone, type, priority and age of %s: %s", c.Card.Name(), err.Error())
 	switch failure, fromTracker := errors.AsType[*trigger.LaunchError](err); {
 	case errors.Is(err, tracker.ErrNotFound):
-		return endAs(trigger.OutcomeCardGone), nil
+		return rows.EndAs(trigger.OutcomeCardGone), nil
 	case fromTracker && failure.Permanent:
 		return nil, rows.Permanent("%v", unread)
 	case fromTracker && failure.RetryAfter > 0:
-		return postpone(failure.RetryAfter), nil
+		return rows.Postpone(waitcause.TrackerRead, failure.RetryAfter), nil
 	}
 	return nil, rows.Lookup(unread)
 }

@@ -135,7 +135,7 @@ func (v *Evaluator) rematch(ctx context.Context, row *trigger.Effect) Evaluation
 	if v.Tail == nil {
 		return Evaluation{Err: rows.Lookup(fmt.Errorf("match event %s: this replica does not match events", row.Event.ID()))}
 	}
-	c := &candidate{v: v, row: row}
+	c := &candidate{v: v, Candidate: rows.Candidate{Row: row}}
 	switch obstacle, err := c.checkOrder(ctx); {
 	case err != nil:
 		return Evaluation{Err: err}

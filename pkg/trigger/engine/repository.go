@@ -31,15 +31,15 @@ const (
 
 // repository returns the repository of the launch as it would be sent: with its stored body, or with a new one.
 func (c *candidate) repository() string {
-	stored := c.row.Rendered
-	if c.row.ConsumeMarked && c.row.Plan != nil {
-		stored = c.row.Plan.Body
-	} else if len(WantedLabels(c.row)) > 0 {
+	stored := c.Row.Rendered
+	if c.Row.ConsumeMarked && c.Row.Plan != nil {
+		stored = c.Row.Plan.Body
+	} else if len(WantedLabels(c.Row)) > 0 {
 		stored = ""
 	}
 	var body trigger.LaunchBody
 	if json.Unmarshal([]byte(stored), &body) != nil {
-		return c.m.Repository(withIdleCard(c.row.Event, c.row, c.card), c.card)
+		return c.Matcher.Repository(withIdleCard(c.Row.Event, c.Row, c.Card), c.Card)
 	}
 	var issue *tracker.External
 	if body.Card != nil {
@@ -51,7 +51,7 @@ func (c *candidate) repository() string {
 // checkRepository stores the row's actual repository. If the instance that fetches may not have the
 // launch, it returns the evaluation that hands the row back, and otherwise nil.
 func (c *candidate) checkRepository(ctx context.Context) *Evaluation {
-	row, routing := c.row, c.v.routing
+	row, routing := c.Row, c.v.routing
 	if routing.Candidates() == nil {
 		return nil
 	}
@@ -130,14 +130,14 @@ func (v *Evaluator) repositoryOfListed(ctx context.Context, row *trigger.Effect)
 	if err != nil || sub == nil {
 		return "", err
 	}
-	c := &candidate{v: v, row: row, sub: sub, m: v.matcher(sub)}
+	c := &candidate{v: v, Candidate: rows.Candidate{Row: row, Sub: sub, Matcher: v.matcher(sub)}}
 	if gone, err := c.checkCard(ctx); gone != nil || err != nil {
 		return "", err
 	}
 	if repository := c.repository(); repository == row.Repository || row.ClaimedAt.IsZero() {
 		return repository, nil
 	}
-	if c.row, err = v.Outbox.EffectGet(ctx, row.TenantID, row.ID); err != nil { // lists have no bodies
+	if c.Row, err = v.Outbox.EffectGet(ctx, row.TenantID, row.ID); err != nil { // lists have no bodies
 		return "", err
 	}
 	return c.repository(), nil

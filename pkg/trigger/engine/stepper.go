@@ -66,7 +66,7 @@ func (s *Stepper) Attempt(ctx context.Context, row *trigger.Effect, m *match.Mat
 	if !row.Job().ForBot() {
 		return s.v.Evaluate(ctx, row)
 	}
-	c := &candidate{v: s.v, row: row, sub: m.Subscription(), m: m}
+	c := &candidate{v: s.v, Candidate: rows.Candidate{Row: row, Sub: m.Subscription(), Matcher: m}}
 	obstacle, err := c.firstObstacle(ctx)
 	if err := c.recordApproval(ctx); err != nil {
 		return Evaluation{Err: err}
@@ -75,8 +75,8 @@ func (s *Stepper) Attempt(ctx context.Context, row *trigger.Effect, m *match.Mat
 		return s.v.applyObstacle(ctx, c, obstacle)
 	}
 	if err == nil && len(WantedLabels(row)) > 0 {
-		_, err = s.v.Board.EditFrom(ctx, c.card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			return card, consumeFrom(card, row, c.bot), nil
+		_, err = s.v.Board.EditFrom(ctx, c.Card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			return card, consumeFrom(card, row, c.Bot), nil
 		})
 	}
 	return Evaluation{Outcome: trigger.OutcomeLaunched, Err: err}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -33,19 +34,19 @@ func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, swe
 }
 
 // checkSwept ends the row of a sweep if its card no longer meets the conditions.
-func (c *candidate) checkSwept(ctx context.Context) (*Obstacle, error) {
-	if !c.row.Event.Swept() || !yetToBegin(c.row) || actions.WrittenBy(c.row, c.card) != "" {
+func (c *candidate) checkSwept(ctx context.Context) (*rows.Obstacle, error) {
+	if !c.Row.Event.Swept() || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
 		return nil, nil
 	}
-	boards, err := c.v.boards(ctx, c.row.TenantID)
+	boards, err := c.v.boards(ctx, c.Row.TenantID)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
-	switch selected, err := c.m.WithBoards(boards).Selects(&c.row.Event, c.card); {
+	switch selected, err := c.Matcher.WithBoards(boards).Selects(&c.Row.Event, c.Card); {
 	case err != nil:
-		return nil, rows.Permanent("evaluate trigger %s: %v", c.sub.Name(), err)
+		return nil, rows.Permanent("evaluate trigger %s: %v", c.Sub.Name(), err)
 	case !selected:
-		return endAs(trigger.OutcomeNoLongerMatches), nil
+		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 	}
 	return nil, nil
 }
@@ -54,9 +55,9 @@ func (c *candidate) checkSwept(ctx context.Context) (*Obstacle, error) {
 const overlapWaitMax = time.Minute
 
 // checkOverlap lets the row of a sweep with `overlap: queue` wait for the earlier launch of its card.
-func (c *candidate) checkOverlap(ctx context.Context) (*Obstacle, error) {
-	row := c.row
-	queues := c.sub != nil && c.sub.Overlap == trigger.OverlapQueue
+func (c *candidate) checkOverlap(ctx context.Context) (*rows.Obstacle, error) {
+	row := c.Row
+	queues := c.Sub != nil && c.Sub.Overlap == trigger.OverlapQueue
 	if !queues || !row.Event.Swept() || !yetToBegin(row) {
 		return nil, nil
 	}
@@ -67,7 +68,7 @@ func (c *candidate) checkOverlap(ctx context.Context) (*Obstacle, error) {
 		}
 		if other.SubscriptionID == row.SubscriptionID && other.ID < row.ID && other.InProgress() {
 			age := c.v.Board.Clock.Now().Sub(row.CreatedAt)
-			obstacle := postpone(retry.Growing(age, time.Second, overlapWaitMax))
+			obstacle := rows.Postpone(waitcause.SameCard, retry.Growing(age, time.Second, overlapWaitMax))
 			obstacle.Behind = other
 			return obstacle, nil
 		}
@@ -80,15 +81,15 @@ func isDigest(row *trigger.Effect) bool {
 }
 
 // checkDigest ends a digest whose cards have all been deleted or no longer match, unless its bot may have received it.
-func (c *candidate) checkDigest(ctx context.Context) (*Obstacle, error) {
-	if c.foreseen || !isDigest(c.row) || !yetToBegin(c.row) {
+func (c *candidate) checkDigest(ctx context.Context) (*rows.Obstacle, error) {
+	if c.Foreseen || !isDigest(c.Row) || !yetToBegin(c.Row) {
 		return nil, nil
 	}
-	outcome, err := c.v.digests(c.sub).Outcome(ctx, c.row)
+	outcome, err := c.v.digests(c.Sub).Outcome(ctx, c.Row)
 	if outcome == "" {
 		return nil, err
 	}
-	return endAs(outcome), nil
+	return rows.EndAs(outcome), nil
 }
 
 // digest returns the cards of a digest's launch as they are now; nil for any other launch.

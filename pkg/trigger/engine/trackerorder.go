@@ -15,26 +15,26 @@ import (
 
 // checkClosed ends a launch whose issue was closed on the tracker since, if its trigger fails on the finished card.
 // A comment is a request of its own.
-func (c *candidate) checkClosed(ctx context.Context) (*Obstacle, error) {
-	row := c.row
+func (c *candidate) checkClosed(ctx context.Context) (*rows.Obstacle, error) {
+	row := c.Row
 	byChange := row.Event.Source == trigger.SourceBoard && row.Event.Comment == nil && row.Event.After != nil
-	if c.foreseen || !byChange || !row.Job().ForBot() {
+	if c.Foreseen || !byChange || !row.Job().ForBot() {
 		return nil, nil
 	}
-	if !yetToBegin(row) || !movedOnTrackerSince(row, c.card) {
+	if !yetToBegin(row) || !movedOnTrackerSince(row, c.Card) {
 		return nil, nil
 	}
-	holds, _, failed := c.m.StillHolds(row, c.card)
-	inColumn := c.sub.On.To == "" || c.sub.On.To == c.card.ColumnID
+	holds, _, failed := c.Matcher.StillHolds(row, c.Card)
+	inColumn := c.Sub.On.To == "" || c.Sub.On.To == c.Card.ColumnID
 	if mayHold := holds || failed != nil; mayHold && inColumn {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, row.TenantID)
-	board := boards[c.card.BoardID]
-	if board == nil || !rows.IsTerminal(board, c.card.ColumnID) || rows.IsTerminal(board, row.Event.After.ColumnID) {
+	board := boards[c.Card.BoardID]
+	if board == nil || !rows.IsTerminal(board, c.Card.ColumnID) || rows.IsTerminal(board, row.Event.After.ColumnID) {
 		return nil, rows.Lookup(err)
 	}
-	return endAs(trigger.OutcomeNoLongerMatches), nil
+	return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 }
 
 // movedOnTrackerSince reports whether a tracker has moved the card after the row's event. card may be nil.
@@ -43,13 +43,13 @@ func movedOnTrackerSince(row *trigger.Effect, card *tracker.Card) bool {
 }
 
 // checkActivity ends the row of card.activity if `if` did not hold before the whole edit that its event is a piece of.
-func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
-	event := c.row.Event
+func (c *candidate) checkActivity(ctx context.Context) (*rows.Obstacle, error) {
+	event := c.Row.Event
 	mayBePiece := event.Kind == tracker.KindActivity && !event.Entry.At.IsZero() && event.Before != nil
-	if c.foreseen || !mayBePiece || !yetToBegin(c.row) {
+	if c.Foreseen || !mayBePiece || !yetToBegin(c.Row) {
 		return nil, nil
 	}
-	all, err := history.Read(ctx, c.v.Board.Log, c.card)
+	all, err := history.Read(ctx, c.v.Board.Log, c.Card)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
@@ -62,8 +62,8 @@ func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
 		byHand := setsValues && e.Actor == event.Actor && apart <= window.ByHand
 		return madeLater || byHand || (samePerson && apart <= window.Skew)
 	})
-	if fires, err := c.m.Match(&event); !fires && err == nil {
-		return endAs(trigger.OutcomeNoLongerMatches), nil
+	if fires, err := c.Matcher.Match(&event); !fires && err == nil {
+		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 	}
 	return nil, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -13,9 +14,9 @@ import (
 
 // checkAnswers keeps an answered issue open. It removes the label for a trigger that has missed the answer, and waits
 // for one that has yet to act.
-func (c *closer) checkAnswers(ctx context.Context) (*Obstacle, error) {
+func (c *closer) checkAnswers(ctx context.Context) (*rows.Obstacle, error) {
 	if c.review.LostWarning(c.Card) {
-		return c.awaitClearing(ctx, trigger.KnownAnswer{}, postpone(time.Millisecond))
+		return c.awaitClearing(ctx, trigger.KnownAnswer{}, rows.Requeue())
 	}
 	answers, err := c.review.Answers(ctx, c.Card, c.history, c.changes)
 	if err != nil || len(answers) == 0 {
@@ -26,7 +27,7 @@ func (c *closer) checkAnswers(ctx context.Context) (*Obstacle, error) {
 		return nil, err
 	}
 	var known trigger.KnownAnswer
-	obstacle := suspend(trigger.ReasonAnswered)
+	obstacle := rows.Suspend(trigger.ReasonAnswered)
 	for _, answer := range answers {
 		clearer := answer.Clearer.Subscription()
 		known = trigger.KnownAnswer{
@@ -41,13 +42,13 @@ func (c *closer) checkAnswers(ctx context.Context) (*Obstacle, error) {
 				return nil, rows.Lookup(err)
 			}
 		}
-		obstacle = postpone(max(wait, obstacle.Wait, time.Millisecond)) // with labels_any, another label may be unanswered
+		obstacle = rows.Postpone(waitcause.Reactions, max(wait, obstacle.Wait(), time.Millisecond)) // with labels_any, another label may be unanswered
 	}
 	return c.awaitClearing(ctx, known, obstacle)
 }
 
 // awaitClearing stores what is known of the answers, and returns the obstacle.
-func (c *closer) awaitClearing(ctx context.Context, known trigger.KnownAnswer, obstacle *Obstacle) (*Obstacle, error) {
+func (c *closer) awaitClearing(ctx context.Context, known trigger.KnownAnswer, obstacle *rows.Obstacle) (*rows.Obstacle, error) {
 	known.FoundAt = c.Store.Now()
 	if err := c.Outbox.EffectUpdate(ctx, c.Row.Fence(), trigger.KnownAnswerStep(known)); err != nil {
 		return nil, rows.Lookup(err)

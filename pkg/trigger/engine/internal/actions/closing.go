@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/closing"
@@ -16,7 +17,7 @@ import (
 // closingChecks lists all that must hold before a timer or a sweep closes or locks an issue (W33, a mishap closes
 // nothing). The first check that fails decides. If the write is delayed, pkg/server/delayedclosing.go repeats the checks
 // from readHistory on. docs/adr/0044-closing.md has the reasons.
-var closingChecks = []func(*closer, context.Context) (*Obstacle, error){
+var closingChecks = []func(*closer, context.Context) (*rows.Obstacle, error){
 	// For a lock that requires a finished card: the issue is closed.
 	(*closer).checkClosed,
 	// For a close: the issue has had its warning for the trigger's whole duration.
@@ -38,7 +39,7 @@ var closingChecks = []func(*closer, context.Context) (*Obstacle, error){
 
 // closer is an action that closes or locks an issue, with what its checks have read.
 type closer struct {
-	Candidate
+	Checks
 	hook *trigger.Hook
 	// closes is false if the action only locks.
 	closes bool
@@ -51,7 +52,7 @@ type closer struct {
 }
 
 // CheckClosing runs closingChecks, if the row is the action of a timer or a sweep that closes or locks an issue.
-func (c *Candidate) CheckClosing(ctx context.Context) (*Obstacle, error) {
+func (c *Checks) CheckClosing(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Card == nil || c.Card.External == nil || c.Store == nil {
 		return nil, nil
 	}
@@ -59,7 +60,7 @@ func (c *Candidate) CheckClosing(ctx context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	if c.readsIssue() && closing.MayBeReopening(c.Card, c.Board.Clock.Now()) { // a closed issue would skip the checks
-		return postpone(window.Pieces), nil
+		return rows.Postpone(waitcause.TrackerEdit, window.Pieces), nil
 	}
 	action, err := c.asCloser(ctx)
 	if action == nil {
@@ -77,9 +78,10 @@ func (c *Candidate) CheckClosing(ctx context.Context) (*Obstacle, error) {
 }
 
 // asCloser returns nil if the action neither closes nor locks an issue.
-func (c *Candidate) asCloser(ctx context.Context) (*closer, error) {
+func (c *Checks) asCloser(ctx context.Context) (*closer, error) {
 	hook, err := c.closingHook(ctx)
-	action := &closer{Candidate: *c, hook: hook, closes: hook != nil}
+	own := *c.Candidate // the action keeps the card that has passed the earlier checks
+	action := &closer{Checks: Checks{c.Executor, &own}, hook: hook, closes: hook != nil}
 	if err == nil && !action.closes {
 		action.hook, err = c.lockingHook(ctx)
 	}
@@ -95,7 +97,7 @@ func (c *Candidate) asCloser(ctx context.Context) (*closer, error) {
 
 // actsUnasked reports whether the row is the action of a timer or a sweep that has yet to write, and that no person
 // has started early or run again.
-func (c *Candidate) actsUnasked() bool {
+func (c *Checks) actsUnasked() bool {
 	row := c.Row
 	timed := row.Job() == trigger.JobDo && (row.Timer != "" || row.Event.Swept())
 	begun := row.ConsumeMarked || WrittenBy(row, c.Card) != ""
@@ -107,7 +109,7 @@ func (c *Candidate) actsUnasked() bool {
 }
 
 // closingHook returns the connection through which the row's action closes its issue; nil if it closes none.
-func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
+func (c *Checks) closingHook(ctx context.Context) (*trigger.Hook, error) {
 	if c.Sub.Do == nil || !closing.IsOpen(c.Card) {
 		return nil, nil
 	}
@@ -136,7 +138,7 @@ func (c *Candidate) closingHook(ctx context.Context) (*trigger.Hook, error) {
 }
 
 // lockingHook is closingHook for a lock.
-func (c *Candidate) lockingHook(ctx context.Context) (*trigger.Hook, error) {
+func (c *Checks) lockingHook(ctx context.Context) (*trigger.Hook, error) {
 	if c.Sub.Do == nil || !actionfield.Locks(c.Sub.Do) {
 		return nil, nil
 	}
@@ -145,14 +147,14 @@ func (c *Candidate) lockingHook(ctx context.Context) (*trigger.Hook, error) {
 }
 
 // checkClosed lets a timer wait for the issue's close. A sweep leaves the card to its next time.
-func (c *closer) checkClosed(context.Context) (*Obstacle, error) {
+func (c *closer) checkClosed(context.Context) (*rows.Obstacle, error) {
 	if c.closes || !closing.FinishedOnlyOnBoard(c.review.Closer, c.Row, c.Card, c.boards[c.Card.BoardID]) {
 		return nil, nil
 	}
 	if c.Row.Event.Swept() {
-		return endAs(trigger.OutcomeNoLongerMatches), nil
+		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 	}
-	return suspend(trigger.ReasonIssueOpen), nil
+	return rows.Suspend(trigger.ReasonIssueOpen), nil
 }
 
 // rowsOfCard returns all rows of the card, in trigger.ViewSummary.
@@ -164,7 +166,7 @@ func (c *closer) rowsOfCard(ctx context.Context) ([]trigger.Effect, error) {
 
 // checkWarning lets the row wait until its issue has the warning, and a timer for its whole duration after that.
 // A sweep has no such duration, so it closes the issue as much later as the warning was late.
-func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
+func (c *closer) checkWarning(ctx context.Context) (*rows.Obstacle, error) {
 	if !c.closes {
 		return nil, nil
 	}
@@ -176,7 +178,7 @@ func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
 	issue := closing.Issue{Hook: c.hook, Card: c.Card, Rows: ofCard}
 	warnedAt, warned := issue.WarnedAt(c.Matcher, row)
 	if !warned {
-		return suspend(trigger.ReasonUnwarned), nil
+		return rows.Suspend(trigger.ReasonUnwarned), nil
 	}
 	delay, _ := c.Sub.Delay() // it was validated when it was saved
 	due := warnedAt.Add(delay)
@@ -189,5 +191,5 @@ func (c *closer) checkWarning(ctx context.Context) (*Obstacle, error) {
 	if err := c.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PostponeTimerStep(due)); err != nil {
 		return nil, rows.Lookup(err)
 	}
-	return suspend(trigger.ReasonNotDue), nil
+	return rows.Suspend(trigger.ReasonNotDue), nil
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -23,7 +24,7 @@ const (
 
 // paceRereading delays the read after a failure. A bulk action then also takes turns with the bulk writes: it causes
 // no write, so the bound of the backlog does not slow its requests.
-func (c *closer) paceRereading(ctx context.Context) (*Obstacle, error) {
+func (c *closer) paceRereading(ctx context.Context) (*rows.Obstacle, error) {
 	row := c.Row
 	if row.FailingSince.IsZero() || len(row.Errors) == 0 {
 		return nil, nil
@@ -31,7 +32,7 @@ func (c *closer) paceRereading(ctx context.Context) (*Obstacle, error) {
 	failedAt := row.Errors[len(row.Errors)-1].At
 	pause := min(max(failedAt.Sub(row.FailingSince), rereadMin), rereadMax)
 	if wait := failedAt.Add(pause).Sub(c.Store.Now()); wait > 0 {
-		return postpone(wait), nil
+		return rows.Postpone(waitcause.TrackerRead, wait), nil
 	}
 	if !row.Bulk {
 		return nil, nil
@@ -40,11 +41,11 @@ func (c *closer) paceRereading(ctx context.Context) (*Obstacle, error) {
 	if admitted > 0 || err != nil {
 		return nil, rows.Lookup(err)
 	}
-	return postpone(max(again.Sub(c.Store.Now()), time.Second) + rand.N(time.Minute)), nil //nolint:gosec // jitter is no secret
+	return rows.Postpone(waitcause.TrackerRead, max(again.Sub(c.Store.Now()), time.Second)+rand.N(time.Minute)), nil //nolint:gosec // jitter is no secret
 }
 
 // readHistory reads the issue, and then the card. The row waits for as long as the issue can't be read.
-func (c *closer) readHistory(ctx context.Context) (*Obstacle, error) {
+func (c *closer) readHistory(ctx context.Context) (*rows.Obstacle, error) {
 	if c.closes {
 		subs, err := c.Store.Subscriptions().List(ctx, c.Row.TenantID)
 		if err != nil {
@@ -55,12 +56,12 @@ func (c *closer) readHistory(ctx context.Context) (*Obstacle, error) {
 	}
 	err := c.request(ctx)
 	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Busy {
-		return postpone(max(failure.RetryAfter, time.Second)), nil
+		return rows.Postpone(waitcause.TrackerRead, max(failure.RetryAfter, time.Second)), nil
 	}
 	if err != nil {
 		return nil, c.unreadable(err)
 	}
-	if obstacle, err := c.reloadCard(ctx); obstacle != nil || err != nil {
+	if obstacle, err := c.ReloadCard(ctx, c.Board.CardGet); obstacle != nil || err != nil {
 		return obstacle, err
 	}
 	c.changes, err = history.Read(ctx, c.Board.Log, c.Card)
@@ -87,7 +88,7 @@ func (c *closer) unreadable(err error) error {
 }
 
 // noteActivity lets the activity that the card has missed count from its own time.
-func (c *closer) noteActivity(ctx context.Context) (*Obstacle, error) {
+func (c *closer) noteActivity(ctx context.Context) (*rows.Obstacle, error) {
 	activity, err := c.review.Activity(ctx, c.Card, c.history, c.query.Since)
 	if err != nil {
 		return nil, c.unreadable(err)
@@ -100,13 +101,13 @@ func (c *closer) noteActivity(ctx context.Context) (*Obstacle, error) {
 }
 
 // checkUnedited starts the checks again if the trigger has changed. The read pauses it if a label has vanished.
-func (c *closer) checkUnedited(ctx context.Context) (*Obstacle, error) {
+func (c *closer) checkUnedited(ctx context.Context) (*rows.Obstacle, error) {
 	sub, err := rows.Subscription(ctx, c.Store.Subscriptions(), c.Row)
 	if err != nil {
 		return nil, err
 	}
 	if sub == nil || (sub.Paused && !c.Row.LaunchAnyway) || !sub.UpdatedAt.Equal(c.Sub.UpdatedAt) {
-		return postpone(time.Millisecond), nil
+		return rows.Requeue(), nil
 	}
 	return nil, nil
 }
@@ -116,34 +117,34 @@ func (c *closer) checkUnedited(ctx context.Context) (*Obstacle, error) {
 func (c *closer) isApproved() bool { return c.Row.LaunchAnyway && c.Row.KnownAnswer.FoundAt.IsZero() }
 
 // checkConditions also ends a timer whose conditions have had a break, which the tail does only while the row waits.
-func (c *closer) checkConditions(ctx context.Context) (*Obstacle, error) {
+func (c *closer) checkConditions(ctx context.Context) (*rows.Obstacle, error) {
 	if c.isApproved() {
 		return nil, nil
 	}
 	// The action has written nothing, so neither a lost lease nor a person's retry exempts the row from a check.
-	current := c.Candidate
+	current := *c.Candidate
 	current.Row = new(*c.Row)
 	current.Row.Lost = 0
 	current.Row.MaybeSent = false
 	current.Row.LaunchAnyway = false
 	current.Row.History = nil
-	if obstacle, err := current.recheck(ctx); obstacle != nil || err != nil {
+	if obstacle, err := c.Evaluator.Recheck(ctx, current); obstacle != nil || err != nil {
 		return obstacle, err
 	}
 	_, since := c.changes.Split(c.Row.CardRev)
 	for i := range since {
 		if e := &since[i]; c.Row.Timer != "" && e.At.After(c.Sub.Timer.Since) && c.Matcher.Breaks(e) {
-			return endAs(trigger.OutcomeNoLongerMatches), nil
+			return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 		}
 	}
 	return nil, nil
 }
 
 // checkNews lets the triggers that react to a change on the tracker act first.
-func (c *closer) checkNews(context.Context) (*Obstacle, error) {
+func (c *closer) checkNews(context.Context) (*rows.Obstacle, error) {
 	wait := c.timeToReact(func(e *trigger.Event) bool { return e.Actor.Via != "" && e.CardRev > c.Row.CardRev })
 	if wait > 0 && !c.isApproved() {
-		return postpone(wait), nil
+		return rows.Postpone(waitcause.Reactions, wait), nil
 	}
 	return nil, nil
 }

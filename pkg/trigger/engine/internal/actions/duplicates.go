@@ -27,14 +27,14 @@ func (x *Executor) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *
 	case err != nil:
 		return &Result{Err: rows.Lookup(err)}
 	case len(line) > 0 && line[0].State.Live() && line[0].ID < row.Event.ID():
-		return &Result{Wait: rows.TurnWait(row, x.Board.Clock.Now())}
+		return &Result{Postponed: rows.AwaitEarlier(row, x.Board.Clock.Now())}
 	}
 	boardID := cmp.Or(sub.Do.Create.BoardID, sub.On.BoardID)
 	card, err := x.unfinishedCard(ctx, row, boardID)
 	if card != nil {
 		var wait bool
 		if wait, err = x.mayBeMoved(ctx, row, card); wait {
-			return &Result{Wait: rows.TurnWait(row, x.Board.Clock.Now())}
+			return &Result{Postponed: rows.AwaitEarlier(row, x.Board.Clock.Now())}
 		}
 	}
 	if card != nil && err == nil { // a move may have ended between the two reads

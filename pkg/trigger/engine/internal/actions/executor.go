@@ -1,6 +1,6 @@
 // Package actions executes the rows that write to a card: those of `do` and `then`, and promotions.
 //
-// The engine runs the checks of Candidate among its own, and then calls Executor.Apply. Executor.Then and
+// The engine runs Checks among its own, and then calls Executor.Apply. Executor.Then and
 // Executor.Promote are the other entries. The files follow the guarantees:
 //
 //   - action.go plans an edit or a new card, newissue.go a new issue, and promote.go a promotion.
@@ -23,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -60,7 +61,7 @@ type Evaluator interface {
 	// EventFor returns a copy of the row's event for the subscription's expressions. card may be nil.
 	EventFor(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *trigger.Event
 	// Recheck repeats the checks of whether the candidate's card meets its trigger's conditions.
-	Recheck(ctx context.Context, c *Candidate) (*Obstacle, error)
+	Recheck(ctx context.Context, c rows.Candidate) (*rows.Obstacle, error)
 	// MayHaveTrigger reports whether a trigger of sub's tenant may pass the test. It reads nothing, and reports true
 	// in doubt.
 	MayHaveTrigger(sub *trigger.Subscription, test func(*trigger.Subscription) bool) bool
@@ -77,12 +78,13 @@ type IssueReader interface {
 	ReadHistory(ctx context.Context, q closing.Query) (*closing.History, error)
 }
 
-// Result is the result of an attempt. Outcome, Err, Wait and Again are those of engine.Evaluation.
+// Result is the result of an attempt. Outcome, Err and Again are those of engine.Evaluation.
 type Result struct {
 	Outcome trigger.Outcome
 	Err     error
-	Wait    time.Duration
 	Again   time.Duration
+	// Postponed, if set, hands the row back.
+	Postponed *rows.Obstacle
 	// Lane, if set, is the lane into which the row is handed back.
 	Lane string
 	// Declined says that the row ends without its edit. The caller must first stop an earlier attempt's write, which

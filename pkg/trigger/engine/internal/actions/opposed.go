@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
@@ -23,7 +24,7 @@ import (
 const opposedStep = 50 * time.Millisecond
 
 // CheckOpposed lets a `do` wait for the opposing actions of the card's earlier events.
-func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
+func (c *Checks) CheckOpposed(ctx context.Context) (*rows.Obstacle, error) {
 	ordered := isOrdinaryDo(c.Row) || rows.IsTimedDo(c.Row)
 	if c.Foreseen || c.Card == nil || !ordered || !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
@@ -59,11 +60,11 @@ func (c *Candidate) CheckOpposed(ctx context.Context) (*Obstacle, error) {
 	if opposing == nil {
 		return nil, nil
 	}
-	return postpone(min(waitFor(opposing, now)+min(queued, rows.TurnWaitMax), window.Opposed)), nil
+	return rows.Postpone(waitcause.EarlierWork, min(waitFor(opposing, now)+min(queued, rows.TurnWaitMax), window.Opposed)), nil
 }
 
 // isOpposedBy reports whether the action of another row opposes the candidate's, as written or through status labels.
-func (c *Candidate) isOpposedBy(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
+func (c *Checks) isOpposedBy(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
 	sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), other)
 	switch {
 	case sub == nil || err != nil:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -34,19 +35,19 @@ func isTestedAgain(row *trigger.Effect, sub *trigger.Subscription) bool {
 }
 
 // CheckPieces lets a state trigger's action wait after a change on a tracker.
-func (c *Candidate) CheckPieces(context.Context) (*Obstacle, error) {
+func (c *Checks) CheckPieces(context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || c.Row.Event.Actor.Via == "" || !NeedsState(c.Row, c.Sub) {
 		return nil, nil
 	}
 	if wait := c.Row.Event.At.Add(window.Pieces).Sub(c.Board.Clock.Now()); wait > 0 {
-		return postpone(wait), nil
+		return rows.Postpone(waitcause.TrackerEdit, wait), nil
 	}
 	return nil, nil
 }
 
 // CompleteEdit reads an issue again if a poll has read it so soon after a change that the edit may have continued.
 // The action then tests its state within its write (A4, while the state holds).
-func (c *Candidate) CompleteEdit(ctx context.Context) (*Obstacle, error) {
+func (c *Checks) CompleteEdit(ctx context.Context) (*rows.Obstacle, error) {
 	event := &c.Row.Event
 	if !c.readsIssue() || !NeedsState(c.Row, c.Sub) {
 		return nil, nil
@@ -58,11 +59,11 @@ func (c *Candidate) CompleteEdit(ctx context.Context) (*Obstacle, error) {
 	if err := c.Issues.ReadRestOfEdit(ctx, c.Card); err != nil {
 		wait, err := rows.RetryReading(c.Row, c.Card, "the issue", err)
 		if wait > 0 {
-			return postpone(wait), nil
+			return rows.Postpone(waitcause.TrackerRead, wait), nil
 		}
 		return nil, err
 	}
-	return c.reloadCard(ctx)
+	return c.ReloadCard(ctx, c.Board.CardGet)
 }
 
 // mayBeMidEdit reports whether the issue had just changed when the event was stored. seen is the time of the card's

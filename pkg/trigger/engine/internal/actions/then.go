@@ -27,7 +27,7 @@ func (x *Executor) Then(ctx context.Context, row *trigger.Effect) Result {
 	if slices.ContainsFunc(ofLaunch, func(o trigger.Effect) bool {
 		return o.Job() == trigger.JobThen && o.Cue.Compare(row.Cue) < 0 && o.State.Live()
 	}) {
-		return Result{Wait: rows.TurnWait(row, x.Board.Clock.Now())}
+		return Result{Postponed: rows.AwaitEarlier(row, x.Board.Clock.Now())}
 	}
 	if err := rows.ReadColumnNames(ctx, x.Config.Boards(), row, sub); err != nil {
 		return Result{Err: err}

@@ -66,19 +66,8 @@ func (s Screen) ReplacedWhileHeld(ctx context.Context, row *trigger.Effect) (boo
 	}), err
 }
 
-// Candidate is a row that is being screened.
-type Candidate struct {
-	Row *trigger.Effect
-	// Sub is nil if it was deleted. That can happen only after the row has passed the screen and consumed its label.
-	Sub     *trigger.Subscription
-	Matcher *match.Matcher
-	Bot     *trigger.Bot
-	// Card is nil if the event has none.
-	Card *tracker.Card
-}
-
 // Fate applies the subscription's policy to the row's event and to its card's text. text is nil if there is no card.
-func (s Screen) Fate(ctx context.Context, c Candidate, text *TextCheck) (trigger.Fate, error) {
+func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (trigger.Fate, error) {
 	row := c.Row
 	bot := c.Bot
 	event := row.Event
