@@ -176,6 +176,7 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 		s.To = trigger.StateReconcile
 	case ev.Wait > 0:
 		s.To, s.NotBefore, s.HandBack = trigger.StatePending, now.Add(ev.Wait), true
+		s.Postponed = ev.postponed
 	case ev.Again > 0:
 		s.To, s.NotBefore, s.Anew = trigger.StatePending, now.Add(ev.Again), true
 	case ev.Err != nil:
