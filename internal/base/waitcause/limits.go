@@ -49,34 +49,34 @@ type Room struct {
 	Pace Pace
 }
 
-// Pace is how fast the limits let a backlog shrink. A zero field is no limit.
+// Pace is how fast the limits let a backlog shrink.
 type Pace struct {
-	// AtOnce is how many launches may run together.
+	// AtOnce is how many launches may run together; 0 for any number.
 	AtOnce int
-	// Spacing is the least average time between two launches, and Rate is that limit in words.
+	// Spacing is the least average time between two launches, if there is one. Rate is that limit in words.
 	Spacing time.Duration
 	Rate    string
-	// LeftToday is how many more launches may start today.
+	// LeftToday is how many more launches may start today, or Unlimited.
 	LeftToday int
 }
 
 // Room returns how many such launches may start. If several limits are reached, the cause is the first one here.
 // The result is a hint: the store's atomic writes enforce the limits (W13, limits).
 func (l Limits) Room(launch Launch) Room {
-	room := Room{N: Unlimited}
+	room := Room{N: Unlimited, Pace: Pace{LeftToday: Unlimited}}
 	if l.Pause != "" {
 		room.limit(0, l.Pause, "")
 	}
 	if l.OverBudget && !launch.Begun {
 		room.limit(0, Budget, "")
 	}
-	if l.PerDay > 0 && !launch.Counted {
-		room.Pace.LeftToday = max(0, l.PerDay-l.UsedToday)
-		room.limit(room.Pace.LeftToday, DailyLimit, strconv.Itoa(l.PerDay))
-	}
 	room.Pace.AtOnce = l.Bot.MaxRunning()
 	if room.Pace.AtOnce > 0 && !launch.HasSlot {
 		room.limit(l.FreeSlots, BotFull, strconv.Itoa(room.Pace.AtOnce))
+	}
+	if l.PerDay > 0 && !launch.Counted {
+		room.Pace.LeftToday = max(0, l.PerDay-l.UsedToday)
+		room.limit(room.Pace.LeftToday, DailyLimit, strconv.Itoa(l.PerDay))
 	}
 	return room
 }

@@ -26,8 +26,8 @@ func TestRoom(t *testing.T) {
 		"little left today":    {limits: Limits{Bot: slots(4), FreeSlots: 2, PerDay: 5, UsedToday: 4}, n: 1},
 		"a pause exempts none": {limits: Limits{Bot: slots(0), Pause: BotPaused}, launch: exempt, cause: BotPaused},
 		"new":                  {limits: reached, cause: Budget},
-		"begun":                {limits: reached, launch: Launch{Begun: true}, cause: DailyLimit, limit: "5"},
-		"begun and counted":    {limits: reached, launch: Launch{Begun: true, Counted: true}, cause: BotFull, limit: "2"},
+		"begun":                {limits: reached, launch: Launch{Begun: true}, cause: BotFull, limit: "2"},
+		"begun, with a slot":   {limits: reached, launch: Launch{Begun: true, HasSlot: true}, cause: DailyLimit, limit: "5"},
 		"exempt":               {limits: reached, launch: exempt, n: Unlimited},
 	} {
 		room := c.limits.Room(c.launch)
