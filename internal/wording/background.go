@@ -8,7 +8,7 @@ func Background(job trigger.Job, state trigger.State, reason trigger.Reason) boo
 	switch {
 	case state.Parked(), state == trigger.StateHeld:
 		return false
-	case state == trigger.StateWaiting && reason == trigger.ReasonNotDue:
+	case state == trigger.StateWaiting && reason.AwaitsTime():
 		return true
 	}
 	return job.ForHook() || job == trigger.JobProjection || (job == trigger.JobThen || job == trigger.JobEvent) && state.Over()

@@ -1,15 +1,15 @@
 package wording
 
-import "github.com/triggerd/triggerd/pkg/trigger"
+import (
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
 
 // Deferred is the status of a launch that resumes later.
 var Deferred = Status{"queued", "Deferred"}
 
-// WaitDeferred is the wait of a deferred launch that is not due yet.
-const WaitDeferred WaitCode = "deferred"
-
 var (
-	deferred     = Entry{Deferred, "waits", "it resumes at {due}: {text}", "The bot deferred its run, which uses no retry. To end the launch, stop it.", "will start again later"}
+	deferred     = causeEntry(waitcause.Deferred)
 	awaitingBase = Entry{
 		Deferred, "waits", "it continues when the base branch is fixed: {text}",
 		"Its work is kept, and is checked again when the base branch changes, or at {due}. The wait uses no retry.", "will start again later",

@@ -1,5 +1,5 @@
 // Package wording turns the codes of a launch into text for the API, the web UI, the CLI, GitHub
-// comments and Slack messages. To add an outcome, a reason or a wait, add one row to table.go.
+// comments and Slack messages. To add an outcome or a failure, add one row to table.go. Package waitcause has the waits.
 package wording
 
 import (
@@ -14,22 +14,25 @@ import (
 // Of returns the texts of a row, without More.
 func Of(row *trigger.Effect) Entry {
 	e := lookUp(row)
-	e.Text = fill(e.Text, rowArgs(row)) + ignoredBlockers(row)
+	e.Text = withWait(row, fill(e.Text, rowArgs(row))) + ignoredBlockers(row)
 	e.More = ""
 	return e
 }
 
 // Explain returns the texts of a row, with More. sub is its trigger as it is now.
 func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
+	if Delayed(row) {
+		return WaitOf(row).Entry
+	}
 	e := lookUp(row)
 	if row.State == trigger.StateHeld && (row.Reason == trigger.ReasonPaused || row.Reason == trigger.ReasonStorm) {
 		switch {
 		case !sub.Paused:
 			e = resumed
 		case sub.PausedBy == trigger.StormGuard:
-			e = reasons[trigger.ReasonStorm]
+			e = causeEntry(trigger.ReasonStorm)
 		default:
-			e = reasons[trigger.ReasonPaused]
+			e = causeEntry(trigger.ReasonPaused)
 		}
 	}
 	args := append(rowArgs(row), "paused_by", Who(sub.PausedBy), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
@@ -106,15 +109,6 @@ func Unfired(answer string) Entry {
 	return e
 }
 
-// Wait says why a pending launch does not start yet. The zero value means that nothing delays it.
-type Wait struct {
-	Code WaitCode
-	Entry
-}
-
-// NewWait returns a wait. args are pairs of a placeholder's name and its value.
-func NewWait(code WaitCode, args ...string) Wait { return Wait{code, waits[code].filled(args)} }
-
 // String returns the clause, followed by the details.
 func (e Entry) String() string {
 	if e.More == "" {
@@ -132,7 +126,7 @@ func lookUp(row *trigger.Effect) Entry {
 	switch {
 	case row.Job() == trigger.JobEvent && row.AwaitsTurn():
 		return awaitsCard
-	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason == trigger.ReasonNotDue:
+	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason.AwaitsTime():
 		return idleTimer
 	case row.State == trigger.StateHeld && row.Reason == trigger.ReasonDisabled && !row.ConsumeMarked:
 		return disabledUnsent
@@ -145,7 +139,7 @@ func lookUp(row *trigger.Effect) Entry {
 	if e, ok := outcomes[row.Outcome]; ok && row.State == trigger.StateDone {
 		return e
 	}
-	if e, ok := reasons[row.Reason]; ok && (row.State == trigger.StateFailed || row.State == trigger.StateHeld || row.State == trigger.StateWaiting) {
+	if e, ok := reasonEntry(row.Reason); ok && (row.State == trigger.StateFailed || row.State == trigger.StateHeld || row.State == trigger.StateWaiting) {
 		if row.State == trigger.StateFailed && !row.NeedsRetry() {
 			e.Text += " (" + MadeGood + ")"
 			e.More = "It needs no attention."
@@ -154,7 +148,7 @@ func lookUp(row *trigger.Effect) Entry {
 	}
 	run := row.LatestRun()
 	switch {
-	case row.State == trigger.StatePending && len(row.Errors) > 0 && row.Attempts > 0:
+	case Retrying(row):
 		return retrying
 	case row.Deferred():
 		return deferredEntry(row)

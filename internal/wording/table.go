@@ -1,6 +1,9 @@
 package wording
 
-import "github.com/triggerd/triggerd/pkg/trigger"
+import (
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
 
 // Status is the badge of a launch: a CSS class, which also names its icon, and a label.
 type Status struct{ Class, Word string }
@@ -41,7 +44,6 @@ type Entry struct {
 
 const (
 	decide        = "Release or discard the launch."
-	readFirst     = "Read the card, then release or discard the launch."
 	retry         = "Fix the cause, then retry the launch."
 	needsApproval = "needs approval to start"
 	notStartable  = "could not be started"
@@ -55,7 +57,7 @@ const (
 
 // states applies to rows that have neither an outcome nor a reason, and to unknown codes.
 var states = map[trigger.State]Entry{
-	trigger.StatePending:   {Queued, "pending", "it waits for its turn", "It is due at {due}.", "will start again soon"},
+	trigger.StatePending:   causeEntry(waitcause.Turn),
 	trigger.StateClaimed:   {Starting, "claimed", "attempt {attempt} is in progress", "{worker} is launching the bot.", "will start again soon"},
 	trigger.StateRunning:   {Running, "running", "{text}", "The run started at {started}.", "is working on this"},
 	trigger.StateDone:      {NotStarted, "not_launched", "{code}", "", "was not started"},
@@ -128,111 +130,14 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeOutsiderIgnored:      {NotStarted, "not_launched", "the trigger ignores outsiders", "{login} is an outsider.", ""},
 }
 
-// reasons applies to failed, held and waiting rows.
-var reasons = map[trigger.Reason]Entry{
+// failures applies to failed rows. Package waitcause has the reasons of held and waiting rows.
+var failures = map[trigger.Reason]Entry{
 	trigger.ReasonExhausted:      {Failed, "failed", "after {attempts}: {error}", retry, notStartable},
 	trigger.ReasonPermanent:      {Failed, "failed", "{error}", retry, notStartable},
 	trigger.ReasonLeaseExhausted: {Failed, "failed", "triggerd stopped during each attempt", retry, notStartable},
 	trigger.ReasonPoison:         {Failed, "failed", "the event could not be processed: {error}", "Fix the cause, then retry the event.", notStartable},
 	trigger.ReasonRunFailed:      {Failed, "run_failed", "the run failed: {text}", "A retry starts a new run.", "failed"},
 	trigger.ReasonRunLost:        {Failed, "run_failed", "the run was lost: {text}", "A retry starts a new run.", "stopped reporting and may have failed"},
-
-	trigger.ReasonNotDue:  {Waiting, "not_due", "it is due at {due}", "The conditions must hold until then without a break. Release the launch to start it now.", ""},
-	trigger.ReasonBlocked: {Waiting, "blocked", "the card is blocked{by_blockers}", "It starts when all blockers are finished or deleted. Release the launch to start it anyway.", "is waiting for the card's blockers"},
-	trigger.ReasonOrder:   {Waiting, "waits", "{behind} must be sent first", "The trigger sends its launches in order. Discard that launch, or release this one to send it out of order.", "is waiting for an earlier launch"},
-	trigger.ReasonUnconnected: {
-		Waiting, "waits", "the card's tracker has no connection",
-		"Connect the tracker again, or delete the card. Release the launch to start it anyway.", "",
-	},
-	trigger.ReasonAnswered: {
-		Waiting, "waits", "somebody has answered the warning, and the trigger that removes its label is paused or has yet to act",
-		"Resume that trigger, release its held action, or remove the label from the card. Release this launch to close the issue despite the known answers.", "",
-	},
-	trigger.ReasonIssueOpen: {
-		Waiting, "waits", "the card is finished, but its issue is still open",
-		"Close the issue, or retry its failed write. Release the launch to lock the open issue.", "",
-	},
-	trigger.ReasonUnwarned: {
-		Waiting, "waits", "the issue lacks its warning: the required label, or the comment that came with it",
-		"Retry the failed write, or remove the label from the card. Release the launch to close the issue anyway.", "",
-	},
-
-	trigger.ReasonPaused:       {Held, "held_by_pause", "the trigger is paused", "{paused_by} paused it: {paused_why}. The launch starts when the trigger is resumed.", ""},
-	trigger.ReasonStorm:        {Held, "held_by_storm_guard", "the trigger fired too often", "The storm guard paused it: {paused_why}. Release or discard its held launches.", ""},
-	trigger.ReasonDisabled:     {Held, "held_one_shot", "the trigger was disabled after it consumed the label", "The label is {labels}. " + decide, ""},
-	trigger.ReasonDeleted:      {Held, "held_one_shot", "the trigger was deleted after it consumed the label", "The label is {labels}. " + decide, ""},
-	trigger.ReasonChanged:      {Held, "held_one_shot", "the card no longer matches, and the label is consumed", "The label is {labels}. " + decide, ""},
-	trigger.ReasonApproval:     {NeedsApproval, "needs_approval", "the trigger requires approval for each launch", decide, needsApproval},
-	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger or wrote the card", "{outsider} " + readFirst, needsApproval},
-	trigger.ReasonOutsiderEdit: {Held, "outsider_edit", "an outsider edited the title or body", readFirst, needsApproval},
-	trigger.ReasonNotPlanned: {
-		Held, "blocked", "a blocker was closed as not planned", "The card may depend on work that was never done. " + decide,
-		needsApproval + ": a blocker was closed as not planned",
-	},
-	trigger.ReasonRounds: {
-		Held, "rounds", "the bot has used up its rounds without a person's comment or review", "The limit is {rounds} in a row. Release the launch for as many more, or review the pull request.",
-		needsApproval + ": it has used up its rounds without a person's comment or review",
-	},
-	trigger.ReasonCardLimit: {
-		Held, "card_limit", "the trigger reached its daily limit for this card (max_per_card)", "The limit is {per_card}. " + decide,
-		needsApproval + ": its trigger reached the daily limit for one card (max_per_card)",
-	},
-}
-
-// WaitCode says why a pending launch does not start yet.
-type WaitCode string
-
-// The wait codes. The API returns them in the field "wait".
-const (
-	WaitAllPaused    WaitCode = "all_paused"
-	WaitTenantPaused WaitCode = "tenant_paused"
-	WaitBotPaused    WaitCode = "bot_paused"
-	WaitCircuitOpen  WaitCode = "circuit_open"
-	WaitSameCard     WaitCode = "same_card"
-	WaitBotFull      WaitCode = "bot_full"
-	WaitWorkerBusy   WaitCode = "worker_busy"
-	WaitNoWorker     WaitCode = "no_worker"
-	WaitBulk         WaitCode = "bulk"
-	WaitRejected     WaitCode = "writes_rejected"
-	WaitDailyLimit   WaitCode = "daily_limit"
-	WaitBudget       WaitCode = "daily_budget"
-	WaitLabel        WaitCode = "label"
-	WaitBlockerCycle WaitCode = "blocker_cycle"
-	WaitPerson       WaitCode = "person"
-	WaitNoPerson     WaitCode = "no_person"
-	WaitOrder        WaitCode = "order"
-
-	WaitRepository    WaitCode = "repository"
-	WaitNoRepository  WaitCode = "no_repository"
-	WaitBadRepository WaitCode = "bad_repository"
-)
-
-// waits applies to pending rows. Its placeholders are the arguments of NewWait.
-var waits = map[WaitCode]Entry{
-	WaitAllPaused:    {Held, "launches_paused", "all launches are paused", "", ""},
-	WaitTenantPaused: {Held, "launches_paused", "the tenant's launches are paused", "{by} paused them: {note}.", ""},
-	WaitBotPaused:    {Held, "launches_paused", "the bot is paused", "{by} paused it: {note}.", ""},
-	WaitCircuitOpen:  {Held, "launches_paused", "the bot's circuit breaker is open", "It stays open until {until}: {note}. Resume the bot to retry now.", ""},
-	WaitSameCard:     {Queued, "waits", "the bot is still working on this card", "It starts when the launch {launch} ends. If the bot has crashed, `triggerd launches discard {launch}` ends that one now.", ""},
-	WaitRunnerAbsent: Absent,
-	WaitBotFull:      {Queued, "waits", "the bot has no free slot", "max_running allows {limit}. It starts when a run ends, or when an editor raises max_running.", ""},
-	WaitWorkerBusy:   {Queued, "waits", "the bot's runner is busy", "It starts when the runner finishes another launch, or its pause after a deferred run ends.", ""},
-	WaitNoWorker:     {Queued, "waits", "no runner is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`, or without --bot in a clone that `triggerd init` has set up.", ""},
-	WaitPerson:       {Queued, "waits", "no runner is running for {person}", "Start one with `triggerd bots run --bot {bot} --for {person}`.", ""},
-	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's runners are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
-	WaitOrder:        reasons[trigger.ReasonOrder],
-	WaitBulk:         {Queued, "waits", "it is one of many cards", "Bulk work comes after other work, at the pace that the tracker or bot allows.", ""},
-	WaitRejected:     {Queued, "waits", "the tracker rejects the writes of the card's connection", "Bulk actions wait until a write succeeds. One more issue is tried every {every}. The latest error: {error}.", ""},
-	WaitDailyLimit:   {Queued, "waits", "the tenant reached its daily launch limit", "launches_per_day allows {limit}. It starts after midnight UTC, or when an admin raises the limit.", ""},
-	WaitBudget:       {Queued, "waits", "the bot reached its daily budget", "That is {budget}, and today its runs reported {used}. The launch starts after midnight UTC, or when an editor raises the budget.", ""},
-	WaitBlockerCycle: {Waiting, "blocked", "the card is blocked by {blockers}, and the blockers form a cycle: {cycle}", "Remove one of these blockers, or release the launch to start it anyway.", ""},
-	WaitLabel:        {Queued, "waits", "the trigger {trigger} has priority for the label {label}", "", ""},
-
-	WaitDeferred: deferred,
-
-	WaitRepository:    {Queued, "waits", "no runner is running for the repository {repository}", "Start `triggerd bots run` for {bot} in a clone of it.", ""},
-	WaitNoRepository:  {Queued, "waits", "it has no repository, and the bot's runners serve different ones", "Set args.repository in the trigger {trigger} to one of {served}.", ""},
-	WaitBadRepository: {Queued, "waits", "its args.repository names no repository", "In the trigger {trigger}, set it to OWNER/NAME or a clone URL.", ""},
 }
 
 // unfired applies to the answers of explain for which there is no row.

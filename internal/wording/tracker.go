@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -206,9 +207,10 @@ func publicEntry(row *trigger.Effect, s Situation) Entry {
 		e = expiring
 		args["fails_at"] = clock(row.Run.Deferral.FailsAt)
 	case s.Wait == WaitNoWorker && strings.Contains(row.Repository, "/"):
-		e = waits[WaitRepository]
+		e = causeEntry(WaitRepository)
 	case s.Wait != "":
-		e = Plain(s.Wait, waits[s.Wait])
+		e = Plain(s.Wait, causeEntry(s.Wait))
+		e.Text = cmp.Or(waitcause.Of(s.Wait).PublicText, e.Text)
 	}
 	e.Text = fillPublic(e.Text, args)
 	var more []string

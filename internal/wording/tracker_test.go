@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -28,17 +29,14 @@ func TestEveryWaitHasAPublicReason(t *testing.T) {
 		}
 		require.NotRegexp(t, `\{|`+private+`|\dT\d`, p.Says+p.Why+p.Quote+p.Next, code)
 	}
-	for reason, e := range reasons {
-		state := map[Status]trigger.State{Failed: trigger.StateFailed, Waiting: trigger.StateWaiting}[e.Status]
-		if state == "" {
-			state = trigger.StateHeld
-		}
-		check(reason, trigger.Effect{State: state, Reason: reason}, "")
+	for reason := range failures {
+		check(reason, trigger.Effect{State: trigger.StateFailed, Reason: reason}, "")
 	}
-	for code := range waits {
-		if code != WaitLabel { // only explain finds it
-			check(code, trigger.Effect{State: trigger.StatePending}, code)
+	for _, cause := range waitcause.All() {
+		if cause.State == waitcause.Held || cause.State == waitcause.Waiting {
+			check(cause.Code, trigger.Effect{State: trigger.State(cause.State), Reason: trigger.Reason(cause.Code)}, "")
 		}
+		check(cause.Code, trigger.Effect{State: trigger.StatePending}, WaitCode(cause.Code))
 	}
 	check("retrying", trigger.Effect{State: trigger.StatePending, Attempts: 2}, "")
 }

@@ -69,14 +69,15 @@ func TestEveryCodeHasARow(t *testing.T) {
 		complete(o, explain(trigger.Effect{State: trigger.StateDone, Outcome: o}))
 	}
 	for _, r := range constants[trigger.Reason](t, dir, "Reason") {
-		require.Contains(t, reasons, r)
+		_, known := reasonEntry(r)
+		require.True(t, known, r)
 		complete(r, explain(trigger.Effect{State: trigger.StateFailed, Reason: r}))
 	}
 	complete("pending", Of(&trigger.Effect{State: trigger.StatePending}))
-	for _, w := range constants[WaitCode](t, ".", "WaitCode") {
-		require.NotEmpty(t, waits[w].Text, w)
-		require.Contains(t, answers, waits[w].Answer, w)
-		worded[waits[w].Answer] = true
+	for _, w := range constants[WaitCode](t, "../base/waitcause", "Code") {
+		require.NotEmpty(t, causeEntry(w).Text, w)
+		require.Contains(t, answers, causeEntry(w).Answer, w)
+		worded[causeEntry(w).Answer] = true
 	}
 	for _, a := range constants[trigger.Action](t, dir, "Action") {
 		require.NotContains(t, []string{Actions[a].Label, Actions[a].Past, Actions[a].Result}, "", a)

@@ -8,9 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // Blocker is a card that blocks another, or did.
@@ -78,24 +76,4 @@ func (a *API) blocking(tenantID string, e tracker.Edit, names *[]CardText) edit 
 		}
 		return event, nil
 	}
-}
-
-// nameBlockers names the blockers of the effects that wait for some, and the launch that an ordered one waits for.
-func (a *API) nameBlockers(ctx context.Context, tenantID string, effects []Effect) error {
-	rows := make([]*trigger.Effect, len(effects))
-	for i := range effects {
-		rows[i] = effects[i].Row()
-		rows[i].ID = effects[i].ID
-		rows[i].CardID = effects[i].CardID
-		rows[i].OrderKey = effects[i].OrderKey
-	}
-	err := ops.NameBlockers(ctx, a.Store, tenantID, rows...)
-	for i, row := range rows {
-		effects[i].Blockers = row.Blockers
-		effects[i].Behind = row.Behind
-		if row.Idle != "" && row.Reason.AwaitsTime() {
-			effects[i].NotBefore = &row.NotBefore
-		}
-	}
-	return err
 }

@@ -57,7 +57,7 @@ func (a *API) registerBoardView(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return &one[BoardView]{a.newBoardView(v)}, nil
+		return &one[BoardView]{newBoardView(v)}, nil
 	}, named("view-board", "Get a board with its cards, their latest runs, and the triggers that listen on each column."), newCallLimit(8, false).apply)
 }
 
@@ -85,7 +85,7 @@ func (a *API) registerChanges(api *routeTable) {
 	}, named("get-change", "Get the triggers fired by the change that gave the card this revision."))
 }
 
-func (a *API) newBoardView(v *ops.BoardView) BoardView {
+func newBoardView(v *ops.BoardView) BoardView {
 	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums, Partial: v.Partial}
 	for _, t := range v.Triggers {
 		spec := config.Shown(t.SubscriptionSpec)
@@ -100,19 +100,17 @@ func (a *API) newBoardView(v *ops.BoardView) BoardView {
 			column.Triggers = append(column.Triggers, t.Name())
 		}
 		for j := range c.Cards {
-			column.Cards[j] = a.newBoardCard(&c.Cards[j])
+			column.Cards[j] = newBoardCard(&c.Cards[j])
 		}
 		out.Columns[i] = column
 	}
 	return out
 }
 
-func (a *API) newBoardCard(c *ops.CardView) BoardCard {
+func newBoardCard(c *ops.CardView) BoardCard {
 	out := BoardCard{CardHead: newCardHead(&c.Card), Lacks: c.Lacks, RunURL: c.RunURL}
 	if c.Run != nil {
-		run := newEffect(c.Run)
-		run.RunnerAbsent = c.Run.RunnerAbsent(a.Store.Now())
-		out.Run = &run
+		out.Run = new(newEffect(c.Run))
 	}
 	return out
 }

@@ -264,7 +264,10 @@ func (a *API) registerCards(api *routeTable) {
 		if checkBot(ctx, "") == nil && callingRun(ctx) == nil { // bots and runs may not read other cards
 			out.Files = card.Files
 			out.Blockers, err = a.blockers(ctx, card)
-			if err := errors.Join(err, a.completeEffects(ctx, in.Tenant, out.Effects)); err != nil {
+			if err == nil {
+				out.Effects, err = a.completeEffects(ctx, in.Tenant, shown)
+			}
+			if err != nil {
 				return nil, a.fail(err)
 			}
 		}

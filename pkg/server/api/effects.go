@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -65,6 +66,8 @@ type Effect struct {
 	DoneAt          *time.Time             `json:"done_at,omitempty"`
 	Idle            string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
 
+	WaitsFor *trigger.Wait `json:"waits_for,omitempty" doc:"what the effect waits for, unless its reason says so"`
+
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
 	Changed string           `json:"changed,omitempty" doc:"in a list with changes: what the action has changed, while the event is kept"`
@@ -78,7 +81,11 @@ func newEffect(row *trigger.Effect) Effect {
 		CardID: row.CardID, Card: row.Event.Card, Title: row.Title(), Subscription: tracker.NameOf(row.SubscriptionID), Projection: tracker.NameOf(row.ProjectionID), Bot: tracker.NameOf(row.BotID), Replay: row.Replay, Consume: row.Consume, Consumed: row.ConsumeMarked,
 		Attempts: row.Attempts, Generation: row.Generation, RunID: row.RunID, Run: row.Run, Worker: row.Worker, Errors: row.Errors, Decided: ops.LatestDecision(row),
 		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, IgnoredBlockers: row.IgnoredBlockers, Left: row.Left, Retries: row.Retries,
-		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle,
+		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle, WaitsFor: row.WaitsFor,
+	}
+	if w := row.WaitsFor; w != nil {
+		e.RunnerAbsent = w.Code == string(waitcause.RunnerAbsent)
+		e.OverBudget = w.Code == string(waitcause.Budget)
 	}
 	if strings.Contains(row.Repository, "/") {
 		e.Repository = row.Repository
@@ -126,6 +133,10 @@ func (e *Effect) Row() *trigger.Effect {
 	row.Blockers = e.Blockers
 	row.IgnoredBlockers = e.IgnoredBlockers
 	row.Behind = e.Behind
+	row.WaitsFor = e.WaitsFor
+	if e.OverBudget && e.WaitsFor == nil { // from a server of version 0.9.0 or earlier
+		row.WaitsFor = &trigger.Wait{Code: string(waitcause.Budget), Text: waitcause.Of(waitcause.Budget).Text}
+	}
 	row.Idle = e.Idle
 	row.Left = e.Left
 	row.MadeGoodBy = e.MadeGoodBy
@@ -260,13 +271,13 @@ const (
 // effectPage reads a page of effects, newest event first. An index serves a filter by card, state
 // or subscription. Other filters are applied here, to a limited number of rows. So the page
 // may be short, and the next one continues from there.
-func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor string) (*Page[Effect], error) {
+func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor string) (*Page[*trigger.Effect], error) {
 	const list = "effects"
 	var err error
 	if p.AfterID, err = readEffectCursor(list, p.TenantID, cursor); err != nil {
 		return nil, err
 	}
-	page, wanted, limit := &Page[Effect]{Items: []Effect{}}, p.EffectFilter, p.Limit
+	page, wanted, limit := &Page[*trigger.Effect]{}, p.EffectFilter, p.Limit
 	switch {
 	case p.CardIDs != nil:
 		p.EffectFilter = trigger.EffectFilter{}
@@ -292,7 +303,7 @@ func (a *API) effectPage(ctx context.Context, p trigger.EffectQuery, cursor stri
 				page.Next = newCursor(list, p.AfterID)
 				return page, nil
 			}
-			page.Items = append(page.Items, newEffect(&rows[i]))
+			page.Items = append(page.Items, &rows[i])
 			p.AfterID = rows[i].ID
 		}
 		if len(rows) < p.Limit {
@@ -345,17 +356,19 @@ func (a *API) registerEffects(api *routeTable) {
 		if in.Card != "" {
 			q.CardIDs = []string{in.Card}
 		}
-		page, err := a.effectPage(ctx, q, in.After)
-		if err == nil {
-			err = a.completeEffects(ctx, in.Tenant, page.Items)
+		rows, err := a.effectPage(ctx, q, in.After)
+		if err != nil {
+			return nil, a.fail(err)
 		}
+		page := Page[Effect]{Next: rows.Next}
+		page.Items, err = a.completeEffects(ctx, in.Tenant, rows.Items)
 		if err == nil && in.Changes {
 			err = a.addChanges(ctx, in.Tenant, page.Items)
 		}
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return &one[Page[Effect]]{*page}, nil
+		return &one[Page[Effect]]{page}, nil
 	}, named("list-effects", "List the tenant's effects, newest event first."), botReads(botInQuery))
 
 	onGet(api, "/v1/tenants/{tenant}/cards/{card}/effects", func(ctx context.Context, in *struct {
@@ -378,15 +391,16 @@ func (a *API) registerEffects(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		page := Page[Effect]{Items: []Effect{}}
+		var page Page[Effect]
+		var shown []*trigger.Effect
 		for i := range rows {
 			if i == in.Limit {
 				page.Next = newCursor(list, rows[i-1].ID)
 				break
 			}
-			page.Items = append(page.Items, newEffect(&rows[i]))
+			shown = append(shown, &rows[i])
 		}
-		if err := a.completeEffects(ctx, in.Tenant, page.Items); err != nil {
+		if page.Items, err = a.completeEffects(ctx, in.Tenant, shown); err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[Page[Effect]]{page}, nil
@@ -404,20 +418,16 @@ func (a *API) registerEffects(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		out := newEffectDetail(row)
-		if out.Event.Webhook != nil && caller(ctx).Role == trigger.RoleBot { // it gets a payload only in a launch (W15, outsiders)
-			out.Event.Data = nil
-		}
 		wait, err := ops.WaitFor(ctx, a.Store, row)
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		out.RunnerAbsent = row.RunnerAbsent(a.Store.Now())
+		out := newEffectDetail(row)
+		if out.Event.Webhook != nil && caller(ctx).Role == trigger.RoleBot { // it gets a payload only in a launch (W15, outsiders)
+			out.Event.Data = nil
+		}
 		out.Waits = wait.String()
 		out.Wait = string(wait.Code)
-		out.OverBudget = wait.Code == wording.WaitBudget
-		out.Blockers = row.Blockers // Waits has named them
-		out.Behind = row.Behind
 		noted := []Effect{out.Effect}
 		if err := a.noteUnfollowed(ctx, in.Tenant, noted); err != nil {
 			return nil, a.fail(err)

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -54,7 +54,7 @@ func (w *previewed) work(t *testing.T, bot *trigger.Bot, name string, parallel i
 
 // waitCase moves a card to the column of a trigger, after the first card has been there if busy is set.
 type waitCase struct {
-	want    wording.WaitCode
+	want    waitcause.Code
 	bot     trigger.BotSpec
 	pause   *trigger.Pause
 	perDay  int
@@ -73,17 +73,17 @@ var (
 		"an idle worker":         {bot: pullBot, workers: []int{1}},
 		"a worker with capacity": {bot: pullBot, workers: []int{2}, busy: true},
 		"a second worker":        {bot: pullBot, workers: []int{1, 1}, busy: true},
-		"a busy worker":          {want: wording.WaitWorkerBusy, bot: pullBot, workers: []int{1}, busy: true},
-		"a busy worker keeps it": {want: wording.WaitWorkerBusy, bot: pullBot, workers: []int{1, 1}, busy: true, keeps: true},
-		"no worker ever":         {want: wording.WaitNoWorker, bot: pullBot},
-		"a stopped worker":       {want: wording.WaitNoWorker, bot: pullBot, workers: []int{1}, stopped: true},
-		"the same card":          {want: wording.WaitSameCard, bot: pullBot, workers: []int{2}, busy: true, again: true},
-		"a full bot":             {want: wording.WaitBotFull, bot: pushBot, busy: true},
-		"the daily limit":        {want: wording.WaitDailyLimit, bot: trigger.BotSpec{URL: "http://bot.invalid"}, perDay: 1, busy: true},
-		"all are paused":         {want: wording.WaitAllPaused, bot: pushBot, pause: &trigger.Pause{By: "root"}},
-		"the tenant is paused":   {want: wording.WaitTenantPaused, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", By: "mona"}},
-		"the bot is paused":      {want: wording.WaitBotPaused, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", BotID: "b", By: "mona"}},
-		"an open circuit":        {want: wording.WaitCircuitOpen, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", BotID: "b", By: trigger.PausedByTriggerd}},
+		"a busy worker":          {want: waitcause.WorkerBusy, bot: pullBot, workers: []int{1}, busy: true},
+		"a busy worker keeps it": {want: waitcause.WorkerBusy, bot: pullBot, workers: []int{1, 1}, busy: true, keeps: true},
+		"no worker ever":         {want: waitcause.NoWorker, bot: pullBot},
+		"a stopped worker":       {want: waitcause.NoWorker, bot: pullBot, workers: []int{1}, stopped: true},
+		"the same card":          {want: waitcause.SameCard, bot: pullBot, workers: []int{2}, busy: true, again: true},
+		"a full bot":             {want: waitcause.BotFull, bot: pushBot, busy: true},
+		"the daily limit":        {want: waitcause.DailyLimit, bot: trigger.BotSpec{URL: "http://bot.invalid"}, perDay: 1, busy: true},
+		"all are paused":         {want: waitcause.AllPaused, bot: pushBot, pause: &trigger.Pause{By: "root"}},
+		"the tenant is paused":   {want: waitcause.TenantPaused, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", By: "mona"}},
+		"the bot is paused":      {want: waitcause.BotPaused, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", BotID: "b", By: "mona"}},
+		"an open circuit":        {want: waitcause.CircuitOpen, bot: pushBot, pause: &trigger.Pause{TenantID: "acme", BotID: "b", By: trigger.PausedByTriggerd}},
 	}
 )
 

@@ -43,9 +43,6 @@ func (a *API) registerTimeline(api *routeTable) {
 		for _, e := range got.Entries {
 			item := TimelineEntry{e, []TimelineEffect{}}
 			for _, row := range e.Rows {
-				if err := ops.NameBlockers(ctx, a.Store, in.Tenant, row.Effect); err != nil {
-					return nil, a.fail(err)
-				}
 				item.Effects = append(item.Effects, TimelineEffect{newEffect(row.Effect), row.Answer})
 			}
 			page.Items = append(page.Items, item)

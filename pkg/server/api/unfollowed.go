@@ -2,20 +2,24 @@ package api
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// completeEffects adds to effects what their rows don't store.
-func (a *API) completeEffects(ctx context.Context, tenantID string, effects []Effect) error {
-	for i := range effects {
-		effects[i].RunnerAbsent = effects[i].Row().RunnerAbsent(a.Store.Now())
+// completeEffects returns rows as the API shows them, with what they don't store.
+func (a *API) completeEffects(ctx context.Context, tenantID string, rows []*trigger.Effect) ([]Effect, error) {
+	if err := ops.NameWaits(ctx, a.Store, tenantID, rows...); err != nil {
+		return nil, err
 	}
-	return errors.Join(a.nameBlockers(ctx, tenantID, effects), a.noteUnfollowed(ctx, tenantID, effects), a.markOverBudget(ctx, tenantID, effects))
+	effects := make([]Effect, len(rows))
+	for i, row := range rows {
+		effects[i] = newEffect(row)
+	}
+	return effects, a.noteUnfollowed(ctx, tenantID, effects)
 }
 
 // noteUnfollowed adds a note to the work of each run whose pull request no connection follows. It is

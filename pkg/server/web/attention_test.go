@@ -76,7 +76,7 @@ func TestAttentionListsWhatIsLate(t *testing.T) {
 	s.effect(t, 2, trigger.StatePending, nil)
 	got := v.get(t, "/w/acme/attention")
 	require.Equal(t, http.StatusOK, got.Status)
-	require.Contains(t, got.Body, "1 launch of implementer did not start yet")
+	require.Contains(t, got.Body, "2 launches of implementer did not start yet", "the whole queue counts once a launch is late")
 	require.NotContains(t, got.Body, "Nothing needs attention")
 	require.NotContains(t, v.get(t, "/w/acme/attention?kind=failed").Body, "did not start yet")
 }

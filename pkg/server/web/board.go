@@ -67,8 +67,6 @@ type boardPage struct {
 	// Sweeps is nil if only some cards were read.
 	Sweeps *sweeps
 
-	// waits says what the queued launches on the board wait for.
-	waits map[route]wording.WaitCode
 	words editor.Vocabulary
 	// spends reports whether a launch would spend a label.
 	spends func(label string) bool
@@ -137,42 +135,12 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 		spent = append(spent, b.Triggers[i].Consume...)
 	}
 	b.spends = tracker.InFold(spent)
-	b.waits = c.waitsOf(b.Columns)
 	if !query.Has("cards") {
 		b.Sweeps, _ = c.sweeps(b.Name) // the board has to open without this
 	}
 	var err error
 	b.Boards, err = c.boards()
 	return b, err
-}
-
-// route is what decides which runners can take a launch.
-type route struct {
-	bot, trigger, repository string
-	begun                    bool // so it waits for no budget
-}
-
-// routeOfCard returns the route of the card's queued launch; ok is false if it has none.
-func routeOfCard(card *api.BoardCard) (r route, ok bool) {
-	if card.Run == nil || card.Run.State != trigger.StatePending || card.Run.Row().Deferred() {
-		return r, false
-	}
-	return route{card.Run.Bot, card.Run.Subscription, card.Run.Repository, card.Run.Row().Begun()}, true
-}
-
-// waitsOf asks, once for each route, what its queued launches wait for.
-func (c *call) waitsOf(columns []api.BoardColumn) map[route]wording.WaitCode {
-	found := make(map[route]wording.WaitCode)
-	for i := range columns {
-		for j := range columns[i].Cards {
-			card := &columns[i].Cards[j]
-			r, queued := routeOfCard(card)
-			if _, asked := found[r]; queued && !asked {
-				found[r] = wording.WaitCode(c.waitOf(card.Run).Wait)
-			}
-		}
-	}
-	return found
 }
 
 // To returns the address of a page of the workspace.
@@ -197,7 +165,6 @@ type cardFace struct {
 	Number  string
 	DueDate dueDate
 
-	wait   wording.WaitCode
 	spends func(label string) bool
 }
 
@@ -235,9 +202,6 @@ func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
 	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, Number: cardNumber(card.Name), spends: b.spends}
 	f.DueDate = b.dueOf(&card.CardHead)
-	if r, queued := routeOfCard(card); queued {
-		f.wait = b.waits[r]
-	}
 	if card.Run != nil && isTimer(card.Run) {
 		f.BoardCard = new(*card)
 		f.Run = b.titled(card.Run)
@@ -267,37 +231,20 @@ func (f cardFace) Search() string {
 func (f cardFace) About() template.HTML {
 	words := phrase{f.Run.Bot}
 	took := tookOf(f.Run)
+	waits := wording.Tile(f.Run.Row(), f.Run.Bot, f.Run.Repository)
 	switch {
+	case wording.Delayed(f.Run.Row()):
+		words = phrase{waits}
 	case f.Run.Row().AwaitsBase():
 		words = append(words, " waits for the base branch")
 	case f.Run.Row().Deferred():
 		words = append(words, ", until ", at(f.Run.NotBefore))
-	case f.wait == wording.WaitBudget:
-		words = append(words, " reached its budget")
-	case f.wait == wording.WaitNoWorker:
-		words = append(words, " has no runner")
-	case f.wait == wording.WaitRepository:
-		words = phrase{"no runner for " + f.Run.Repository}
-	case f.wait == wording.WaitNoRepository, f.wait == wording.WaitBadRepository:
-		words = append(words, " needs a repository")
-	case holdsOutsider(f.Run):
-		words = append(words, ": "+wording.Hold(f.Run.Reason).Text)
 	case isIdleTimer(f.Run):
 		words = idleWords(f.Run)
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
 		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
-	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnwarned:
-		words = phrase{"for its warning to reach the issue"}
-	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonAnswered:
-		words = phrase{"because its warning was answered"}
-	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonIssueOpen:
-		words = phrase{"for the issue to close"}
-	case f.Run.Row().AwaitsTurn():
-		words = phrase{"for an earlier launch"}
-	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnconnected:
-		words = phrase{"for a connection to its tracker"}
-	case f.Run.State == trigger.StateWaiting:
-		words = phrase{"for " + cmp.Or(strings.Join(f.Run.Blockers, ", "), "its blockers")}
+	case waits != "":
+		words = phrase{waits}
 	case f.Run.Row().RunFailed() && f.Run.Generation > 0:
 		words = append(words, ", "+wording.Plural(f.Run.Generation+1, "run"))
 	case f.Run.State == trigger.StateFailed && f.Run.Attempts > 1:

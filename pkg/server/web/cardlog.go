@@ -454,10 +454,8 @@ func (t *told) outcome(e *api.Effect) came {
 			line.Effect = nil
 		}
 	case !e.State.Over():
-		if e.State == trigger.StatePending {
-			if w := t.call.waitOf(e); w.Waits != "" && w.Wait != string(wording.WaitDeferred) {
-				latest = phrase{waitWords(w.Wait, w.Waits)}
-			}
+		if wording.Delayed(e.Row()) {
+			latest = phrase{waitWords(e.WaitsFor.Code, wording.WaitOf(e.Row()).String())}
 		}
 		words = append(words, ": ", latest)
 	case e.State == trigger.StateDiscarded, !e.Outcome.Launched(), e.Outcome == trigger.OutcomeStopped && e.Left != nil:

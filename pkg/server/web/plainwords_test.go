@@ -137,10 +137,10 @@ func TestNoWaitSpeaksToMachines(t *testing.T) {
 	t.Parallel()
 	now := wording.Time(time.Now())
 	args := []string{"due", now, "until", now, "seen", now, "launch", "12/ship", "behind", "the launch 12/ship"}
-	for _, name := range []string{"by", "note", "limit", "bot", "person", "blockers", "cycle", "trigger", "label", "text", "repository", "served", "budget", "used", "every", "error"} {
+	for _, name := range []string{"by", "note", "limit", "bot", "person", "blockers", "cycle", "trigger", "rival", "label", "text", "repository", "served", "budget", "used", "every", "error"} {
 		args = append(args, name, "some")
 	}
-	for _, code := range codes[wording.WaitCode](t, "../../../internal/wording", "WaitCode") {
+	for _, code := range append(codes[wording.WaitCode](t, "../../../internal/base/waitcause", "Code"), wording.WaitOrder) {
 		w := wording.NewWait(code, args...)
 		checkPlain(t, string(code), string(waitWords(string(code), w.String())))
 		_, words := waitVerdict(&ops.Foreseen{Why: ops.Answer(w.Answer), Wait: string(code), Short: w.Text})

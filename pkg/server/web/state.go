@@ -31,8 +31,13 @@ func latestWords(e *api.Effect) phrase {
 	switch {
 	case e.RunnerAbsent:
 		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
-	case e.OverBudget:
-		return phrase{wording.Capital(wording.NewWait(wording.WaitBudget).Text)}
+	case wording.Delayed(e.Row()) && e.Row().Deferred():
+		deferred := *e
+		deferred.WaitsFor = nil
+		deferred.OverBudget = false
+		return append(phrase{wording.Sentence(text), " "}, latestWords(&deferred)...)
+	case wording.Delayed(e.Row()):
+		return timed(wording.Capital(text))
 	case e.Row().AwaitsBase() && !e.NotBefore.After(time.Now()):
 		return phrase{"The base branch failed its check. The work is checked again when a runner is free"}
 	case e.Row().AwaitsBase():

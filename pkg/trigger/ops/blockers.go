@@ -3,7 +3,6 @@ package ops
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -67,19 +66,6 @@ func cycleOf(ctx context.Context, store trigger.Store, tenantID string, rows ...
 	return wording.Cycle(blockers.Cycle(cards...)), nil
 }
 
-// waitOf says what a waiting row waits for.
-func waitOf(ctx context.Context, store trigger.Store, row *trigger.Effect) (wording.Wait, error) {
-	cycle, err := cycleOf(ctx, store, row.TenantID, row)
-	if cycle != "" {
-		return wording.NewWait(wording.WaitBlockerCycle, "blockers", strings.Join(row.Blockers, ", "), "cycle", cycle), nil
-	}
-	wait := wording.Wait{Entry: wording.Explain(row, &trigger.Subscription{})}
-	if row.AwaitsTurn() {
-		wait.Code = wording.WaitOrder
-	}
-	return wait, err
-}
-
 // cycles reports a cycle of blockers that one of the tenant's newest blocked launches waits for.
 func (h *health) cycles(ctx context.Context, tenantID string, subs []trigger.Subscription) error {
 	if !slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.WaitForBlockers }) {
@@ -92,11 +78,7 @@ func (h *health) cycles(ctx context.Context, tenantID string, subs []trigger.Sub
 	if err != nil {
 		return err
 	}
-	blocked := make([]*trigger.Effect, len(rows))
-	for i := range rows {
-		blocked[i] = &rows[i]
-	}
-	cycle, err := cycleOf(ctx, h.Store, tenantID, blocked...)
+	cycle, err := cycleOf(ctx, h.Store, tenantID, pointersTo(rows)...)
 	if cycle != "" {
 		h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleBlockerCycle, Tenant: tenantID, Cause: cycle})
 	}

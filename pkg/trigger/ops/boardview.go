@@ -306,7 +306,7 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 	if err := readTiles(ctx, x.store, v.Board.TenantID, runs); err != nil {
 		return err
 	}
-	return NameBlockers(ctx, x.store, v.Board.TenantID, runs...)
+	return NameWaits(ctx, x.store, v.Board.TenantID, runs...)
 }
 
 // readTiles replaces partial rows with those of trigger.ViewTile. A row that was deleted meanwhile stays as it is.

@@ -164,7 +164,6 @@ type cardHistory struct {
 	// seq.
 	events []trigger.Event
 	more   bool // there are older events
-	pauses []trigger.Pause
 	boards map[string]*tracker.Board
 }
 
@@ -250,9 +249,6 @@ func (x *Explainer) history(ctx context.Context, tenantID, cardID string) (*card
 	}
 	h.card = card
 	if h.head, err = readHead(ctx, x.store, tenantID); err != nil {
-		return nil, err
-	}
-	if h.pauses, err = trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now()); err != nil {
 		return nil, err
 	}
 	if h.boards, err = readBoards(ctx, x.store, tenantID); err != nil {
@@ -358,6 +354,7 @@ type LogEntry struct {
 	Reason   trigger.Reason  `json:"reason,omitempty"`
 	RunID    string          `json:"run_id,omitempty"`
 	Attempts int             `json:"attempts"`
+	WaitsFor *trigger.Wait   `json:"waits_for,omitempty" doc:"what the launch waits for, unless its reason says so"`
 	// LastError is the error of the latest attempt that failed.
 	LastError string `json:"last_error,omitempty"`
 	// Decided is the latest decision of an operator about the row.
@@ -383,26 +380,23 @@ func LatestDecision(row *trigger.Effect) *Decided {
 	return &Decided{h.Action, h.By, h.Note, h.At}
 }
 
-// logEntry describes a row. sub may have changed since it created the row.
-func logEntry(row *trigger.Effect, sub *trigger.Subscription, pauses []trigger.Pause) LogEntry {
+// logEntry describes a row after NameWaits. sub may have changed since it created the row.
+func logEntry(row *trigger.Effect, sub *trigger.Subscription) LogEntry {
 	e := LogEntry{
 		ID: row.ID, EventSeq: row.EventSeq, Kind: row.Event.Kind, CardID: row.CardID, Card: row.Event.Card, State: row.State, Outcome: row.Outcome, Reason: row.Reason,
 		Title: row.Title(), RunID: row.RunID, Attempts: row.Attempts, CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt,
-		LastError: wording.LastError(row.Errors).Text(), Decided: LatestDecision(row),
+		LastError: wording.LastError(row.Errors).Text(), Decided: LatestDecision(row), WaitsFor: row.WaitsFor,
 	}
 	text := wording.Explain(row, sub)
-	if w := pauseWait(pauses, row); w.Code != "" && row.State == trigger.StatePending {
-		text = w.Entry
-	}
-	e.describe(row, text)
-	return e
-}
-
-// describe sets the entry's answer and texts.
-func (e *LogEntry) describe(row *trigger.Effect, text wording.Entry) {
 	e.Answer = Answer(text.Answer)
+	if wording.Retrying(row) && e.Answer == AnswerWaits {
+		e.Answer = AnswerRetrying
+	} else if wording.WaitOf(row).Code == wording.WaitLabel { // as released
+		e.Answer = AnswerPending
+	}
 	e.Short = text.Text
 	e.Sentence = wording.Capital(eventText(&row.Event)) + " fired the trigger. " + text.Sentences()
+	return e
 }
 
 // eventText describes an event: "event 7 (card.labeled by mona)".

@@ -272,7 +272,7 @@ func (q *question) byEvent(ctx context.Context, e *trigger.Event) error {
 
 // byPoison answers for an event that the tail could not match.
 func (q *question) byPoison(e *trigger.Event, poison *trigger.Effect) {
-	entry := logEntry(poison, q.sub, q.h.pauses)
+	entry := logEntry(poison, q.sub)
 	q.out.Row = &entry
 	failed := fmt.Sprintf("%s could not be processed (%s)", wording.Capital(eventText(e)), entry.LastError)
 	switch {
@@ -361,19 +361,21 @@ func (q *question) withoutRowYetFires(e *trigger.Event, unread bool) {
 
 // byRow answers with what became of a row.
 func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
-	entry := logEntry(row, q.sub, q.h.pauses)
-	q.out.Row = new(entry) // as the trigger's log lists it
-	var err error
+	if err := NameWaits(ctx, q.store, row.TenantID, row); err != nil {
+		return err
+	}
+	q.out.Row = new(logEntry(row, q.sub)) // as the trigger's log lists it
+	obstacle, err := predictWait(ctx, q.store, row)
+	if err != nil {
+		return err
+	}
+	entry := logEntry(row, q.sub)
 	switch {
-	case row.State == trigger.StatePending:
-		err = q.addWait(ctx, row, &entry)
-	case row.State == trigger.StateWaiting:
-		var w wording.Wait
-		w, err = waitOf(ctx, q.store, row)
-		entry.describe(row, w.Entry)
-		q.out.Row = new(entry)
-		q.out.Wait = string(w.Code)
-		q.out.Next = w.More
+	case row.State == trigger.StatePending, row.State == trigger.StateWaiting:
+		wait := wording.WaitOf(row)
+		q.out.Wait = string(wait.Code)
+		q.out.Next = wait.More
+		q.out.Taker = rivalOf(row, obstacle)
 	case row.RunnerAbsent(q.store.Now()):
 		entry.Sentence += " " + wording.Capital(wording.AbsentWait(row.Worker).String()) + "."
 	case row.Outcome.Applied():
@@ -391,30 +393,6 @@ func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
 	q.out.Short = entry.Short
 	q.out.Sentence = entry.Sentence
 	return errors.Join(err, q.addActions(ctx, row))
-}
-
-// addWait adds what a pending row waits for, if anything.
-func (q *question) addWait(ctx context.Context, row *trigger.Effect, entry *LogEntry) error {
-	c, err := readCapacity(ctx, q.store, q.h.pauses, row)
-	if err != nil {
-		return err
-	}
-	obstacle, err := engine.NewChecker(q.store).Pending(ctx, row, q.sub)
-	if err != nil {
-		return err
-	}
-	q.out.Taker = rivalOf(row, obstacle)
-	w := c.wait(row, queue{first: q.out.Taker, obstacle: obstacle})
-	if w.Code == "" || entry.Answer == AnswerRetrying && w.Code != wording.WaitLabel {
-		return nil
-	}
-	entry.describe(row, w.Entry)
-	if w.Code == wording.WaitLabel {
-		entry.Answer = q.out.Row.Answer // pending or retrying, as released
-	}
-	q.out.Wait = string(w.Code)
-	q.out.Next = w.More
-	return nil
 }
 
 // taker returns the row of the same event that took one of the row's one-shot labels,

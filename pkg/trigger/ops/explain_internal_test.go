@@ -13,7 +13,7 @@ import (
 // Mona replayed the row. The subscription was discarded by another operator.
 func TestExplain_NamesWhoDiscarded(t *testing.T) {
 	row := trigger.Effect{State: trigger.StateDiscarded, History: []trigger.HistoryEntry{{Action: trigger.ActionReplay, By: "cli:mona", At: time.Unix(0, 0)}}}
-	got := logEntry(&row, &trigger.Subscription{}, nil)
+	got := logEntry(&row, &trigger.Subscription{})
 	require.NotContains(t, got.Sentence, "mona discarded it")
 }
 

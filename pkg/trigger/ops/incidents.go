@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -135,7 +136,7 @@ func incidentID(t *Trouble, wait wording.WaitCode) string {
 			return t.hash(string(wait), t.Cause) // which names the runner
 		case t.Severity != SeverityInfo:
 			return t.outageID()
-		case slices.Contains(runnerWaits, wait), slices.Contains(stoppedWaits, wait):
+		case waitcause.Of(wait).Severity != waitcause.Expected:
 			return t.hash(string(wait), t.Repository)
 		}
 	case TroubleOutbox:
@@ -163,12 +164,6 @@ func (t *Trouble) failureID() string {
 
 // textID is the incident of unconfirmed rows. Up to version 0.6.0, it was also that of failed rows.
 func (t *Trouble) textID() string { return t.hash(t.CauseID) }
-
-// These waits are problems: no runner would fetch the launch, or the bot has stopped working for now.
-var (
-	runnerWaits  = []wording.WaitCode{wording.WaitNoWorker, wording.WaitPerson, wording.WaitNoPerson, wording.WaitRepository}
-	stoppedWaits = []wording.WaitCode{wording.WaitNoRepository, wording.WaitBadRepository, wording.WaitDeferred, wording.WaitBudget}
-)
 
 // incidentOfFolded is incidentOf for folded failures. It quotes the latest of them.
 func (h *health) incidentOfFolded(id string, folded *FoldedTrouble) Incident {
@@ -246,7 +241,7 @@ func (h *health) isSecondary(t *Trouble) bool {
 		return true
 	case t.Severity == SeverityInfo:
 		isAbsent := func(o *Trouble) bool { return h.evidence.waits[o.Effect] == wording.WaitRunnerAbsent }
-		return slices.Contains(runnerWaits, wait) && h.ownerHas(t, isAbsent)
+		return waitcause.Of(wait).EndedBy == waitcause.ByRunner && h.ownerHas(t, isAbsent)
 	case breakerOpen && h.now.Sub(*t.Since) <= healthPatience:
 		return true
 	}

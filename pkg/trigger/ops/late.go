@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -58,7 +59,8 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		}
 	}
 	groups := make(map[Trouble]int)
-	ofLine := make(map[string]int) // the trouble of a line's first row, by order key
+	recent := make(map[Trouble]int) // rows that are not late themselves, but count if their group has a late one
+	ofLine := make(map[string]int)  // the trouble of a line's first row, by order key
 	for i := range rows {
 		row := &rows[i]
 		if waits[i].Code == wording.WaitDeferred && row.AwaitsBase() { // see redBases
@@ -73,7 +75,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 			t.Since = &row.CreatedAt
 			t.Cause = cmp.Or(t.Cause, "the tracker's rate limit postpones them")
 		}
-		if h.now.Sub(*t.Since) <= healthPatience && !reportedAtOnce(waits[i].Code) || !h.running && t.Kind == TroubleWaiting {
+		if !h.running && t.Kind == TroubleWaiting {
 			continue
 		}
 		group := t
@@ -85,6 +87,13 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		}
 		if waits[i].Code == wording.WaitDeferred {
 			group.Cause += alike(row.Run.Text)
+		}
+		urgent := waitcause.Of(waits[i].Code).Severity == waitcause.Urgent
+		if h.now.Sub(*t.Since) <= healthPatience && !urgent {
+			if !t.Since.After(h.now) {
+				recent[group]++
+			}
+			continue
 		}
 		n, seen := groups[group]
 		if !seen {
@@ -102,6 +111,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		if row.OrderKey != "" {
 			ofLine[row.OrderKey] = n
 		}
+	}
+	for group, n := range groups {
+		out[n].Count += recent[group]
 	}
 	return h.addOrdered(ctx, tenantID, out, ofLine)
 }
@@ -131,11 +143,6 @@ func withRetries(rows, claimed []trigger.Effect) []trigger.Effect {
 		}
 	}
 	return rows
-}
-
-// reportedAtOnce reports whether a wait is not expected to end within healthPatience.
-func reportedAtOnce(code wording.WaitCode) bool {
-	return slices.Contains([]wording.WaitCode{wording.WaitRepository, wording.WaitNoRepository, wording.WaitBadRepository, wording.WaitDeferred, wording.WaitBudget}, code)
 }
 
 // addOrdered counts the rows that wait for their turn. They belong to the trouble of their line's first row
@@ -205,22 +212,18 @@ func (h *health) pending(ctx context.Context, tenantID string) ([]trigger.Effect
 // no other due rows.
 func (h *health) limits(ctx context.Context, tenantID string, rows []trigger.Effect) ([]wording.Wait, error) {
 	waits := make([]wording.Wait, len(rows))
-	capacities := make(map[string]*capacity)
-	ready := make(map[string]bool) // by bot
+	reader := waitReader{store: h.Store, hasPauses: true} // no pause covers these rows
+	ready := make(map[string]bool)                        // by bot
 	for i := range rows {
 		row := &rows[i]
 		botID, ok := trigger.BotOf(row.Lane)
 		if !ok {
 			continue
 		}
-		if capacities[botID] == nil {
-			c, err := readCapacity(ctx, h.Store, nil, row)
-			if err != nil {
-				return nil, err
-			}
-			capacities[botID] = c
+		var err error
+		if waits[i], err = reader.pending(ctx, row); err != nil {
+			return nil, err
 		}
-		waits[i] = capacities[botID].wait(row, queue{})
 		if !row.NotBefore.After(h.now) {
 			ready[botID] = ready[botID] || waits[i].Code == ""
 		}

@@ -52,7 +52,7 @@ func (x *Explainer) RecentLog(ctx context.Context, tenantID, subscriptionID stri
 	rows = rows[:min(len(rows), limit)]
 	page := &LogPage{Entries: []LogEntry{}}
 	for i := range rows {
-		page.Entries = append(page.Entries, logEntry(&rows[i], sub, nil))
+		page.Entries = append(page.Entries, logEntry(&rows[i], sub))
 	}
 	return page, x.addChanges(ctx, tenantID, page.Entries)
 }

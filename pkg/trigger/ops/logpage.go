@@ -83,10 +83,6 @@ func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, be
 	if err != nil {
 		return nil, wrap(err)
 	}
-	pauses, err := trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now())
-	if err != nil {
-		return nil, wrap(err)
-	}
 	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Newest: true, Limit: limit + 1}
 	if before > 0 {
 		q.AfterID = trigger.EventID(tenantID, before)
@@ -124,11 +120,7 @@ func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, be
 	}
 	rows = append(rows, slices.DeleteFunc(unevaluated, func(row trigger.Effect) bool { return row.EventSeq < page.Next })...)
 	slices.SortStableFunc(rows, func(a, b trigger.Effect) int { return cmp.Compare(b.EventSeq, a.EventSeq) })
-	listed := make([]*trigger.Effect, len(rows))
-	for i := range rows {
-		listed[i] = &rows[i]
-	}
-	if err := postponeIdle(ctx, x.store, tenantID, listed...); err != nil {
+	if err := NameWaits(ctx, x.store, tenantID, pointersTo(rows)...); err != nil {
 		return nil, wrap(err)
 	}
 	for i := range rows {
@@ -136,7 +128,7 @@ func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, be
 			page.Next = rows[i-1].EventSeq
 			break
 		}
-		page.Entries = append(page.Entries, logEntry(&rows[i], sub, pauses))
+		page.Entries = append(page.Entries, logEntry(&rows[i], sub))
 	}
 	return page, x.addChanges(ctx, tenantID, page.Entries)
 }

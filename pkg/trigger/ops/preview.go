@@ -66,11 +66,8 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if err != nil {
 		return nil, wrap(err)
 	}
-	f := &forecast{Explainer: x, card: card, checker: engine.NewChecker(x.store), bots: make(map[string]*capacity)}
+	f := &forecast{Explainer: x, card: card, checker: engine.NewChecker(x.store), waits: waitReader{store: x.store}}
 	if f.matchers, err = x.enabled(ctx, card.TenantID, card.BoardID); err != nil {
-		return nil, wrap(err)
-	}
-	if f.pauses, err = trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now()); err != nil {
 		return nil, wrap(err)
 	}
 	if f.boardsByID, err = readBoards(ctx, x.store, card.TenantID); err != nil {
@@ -129,8 +126,7 @@ type forecast struct {
 	card       *tracker.Card
 	checker    *engine.Checker
 	matchers   []compiled
-	pauses     []trigger.Pause
-	bots       map[string]*capacity
+	waits      waitReader
 	boardsByID map[string]*tracker.Board
 	planner    *editplan.Planner
 	rows       []trigger.Effect // of the card, newest first
@@ -240,7 +236,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		r.delay(wording.Of(row))
 		return nil
 	}
-	c, err := f.capacity(ctx, row)
+	c, err := f.waits.capacity(ctx, row)
 	if err != nil {
 		return err
 	}
@@ -269,8 +265,9 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		r.delay(r.failure)
 		return nil
 	}
-	q.first = rivalOf(row, obstacle)
-	q.obstacle = obstacle
+	if obstacle != nil {
+		q.postponed = obstacle.Postponed
+	}
 	w := c.wait(row, q)
 	r.delay(w.Entry)
 	r.Wait = string(w.Code)
@@ -316,15 +313,6 @@ func (r *fired) takeLabels(before []*fired) bool {
 
 // lineMax is the longest line that a preview counts.
 const lineMax = 100
-
-// capacity returns the capacity of the row's bot, which it reads once.
-func (f *forecast) capacity(ctx context.Context, row *trigger.Effect) (c *capacity, err error) {
-	if c = f.bots[row.BotID]; c == nil {
-		c, err = readCapacity(ctx, f.store, f.pauses, row)
-		f.bots[row.BotID] = c
-	}
-	return c, err
-}
 
 // Ending is an earlier launch of a card that a change would cancel or stop.
 type Ending struct {

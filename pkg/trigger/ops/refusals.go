@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -46,5 +47,5 @@ func outageWait(ctx context.Context, store trigger.Store, row *trigger.Effect) (
 	if outage == nil {
 		return wording.Wait{}, err
 	}
-	return wording.NewWait(wording.WaitRejected, "every", wording.Span(writestate.ProbeEvery), "error", outage.Latest.Text()), nil
+	return wording.NewWait(waitcause.Rejected, "every", wording.Span(writestate.ProbeEvery), "error", outage.Latest.Text()), nil
 }

@@ -55,16 +55,12 @@ func (x *Explainer) describeRows(ctx context.Context, tenantID string, rows []*t
 	for i := range subs {
 		byID[subs[i].ID] = subs[i]
 	}
-	pauses, err := trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now())
-	if err != nil {
-		return nil, err
-	}
-	if err := postponeIdle(ctx, x.store, tenantID, rows...); err != nil {
+	if err := NameWaits(ctx, x.store, tenantID, rows...); err != nil {
 		return nil, err
 	}
 	entries := make([]LogEntry, len(rows))
 	for i, row := range rows {
-		entries[i] = logEntry(row, new(byID[responsibleTrigger(row)]), pauses)
+		entries[i] = logEntry(row, new(byID[responsibleTrigger(row)]))
 	}
 	return entries, x.addChanges(ctx, tenantID, entries)
 }

@@ -128,7 +128,6 @@ type timeline struct {
 	rows     []trigger.Effect
 	comments []tracker.Comment // oldest first
 	subs     []trigger.Subscription
-	pauses   []trigger.Pause
 	writes   map[*trigger.Event]*WriteResult
 	// more says that there are older events.
 	more bool
@@ -165,7 +164,7 @@ func (t *timeline) read(ctx context.Context, tenantID, cardID string, after *Tim
 	if t.subs, err = t.store.Subscriptions().List(ctx, tenantID); err != nil {
 		return err
 	}
-	if t.pauses, err = trigger.ReadPauses(ctx, t.store.Pauses(), t.store.Now()); err != nil {
+	if err := NameWaits(ctx, t.store, tenantID, pointersTo(t.rows)...); err != nil {
 		return err
 	}
 	t.bound()
@@ -328,7 +327,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		if at := slices.IndexFunc(t.subs, func(s trigger.Subscription) bool { return s.ID == r.SubscriptionID }); at >= 0 {
 			sub = &t.subs[at]
 		}
-		out.Rows = append(out.Rows, TimelineRow{r, logEntry(r, sub, t.pauses).Answer})
+		out.Rows = append(out.Rows, TimelineRow{r, logEntry(r, sub).Answer})
 		launches = launches || r.Job().ForBot() || r.Job().IsAction()
 		// That GitHub was told is no news, unless it failed.
 		news = news || r.Job().ForBot() || r.Job().IsAction() || r.HookID == "" || r.State == trigger.StateFailed

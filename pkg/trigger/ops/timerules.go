@@ -144,3 +144,13 @@ func (f *forecast) restarts(m compiled, e *trigger.Event) bool {
 		return row.SubscriptionID == m.sub.ID && row.State == trigger.StateWaiting
 	})
 }
+
+// noteUnexplained names the update from which idle counts, if no event shows it.
+func (q *question) noteUnexplained() {
+	if q.sub.Idle == "" || q.h.card == nil {
+		return
+	}
+	if at := q.h.card.Upstream.UnexplainedAt; !at.IsZero() && at.Equal(q.h.card.LastActive()) {
+		q.note("The issue was updated at %s, and nothing in its history explains that update. It counts as activity.", wording.Time(at))
+	}
+}

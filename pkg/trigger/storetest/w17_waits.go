@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,4 +27,15 @@ func (b *suite) TestW17_CardsAreFoundByTheirBlockers(t *testing.T) {
 	ids, err := index.CardsBlockedBy(t.Context(), tenant, []string{"x", "y"})
 	require.NoError(t, err)
 	require.Equal(t, []string{"both"}, ids)
+}
+
+func (b *suite) TestW17_ASettleStoresItsCause(t *testing.T) {
+	now := b.store.Now()
+	b.materialize(t, effect(1, lane, now))
+	row := b.claimOne(t, lane, time.Minute)
+	cause := &trigger.Postponement{Cause: "label", Args: map[string]string{"label": "$go"}, ClaimID: row.ClaimID}
+	require.True(t, b.settle(t, trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StatePending, NotBefore: now, HandBack: true, Postponed: cause}))
+	listed, err := b.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: row.TenantID, Limit: 1}.Select(trigger.ViewSummary))
+	require.NoError(t, err)
+	require.Equal(t, cause, listed[0].Postponed)
 }

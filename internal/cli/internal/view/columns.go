@@ -155,9 +155,6 @@ func whyEffect(i output.Item) string {
 	if e.RunnerAbsent {
 		return wording.Absent.Text
 	}
-	if e.OverBudget {
-		return wording.NewWait(wording.WaitBudget).Text
-	}
 	row := e.Row()
 	if last := i.Str("last_error"); last != "" { // an entry of a trigger's log
 		row.Errors = []trigger.AttemptError{{Message: last}}
@@ -167,6 +164,8 @@ func whyEffect(i output.Item) string {
 		text.Text = output.LocalTimes(cmp.Or(i.Str("short"), text.Text)) // an entry of a trigger's log has its details only there
 	}
 	switch {
+	case wording.Delayed(row):
+		return text.Text
 	case row.AwaitsBase():
 		return "waits for the base branch" + wording.Colon(row.Run.Text)
 	case row.Deferred() && row.Run.Deferral.FailsAt.IsZero():

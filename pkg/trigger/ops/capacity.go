@@ -1,0 +1,273 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// capacity is a snapshot of everything that can delay the launches of one bot.
+type capacity struct {
+	now    time.Time
+	pauses []trigger.Pause
+	// bot is nil if it was deleted.
+	bot *trigger.Bot
+	// holders are the rows that have one of the bot's slots, and free is the number of other slots.
+	holders []trigger.Effect
+	free    int
+	// workers are the instances of a pull bot.
+	workers []trigger.Instance
+	// routings has the routing of each, by name.
+	routings map[string]*trigger.Routing
+	// perDay is the tenant's daily limit, or 0. usedToday is how much of it is used.
+	perDay    int
+	usedToday int
+	// spent is what the bot's runs have reported today, if it has a budget.
+	spent *trigger.RunUsage
+	// outage is set for a bulk action whose tracker rejects every write.
+	outage wording.Wait
+}
+
+// queue describes the rows that come before a launch and that a capacity does not include.
+type queue struct {
+	// ofBot and ofTenant count the launches that the same event starts first.
+	ofBot    int
+	ofTenant int
+	// postponed is what the worker's checks let the launch wait for, or nil.
+	postponed *trigger.Postponement
+}
+
+// readCapacity reads the capacity of the row's bot.
+func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pause, row *trigger.Effect) (*capacity, error) {
+	c := &capacity{now: store.Now(), pauses: pauses}
+	if !row.Job().ForBot() {
+		var err error
+		c.outage, err = outageWait(ctx, store, row)
+		return c, err
+	}
+	bot, err := store.Bots().Get(ctx, row.TenantID, row.BotID)
+	if err != nil {
+		return c, ignoreNotFound(err)
+	}
+	c.bot = bot
+	if c.spent, err = bot.BudgetUsed(ctx, store, c.now); err != nil {
+		return nil, err
+	}
+	if bot.MaxRunning() > 0 {
+		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
+		if err != nil {
+			return nil, err
+		}
+		slots := bot.SlotsOf(c.holders, c.now)
+		c.free = min(len(slots.Free)+len(slots.Over), bot.MaxRunning())
+	}
+	if bot.Kind == trigger.BotPull {
+		all, err := store.Instances().List(ctx, row.TenantID)
+		if err != nil {
+			return nil, err
+		}
+		c.workers = slices.DeleteFunc(all, func(i trigger.Instance) bool { return i.BotID != bot.ID })
+		c.routings = make(map[string]*trigger.Routing, len(c.workers))
+		for i := range c.workers {
+			c.routings[c.workers[i].Name] = bot.RoutingFor(&c.workers[i], c.workers, c.now)
+		}
+	}
+	tenant, err := store.Tenants().Get(ctx, "", row.TenantID)
+	if err != nil || tenant.LaunchesPerDay == 0 {
+		return c, ignoreNotFound(err)
+	}
+	c.perDay = tenant.LaunchesPerDay
+	used, err := store.Usage().Get(ctx, row.TenantID, c.now.Format(time.DateOnly))
+	if err != nil {
+		return c, ignoreNotFound(err)
+	}
+	c.usedToday = used.Launches
+	return c, nil
+}
+
+// wait says why a pending row does not start now, in the worker's order: the claim, the checks, and the count
+// for the day. It is pure.
+func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
+	due := !row.NotBefore.After(c.now)
+	switch {
+	case row.Deferred() && !due:
+		return wording.DeferredWait(row)
+	case wording.Retrying(row) && !due: // the limits may have room again by the next attempt
+		return cmp.Or(pauseWait(c.pauses, row), postponedWait(q.postponed))
+	}
+	w := cmp.Or(c.claimWait(row, q), postponedWait(q.postponed), c.limitWait(row, q), c.outage)
+	if w.Code == "" && row.Bulk && row.FailingSince.IsZero() {
+		return wording.NewWait(waitcause.Bulk)
+	}
+	return w
+}
+
+// claimWait says why no worker claims a pending row.
+func (c *capacity) claimWait(row *trigger.Effect, q queue) wording.Wait {
+	w := c.limitWait(row, q)
+	if w.Code == wording.WaitDailyLimit { // it applies after the checks
+		w = wording.Wait{}
+	}
+	switch {
+	case !c.limits(row) || c.bot.Kind != trigger.BotPull:
+		return w
+	case w.Code == "":
+		return cmp.Or(c.cardWait(row), c.runnerWait(row, q))
+	case w.Code == wording.WaitBotFull: // a free slot would not help
+		return cmp.Or(c.cardWait(row), w)
+	}
+	return w
+}
+
+// limits reports whether the limits of a bot apply to the row.
+func (c *capacity) limits(row *trigger.Effect) bool {
+	return c.bot != nil && row.Lane != trigger.LanePromotions
+}
+
+// room returns what the limits of its bot's lane allow a row.
+func (c *capacity) room(row *trigger.Effect, q queue) waitcause.Room {
+	limits := waitcause.Limits{
+		Pause: waitcause.Code(pauseWait(c.pauses, row).Code), Bot: c.bot, FreeSlots: c.free - q.ofBot,
+		OverBudget: c.bot.DailyBudget.ReachedBy(c.spent), PerDay: c.perDay, UsedToday: c.usedToday + q.ofTenant,
+	}
+	counted := row.ResumesDeferred() || row.CountedOn == c.now.Format(time.DateOnly)
+	return limits.Room(waitcause.Launch{Begun: row.Begun(), HasSlot: row.Slot != "", Counted: counted})
+}
+
+// limitWait returns the pause or the limit that leaves no room for the row.
+func (c *capacity) limitWait(row *trigger.Effect, q queue) wording.Wait {
+	paused := pauseWait(c.pauses, row)
+	if !c.limits(row) {
+		return paused
+	}
+	room := c.room(row, q)
+	if room.Cause == waitcause.Code(paused.Code) { // also if there is neither
+		return paused
+	}
+	budget := c.bot.DailyBudget
+	return wording.NewWait(room.Cause, "limit", room.Limit, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.spent))
+}
+
+// pauseWait returns the pause that covers the row. The text for a pause of all tenants doesn't say who set it.
+func pauseWait(pauses []trigger.Pause, row *trigger.Effect) wording.Wait {
+	i := slices.IndexFunc(pauses, func(p trigger.Pause) bool { return p.Covers(row.TenantID, row.Lane) })
+	if i < 0 {
+		return wording.Wait{}
+	}
+	p := &pauses[i]
+	cause := waitcause.OfPause(p.TenantID, p.BotID, p.Until)
+	return wording.NewWait(cause, "by", wording.Who(p.By), "note", p.Note, "until", wording.Time(p.Until))
+}
+
+// cardWait says whether a pull bot has another launch for the row's card.
+func (c *capacity) cardWait(row *trigger.Effect) wording.Wait {
+	i := slices.IndexFunc(c.holders, func(h trigger.Effect) bool { return h.CardID == row.CardID && h.ID != row.ID })
+	if row.CardID == "" || i < 0 {
+		return wording.Wait{}
+	}
+	return wording.NewWait(waitcause.SameCard, "launch", trigger.ShortID(c.holders[i].ID))
+}
+
+// runnerWait says whether the launch of a pull bot waits for a worker.
+func (c *capacity) runnerWait(row *trigger.Effect, q queue) wording.Wait {
+	var seen time.Time
+	busy := false
+	for _, w := range c.workersFor(row) {
+		idle, working := c.stateOf(&w)
+		if idle && q.ofBot == 0 {
+			return wording.Wait{}
+		}
+		busy = busy || working || idle // an idle worker takes the launch that is ahead
+		if w.At.After(seen) {
+			seen = w.At
+		}
+	}
+	if busy {
+		return wording.NewWait(waitcause.WorkerBusy)
+	}
+	if w := c.repositoryWait(row); w.Code != "" {
+		return w
+	}
+	w := c.workerWait(row, seen)
+	if strings.Contains(row.Repository, "/") {
+		w.More += " The launch is for " + row.Repository + "."
+	}
+	return w
+}
+
+// repositoryWait says whether the row waits because no running worker serves its repository.
+func (c *capacity) repositoryWait(row *trigger.Effect) wording.Wait {
+	var served []string
+	routed := false
+	for _, w := range c.workers {
+		routed = routed || len(w.Repositories) > 0
+		if _, working := c.stateOf(&w); working || !w.Away(c.now) && !w.Disconnected {
+			if c.routings[w.Name].Serves(row.Repository) {
+				return wording.Wait{}
+			}
+			served = append(served, w.Repositories...)
+		}
+	}
+	slices.Sort(served)
+	name := tracker.NameOf(row.SubscriptionID)
+	switch {
+	case !routed || row.Repository == "" || row.Repository == trigger.RepositoryNone && len(served) == 0:
+		return wording.Wait{}
+	case row.Repository == trigger.RepositoryNone:
+		return wording.NewWait(waitcause.NoRepository, "trigger", name, "served", strings.Join(slices.Compact(served), ", "))
+	case row.Repository == trigger.RepositoryInvalid:
+		return wording.NewWait(waitcause.BadRepository, "trigger", name)
+	}
+	return wording.NewWait(waitcause.Repository, "bot", c.bot.Name(), "repository", row.Repository)
+}
+
+// workerWait says which worker is missing. seen is when one that could fetch the row last did so.
+func (c *capacity) workerWait(row *trigger.Effect, seen time.Time) wording.Wait {
+	switch {
+	case row.Person != "" && (c.bot.Route == trigger.RouteActor || c.hasPersonalWorker()):
+		return wording.NewWait(waitcause.Person, "bot", c.bot.Name(), "person", row.Person)
+	case c.hasPersonalWorker():
+		return wording.NewWait(waitcause.NoPerson, "bot", c.bot.Name())
+	case seen.IsZero():
+		return wording.NewWait(waitcause.NoWorker, "bot", c.bot.Name(), "seen", "never")
+	}
+	return wording.NewWait(waitcause.NoWorker, "bot", c.bot.Name(), "seen", wording.Time(seen))
+}
+
+// workersFor returns the workers that may fetch the row: those that keep its card, or else those that it is routed to.
+func (c *capacity) workersFor(row *trigger.Effect) []trigger.Instance {
+	routed := slices.DeleteFunc(slices.Clone(c.workers), func(w trigger.Instance) bool { return !c.routings[w.Name].Selects(row) })
+	keepers := slices.DeleteFunc(slices.Clone(routed), func(w trigger.Instance) bool { return w.Away(c.now) || !slices.Contains(w.Keeps, row.CardID) })
+	if len(keepers) > 0 {
+		return keepers
+	}
+	return routed
+}
+
+// hasPersonalWorker reports whether a worker runs for some person.
+func (c *capacity) hasPersonalWorker() bool {
+	return slices.ContainsFunc(c.workers, func(w trigger.Instance) bool { return len(w.For) > 0 && !w.Away(c.now) && !w.Disconnected })
+}
+
+// stateOf reports whether a worker is waiting in a fetch, and whether it is busy. A worker with
+// spare capacity fetches again right after each launch, so one that has not done so is full.
+func (c *capacity) stateOf(w *trigger.Instance) (idle, working bool) {
+	idle = !w.Away(c.now) && !w.Disconnected
+	if idle && w.Busy {
+		return false, true
+	}
+	for i := range c.holders {
+		if h := &c.holders[i]; h.Worker == w.Name && (h.State == trigger.StateClaimed || h.State == trigger.StateRunning) {
+			working = true
+			idle = idle && w.At.After(h.ClaimedAt)
+		}
+	}
+	return idle, working
+}
