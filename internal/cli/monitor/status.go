@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
@@ -107,6 +108,7 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 			return err
 		}
 	}
+	c.noteBacklogs(a, report)
 	others, err := c.sayInboxes(ctx, a, rest)
 	if err != nil {
 		return err
@@ -127,6 +129,21 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 		}
 	}
 	return nil
+}
+
+// noteBacklogs prints the backlogs that no trouble describes.
+func (c *StatusCmd) noteBacklogs(a *call.APIClient, report *ops.HealthReport) {
+	for _, b := range report.Backlogs {
+		describes := func(t ops.Trouble) bool { return t.Tenant == b.Tenant && t.Bot == b.Bot && t.Cause == b.String() }
+		if slices.ContainsFunc(report.Troubles, describes) {
+			continue
+		}
+		name := b.Bot
+		if b.Tenant != c.Tenant {
+			name = b.Tenant + ": " + name
+		}
+		a.Note("%s: %s", name, output.LocalTimes(b.String()))
+	}
 }
 
 // sayUsage prints the tenant's usage, if its bots report any.
@@ -258,11 +275,14 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
 	case ops.TroubleWaiting:
 		if t.Cause == "" {
-			t.Cause = "no replica has claimed them: all slots are busy, or the database is slow"
+			t.Cause = "no replica has claimed them"
 		}
 		t.Cause = output.LocalTimes(t.Cause)
 		return []string{show}
 	case ops.TroublePaused:
+		if t.Until != nil {
+			t.Cause += " (" + waitcause.Of(waitcause.CircuitOpen).Text + ")"
+		}
 		switch {
 		case t.Tenant == "":
 			return []string{"resume --fleet"}

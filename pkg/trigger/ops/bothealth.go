@@ -46,6 +46,7 @@ type BotHealth struct {
 	Running     Count      `json:"running"`
 	MaxRun      int        `json:"max_running,omitempty" doc:"how many may run at once; absent if there is no limit"`
 	Waiting     Count      `json:"waiting"`
+	Backlog     *Backlog   `json:"backlog,omitempty" doc:"absent if no launch is queued"`
 	Reconcile   Count      `json:"reconcile" doc:"unconfirmed launches"`
 	Instances   int        `json:"instances,omitempty" doc:"the workers that are running"`
 	Days        []Period   `json:"days" doc:"the last seven days, the latest last"`
@@ -68,9 +69,16 @@ func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bo
 			return nil, err
 		}
 	}
+	queues, err := readQueues(ctx, store, tenantID)
+	if err != nil {
+		return nil, err
+	}
 	out := make([]BotHealth, len(bots))
 	for i := range bots {
 		out[i] = a.bot(&bots[i])
+		if out[i].Backlog, err = queues.backlog(ctx, bots[i].ID, 1); err != nil {
+			return nil, err
+		}
 		if out[i].Days, err = a.periods(ctx, botDays, 24*time.Hour, bots[i].ID); err != nil {
 			return nil, err
 		}

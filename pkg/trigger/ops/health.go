@@ -114,6 +114,7 @@ type Trouble struct {
 type HealthReport struct {
 	Troubles []Trouble  `json:"troubles" doc:"the worst first; empty if there are no problems"`
 	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
+	Backlogs []Backlog  `json:"backlogs,omitempty" doc:"the queues of bots that are long or late"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
 	MoreTenants    bool `json:"more_tenants,omitempty"`
 	OmittedTenants int  `json:"omitted_tenants,omitempty" doc:"how many tenants with unfinished work or a problem were not checked"`
@@ -122,7 +123,7 @@ type HealthReport struct {
 }
 
 // Health looks for what is not all right. Its cost has a limit: it reads at most the latest
-// 1000 effects of each state and tenant, and looks at the worst 50 to 60 tenants.
+// 1000 effects of each state and tenant, and looks at the worst 50 to 60 tenants. It counts up to 10,000 queued effects.
 type Health struct {
 	Store trigger.Store
 	// Served is set if a replica asks, so that one runs.
@@ -144,6 +145,9 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 	sortTroubles(h.out.Troubles)
 	if tenantID == "" {
 		sortBySeverity(h.out.Troubles)
+	}
+	if err := h.addBacklogs(ctx, tenantID); err != nil {
+		return nil, fmt.Errorf("read the backlogs: %w", err)
 	}
 	for _, id := range h.withBulk {
 		progress, err := ReadProgress(ctx, c.Store, id)
