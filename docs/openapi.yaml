@@ -304,6 +304,39 @@ components:
         - outcome
         - changes
       type: object
+    Backlog:
+      additionalProperties: false
+      properties:
+        at_once:
+          description: how many launches can be in progress together
+          format: int64
+          type: integer
+        bot:
+          type: string
+        each_ms:
+          description: "how long a launch and its run take: the mean of the latest 25"
+          format: int64
+          type: integer
+        queued:
+          $ref: "#/components/schemas/Count"
+          description: the launches that are pending, or wait for an earlier launch
+        rate:
+          description: the limit on how often they start
+          type: string
+        seconds_left:
+          description: an estimate that ignores new launches; absent if there is none
+          format: int64
+          type: integer
+        stopped:
+          description: why the queue has no expected end
+          type: string
+        tenant:
+          type: string
+      required:
+        - tenant
+        - bot
+        - queued
+      type: object
     BaseWait:
       additionalProperties: false
       properties:
@@ -922,6 +955,9 @@ components:
     BotHealth:
       additionalProperties: false
       properties:
+        backlog:
+          $ref: "#/components/schemas/Backlog"
+          description: absent if no launch is queued
         bot:
           type: string
         by:
@@ -2863,6 +2899,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the effect waits for, unless its reason says so
         worker:
           type: string
         write:
@@ -3139,6 +3178,9 @@ components:
         waits:
           description: what an effect that is due waits for, and who can change it
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the effect waits for, unless its reason says so
         worker:
           type: string
         write:
@@ -3836,6 +3878,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the effect waits for, unless its reason says so
         worker:
           type: string
         write:
@@ -4009,6 +4054,11 @@ components:
     HealthReport:
       additionalProperties: false
       properties:
+        backlogs:
+          description: the queues of bots that are long or late
+          items:
+            $ref: "#/components/schemas/Backlog"
+          type: array
         more_tenants:
           type: boolean
         omitted_at_least:
@@ -5193,6 +5243,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the launch waits for, unless its reason says so
         write:
           $ref: "#/components/schemas/WriteResult"
           description: "with changed: whether that has reached the card's tracker"
@@ -8050,6 +8103,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the effect waits for, unless its reason says so
         worker:
           type: string
         write:
@@ -8706,6 +8762,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the launch waits for, unless its reason says so
         write:
           $ref: "#/components/schemas/WriteResult"
           description: "with changed: whether that has reached the card's tracker"
@@ -9015,6 +9074,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        waits_for:
+          $ref: "#/components/schemas/Wait"
+          description: what the effect waits for, unless its reason says so
         worker:
           type: string
         write:
@@ -9539,6 +9601,22 @@ components:
         - fires
         - summary
         - conditions
+      type: object
+    Wait:
+      additionalProperties: false
+      properties:
+        code:
+          description: the cause, such as no_worker
+          type: string
+        next_step:
+          description: details, and what ends the wait
+          type: string
+        text:
+          description: the cause in a few words
+          type: string
+      required:
+        - code
+        - text
       type: object
     WaitingEffect:
       additionalProperties: false
