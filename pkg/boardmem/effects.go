@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,6 +45,9 @@ func (s *store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effec
 	ofLane := upTo(p.Now, queue(p.TenantID, p.Lane, state, true)...)
 	if p.Slotted {
 		return selected(p, s.effects.slotted, ofLane)
+	}
+	if p.Untried {
+		return newestSelected(p, s.effects.live, ofLane)
 	}
 	if p.Slot != "" {
 		if first := selected(p, s.effects.followUps, ofLane); len(first) > 0 {
@@ -84,6 +88,21 @@ func selected(p trigger.ClaimParams, ix *index[trigger.Effect], within span) (ou
 		if len(out) >= p.Limit {
 			break
 		}
+		if p.Selects(row) {
+			out = append(out, row)
+		}
+	}
+	return out
+}
+
+// newestSelected returns the last rows of a span that the claim selects.
+func newestSelected(p trigger.ClaimParams, ix *index[trigger.Effect], within span) (out []*trigger.Effect) {
+	searched := 0
+	for row := range ix.scan(within, true) {
+		if len(out) >= p.Limit || searched == botpace.ProbeSearch {
+			break
+		}
+		searched++
 		if p.Selects(row) {
 			out = append(out, row)
 		}

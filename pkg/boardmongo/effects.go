@@ -184,6 +184,9 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.Tried {
 		filter = append(filter, tried)
 	}
+	if p.Untried {
+		filter = append(filter, untried)
+	}
 	if p.NoBulk {
 		filter = append(filter, notBulk)
 	}

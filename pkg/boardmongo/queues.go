@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -29,8 +31,13 @@ const indexBulk = "pending_bulk"
 
 var notBulk = bson.E{Key: "bulk", Value: nil}
 
+var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}}
+
 // nextPending returns the candidates of a claim. For slots, those are the oldest follow-ups, if there are any.
 func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) (oldest []bson.Raw, err error) {
+	if p.Untried {
+		return s.newestCandidates(ctx, filter, p)
+	}
 	if p.NoBulk {
 		oldest, err = s.ordinaryCandidates(ctx, filter, p.Limit)
 	} else {
@@ -54,6 +61,22 @@ func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimP
 		}
 	}
 	return oldest, nil
+}
+
+// newestCandidates returns the newest rows for a filter. It bounds the search, because a further index would slow
+// down every launch.
+func (s *Store) newestCandidates(ctx context.Context, filter bson.D, p trigger.ClaimParams) ([]bson.Raw, error) {
+	stages := mongo.Pipeline{
+		{{Key: "$match", Value: dueFilter(p, trigger.StatePending)}},
+		{{Key: "$sort", Value: bson.D{{Key: "not_before", Value: -1}}}},
+		{{Key: "$limit", Value: botpace.ProbeSearch}},
+		{{Key: "$match", Value: filter}},
+		{{Key: "$limit", Value: p.Limit}},
+		{{Key: "$project", Value: asc("attempts")}},
+	}
+	return readEach(ctx, s, collEffects, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Aggregate(ctx, stages, options.Aggregate().SetHint(indexLive))
+	})
 }
 
 // ordinaryCandidates returns the oldest rows for a filter that has notBulk.

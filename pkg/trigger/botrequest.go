@@ -17,12 +17,17 @@ const storedKindPrefix = "http "
 // the launches that such a bot has accepted.
 const statusesKindPrefix = "http+statuses "
 
+// rateKindPrefix replaces both for a bot with a rate, which a replica of 0.9.0 would exceed.
+const rateKindPrefix = "http+rate "
+
 const methodDefault = "POST"
 
 // storedMethod returns the method in the stored kind of an HTTP bot.
 func (s *BotSpec) storedMethod() (method string, stored bool) {
-	if method, stored = strings.CutPrefix(string(s.Kind), statusesKindPrefix); stored {
-		return method, true
+	for _, prefix := range []string{rateKindPrefix, statusesKindPrefix} {
+		if method, stored = strings.CutPrefix(string(s.Kind), prefix); stored {
+			return method, true
+		}
 	}
 	return strings.CutPrefix(string(s.Kind), storedKindPrefix)
 }
@@ -58,6 +63,8 @@ func (s *BotSpec) SendsBody() bool {
 func (s *BotSpec) ToStored() {
 	s.ToShown()
 	switch {
+	case s.KindOf() == BotHTTP && s.Rate != "":
+		s.Kind = BotKind(rateKindPrefix + s.MethodOf())
 	case s.KindOf() == BotHTTP && len(s.Answer.FurtherStatuses()) > 0:
 		s.Kind = BotKind(statusesKindPrefix + s.MethodOf())
 	case s.HasOwnRequestLine():

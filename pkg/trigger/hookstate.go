@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -271,6 +272,8 @@ type HookQuota struct {
 	// SharedRevision is the revision of the hook for which that was determined.
 	SharedAs       string `json:"shared_as,omitempty"`
 	SharedRevision int64  `json:"shared_revision,omitempty"`
+	// Bot is set instead of the other fields for the pace of a bot.
+	Bot *botpace.State `json:"bot,omitempty"`
 }
 
 // HookDeliveriesID returns the id of the state that has a hook's latest deliveries.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 )
 
@@ -22,6 +23,8 @@ type Pause struct {
 	Revision int64     `json:"revision"`
 	// AdminOnly is set if only an admin may end or replace the pause, which is that of a whole tenant.
 	AdminOnly bool `json:"admin_only,omitempty"`
+	// Cause may be set for a pause by PausedByTriggerd.
+	Cause botpace.PauseCause `json:"cause,omitempty"`
 }
 
 // PausedByTriggerd is the By of pauses of bots that fail or are busy. Their At is when that began.

@@ -161,6 +161,9 @@ type ClaimParams struct {
 	Slotted bool
 	// Tried claims only rows that have Begun, have a FailingSince, or whose DeferralsCount (W28, budget).
 	Tried bool
+	// Untried claims only rows that have used no attempt, newest first. A store may search only the lane's
+	// newest due rows, and may ignore the order.
+	Untried bool
 	// NotCards has the cards, by id, whose rows are not claimed.
 	NotCards map[string]bool
 	// Routing, if set, selects among the other rows. Only a QueueIndex gets one.
@@ -172,6 +175,9 @@ type ClaimParams struct {
 // Selects reports whether the claim is for a row with such a slot, or without one, and card.
 func (p *ClaimParams) Selects(row *Effect) bool {
 	if p.NoBulk && row.Bulk {
+		return false
+	}
+	if p.Untried && row.Attempts > 0 {
 		return false
 	}
 	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()

@@ -1,4 +1,4 @@
-// Package pace keeps all replicas together within the rate limits of trackers and Slack, and leaves people a share of
+// Package pace keeps all replicas together within the rate limits of trackers and bots, and leaves people a share of
 // them during bulk work (W31, people go first).
 package pace
 
