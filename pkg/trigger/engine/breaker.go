@@ -1,21 +1,16 @@
 package engine
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
 
 // Each worker has a circuit breaker for each lane (admission.Pool). An open breaker of a bot is also stored
@@ -24,47 +19,111 @@ import (
 const (
 	// automaticPauseMin is the shortest time for which an open breaker is stored.
 	automaticPauseMin = 2 * time.Second
-	// unavailableMax is how long a bot may accept nothing until it is paused for good.
-	unavailableMax = 5 * 24 * time.Hour
+
+	whyBusy    = "it is busy"
+	whyFailing = "it keeps failing"
 )
 
-// recordResponse updates the lane's breaker with the result of an attempt (W9, fair shares). Permanent
-// errors don't count: they are due to one row.
+// recordResponse updates the lane's breaker and pace with the result of an attempt (W9, fair shares). Permanent
+// errors don't count as failures: they are due to one row.
 func (w *EffectWorker) recordResponse(run *workerRun, lane rows.Lane, ev Evaluation, log zerolog.Logger) {
-	var le *trigger.LaunchError
-	botID, isBot := trigger.BotOf(lane.Name) // only bots are paused for all replicas
-	switch errors.As(ev.Err, &le); {
-	case ev.Outcome == trigger.OutcomeLaunched && w.recordRun(lane, ev.runStart()): // acceptance proves nothing while the runs fail
-	case ev.Outcome == trigger.OutcomeLaunched, ev.Outcome == trigger.OutcomeWritten, ev.Outcome == trigger.OutcomePartlyWritten, ev.Again > 0:
-		w.pool.RecordSuccess(lane)
-		if pauses := run.pauses.Load(); pauses != nil && pauses.Automatic(lane) != nil {
-			w.inflight.Go(func() { rows.EndAutomaticPause(run.attempts, w.Pauses, lane.TenantID, botID) })
-		}
-	case le == nil || le.Permanent, le.Busy && !isBot: // after a tracker's rate limit, the pacer holds the connection
-	default:
-		failure := admission.Failure{Busy: le.Busy, RetryAfter: le.RetryAfter}
-		reached := le.Status != 0 && isBot
-		if reached {
-			failure.HoldMax = rows.PausesMaxAge
-		}
-		openFor, again := w.pool.RecordFailure(lane, failure)
-		if openFor == 0 || !isBot {
-			return
-		}
-		why := "it keeps failing"
-		if le.Busy {
-			why = "it is busy"
-		}
-		if !again {
-			log.Warn().Str("lane", lane.Name).Str("why", why).Msg("worker: a bot's circuit breaker is open; its launches are attempted one at a time")
-		}
-		if wait := max(openFor, min(le.RetryAfter, retryAfterMax)); wait >= automaticPauseMin {
-			if !reached {
-				wait = 0 // perhaps others can reach it: only record since when it accepts nothing
-			}
-			w.inflight.Go(func() { w.pauseBot(run.attempts, lane, why+": "+le.Message, wait, log) })
+	le, failed := errors.AsType[*trigger.LaunchError](ev.Err)
+	launched := ev.Outcome == trigger.OutcomeLaunched
+	errorResponse := failed && le.Status != 0 && !le.Busy
+	if permits := w.botPace(lane); permits != nil && (launched || errorResponse) {
+		if flush := permits.Served(); flush {
+			w.storePace(run, lane, permits.Flush)
 		}
 	}
+	switch {
+	case launched && w.recordRun(lane, ev.runStart()): // acceptance proves nothing while the runs fail
+	case launched, ev.Outcome == trigger.OutcomeWritten, ev.Outcome == trigger.OutcomePartlyWritten, ev.Again > 0:
+		w.recordSuccess(run, lane, ev.probe)
+	case !failed || le.Permanent:
+	case le.Busy:
+		w.recordBusy(run, lane, le, ev.permit, log)
+	case ev.probe: // if it extended the pause, a backlog of untried rows would stop all retries
+	default:
+		// Each unclear response of an unsafe bot needs a person, so probes would multiply that work.
+		repeatable := ev.Bot != nil && (le.Definite || !ev.Bot.Unsafe())
+		w.recordFailure(run, lane, le, errorResponse && repeatable && w.botPace(lane) != nil, log)
+	}
+}
+
+// recordSuccess begins to close the lane's breaker, for all replicas.
+func (w *EffectWorker) recordSuccess(run *workerRun, lane rows.Lane, probe bool) {
+	w.pool.RecordSuccess(lane)
+	if !probe && !rows.SuccessChanges(run.automaticPause(lane), w.Clock.Now()) {
+		return
+	}
+	w.storePace(run, lane, func(ctx context.Context) (err error) {
+		if permits := w.botPace(lane); probe && permits != nil {
+			err = permits.ProbeSucceeded(ctx)
+		}
+		botID, _ := trigger.BotOf(lane.Name)
+		if resumed := rows.EndAutomaticPause(ctx, w.Pauses, lane.TenantID, botID, w.Clock.Now()); !resumed && !probe {
+			return nil
+		}
+		defer w.Wake()
+		return errors.Join(err, rows.MarkLanes(ctx, w.Lanes, trigger.LaneMark{TenantID: lane.TenantID, Lane: lane.Name, Due: w.Clock.Now()}))
+	})
+}
+
+// recordBusy lets a bot rest for as long as it asks (W35, good launches keep flowing). If the bot names no time, or is
+// still busy after its rest, the breaker opens and lengthens the rest.
+func (w *EffectWorker) recordBusy(run *workerRun, lane rows.Lane, le *trigger.LaunchError, permit botpace.Permit, log zerolog.Logger) {
+	if !isBotLane(lane) { // after a tracker's rate limit, the pacer holds the connection
+		return
+	}
+	permits := w.botPace(lane)
+	rest := min(le.RetryAfter, retryAfterMax)
+	if rest <= 0 || permit.AfterRest || permits == nil {
+		rest = max(rest, w.openBreaker(lane, admission.Failure{Busy: true, RetryAfter: rest, HoldMax: rows.PausesMaxAge}, whyBusy, log))
+	}
+	if rest <= 0 { // the request began before the breaker opened
+		return
+	}
+	now := w.Clock.Now()
+	if permits != nil {
+		// The pause covers the remainder, so that a person can end it.
+		r := botpace.Rejection{Permit: permit, RestUntil: now.Add(min(rest, rows.PausesMaxAge)), PausedUntil: now.Add(rest)}
+		permits.Rest(r.RestUntil)
+		w.storePace(run, lane, func(ctx context.Context) error { return permits.Reject(ctx, r) })
+	}
+	pause := botPause{why: whyBusy + ": " + le.Message, until: now.Add(rest), cause: botpace.Busy}
+	w.inflight.Go(func() { w.pauseBot(run.attempts, lane, pause, log) })
+}
+
+// recordFailure counts a failure. If that opens a bot's breaker, it pauses the bot for all replicas.
+func (w *EffectWorker) recordFailure(run *workerRun, lane rows.Lane, le *trigger.LaunchError, probes bool, log zerolog.Logger) {
+	isBot := isBotLane(lane)
+	failure := admission.Failure{RetryAfter: le.RetryAfter, Probes: probes}
+	reached := le.Status != 0 && isBot
+	if reached {
+		failure.HoldMax = rows.PausesMaxAge
+	}
+	openFor := w.openBreaker(lane, failure, whyFailing, log)
+	wait := max(openFor, min(le.RetryAfter, retryAfterMax))
+	if openFor == 0 || !isBot || wait < automaticPauseMin {
+		return
+	}
+	pause := botPause{why: whyFailing + ": " + le.Message, until: w.Clock.Now()}
+	if reached { // otherwise other replicas may reach the bot: only record since when it accepts nothing
+		pause.until = pause.until.Add(wait)
+	}
+	if probes {
+		pause.cause = botpace.Errors
+	}
+	w.inflight.Go(func() { w.pauseBot(run.attempts, lane, pause, log) })
+}
+
+// openBreaker records a failure, and returns for how long that has opened the lane's breaker, if at all.
+func (w *EffectWorker) openBreaker(lane rows.Lane, failure admission.Failure, why string, log zerolog.Logger) time.Duration {
+	openFor, again := w.pool.RecordFailure(lane, failure)
+	if isBotLane(lane) && openFor > 0 && !again {
+		log.Warn().Str("lane", lane.Name).Str("why", why).Msg("worker: a bot's circuit breaker is open; its launches are attempted one at a time")
+	}
+	return openFor
 }
 
 // runStart returns how far the run of an accepted launch is. Without reports, acceptance is success.
@@ -94,72 +153,13 @@ func (w *EffectWorker) recordRun(lane rows.Lane, report trigger.Report) (failing
 	if report.State == trigger.RunFailed && report.Text != "" {
 		why += ": " + report.Text
 	}
-	if pauses := run.pauses.Load(); report.State != trigger.RunFailed && (pauses == nil || pauses.Automatic(lane) == nil) {
+	if report.State != trigger.RunFailed && run.automaticPause(lane) == nil {
 		return true // a person resumed the bot, or another replica saw a run succeed
 	}
 	if openFor, _ := w.pool.RecordFailure(lane, admission.Failure{Busy: true, HoldMax: rows.PausesMaxAge}); openFor > 0 {
 		botID, _ := trigger.BotOf(lane.Name)
-		rows.EndAutomaticPause(run.attempts, w.Pauses, lane.TenantID, botID) // the bot accepts launches, so unavailableMax does not apply
-		w.pauseBot(run.attempts, lane, why, openFor, w.Logger)
+		rows.EndAutomaticPause(run.attempts, w.Pauses, lane.TenantID, botID, w.Clock.Now()) // the bot accepts launches, so unavailableMax does not apply
+		w.pauseBot(run.attempts, lane, botPause{why: why, until: w.Clock.Now().Add(openFor)}, w.Logger)
 	}
 	return true
-}
-
-// pauseBot pauses a bot for a while, or for good if it has accepted nothing for unavailableMax. A pause by
-// a person stays.
-func (w *EffectWorker) pauseBot(ctx context.Context, lane rows.Lane, why string, wait time.Duration, log zerolog.Logger) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
-	defer cancel()
-	botID, _ := trigger.BotOf(lane.Name)
-	now := w.Clock.Now()
-	p := &trigger.Pause{TenantID: lane.TenantID, BotID: botID, By: trigger.PausedByTriggerd, At: now}
-	have, err := w.Pauses.Get(ctx, "", trigger.KeyOf(p).ID)
-	if err == nil {
-		p = have
-	}
-	if p.By != trigger.PausedByTriggerd || err == nil && p.Until.IsZero() {
-		return
-	}
-	if err == nil && now.Sub(p.Until) > 24*time.Hour { // the bot was not called since
-		p.At = now
-	}
-	if until := now.Add(wait); wait > 0 || until.After(p.Until) {
-		p.Note = tracker.Clip(why, 500)
-		p.Until = until
-	}
-	if now.Sub(p.At) >= unavailableMax {
-		p.Until = time.Time{}
-		p.Note = "the bot has accepted nothing since " + p.At.Format(time.DateOnly) + ": " + p.Note
-		// First the event: if this replica dies in between, the next one appends the same (E2, once
-		// in the log).
-		if err := w.announcePause(ctx, p); err != nil {
-			log.Warn().Err(err).Str("lane", lane.Name).Msg("worker: a bot that accepts nothing could not be paused; will retry after the next failure")
-			return
-		}
-	}
-	p.Revision++
-	if err == nil || errors.Is(err, tracker.ErrNotFound) {
-		err = w.Pauses.Save(ctx, p)
-	}
-	if err != nil && !errors.Is(err, tracker.ErrConflict) { // another replica was faster
-		log.Warn().Err(err).Str("lane", lane.Name).Msg("worker: a bot's open circuit breaker could not be saved, so other replicas still call the bot")
-	}
-}
-
-// announcePause appends the event that a bot is paused for good.
-func (w *EffectWorker) announcePause(ctx context.Context, p *trigger.Pause) error {
-	payload, err := json.Marshal(trigger.EffectReport{Bot: p.BotID, Error: p.Note})
-	if err != nil {
-		return err
-	}
-	_, err = w.Evaluator.Board.Relay.Append(ctx, p.TenantID, []trigger.Event{{
-		TenantID: p.TenantID, Source: trigger.SourceCustom, Payload: string(payload), BoardEvent: tracker.BoardEvent{
-			EID: fmt.Sprintf("%s%s:%d", trigger.ReportPrefix(trigger.KindBotPaused), p.BotID, p.At.Unix()), Kind: trigger.KindBotPaused, At: w.Clock.Now(),
-			Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: runs.ActorID},
-		},
-	}}, loop.WallTime())
-	if errors.Is(err, trigger.ErrEventExists) { // another replica has appended it, with another error or time
-		return nil
-	}
-	return err
 }

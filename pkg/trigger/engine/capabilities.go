@@ -67,7 +67,7 @@ func (w *EffectWorker) store() trigger.Store {
 			w.whole = w.Evaluator.capabilities().store
 		}
 		if w.whole == nil {
-			capability.Warn(&w.Logger, "trigger.Store behind the worker's ports", "the pace of bulk work")
+			capability.Warn(&w.Logger, "trigger.Store behind the worker's ports", "the pace of bulk work and of bots")
 		}
 	})
 	return w.whole

@@ -52,7 +52,7 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 	if limited {
 		claimed, full, err = w.claimSlots(ctx, p, bot)
 	} else {
-		claimed, err = w.claimRows(ctx, p)
+		claimed, err = w.claimNext(ctx, p)
 	}
 	w.stats.claimed.Add(int64(len(claimed)))
 	w.measureClaim(len(claimed), claimedAt)
@@ -66,6 +66,19 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 		w.releaseClaim(run, key, p.ClaimID, claimed)
 	}
 	return more, full, err
+}
+
+// claimNext is claimRows, but after a bot's failures it may claim the untried launches first.
+func (w *EffectWorker) claimNext(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
+	lane := rows.Lane{TenantID: p.TenantID, Name: p.Lane}
+	if !p.Untried && isBotLane(lane) && w.pool.UntriedFirst(lane) {
+		untried := p
+		untried.Untried = true
+		if claimed, err := w.claimRows(ctx, untried); err != nil || len(claimed) > 0 {
+			return claimed, err
+		}
+	}
+	return w.claimRows(ctx, p)
 }
 
 // claimParams returns the parameters of a claim of one row that begins now. It returns
@@ -149,7 +162,8 @@ func (w *EffectWorker) reclaim(run *workerRun, v *visit) (bool, error) {
 // waited for its bot for a second.
 func (w *EffectWorker) evaluator(claimed []trigger.Effect, onWait func()) *Evaluator {
 	v := w.Evaluator.forClaim(claimed)
-	l := &lender{base: w.Evaluator, pool: w.pool, lane: rows.LaneOf(&claimed[0]), onWait: onWait}
+	l := &lender{worker: w, pool: w.pool, lane: rows.LaneOf(&claimed[0]), onWait: onWait}
+	v.lender = l
 	v.Launcher = l
 	if v.Outward != nil {
 		v.Outward = l
@@ -174,6 +188,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	until := time.Now().Add(min(queueWait.On(w.Outbox), half-time.Since(claimedAt)))
 	w.inflight.Go(func() {
 		v, readAt := w.evaluator(rows, w.Wake), time.Now()
+		v.lender.probe = reserved.Probe
 		maxAge := viewMaxAge.On(w.Outbox)
 		if k != nil && time.Since(k.at) <= maxAge {
 			readAt = v.adopt(k, rows, maxAge)
@@ -222,7 +237,7 @@ func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bo
 		}
 		p.Slot = free[0]
 		p.MoreSlots = slices.Clone(free[1:min(len(free), limit-len(claimed))])
-		got, err := w.claimRows(ctx, p)
+		got, err := w.claimNext(ctx, p)
 		if errors.Is(err, trigger.ErrSlotTaken) {
 			free = free[1:]
 			slices.Reverse(free) // another replica is taking them from the front

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -61,6 +62,13 @@ type Evaluation struct {
 	rival *trigger.Effect
 	// postponed is the cause of Wait, if the settle has to store it.
 	postponed *trigger.Postponement
+	// keepsPlace hands the row back to the front of its lane, which waits as a whole.
+	keepsPlace bool
+	// permit is that of the request, for which the attempt has waited for permitWait.
+	permit     botpace.Permit
+	permitWait time.Duration
+	// probe is set if the request has passed an open circuit breaker.
+	probe bool
 }
 
 // retryFor returns how long after the first failed attempt the row is tried again.
@@ -98,6 +106,9 @@ type Evaluator struct {
 	handOut func(trigger.LaunchRequest)
 	// routing is that of the instance that fetches.
 	routing *trigger.Routing
+
+	// lender is set for the rows of a worker's claim.
+	lender *lender
 
 	// resolved is set by the first call of capabilities.
 	resolved    capabilities
@@ -242,7 +253,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if err := rows.ReadColumnNames(ctx, v.Config.Boards(), row, sub); err != nil {
 		return Evaluation{Err: err}
 	}
-	return v.perform(ctx, row, sub, c.Bot, c.Card)
+	return c.performPaced(ctx)
 }
 
 // perform carries out a row that has passed all checks.

@@ -63,7 +63,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 		w.measureStart(row)
 		start := time.Now()
 		ev = evaluateSafely(ctx, a.evaluator, row)
-		ev.Took = time.Since(start)
+		ev.Took = time.Since(start) - ev.permitWait
 		w.pool.RecordDuration(a.lane, ev.Took)
 	}
 	switch {
@@ -177,6 +177,9 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 	case ev.Wait > 0:
 		s.To, s.NotBefore, s.HandBack = trigger.StatePending, now.Add(ev.Wait), true
 		s.Postponed = ev.postponed
+		if ev.keepsPlace {
+			s.NotBefore = cmp.Or(row.CreatedAt, now)
+		}
 	case ev.Again > 0:
 		s.To, s.NotBefore, s.Anew = trigger.StatePending, now.Add(ev.Again), true
 	case ev.Err != nil:
@@ -370,20 +373,21 @@ func rejected(e *trigger.LaunchError) bool { return e.Status/100 == 4 && e.Statu
 // lender is the Launcher and the Outward for the rows of one lane. While a request waits for its response,
 // the attempt lends its slot to others (admission.Pool.Lend).
 type lender struct {
-	base   *Evaluator
+	worker *EffectWorker
 	pool   *admission.Pool
 	lane   rows.Lane
 	onWait func()
+	probe  bool // the claim has passed an open circuit breaker
 }
 
 // Launch implements trigger.Launcher.
 func (l *lender) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 	defer l.pool.Lend(l.lane, len(r.Body), l.onWait)()
-	return l.base.Launcher.Launch(ctx, r)
+	return l.worker.Evaluator.Launcher.Launch(ctx, r)
 }
 
 // Write implements trigger.Outward.
 func (l *lender) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
 	defer l.pool.Lend(l.lane, 0, l.onWait)()
-	return l.base.Outward.Write(ctx, row, launch)
+	return l.worker.Evaluator.Outward.Write(ctx, row, launch)
 }

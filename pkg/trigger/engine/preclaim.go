@@ -51,7 +51,7 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(run.loop, cancel)() // a stop waits for preclaims: don't wait for room then
-	w.fitToBots(ctx, lanes, k)
+	w.fitToBots(ctx, run, lanes, k)
 	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool { return len(l.rows) == 0 })
 	demands := make([]admission.Demand, len(lanes))
 	for i, l := range lanes {
@@ -92,7 +92,7 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 }
 
 // fitToBots keeps those rows of each lane that its bot can take now (W13, limits). k may be nil.
-func (w *EffectWorker) fitToBots(ctx context.Context, lanes []*laneRows, k *known) {
+func (w *EffectWorker) fitToBots(ctx context.Context, run *workerRun, lanes []*laneRows, k *known) {
 	// If its slot is taken, a row is inserted after its rivals, which could then consume its label (W7, one-shot labels).
 	hasRival := func(row *trigger.Effect) bool {
 		return len(row.Consume) > 0 && (k == nil || k.rivals[row.EventSeq] > 1)
@@ -107,8 +107,9 @@ func (w *EffectWorker) fitToBots(ctx context.Context, lanes []*laneRows, k *know
 		if pacesMessages(bot) {
 			l.rows = slices.DeleteFunc(l.rows, func(row *trigger.Effect) bool { return row.Bulk })
 		}
+		permits, _ := w.permitsFor(run, l.lane, bot, false)
 		switch {
-		case isPaced(l.lane.Name):
+		case isPaced(l.lane.Name), permits != nil:
 			l.rows = nil
 		case bot == nil || bot.MaxRunning() == 0:
 		case !rows.InsertsWithSlots(w.Outbox) || slices.ContainsFunc(l.rows, hasRival):

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -55,7 +56,8 @@ func (w *EffectWorker) round(run *workerRun) (anyDue bool, err error) {
 		}
 		run.pauses.Store(pauses)
 	}
-	for _, admitted := range round.Admit(lanes, isPaused) {
+	access := func(lane rows.Lane) rows.Access { return pauses.Access(lane, now) }
+	for _, admitted := range round.Admit(lanes, access) {
 		v := &visit{Visit: admitted, epoch: w.epoch, reclaimFrom: w.reclaimFrom}
 		v.pauseEnd, v.paused = pauses.Until(v.Key, now)
 		w.inflight.Go(func() {
@@ -86,7 +88,10 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 	switch {
 	case ctx.Err() != nil:
 		return admission.Blocked, ctx.Err()
+	case v.Probe:
+		return w.probeLane(run, v)
 	case v.paused: // without an end, take it off the list: the resume marks it again
+		run.alarms.set(v.Key, v.pauseEnd.Sub(w.Clock.Now()), w.Wake)
 		return w.reschedule(ctx, v, v.pauseEnd)
 	case !v.StoppedUntil.IsZero():
 		return w.reschedule(ctx, v, w.Clock.Now().Add(time.Until(v.StoppedUntil)))
@@ -110,6 +115,26 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 		return admission.Blocked, nil // the next free slot wakes the loop
 	}
 	return outcome, err
+}
+
+// probeLane claims the newest untried launch of a lane whose breaker is open, if a probe is due (W35, good launches
+// keep flowing).
+func (w *EffectWorker) probeLane(run *workerRun, v *visit) (admission.Outcome, error) {
+	_, nextProbe, err := w.claimShare(run, v, w.bots.of(run.loop, w.Evaluator, v.Key))
+	if err != nil {
+		return admission.Blocked, err
+	}
+	due := v.pauseEnd
+	if !v.paused {
+		due = w.Clock.Now().Add(max(0, time.Until(v.StoppedUntil)))
+	}
+	if nextProbe.IsZero() { // an untried row may become due without a new mark
+		nextProbe = w.Clock.Now().Add(botpace.ProbeEvery)
+	}
+	if nextProbe.Before(due) {
+		due = nextProbe
+	}
+	return w.reschedule(run.loop, v, due)
 }
 
 // prefers reports whether this replica serves a lane first. If polls are rare, every replica does.
@@ -213,5 +238,6 @@ func (w *EffectWorker) claimShare(run *workerRun, v *visit, bot *trigger.Bot) (m
 	}
 	p.Limit = share
 	p.NoBulk = pacesMessages(bot)
-	return w.claimAndExecute(run, p, bot, !isPaced(v.Key.Name))
+	p.Untried = v.Probe
+	return w.claimPaced(run, v, p, bot, !isPaced(v.Key.Name))
 }

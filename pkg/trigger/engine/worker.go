@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -76,6 +77,7 @@ type EffectWorker struct {
 	whole     trigger.Store
 	wholeOnce sync.Once
 
+	paces     cache.Map[rows.Lane, *pace.Bot]
 	passed    cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
@@ -91,6 +93,7 @@ type workerRun struct {
 	attempts context.Context // ends after the grace period
 	pool     *admission.Pool // for callers that don't enter the run: a restart replaces the worker's pool
 	visits   *admission.Visits
+	alarms   alarms
 	epoch    atomic.Int64
 	pauses   atomic.Pointer[rows.Pauses]
 

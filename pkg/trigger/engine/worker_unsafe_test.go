@@ -337,7 +337,8 @@ func TestW9_BreakerClosesWithTheFirstSuccess(t *testing.T) {
 			}
 		}
 		b.worker.Stop()
-		require.Less(t, asked, 700, "the breaker spares the bot, and the rows their attempts")
+		const probes = 20 * 60 / 4 // one untried row in four seconds (W35)
+		require.Less(t, asked-probes, 700, "the breaker spares the bot, and the rows their attempts")
 	})
 }
 

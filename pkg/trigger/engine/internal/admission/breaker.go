@@ -11,8 +11,8 @@ import (
 // breakerAfter is how many consecutive failures open a lane's circuit breaker.
 const breakerAfter = 10
 
-// breaker is the circuit breaker of a lane. It exists from the first failure of the lane's bot, or from
-// its first response that it is busy. While it is open, no row of the lane begins. After that one row
+// breaker is the circuit breaker of a lane. It exists from the first failure of the lane's bot. While it is
+// open, no row of the lane begins, apart from probes. After that one row
 // is tried. If it fails, the breaker opens for longer. If it succeeds, two rows may begin, then four
 // and so on, until the lane has its full share again.
 type breaker struct {
@@ -21,6 +21,7 @@ type breaker struct {
 	openUntil time.Time
 	heldUntil time.Time // until when the pool itself stops the lane: see Failure.HoldMax
 	limit     int       // of rows in flight; 0 if the breaker has not opened yet
+	latest    Failure   // that has opened it
 }
 
 // Failure is a request that a lane's bot has not accepted.
@@ -32,6 +33,8 @@ type Failure struct {
 	// HoldMax, if positive, limits how long the pool stops the lane. The caller then stores a pause for
 	// the rest of the time, which other replicas see and people can end.
 	HoldMax time.Duration
+	// Probes says that the failure may be due to its row, so that untried rows may probe while the breaker is open.
+	Probes bool
 }
 
 // RecordSuccess records that a lane's bot has accepted a request.
@@ -44,6 +47,10 @@ func (p *Pool) RecordSuccess(lane rows.Lane) {
 	}
 	b.failures = 0
 	b.openFor = 0
+	if b.latest.Probes {
+		b.openUntil = time.Time{}
+		b.heldUntil = time.Time{}
+	}
 	if b.limit *= 2; b.limit == 0 || b.limit >= p.laneLimit() {
 		delete(p.breakers, lane)
 	}
@@ -70,6 +77,7 @@ func (p *Pool) RecordFailure(lane rows.Lane, f Failure) (openFor time.Duration, 
 	}
 	again = b.limit > 0
 	b.limit = 1
+	b.latest = f
 	b.openFor = min(max(2*b.openFor, p.openMin), p.openMax)
 	openFor = max(b.openFor, min(f.RetryAfter, p.openMax))
 	b.openUntil = now.Add(openFor)
@@ -100,4 +108,42 @@ func (p *Pool) Holds(lane rows.Lane) bool {
 	defer p.mu.Unlock()
 	b := p.breakers[lane]
 	return b != nil && time.Now().Before(b.heldUntil)
+}
+
+// UntriedFirst reports whether a lane's untried rows go before its retries, which may be what has opened the breaker.
+// After a success they always do, and before it every other time, unless they have their probes.
+func (p *Pool) UntriedFirst(lane rows.Lane) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	if b == nil || b.limit == 0 || b.latest.Busy {
+		return false
+	}
+	if b.limit > 1 {
+		return true
+	}
+	return !b.latest.Probes && b.failures%2 == 0
+}
+
+// allowsOnlyProbes reports whether a breaker that lets probes pass keeps a lane's other rows from beginning.
+func (p *Pool) allowsOnlyProbes(lane rows.Lane) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	if b == nil || !b.latest.Probes {
+		return false
+	}
+	return time.Now().Before(b.heldUntil) || p.lanes[lane] >= b.limit
+}
+
+// reserveProbe reserves a slot whatever the lane's breaker says.
+func (p *Pool) reserveProbe(lane rows.Lane) Reservation {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := Reservation{Lane: lane, Probe: true}
+	if room, _ := p.shareLocked(lane, p.laneLimit(), time.Now()); room > 0 || p.mayBeginOneLocked(lane) {
+		r.Slots = 1
+	}
+	p.takeLocked(lane, r.Slots)
+	return r
 }

@@ -132,7 +132,7 @@ func (p *Pool) Room(lane rows.Lane) (n int, stoppedUntil time.Time) {
 // not preclaimed until its due rows are claimed.
 func (p *Pool) roomForDueLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil time.Time) {
 	n, stoppedUntil = p.roomLocked(lane, now)
-	if n == 0 && stoppedUntil.IsZero() && p.lanes[lane] == 0 && p.busy < p.size {
+	if n == 0 && stoppedUntil.IsZero() && p.mayBeginOneLocked(lane) {
 		n = 1
 	} else if len(p.claims[lane]) > 0 {
 		n = 0 // the rows in its queue go first
@@ -143,6 +143,8 @@ func (p *Pool) roomForDueLocked(lane rows.Lane, now time.Time) (n int, stoppedUn
 	return n, stoppedUntil
 }
 
+func (p *Pool) mayBeginOneLocked(lane rows.Lane) bool { return p.lanes[lane] == 0 && p.busy < p.size }
+
 // roomLocked returns how many rows of the lane may begin now, with some slots left to other lanes.
 func (p *Pool) roomLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil time.Time) {
 	limit := p.laneLimit()
@@ -152,6 +154,11 @@ func (p *Pool) roomLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil ti
 		}
 		limit = min(limit, b.limit)
 	}
+	return p.shareLocked(lane, limit, now)
+}
+
+// shareLocked is roomLocked for a lane that may have up to limit rows in flight.
+func (p *Pool) shareLocked(lane rows.Lane, limit int, now time.Time) (n int, stoppedUntil time.Time) {
 	have := p.tenants[lane.TenantID]
 	spare := p.size + waitingMax - p.places - have
 	if have >= p.size && spare < sparePlaces && (spare < 0 || !p.takesAtMost(lane, slotWaitMax/2)) {
@@ -160,12 +167,15 @@ func (p *Pool) roomLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil ti
 		}
 		limit = 1
 	}
-	reserved := (p.size + 7) / 8
+	reserved := p.reservedSlots()
 	if p.isFast(lane) {
 		reserved = 1
 	}
 	return max(0, min(limit-p.lanes[lane], p.size-p.busy-reserved)), time.Time{}
 }
+
+// reservedSlots returns how many slots are left to fast and idle lanes.
+func (p *Pool) reservedSlots() int { return (p.size + 7) / 8 }
 
 // laneLimit returns how many rows a lane may have in flight.
 func (p *Pool) laneLimit() int { return waitcause.LaneShare(p.size) }
@@ -223,6 +233,24 @@ func (p *Pool) addPlacesLocked(lane rows.Lane, n int) {
 	p.places += n
 	if p.tenants[lane.TenantID] += n; p.tenants[lane.TenantID] == 0 {
 		delete(p.tenants, lane.TenantID)
+	}
+}
+
+// Yield releases an attempt's slot during a short wait before its request, and calls onFree. done takes a slot
+// again, even if none is free.
+func (p *Pool) Yield(onFree func()) (done func()) {
+	p.mu.Lock()
+	p.busy--
+	p.freed.Broadcast()
+	wasFull := p.size-p.busy <= p.reservedSlots()+1
+	p.mu.Unlock()
+	if wasFull {
+		onFree()
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.busy++
 	}
 }
 

@@ -107,6 +107,8 @@ func (p *Pool) isUnmeasured(lane rows.Lane) bool {
 type Reservation struct {
 	Lane          rows.Lane
 	Slots, Queued int
+	// Probe is set if the slot is for an untried row that passes an open circuit breaker.
+	Probe bool
 }
 
 // Size returns how many rows the reservation is for.

@@ -122,6 +122,8 @@ type Visit struct {
 	Share int
 	// StoppedUntil is set if the pool stops the lane.
 	StoppedUntil time.Time
+	// Probe is set if only one untried row may begin, because the lane's circuit breaker is open.
+	Probe bool
 
 	round *Round
 	// held is the slot that the round has taken for the visit, so that slots go to the lanes in the round's order.
@@ -130,7 +132,7 @@ type Visit struct {
 }
 
 // Admit begins the visits of the lanes that the round has read, as far as there is room.
-func (r *Round) Admit(lanes []trigger.Lane, paused func(trigger.Lane) bool) (visits []*Visit) {
+func (r *Round) Admit(lanes []trigger.Lane, access func(rows.Lane) rows.Access) (visits []*Visit) {
 	s := r.visits
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,14 +146,12 @@ func (r *Round) Admit(lanes []trigger.Lane, paused func(trigger.Lane) bool) (vis
 			continue
 		}
 		v := &Visit{Lane: lane, Key: key, round: r, held: Reservation{Lane: key}}
-		if !paused(lane) {
-			if _, v.StoppedUntil = s.pool.Room(key); v.StoppedUntil.IsZero() {
-				if v.held = s.pool.Reserve(key, 1, false); v.held.Slots == 0 {
-					continue
-				}
-				v.Share = max(shareMin, free/min(len(lanes), visitsMax))
-				s.servedIn[key] = s.rounds
-			}
+		if !v.holdSlot(access(key)) {
+			continue
+		}
+		if v.held.Slots > 0 {
+			v.Share = max(shareMin, free/min(len(lanes), visitsMax))
+			s.servedIn[key] = s.rounds
 		}
 		s.active[key] = v
 		visits = append(visits, v)
@@ -159,6 +159,25 @@ func (r *Round) Admit(lanes []trigger.Lane, paused func(trigger.Lane) bool) (vis
 	r.crowded = len(lanes) >= crowdedLanes
 	maps.DeleteFunc(s.leftAt, func(lane rows.Lane, _ time.Time) bool { return !s.due[lane] })
 	return visits
+}
+
+// holdSlot takes a slot for a visit that may claim rows. It returns false if there is none.
+func (v *Visit) holdSlot(access rows.Access) bool {
+	pool := v.round.visits.pool
+	if access == rows.Paused {
+		return true
+	}
+	_, v.StoppedUntil = pool.Room(v.Key)
+	v.Probe = access == rows.ProbesOnly || pool.allowsOnlyProbes(v.Key)
+	switch {
+	case v.Probe:
+		v.held = pool.reserveProbe(v.Key)
+	case v.StoppedUntil.IsZero():
+		v.held = pool.Reserve(v.Key, 1, false)
+	default:
+		return true
+	}
+	return v.held.Slots > 0
 }
 
 func keyOf(lane trigger.Lane) rows.Lane { return rows.Lane{TenantID: lane.TenantID, Name: lane.Lane} }
@@ -203,6 +222,9 @@ func (s *Visits) Reserve(lane rows.Lane, n int, queue bool) Reservation {
 	v := s.active[lane]
 	held := v.held
 	v.held.Slots = 0
+	if v.Probe {
+		return held
+	}
 	return s.pool.extend(held, n, queue)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -86,14 +87,59 @@ func (s *Pauses) Automatic(lane Lane) *trigger.Pause {
 	return nil
 }
 
-// EndAutomaticPause ends the pause of a bot's open circuit breaker, because the bot has accepted a launch.
-func EndAutomaticPause(ctx context.Context, pauses trigger.Table[trigger.Pause], tenantID, botID string) {
+// Access is which rows of a lane the pauses let begin.
+type Access int
+
+// The kinds of access.
+const (
+	Unpaused Access = iota
+	ProbesOnly
+	Paused
+)
+
+// Access returns which rows of a lane may begin.
+func (s *Pauses) Access(lane Lane, now time.Time) Access {
+	end, paused := s.Until(lane, now)
+	if !paused {
+		return Unpaused
+	}
+	if p := s.Automatic(lane); p != nil && p.Cause == botpace.Errors && !end.IsZero() {
+		return ProbesOnly
+	}
+	return Paused
+}
+
+// WasBusy reports whether an automatic pause, which may be nil, shows that its bot has a learned pace.
+func WasBusy(p *trigger.Pause, now time.Time) bool {
+	isRest := p != nil && (p.Cause == botpace.Busy || p.Cause == botpace.Recovered)
+	return isRest && now.Sub(p.Until) < botpace.Remembered
+}
+
+// SuccessChanges reports whether EndAutomaticPause would change a pause, which may be nil. A rest lasts as long as
+// the bot has asked, also if the bot accepts an earlier request meanwhile.
+func SuccessChanges(p *trigger.Pause, now time.Time) bool {
+	if p == nil || p.By != trigger.PausedByTriggerd || p.Until.IsZero() {
+		return false
+	}
+	return !WasBusy(p, now) || (p.Cause == botpace.Busy && p.Ended(now))
+}
+
+// EndAutomaticPause ends the pause of a bot's open circuit breaker, because the bot has accepted a launch. A recent
+// rest stays stored, because it tells all replicas to keep the bot's pace. The result says whether the lane was paused until now.
+func EndAutomaticPause(ctx context.Context, pauses trigger.Table[trigger.Pause], tenantID, botID string, now time.Time) (resumed bool) {
 	id := trigger.KeyOf(&trigger.Pause{TenantID: tenantID, BotID: botID}).ID
 	have, err := pauses.Get(ctx, "", id)
-	if err == nil && have.By == trigger.PausedByTriggerd && !have.Until.IsZero() {
-		// After an error it ends by itself, and is deleted after another launch.
-		_ = pauses.Delete(ctx, "", id, have.Revision)
+	if err != nil || !SuccessChanges(have, now) {
+		return false
 	}
+	// After an error the pause ends by itself, and the next launch repeats the write.
+	if WasBusy(have, now) {
+		have.Cause = botpace.Recovered
+		have.Revision++
+		_ = pauses.Save(ctx, have)
+		return false
+	}
+	return pauses.Delete(ctx, "", id, have.Revision) == nil && !have.Ended(now)
 }
 
 // downtime is a span in which no launch was attempted, so it does not count towards a bot's retry_for

@@ -278,7 +278,11 @@ func (r *Runs) updateBreaker(ctx context.Context, row *trigger.Effect) {
 	report := trigger.Report{State: row.Run.State, Text: row.Run.Text}
 	failing := r.worker != nil && r.worker.RecordRun(rows.LaneOf(row), report)
 	if !failing && report.State != trigger.RunFailed {
-		rows.EndAutomaticPause(ctx, r.Config.Pauses(), row.TenantID, row.BotID)
+		now := r.Clock.Now()
+		if rows.EndAutomaticPause(ctx, r.Config.Pauses(), row.TenantID, row.BotID, now) {
+			// After an error, the lane is due when the pause would have ended.
+			_ = rows.MarkLanes(ctx, r.Lanes, trigger.LaneMark{TenantID: row.TenantID, Lane: row.Lane, Due: now})
+		}
 	}
 }
 

@@ -1,0 +1,146 @@
+package scenarios_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func (s *scene) limit(rate string) { s.editBot(func(b *trigger.Bot) { b.Rate = rate }) }
+
+func (s *scene) editTrigger(edit func(*trigger.Subscription)) {
+	sub, err := s.store.Subscriptions().Get(s.t.Context(), tenant, "s1")
+	require.NoError(s.t, err)
+	edit(sub)
+	sub.Revision++
+	require.NoError(s.t, s.store.Subscriptions().Save(s.t.Context(), sub))
+}
+
+// mostWithin returns the most requests in any span of a length.
+func (s *scene) mostWithin(span time.Duration) (most int) {
+	requests := s.all()
+	from := 0
+	for i, r := range requests {
+		for r.at.Sub(requests[from].at) >= span {
+			from++
+		}
+		most = max(most, i-from+1)
+	}
+	return most
+}
+
+func TestW36_ReplicasShareARate(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	for _, replicas := range []int{1, 3} {
+		t.Run(fmt.Sprint(replicas, " replicas"), func(t *testing.T) {
+			play(t, replicas, accepts, func(t *testing.T, s *scene) {
+				s.limit("50/s")
+				cards := s.send("c", 1000)
+				for i := range s.replicas {
+					enginetest.Pass(3 * time.Second)
+					s.stops[i]()
+					enginetest.Pass(time.Duration(min(replicas-1, 1)) * 2 * time.Second)
+					s.stops[i] = s.replicas[i].StartCore(t)
+				}
+				require.Less(t, s.await(time.Minute, cards...), 21*time.Second)
+				require.LessOrEqual(t, s.mostWithin(10*time.Second), 551)
+				require.Less(t, int(s.store.claimed.Load()), 1100)
+			})
+		})
+	}
+}
+
+func TestW36_TheWaitUsesNothing(t *testing.T) {
+	play(t, 3, accepts, func(t *testing.T, s *scene) {
+		s.limit("1/m")
+		s.editBot(func(b *trigger.Bot) { b.Reports = true })
+		s.editTrigger(enginetest.OneShot("go"))
+		s.send("c", 30)
+		enginetest.Pass(10 * time.Second)
+		claimed := s.store.claimed.Load()
+		enginetest.Pass(3 * time.Minute)
+		require.Len(t, s.all(), 4)
+		require.Equal(t, 1, s.mostWithin(59*time.Second))
+		require.EqualValues(t, 3, s.store.claimed.Load()-claimed)
+		require.Equal(t, 26, s.replicas[0].Count(t, trigger.StatePending))
+		for _, row := range s.replicas[0].Rows(t, tenant) {
+			if row.State == trigger.StatePending {
+				require.Zero(t, row.Attempts)
+				require.Empty(t, row.Slot)
+				require.False(t, row.ConsumeMarked)
+			}
+		}
+	})
+}
+
+func TestW36_ALineKeepsItsOrderAndTheRate(t *testing.T) {
+	t.Parallel()
+	for rate, gap := range map[string]time.Duration{"10/s": 100 * time.Millisecond, "20/m": 3 * time.Second} {
+		t.Run(rate, func(t *testing.T) {
+			play(t, 2, accepts, func(t *testing.T, s *scene) {
+				s.limit(rate)
+				s.editTrigger(func(sub *trigger.Subscription) { sub.Order = trigger.OrderTrigger })
+				cards := s.send("c", 60)
+				require.Greater(t, s.await(62*gap, cards...), 49*gap)
+				for i, r := range s.all() {
+					require.Equal(t, cards[i], r.card)
+				}
+			})
+		})
+	}
+}
+
+func TestW36_RetriesAndProbesCount(t *testing.T) {
+	play(t, 2, failsAll, func(t *testing.T, s *scene) {
+		s.limit("6/m")
+		s.send("c", 40)
+		enginetest.Pass(10 * time.Minute)
+		require.Greater(t, len(s.all()), 40)
+		require.Equal(t, 1, s.mostWithin(9900*time.Millisecond))
+	})
+}
+
+func TestW36_AnEditAppliesAtOnce(t *testing.T) {
+	play(t, 2, accepts, func(t *testing.T, s *scene) {
+		s.limit("1/h")
+		cards := s.send("c", 200)
+		enginetest.Pass(time.Minute)
+		require.Len(t, s.all(), 1)
+		s.limit("10/s")
+		enginetest.Pass(10 * time.Second)
+		require.Greater(t, len(s.all()), 40)
+		s.limit("1/m")
+		enginetest.Pass(time.Second)
+		lowered := time.Now()
+		enginetest.Pass(90 * time.Second)
+		require.Len(t, s.since(lowered), 1)
+		s.limit("")
+		s.await(8*time.Second, cards...)
+	})
+}
+
+func TestW36_ALaunchThatEndsUnsentDoesNotCount(t *testing.T) {
+	play(t, 1, accepts, func(t *testing.T, s *scene) {
+		s.limit("1/m")
+		s.send("c", 50)
+		enginetest.Pass(time.Second)
+		s.editTrigger(func(sub *trigger.Subscription) { sub.Disabled = true })
+		enginetest.Pass(70 * time.Second)
+		require.Zero(t, s.replicas[0].Count(t, trigger.StatePending))
+		require.Len(t, s.all(), 1)
+	})
+}
+
+func TestW36_APlainBotCostsNoCommand(t *testing.T) {
+	play(t, 2, accepts, func(t *testing.T, s *scene) {
+		s.await(time.Second, s.send("c", 100)...)
+		require.Zero(t, s.store.paceCommands.Load())
+	})
+}
