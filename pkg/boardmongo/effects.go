@@ -184,6 +184,9 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.Tried {
 		filter = append(filter, tried)
 	}
+	if p.CountedOn != "" {
+		filter = append(filter, countedFor(p.CountedOn))
+	}
 	if p.Untried {
 		filter = append(filter, untried)
 	}

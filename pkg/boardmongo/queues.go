@@ -33,6 +33,13 @@ var notBulk = bson.E{Key: "bulk", Value: nil}
 
 var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}}
 
+// countedFor is trigger.Effect.CountedFor. It negates twice, because a claim's filter may have $or and $and already.
+func countedFor(day string) bson.E {
+	resumesDeferred := bson.D{{Key: "run.deferral", Value: exists}, {Key: "run.started_at", Value: nil}}
+	uncounted := bson.D{{Key: "$nor", Value: bson.A{bson.D{{Key: "counted_on", Value: day}}, resumesDeferred}}}
+	return bson.E{Key: "$nor", Value: bson.A{uncounted}}
+}
+
 // nextPending returns the candidates of a claim. For slots, those are the oldest follow-ups, if there are any.
 func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) (oldest []bson.Raw, err error) {
 	if p.Untried {

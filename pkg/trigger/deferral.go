@@ -54,6 +54,9 @@ func (e *Effect) ResumesDeferred() bool {
 	return e.Run != nil && e.Run.Deferral != nil && e.Run.StartedAt.IsZero()
 }
 
+// CountedFor reports whether the launch may be sent on a day without counting toward launches_per_day again.
+func (e *Effect) CountedFor(day string) bool { return e.CountedOn == day || e.ResumesDeferred() }
+
 // Deferred reports whether the launch waits to resume after a deferral. Run.Text says why, and NotBefore
 // until when.
 func (e *Effect) Deferred() bool { return e.State == StatePending && e.ResumesDeferred() }

@@ -161,6 +161,8 @@ type ClaimParams struct {
 	Slotted bool
 	// Tried claims only rows that have Begun, have a FailingSince, or whose DeferralsCount (W28, budget).
 	Tried bool
+	// CountedOn, if set, claims only rows that are CountedFor that day (W13, limits).
+	CountedOn string
 	// Untried claims only rows that have used no attempt, newest first. A store may search only the lane's
 	// newest due rows, and may ignore the order.
 	Untried bool
@@ -175,6 +177,9 @@ type ClaimParams struct {
 // Selects reports whether the claim is for a row with such a slot, or without one, and card.
 func (p *ClaimParams) Selects(row *Effect) bool {
 	if p.NoBulk && row.Bulk {
+		return false
+	}
+	if p.CountedOn != "" && !row.CountedFor(p.CountedOn) {
 		return false
 	}
 	if p.Untried && row.Attempts > 0 {

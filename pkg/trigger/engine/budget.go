@@ -14,9 +14,6 @@ import (
 // Once a bot has reached its daily budget, claims leave its new launches pending. Nothing is written to those,
 // so they keep their place, their label and their attempts (W28, budget).
 
-// budgetWait is how often the lane of such a bot is served. The budget may have been raised, or the day may be over.
-const budgetWait = 5 * time.Second
-
 func overBudget(ctx context.Context, outbox trigger.EffectOutbox, bot *trigger.Bot, now time.Time) (bool, error) {
 	used, err := bot.BudgetUsed(ctx, outbox, now)
 	return bot.DailyBudget.ReachedBy(used), err

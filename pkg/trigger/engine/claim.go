@@ -52,7 +52,7 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 	if limited {
 		claimed, full, err = w.claimSlots(ctx, p, bot)
 	} else {
-		claimed, err = w.claimNext(ctx, p)
+		claimed, full, err = w.claimPlain(ctx, p, bot)
 	}
 	w.stats.claimed.Add(int64(len(claimed)))
 	w.measureClaim(len(claimed), claimedAt)
@@ -66,6 +66,20 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 		w.releaseClaim(run, key, p.ClaimID, claimed)
 	}
 	return more, full, err
+}
+
+// claimPlain claims rows that need no slot. bot may be nil. If a daily limit is reached, it also returns when to look again.
+func (w *EffectWorker) claimPlain(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
+	if bot != nil {
+		switch limited, err := w.narrowClaim(ctx, &p, bot); {
+		case err != nil:
+			return nil, again, err
+		case limited:
+			again = p.Now.Add(limitWait)
+		}
+	}
+	claimed, err = w.claimNext(ctx, p)
+	return claimed, again, err
 }
 
 // claimNext is claimRows, but after a bot's failures it may claim the untried launches first.
@@ -212,24 +226,25 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 }
 
 // claimSlots claims rows of a bot that runs a limited number of launches. Each row gets a slot
-// (W13, limits). If none is free, or the bot has reached its budget, it also returns when to look again.
+// (W13, limits). If none is free, or a daily limit is reached, it also returns when to look again.
 func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
 	slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, p.Now)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	if len(slots.Free) > 0 {
-		if p.Tried, err = overBudget(ctx, w.Outbox, bot, p.Now); err != nil {
+	limited := false
+	if len(slots.Free) > 0 || slots.Waiting {
+		if limited, err = w.narrowClaim(ctx, &p, bot); err != nil {
 			return nil, time.Time{}, err
 		}
 	}
 	limit := p.Limit
 	if slots.Waiting { // their bot may have started already
-		p.Slotted = true
-		if claimed, err = w.Outbox.EffectClaim(ctx, p); err != nil {
+		slotted := p
+		slotted.Slotted = true
+		if claimed, err = w.Outbox.EffectClaim(ctx, slotted); err != nil {
 			return claimed, time.Time{}, err
 		}
-		p.Slotted = false
 	}
 	for free := slots.Free; len(free) > 0; {
 		if len(claimed) >= limit {
@@ -247,8 +262,8 @@ func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bo
 			return slices.ContainsFunc(got, func(row trigger.Effect) bool { return row.Slot == slot })
 		})
 		claimed = append(claimed, got...)
-		if p.Tried && len(got) == 0 {
-			return claimed, p.Now.Add(budgetWait), err
+		if limited && len(got) == 0 {
+			return claimed, p.Now.Add(limitWait), err
 		}
 		if err != nil || len(got) == 0 {
 			return claimed, time.Time{}, err

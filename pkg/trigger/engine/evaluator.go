@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/botpace"
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -118,6 +119,8 @@ type Evaluator struct {
 	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
 	usage    batch.Group[int, bool]
+	// dayFullSince has the tenants whose launches_per_day was found used up.
+	dayFullSince cache.Map[string, time.Time]
 	// parent is the evaluator that made this one for a claim, and view has what the claim's rows
 	// share. Both are nil for other evaluators.
 	parent *Evaluator

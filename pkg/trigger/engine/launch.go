@@ -37,8 +37,11 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	if bot.Kind == trigger.BotPull && v.handOut == nil { // the instance that fetched it never reported: let others fetch it
 		return Evaluation{Wait: time.Millisecond, Bot: bot}
 	}
-	if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
-		return Evaluation{Wait: wait, Err: rows.Lookup(err), Rendered: rendered, Bot: bot}
+	switch allowed, err := v.countForDay(ctx, row); {
+	case err != nil:
+		return Evaluation{Err: rows.Lookup(err), Rendered: rendered, Bot: bot}
+	case !allowed:
+		return v.awaitDailyLimit(row, bot)
 	}
 	if bot.Kind == trigger.BotPull {
 		if rendered != "" && row.Rendered == "" {

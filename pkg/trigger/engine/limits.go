@@ -17,13 +17,6 @@ import (
 // cardLimitWait is how long a row waits for the screening of earlier ones before it counts them again.
 const cardLimitWait = time.Second
 
-// A launch beyond its tenant's limit is retried after a tenth of its age, within these bounds, because the
-// limit may have been raised.
-const (
-	dayWaitMin = time.Minute
-	dayWaitMax = 10 * time.Minute
-)
-
 // tenant returns a briefly cached tenant; an empty one if it does not exist.
 func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, error) {
 	return v.root().tenants.get(id, recentFor, func() (*trigger.Tenant, error) {
@@ -37,13 +30,12 @@ func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, err
 
 // countForDay counts a launch that is about to be sent among those of its tenant's day (W13, limits).
 // It writes nothing if the tenant has no limit, or if the launch was counted on that day or before a deferral.
-// If the day's launches are used up, it returns how long the row has to wait.
-func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait time.Duration, err error) {
-	now := v.Board.Clock.Now()
-	day := now.Format(time.DateOnly)
+// It returns false if the day's launches are used up.
+func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (allowed bool, err error) {
+	day := v.Board.Clock.Now().Format(time.DateOnly)
 	tenant, err := v.tenant(ctx, row.TenantID)
-	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedOn == day || row.ResumesDeferred() {
-		return 0, err
+	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedFor(day) {
+		return err == nil, err
 	}
 	counted, err := v.root().usage.Do(ctx, row.TenantID+"/"+day, row.TenantID, tenant.LaunchesPerDay, func(ctx context.Context, calls []*batch.Call[int, bool]) error {
 		if len(calls) > 1 {
@@ -59,17 +51,13 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait 
 		}
 		return nil
 	})
-	if err != nil {
-		return 0, err
-	}
-	if !counted {
-		tomorrow := now.Truncate(24 * time.Hour).Add(24 * time.Hour)
-		return min(tomorrow.Sub(now), retry.Growing(now.Sub(row.CreatedAt), dayWaitMin, dayWaitMax)), nil
+	if err != nil || !counted {
+		return false, err
 	}
 	// If this replica dies before the row is written, the launch counts twice, which is better
 	// than not at all.
 	row.CountedOn = day
-	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
+	return true, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
 }
 
 // countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.

@@ -88,8 +88,11 @@ var errEdited = errors.New("the card was edited during the attempt")
 // screened is the card as the attempt has checked it (W15, outsiders).
 func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened *tracker.Card) Evaluation {
 	if row.Job().ForBot() && sub.Mode != trigger.ModePromote { // a launch that must wait for the next day consumes no label
-		if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
-			return Evaluation{Wait: wait, Err: rows.Lookup(err), Bot: bot}
+		switch allowed, err := v.countForDay(ctx, row); {
+		case err != nil:
+			return Evaluation{Err: rows.Lookup(err), Bot: bot}
+		case !allowed:
+			return v.awaitDailyLimit(row, bot)
 		}
 	}
 	var outcome trigger.Outcome

@@ -109,7 +109,7 @@ func (w *EffectWorker) fitToBots(ctx context.Context, run *workerRun, lanes []*l
 		}
 		permits, _ := w.permitsFor(run, l.lane, bot, false)
 		switch {
-		case isPaced(l.lane.Name), permits != nil:
+		case isPaced(l.lane.Name), permits != nil, bot != nil && w.Evaluator.reachedDailyLimit(l.lane.TenantID):
 			l.rows = nil
 		case bot == nil || bot.MaxRunning() == 0:
 		case !rows.InsertsWithSlots(w.Outbox) || slices.ContainsFunc(l.rows, hasRival):

@@ -27,7 +27,7 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 		return false
 	}
 	bot := w.bots.of(ctx, w.Evaluator, lane)
-	if bot == nil || bot.Kind == trigger.BotPull {
+	if bot == nil || bot.Kind == trigger.BotPull || w.Evaluator.reachedDailyLimit(lane.TenantID) {
 		return false
 	}
 	next, err := rows.Successor(ctx, w.Outbox, index, left, w.Clock.Now())

@@ -137,7 +137,7 @@ func (c *capacity) room(row *trigger.Effect, q queue) waitcause.Room {
 		Pause: waitcause.Code(pauseWait(c.pauses, row).Code), Bot: c.bot, FreeSlots: c.free - q.ofBot,
 		OverBudget: c.bot.DailyBudget.ReachedBy(c.spent), PerDay: c.perDay, UsedToday: c.usedToday + q.ofTenant,
 	}
-	counted := row.ResumesDeferred() || row.CountedOn == c.now.Format(time.DateOnly)
+	counted := row.CountedFor(c.now.Format(time.DateOnly))
 	return limits.Room(waitcause.Launch{Begun: row.Begun(), HasSlot: row.Slot != "", Counted: counted})
 }
 
