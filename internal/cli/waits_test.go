@@ -16,10 +16,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web"
@@ -187,6 +190,18 @@ func (s *waitScene) useSlots() {
 	s.other(trigger.StateRunning).Slot = trigger.SlotID("acme", "crm", 1)
 }
 
+func (s *waitScene) useRate() {
+	s.bot.Rate = "1/h"
+	_, ok, err := pace.NewBot(s.Mem, "acme", s.row.Lane).Await(s.t.Context(), botpace.Request{Rate: rate.Stored(s.bot.Rate)})
+	require.NoError(s.t, err)
+	require.True(s.t, ok)
+}
+
+func (s *waitScene) slowDown() {
+	until := s.now.Add(time.Hour)
+	require.NoError(s.t, pace.NewBot(s.Mem, "acme", s.row.Lane).Reject(s.t.Context(), botpace.Rejection{RestUntil: until, PausedUntil: until}))
+}
+
 func (s *waitScene) deferRun() {
 	s.row.NotBefore = s.now.Add(time.Hour)
 	s.row.Run = &trigger.Run{Text: "usage limit", Deferral: &trigger.Deferral{Since: s.now, Until: s.row.NotBefore, Count: 1}}
@@ -247,6 +262,8 @@ func waitCases() map[waitcause.Code]waitCase {
 		"daily_budget":    {arrange: (*waitScene).useBudget, says: "reached its (daily )?budget"},
 		"daily_limit":     {arrange: func(s *waitScene) { s.useDailyLimit(1, 1) }, says: "daily launch limit"},
 		"bot_full":        {arrange: (*waitScene).useSlots, says: "has no free slot"},
+		"rate":            {arrange: (*waitScene).useRate, says: "rate allows no request", board: "for the rate of crm"},
+		"bot_busy":        {arrange: (*waitScene).slowDown, says: "the bot is busy", board: "crm is busy"},
 		"worker_busy":     {arrange: fetchedBy("", "", trigger.Instance{Busy: true}), says: "runner is busy"},
 		"no_worker":       {arrange: fetchedBy("", ""), says: "no runner is running for the bot", board: "crm has no runner"},
 		"person":          {arrange: fetchedBy("mona", "", personal), says: "no runner is running for mona"},

@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/botpace"
 )
 
 // Unlimited is the room of a lane that no limit applies to.
@@ -26,6 +28,8 @@ type Limits struct {
 	OverBudget bool
 	// PerDay is the tenant's launches_per_day, or 0. UsedToday is how much of it is used.
 	PerDay, UsedToday int
+	// Permits is the bot's rate or learned pace. A claim asks pace.Bot instead, which gives out the permits.
+	Permits botpace.Limit
 }
 
 // Launch says from which limits a launch is exempt. The zero value is a new launch.
@@ -77,6 +81,14 @@ func (l Limits) Room(launch Launch) Room {
 	if l.PerDay > 0 && !launch.Counted {
 		room.Pace.LeftToday = max(0, l.PerDay-l.UsedToday)
 		room.limit(room.Pace.LeftToday, DailyLimit, strconv.Itoa(l.PerDay))
+	}
+	room.Pace.Spacing = l.Permits.Gap
+	room.Pace.Rate = l.Permits.Text
+	switch {
+	case l.Permits.Reached && l.Permits.Learned:
+		room.limit(0, BotBusy, "")
+	case l.Permits.Reached:
+		room.limit(0, Rate, l.Permits.Text)
 	}
 	return room
 }

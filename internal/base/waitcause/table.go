@@ -10,6 +10,8 @@ const (
 	Budget        Code = "daily_budget"
 	DailyLimit    Code = "daily_limit"
 	BotFull       Code = "bot_full"
+	Rate          Code = "rate"
+	BotBusy       Code = "bot_busy"
 	SameCard      Code = "same_card"
 	WorkerBusy    Code = "worker_busy"
 	NoWorker      Code = "no_worker"
@@ -89,6 +91,20 @@ var table = []Cause{
 		PlainMore: "It starts when a run ends, or when an editor allows the bot more runs at once.",
 		Tile:      "{bot} has no free slot",
 		Manual:    "The bot has reached [`max_running`](../launch-control.md#limits)",
+	},
+	{
+		Code: Rate, State: Pending, EndedBy: ByQueue,
+		Text:   "the bot's rate allows no request yet",
+		More:   "The rate is {limit}. The launch is sent automatically.",
+		Tile:   "for the rate of {bot}",
+		Manual: "The bot's [`rate`](../launch-control.md#rate) delays the launch",
+	},
+	{
+		Code: BotBusy, State: Pending, EndedBy: ByQueue,
+		Text:   "the bot is busy",
+		More:   "The bot has asked for fewer requests. Its launches are sent about as fast as it accepts them.",
+		Tile:   "{bot} is busy",
+		Manual: "The bot was [busy](../http-bots.md#busy-bots), and gets its launches at a lower pace",
 	},
 	{
 		Code: SameCard, State: Pending, EndedBy: ByQueue, Stored: true,
@@ -268,7 +284,7 @@ var table = []Cause{
 	{
 		Code: "storm", State: Held, EndedBy: ByPerson, Answer: "held_by_storm_guard",
 		Text:   "the trigger fired too often",
-		More:   "The storm guard paused it: {paused_why}. Release or discard its held launches.",
+		More:   "The storm guard paused it: {paused_why}. Release or discard its held launches. If such bursts are normal, set max_per_minute to 0, and give an HTTP bot a rate.",
 		Manual: "The [storm guard](../launch-control.md#storm-guard) paused the trigger",
 	},
 	{

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -50,6 +51,17 @@ type stateChange func(s *botpace.State, now time.Time) botpace.Permit
 // NewBot returns the pace of a bot's lane. It reads nothing.
 func NewBot(store Store, tenantID, lane string) *Bot {
 	return &Bot{store: store, storing: make(chan struct{}, 1), stored: shared{store: store, tenantID: tenantID, id: lane + "/pace"}}
+}
+
+// LimitOf reads what limits the requests to a bot now.
+func LimitOf(ctx context.Context, store Store, bot *trigger.Bot) (botpace.Limit, error) {
+	if bot.Kind == trigger.BotPull {
+		return botpace.Limit{}, nil
+	}
+	stored := &NewBot(store, bot.TenantID, trigger.LaneBot(bot.ID)).stored
+	err := stored.read(ctx)
+	state := stateOf(&stored.quota)
+	return state.Limit(rate.Stored(bot.Rate), store.Now()), err
 }
 
 // WasBusy reports whether this replica knows of a learned pace.

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -31,6 +33,8 @@ type capacity struct {
 	usedToday int
 	// spent is what the bot's runs have reported today, if it has a budget.
 	spent *trigger.RunUsage
+	// permits is the bot's rate or learned pace.
+	permits botpace.Limit
 	// outage is set for a bulk action whose tracker rejects every write.
 	outage wording.Wait
 }
@@ -58,6 +62,9 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	}
 	c.bot = bot
 	if c.spent, err = bot.BudgetUsed(ctx, store, c.now); err != nil {
+		return nil, err
+	}
+	if c.permits, err = pace.LimitOf(ctx, store, bot); err != nil {
 		return nil, err
 	}
 	if bot.MaxRunning() > 0 {
@@ -135,7 +142,7 @@ func (c *capacity) limits(row *trigger.Effect) bool {
 func (c *capacity) room(row *trigger.Effect, q queue) waitcause.Room {
 	limits := waitcause.Limits{
 		Pause: waitcause.Code(pauseWait(c.pauses, row).Code), Bot: c.bot, FreeSlots: c.free - q.ofBot,
-		OverBudget: c.bot.DailyBudget.ReachedBy(c.spent), PerDay: c.perDay, UsedToday: c.usedToday + q.ofTenant,
+		OverBudget: c.bot.DailyBudget.ReachedBy(c.spent), PerDay: c.perDay, UsedToday: c.usedToday + q.ofTenant, Permits: c.permits,
 	}
 	counted := row.CountedFor(c.now.Format(time.DateOnly))
 	return limits.Room(waitcause.Launch{Begun: row.Begun(), HasSlot: row.Slot != "", Counted: counted})
