@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/botanswer"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
+	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -95,6 +96,9 @@ func checkHTTP(s *trigger.BotSpec) []error {
 	}
 	found = append(found, checkBody(s)...)
 	found = append(found, checkStatuses(&s.Answer)...)
+	if _, err := rate.Parse(s.Rate); err != nil {
+		found = append(found, tracker.Fieldf("rate", "%v", err))
+	}
 	if hasSecret(s.StopURL) && !sends(s) {
 		found = append(found, tracker.Fieldf("stop_url", "%s is allowed here only if the url or a header also uses it: otherwise the secret is the signing key", secretMark))
 	}
@@ -135,6 +139,7 @@ func Check(s *trigger.BotSpec) (found []error) {
 		field, want string
 	}{
 		{other && s.Method != "", "method", onlyHTTP},
+		{other && s.Rate != "", "rate", onlyHTTP},
 		{other && len(s.Headers) > 0, "headers", onlyHTTP},
 		{other && s.Kind != trigger.BotAMQP && s.Body != "", "body", onlyHTTP + " or amqp"},
 		{other && s.Answer != trigger.BotAnswer{}, "answer", onlyHTTP},

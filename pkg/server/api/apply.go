@@ -129,7 +129,7 @@ func applied(resource any) any {
 	case *tracker.Board:
 		return newBoard(v)
 	case *trigger.Bot:
-		return newBot(v)
+		return newBot(nil, v)
 	case *trigger.Hook:
 		return newHook(nil, v)
 	case *trigger.Subscription:

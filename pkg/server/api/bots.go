@@ -8,7 +8,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -30,8 +29,8 @@ type BotStatus struct {
 	Warnings      []match.Warning `json:"warnings,omitempty" doc:"settings that can't take effect"`
 }
 
-func newBot(b *trigger.Bot) Bot {
-	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, lint.BotWarnings(&b.BotSpec)}
+func newBot(refs *config.References, b *trigger.Bot) Bot {
+	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, refs.BotWarnings(b)}
 	return Bot{Named: config.Named{Name: b.Name()}, BotSpec: config.ShowBot(b.BotSpec), BotStatus: status}
 }
 
@@ -40,7 +39,7 @@ func botResource(a *API) *resource[trigger.Bot, Bot] {
 		API: a, kind: &config.Bots, remove: a.botDelete,
 		create: "Create a bot.", replace: "Replace the bot's fields. The secret is kept if none is given, but an edit that sends a token elsewhere requires it again.",
 		delete: "Delete a bot that no trigger launches. Its remaining launches end with the outcome bot_gone.",
-		show:   func(_ *config.References, b *trigger.Bot) Bot { return newBot(b) },
+		show:   newBot,
 		parts:  func(b *Bot) (string, any, *string) { return b.Name, &b.BotSpec, &b.Secret },
 	}
 }

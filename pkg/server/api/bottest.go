@@ -59,7 +59,7 @@ func (a *API) registerBotTest(api *routeTable) {
 		if err != nil {
 			return nil, err
 		}
-		noteChange(ctx, "bot", bot.ID, nil, newBot(bot)) // where the launch was sent
+		noteChange(ctx, "bot", bot.ID, nil, newBot(nil, bot)) // where the launch was sent
 		return a.botTry(ctx, bot)
 	}, named("test-bot", "Send the bot a launch with a sample card, marked as a test. With a body, the bot is tested as it would be after that edit, or before it is created. Nothing is stored."),
 		newCallLimit(4, false).apply, func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })

@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -128,7 +127,9 @@ type tenantPlan struct {
 	last []step
 	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
 	boardChanges, hookChanges map[string]*Change
-	policy                    policyPlan
+	// botChanges likewise get their warnings last.
+	botChanges []*Change
+	policy     policyPlan
 }
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
@@ -164,6 +165,9 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	}
 	if err == nil {
 		err = t.warnOfHooks(ctx)
+	}
+	for _, c := range t.botChanges {
+		c.Warnings = append(c.Warnings, t.refs.BotWarnings(t.refs.Bots[c.Name])...)
 	}
 	t.steps = append(t.steps, t.last...)
 	return err
@@ -315,7 +319,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if was != nil {
 				c.Warnings = removedLimits(any(was).(*trigger.Bot), v)
 			}
-			c.Warnings = append(c.Warnings, lint.BotWarnings(&v.BotSpec)...)
+			t.botChanges = append(t.botChanges, c)
 		case *trigger.Subscription:
 			t.planTimer(c, any(was).(*trigger.Subscription), v)
 			if c.Action != Unchanged {

@@ -25,5 +25,8 @@ func removedLimits(was, next *trigger.Bot) (warnings []match.Warning) {
 	if was.MaxDuration != "" && next.MaxDuration == "" {
 		warn("max_duration", was.MaxDuration+" for each run")
 	}
+	if was.Rate != "" && next.Rate == "" {
+		warn("rate", was.Rate)
+	}
 	return warnings
 }

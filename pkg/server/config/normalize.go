@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -27,6 +28,9 @@ func Normalize(spec any) []tracker.FieldError {
 		s.Method = strings.ToUpper(strings.TrimSpace(s.Method))
 		if len(s.Answer.FurtherStatuses()) == 0 {
 			s.Answer.Statuses = nil
+		}
+		if r, err := rate.Parse(s.Rate); err == nil { // launch.Check reports the error
+			s.Rate = r.String()
 		}
 		s.DailyBudget.Currency = strings.ToUpper(strings.TrimSpace(s.DailyBudget.Currency))
 		return faults(normalizeDuration("retry_for", &s.RetryFor, 0), normalizeDuration("silent_after", &s.SilentAfter, time.Minute), normalizeMaxDuration(s), normalizeWorkflow(s), normalizeMay(s))

@@ -376,6 +376,9 @@ func readBot(form url.Values, b *api.Bot) error {
 		if form.Has("safe") {
 			b.Replay = trigger.ReplaySafe
 		}
+		if form.Has("rate") {
+			b.Rate = text("rate")
+		}
 		b.Headers = nil
 		for line := range strings.Lines(form.Get("headers")) {
 			if line = strings.TrimSpace(line); line == "" {

@@ -28,6 +28,7 @@ var (
 		{Head: "URL", Path: "url", Cut: true},
 		{Head: "WORKFLOW", Show: workflowOf, Cut: true},
 		{Head: "REPLAY", Path: "replay"},
+		{Head: "RATE", Path: "rate"},
 		{Head: "NEW SECRET", Path: "status.rotating_since"},
 		{Head: "CHANGED", Path: "status.updated_at"},
 	}

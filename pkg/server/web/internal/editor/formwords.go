@@ -26,7 +26,7 @@ var fieldLabels = map[string]string{
 	"do.create.assignees": "With the assignees", "do.create.issue": "Create it as", "do.create.repository": "Repository or team",
 
 	"url": "Address", "stop_url": "Address for stops", "max_running": "Concurrent runs", "silent_after": "Run is lost after no report for",
-	"max_duration": "Stop a run after", "retry_runs": "Retries of a failed run", "may": "What a run may do",
+	"rate": "Rate", "max_duration": "Stop a run after", "retry_runs": "Retries of a failed run", "may": "What a run may do",
 	"daily_budget": "Daily budget", "daily_budget.cost": "Daily budget", "daily_budget.currency": "Currency", "daily_budget.tokens": "Daily budget of tokens",
 	"amqp.exchange": "Exchange", "amqp.routing_key": "Routing key", "github.repository": "Repository", "github.workflow": "Workflow",
 	"github.ref": "Branch", "github.id_input": "Input for the launch’s id", "github.event": "Dispatch event",
