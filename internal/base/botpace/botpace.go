@@ -17,6 +17,8 @@ const (
 	ProbeSearch = 1000
 	// Remembered is how long a learned pace lasts after the latest rest.
 	Remembered = time.Minute
+	// longIdle is the hour after which a launch's card has to match again (W6, conditions).
+	longIdle = time.Hour
 	// firstGapExtra lengthens the gap after the first request that follows a rest. That request has no time to wait
 	// for its permit, so it is sent a little late.
 	firstGapExtra = 50 * time.Millisecond
@@ -39,6 +41,8 @@ type State struct {
 	Holder string  `json:"holder,omitempty"`
 	// RefilledAt is when the whole burst of `rate` is available again.
 	RefilledAt instant `json:"refilled_at,omitempty"`
+	// IdleUntil is the end of the latest span of longIdle in which the permits went unused.
+	IdleUntil instant `json:"idle_until,omitempty"`
 	// ProbeAt is the earliest time for the next probe.
 	ProbeAt instant `json:"probe_at,omitempty"`
 	// RestUntil is the end of the latest rest, and ForgetAt that of the learned pace.
@@ -85,6 +89,14 @@ func (s *State) Next(r Request, now time.Time) time.Time {
 	return next.time()
 }
 
+// ActiveSince returns since when the bot has had requests without a long break.
+func (s *State) ActiveSince(r rate.Rate, now time.Time) time.Time {
+	if now.Sub(s.LastAt.time()) > r.Gap()+longIdle {
+		return now
+	}
+	return s.IdleUntil.time()
+}
+
 func refillTime(r rate.Rate) time.Duration { return time.Duration(r.Burst()) * r.Gap() }
 
 // refilledAt returns RefilledAt within the bounds of the current rate, so that an edit of the rate applies at once.
@@ -100,6 +112,7 @@ func (s *State) Take(r Request, now time.Time, patience time.Duration) (p Permit
 		return Permit{}, false
 	}
 	p.At = at.time()
+	s.IdleUntil = instantOf(s.ActiveSince(r.Rate, now))
 	if s.Learns(now) && s.ResumedAt == 0 {
 		p.AfterRest = true
 		s.ResumedAt = at

@@ -24,7 +24,7 @@ func (r *Tenant) RateWarnings(bot *trigger.Bot) []match.Warning {
 	if len(guarded) == 0 {
 		return nil
 	}
-	message := fmt.Sprintf("a burst of events still pauses these triggers: %s. To let their launches wait for the rate instead, give each max_per_minute: 0",
+	message := fmt.Sprintf("a burst of events still pauses these triggers: %s. To let their launches wait for the rate instead, set max_per_minute: 0 on each",
 		strings.Join(guarded, ", "))
 	return []match.Warning{{Field: "rate", Message: message}}
 }

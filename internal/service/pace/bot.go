@@ -10,7 +10,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/duration"
-	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -53,15 +52,14 @@ func NewBot(store Store, tenantID, lane string) *Bot {
 	return &Bot{store: store, storing: make(chan struct{}, 1), stored: shared{store: store, tenantID: tenantID, id: lane + "/pace"}}
 }
 
-// LimitOf reads what limits the requests to a bot now.
-func LimitOf(ctx context.Context, store Store, bot *trigger.Bot) (botpace.Limit, error) {
-	if bot.Kind == trigger.BotPull {
-		return botpace.Limit{}, nil
+// ReadBot reads the state of a bot's pace.
+func ReadBot(ctx context.Context, store Store, bot *trigger.Bot) (*botpace.State, error) {
+	if bot.Kind == trigger.BotPull { // it gets no requests
+		return &botpace.State{}, nil
 	}
 	stored := &NewBot(store, bot.TenantID, trigger.LaneBot(bot.ID)).stored
 	err := stored.read(ctx)
-	state := stateOf(&stored.quota)
-	return state.Limit(rate.Stored(bot.Rate), store.Now()), err
+	return new(stateOf(&stored.quota)), err
 }
 
 // WasBusy reports whether this replica knows of a learned pace.

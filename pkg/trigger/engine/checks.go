@@ -181,8 +181,12 @@ func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error)
 	if row.LaunchAnyway {
 		return nil, nil
 	}
+	age, err := c.eventAge(ctx)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
 	matches, err := rows.EventMatches(c.Matcher.WithFiles(c.Card), row)
-	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
+	old := row.Timer != "" || age > recheckCardAfter || c.eventLacksDue()
 	exempt := c.Card == nil || rows.ByPerson(row) || row.Retries > 0
 	switch {
 	case err != nil, !matches, exempt:

@@ -280,6 +280,8 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 		s.FailingSince = s.At
 	} else if down := w.downtimeSinceFailure(row); down >= rows.DowntimeMin {
 		s.FailingSince = s.FailingSince.Add(down)
+	} else {
+		s.FailingSince = s.FailingSince.Add(rateWait(row, ev.Bot, backoffMax(row.Attempts-1, base, limit)))
 	}
 	switch {
 	case ev.Uncounted && started:
@@ -359,11 +361,14 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effe
 // backoff returns a random wait of up to base·2^(attempt-1), and of up to limit (W5,
 // retries).
 func backoff(attempt int, base, limit time.Duration) time.Duration {
-	d := limit
+	return rand.N(backoffMax(attempt, base, limit) + 1) //nolint:gosec // jitter is no secret
+}
+
+func backoffMax(attempt int, base, limit time.Duration) time.Duration {
 	if shift := max(attempt, 1) - 1; shift < 62 && base <= limit>>shift {
-		d = base << shift
+		return base << shift
 	}
-	return rand.N(d + 1) //nolint:gosec // jitter is no secret
+	return limit
 }
 
 // rejected reports whether the bot has definitely rejected the launch: 4xx except 429. A

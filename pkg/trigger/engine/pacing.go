@@ -104,6 +104,33 @@ func (c *candidate) performPaced(ctx context.Context) Evaluation {
 	return ev
 }
 
+// eventAge returns the age of a row's event, without the wait for its bot's rate (W36, rate). No row stores that wait.
+// So the age is what had passed before the bot's requests began to flow, plus the time for which the row has failed.
+func (c *candidate) eventAge(ctx context.Context) (time.Duration, error) {
+	now := c.v.Board.Clock.Now()
+	age := now.Sub(c.Row.Event.At)
+	store := c.v.capabilities().store
+	hasRate := c.Bot != nil && c.Bot.Rate != "" && store != nil
+	if age <= recheckCardAfter || !hasRate {
+		return age, nil
+	}
+	state, err := pace.ReadBot(ctx, store, c.Bot)
+	age = max(0, state.ActiveSince(rate.Stored(c.Bot.Rate), now).Sub(c.Row.Event.At))
+	if n := len(c.Row.Errors); n > 0 && !c.Row.FailingSince.IsZero() {
+		age += c.Row.Errors[n-1].At.Sub(c.Row.FailingSince)
+	}
+	return age, err
+}
+
+// rateWait returns for how long a retry has at least waited for its bot's rate, if its pause was at most longestPause.
+func rateWait(row *trigger.Effect, bot *trigger.Bot, longestPause time.Duration) time.Duration {
+	n := len(row.Errors)
+	if bot == nil || bot.Rate == "" || n == 0 {
+		return 0
+	}
+	return max(0, row.ClaimedAt.Sub(row.Errors[n-1].At)-longestPause)
+}
+
 // storePace writes to a bot's pace, without delaying the settle.
 func (w *EffectWorker) storePace(run *workerRun, lane rows.Lane, write func(context.Context) error) {
 	w.inflight.Go(func() {

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -64,9 +65,11 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	if c.spent, err = bot.BudgetUsed(ctx, store, c.now); err != nil {
 		return nil, err
 	}
-	if c.permits, err = pace.LimitOf(ctx, store, bot); err != nil {
+	paced, err := pace.ReadBot(ctx, store, bot)
+	if err != nil {
 		return nil, err
 	}
+	c.permits = paced.Limit(rate.Stored(bot.Rate), c.now)
 	if bot.MaxRunning() > 0 {
 		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
 		if err != nil {
@@ -99,8 +102,7 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	return c, nil
 }
 
-// wait says why a pending row does not start now, in the worker's order: the claim, the checks, and the count
-// for the day. It is pure.
+// wait says why a pending row does not start now, in the worker's order: the claim, and then the checks. It is pure.
 func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 	due := !row.NotBefore.After(c.now)
 	switch {
@@ -109,7 +111,7 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 	case wording.Retrying(row) && !due: // the limits may have room again by the next attempt
 		return cmp.Or(pauseWait(c.pauses, row), postponedWait(q.postponed))
 	}
-	w := cmp.Or(c.claimWait(row, q), postponedWait(q.postponed), c.limitWait(row, q), c.outage)
+	w := cmp.Or(c.claimWait(row, q), postponedWait(q.postponed), c.outage)
 	if w.Code == "" && row.Bulk && row.FailingSince.IsZero() {
 		return wording.NewWait(waitcause.Bulk)
 	}
@@ -119,9 +121,6 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 // claimWait says why no worker claims a pending row.
 func (c *capacity) claimWait(row *trigger.Effect, q queue) wording.Wait {
 	w := c.limitWait(row, q)
-	if w.Code == wording.WaitDailyLimit { // it applies after the checks
-		w = wording.Wait{}
-	}
 	switch {
 	case !c.limits(row) || c.bot.Kind != trigger.BotPull:
 		return w

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -142,5 +143,49 @@ func TestW36_APlainBotCostsNoCommand(t *testing.T) {
 	play(t, 2, accepts, func(t *testing.T, s *scene) {
 		s.await(time.Second, s.send("c", 100)...)
 		require.Zero(t, s.store.paceCommands.Load())
+	})
+}
+
+// skip lets time pass while the only replica is stopped, and then gives it a few seconds.
+func (s *scene) skip(d time.Duration) {
+	s.stops[0]()
+	enginetest.Pass(d)
+	s.stops[0] = s.replicas[0].StartCore(s.t)
+	enginetest.Pass(5 * time.Second)
+}
+
+func TestW36_TheWaitDoesNotAgeTheEvent(t *testing.T) {
+	play(t, 1, accepts, func(t *testing.T, s *scene) {
+		s.limit("1/h")
+		cards := s.send("c", 4)
+		enginetest.Pass(time.Second)
+		for _, card := range cards {
+			s.replicas[0].Change(t, tenant, card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+				card.Labels = nil
+				return card, nil, nil
+			})
+		}
+		s.skip(time.Hour)
+		s.skip(time.Hour)
+		require.Len(t, s.all(), 3)
+
+		s.skip(3 * time.Hour)
+		require.Equal(t, trigger.OutcomeNoLongerMatches, s.replicas[0].Rows(t, tenant)[3].Outcome, "an outage does count")
+	})
+}
+
+func TestW36_TheWaitUsesNoRetryFor(t *testing.T) {
+	play(t, 1, failsAll, func(t *testing.T, s *scene) {
+		s.limit("6/h")
+		s.editBot(func(b *trigger.Bot) { b.RetryFor = "10m" })
+		s.send("c", 1)
+		enginetest.Pass(time.Second)
+		for range 5 {
+			s.skip(10 * time.Minute)
+		}
+		require.Len(t, s.all(), 6)
+		require.Equal(t, 1, s.replicas[0].Count(t, trigger.StatePending))
+		s.skip(10 * time.Minute)
+		require.Equal(t, 1, s.replicas[0].Count(t, trigger.StateFailed), "the pauses between the attempts do count")
 	})
 }
