@@ -64,7 +64,7 @@ func (d *triggerPage) CopyOf() string { return d.Draft.CopyOf }
 // PausedWords says who paused the trigger, and why.
 func (d *triggerPage) PausedWords() string {
 	if d.Stored.PausedBy == trigger.StormGuard {
-		return "It fired too often, so it was paused."
+		return "It fired too often, so it was paused. If such bursts are normal, set “Firings per minute” to 0, and give an HTTP bot a rate."
 	}
 	return who(d.Stored.PausedBy) + " paused it" + wording.Colon(d.Stored.PausedWhy) + "."
 }
