@@ -38,6 +38,9 @@ const (
 	needsApproval = "needs approval to start"
 )
 
+// BurstAdvice follows a pause by the storm guard.
+const BurstAdvice = "If such bursts are normal, set max_per_minute to 0, and give an HTTP bot a rate"
+
 // table has every cause. After a change, run `make docs`.
 var table = []Cause{
 	{
@@ -283,9 +286,10 @@ var table = []Cause{
 	},
 	{
 		Code: "storm", State: Held, EndedBy: ByPerson, Answer: "held_by_storm_guard",
-		Text:   "the trigger fired too often",
-		More:   "The storm guard paused it: {paused_why}. Release or discard its held launches. If such bursts are normal, set max_per_minute to 0, and give an HTTP bot a rate.",
-		Manual: "The [storm guard](../launch-control.md#storm-guard) paused the trigger",
+		Text:      "the trigger fired too often",
+		More:      "The storm guard paused it: {paused_why}. Release or discard its held launches. " + BurstAdvice + ".",
+		PlainMore: "Resume the trigger, and release or discard its held launches.",
+		Manual:    "The [storm guard](../launch-control.md#storm-guard) paused the trigger",
 	},
 	{
 		Code: "disabled", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_one_shot",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -359,6 +360,9 @@ func (h *health) tenant(ctx context.Context, id string) error {
 			t.Policy = s.Policy
 		}
 		t.Cause = "by " + wording.Who(s.PausedBy) + wording.Colon(s.PausedWhy)
+		if firedTooOften := s.PausedBy == trigger.StormGuard && s.Failing == ""; firedTooOften && s.BotID != "" {
+			t.Cause += ". " + waitcause.BurstAdvice
+		}
 		t.Unprotected = s.PausedBy == trigger.PausedByTriggerd
 		if s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd {
 			t.Severity = SeverityWarning
