@@ -19,9 +19,9 @@ const (
 	Remembered = time.Minute
 	// longIdle is the hour after which a launch's card has to match again (W6, conditions).
 	longIdle = time.Hour
-	// firstGapExtra lengthens the gap after the first request that follows a rest. That request has no time to wait
-	// for its permit, so it is sent a little late.
-	firstGapExtra = 50 * time.Millisecond
+	// ResumeLead is how long before the end of a short rest its first permits are given out, so that the write does not
+	// lengthen the rest. Until then, responses that are under way still change the pace.
+	ResumeLead = 300 * time.Millisecond
 )
 
 // instant is a time in microseconds since 1970. The stores round a time.Time to milliseconds, which would raise a
@@ -84,7 +84,7 @@ func (s *State) Next(r Request, now time.Time) time.Time {
 		next = max(next, s.refilledAt(r.Rate).add(r.Rate.Gap()-refillTime(r.Rate)))
 	}
 	if s.Learns(now) && s.ResumedAt != 0 {
-		next = max(next, max(s.LastAt, s.ResumedAt.add(firstGapExtra)).add(s.Learned.gap()))
+		next = max(next, s.LastAt.add(s.Learned.gap()))
 	}
 	return next.time()
 }
@@ -97,6 +97,14 @@ func (s *State) ActiveSince(r rate.Rate, now time.Time) time.Time {
 	return s.IdleUntil.time()
 }
 
+// resumesAt returns when the first permit after the latest rest may be given out.
+func (s *State) resumesAt() instant {
+	if pauseFollows := s.ForgetAt.add(-Remembered) > s.RestUntil; pauseFollows {
+		return s.RestUntil
+	}
+	return s.RestUntil.add(-ResumeLead)
+}
+
 func refillTime(r rate.Rate) time.Duration { return time.Duration(r.Burst()) * r.Gap() }
 
 // refilledAt returns RefilledAt within the bounds of the current rate, so that an edit of the rate applies at once.
@@ -104,11 +112,10 @@ func (s *State) refilledAt(r rate.Rate) instant {
 	return min(max(s.RefilledAt, s.LastAt.add(r.Gap())), s.LastAt.add(refillTime(r)))
 }
 
-// Take returns the next permit, unless that is more than patience away. A rest gives out none, because responses
-// that are under way still change the pace.
+// Take returns the next permit, unless that is more than patience away.
 func (s *State) Take(r Request, now time.Time, patience time.Duration) (p Permit, ok bool) {
 	at := max(instantOf(now), instantOf(s.Next(r, now)))
-	if at > instantOf(now.Add(patience)) || instantOf(now) < s.RestUntil {
+	if at > instantOf(now.Add(patience)) || instantOf(now) < s.resumesAt() {
 		return Permit{}, false
 	}
 	p.At = at.time()
@@ -128,10 +135,10 @@ func (s *State) Take(r Request, now time.Time, patience time.Duration) (p Permit
 }
 
 // Served records that the bot was not too busy for n more requests.
-func (s *State) Served(n int) {
+func (s *State) Served(n int, now time.Time) {
 	s.Learned.Served += n
 	if s.ResumedAt != 0 {
-		s.Learned.speedUp()
+		s.Learned.speedUp(max(0, s.LastAt.time().Sub(now)))
 	}
 }
 

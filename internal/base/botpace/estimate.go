@@ -68,8 +68,9 @@ func (e *estimate) resume() {
 	e.Step = max(stepFirst, 1/(e.Pace*e.Pace)) // a measurement of one or two requests says little
 }
 
-// speedUp begins the trial of a higher pace, once the bot has served enough requests at the current one.
-func (e *estimate) speedUp() {
+// speedUp begins the trial of a higher pace, once the bot has served enough requests at the current one. Permits at
+// the current pace were given out for the time ahead, so their responses say nothing about the next pace.
+func (e *estimate) speedUp(ahead time.Duration) {
 	seconds := float64(e.Served) / e.Pace
 	doubles := e.Step == stepMax && e.Rejected <= e.Pace
 	if doubles { // no limit is in sight
@@ -92,6 +93,6 @@ func (e *estimate) speedUp() {
 	if e.Rejected > e.Proven {
 		e.Pace = min(e.Pace, (e.Proven+e.Rejected)/2)
 	}
-	e.Served = 0
+	e.Served = -int(ahead.Seconds() * e.Proven)
 	e.Step = min(e.Step*stepGrowth, stepMax)
 }

@@ -16,6 +16,12 @@ import (
 const (
 	// claimSpan is for how long a stretch of permits one claim takes rows.
 	claimSpan = 200 * time.Millisecond
+	// claimPause is the time between two claims that use all room, and takeoverAfter how long a permit goes unused
+	// before another replica claims rows.
+	claimPause    = 100 * time.Millisecond
+	takeoverAfter = 200 * time.Millisecond
+	// shortRest is the longest rest for which claimed rows wait, instead of being handed back and claimed again.
+	shortRest = 1500 * time.Millisecond
 	// recheckBot is the longest wait of a paced lane, because its bot's rate may have been raised.
 	recheckBot = 5 * time.Second
 	// servedMax bounds how many responses of the last second are remembered.
@@ -23,7 +29,7 @@ const (
 )
 
 // claimLead is how long before its permit a row is claimed, so that the claim and the checks don't delay the request.
-var claimLead = batch.Limit{Commands: 14, Min: 150 * time.Millisecond, Max: 2 * time.Second}
+var claimLead = batch.Limit{Commands: 14, Min: 500 * time.Millisecond, Max: 2 * time.Second}
 
 // Bot is a replica's side of a bot's botpace.State. A lane asks for its Room before a claim, so a launch that waits
 // costs no command. Await is the guard. Bot is safe for concurrent use.
@@ -40,8 +46,12 @@ type Bot struct {
 	served []time.Time
 	// restUntil is what the bot has told this replica, which may not be stored yet.
 	restUntil time.Time
-	// claimAt is when the rows of the latest claim should have taken their permits.
-	claimAt time.Time
+	// pausedUntil is later if a pause continues the rest.
+	pausedUntil time.Time
+	// awaiting counts the rows that have asked for a permit, and have none yet. claimAt is when those of the latest
+	// claim should have asked.
+	awaiting int
+	claimAt  time.Time
 }
 
 // stateChange may be called again after a conflict.
@@ -90,11 +100,14 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 	state := b.known
 	now := b.store.Now()
 	lead := claimLead.On(b.store)
+	if r.Probe { // a newer launch may still arrive
+		lead = 0
+	}
 	next := state.Next(r, now)
 	again = duration.Later(next.Add(-lead), duration.Later(state.RestEnd(), b.restUntil))
 	// While one replica uses all permits, the others leave the lane due. They would compete for its rows, and would
 	// learn of a rest too late.
-	othersServe := state.Holder != r.Worker && now.Before(next.Add(lead))
+	othersServe := state.Holder != r.Worker && now.Before(next.Add(takeoverAfter))
 	switch {
 	case again.Sub(now) > recheckBot:
 		return 0, now.Add(recheckBot)
@@ -103,10 +116,13 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 	case b.claimAt.After(now):
 		return 0, b.claimAt
 	}
-	for ; n < most; n++ {
+	for n = -b.awaiting; n < most; n++ {
 		if _, ok := state.Take(r, now, lead+claimSpan); !ok {
 			break
 		}
+	}
+	if n <= 0 {
+		return 0, now.Add(claimPause)
 	}
 	return n, time.Time{}
 }
@@ -115,34 +131,70 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 func (b *Bot) Claimed() time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.claimAt = b.store.Now().Add(claimLead.On(b.store) / 2)
+	b.claimAt = b.store.Now().Add(claimPause)
 	return b.claimAt
 }
 
-// Await takes a permit, and waits for its time. It returns false if none is near, or if a rest has begun meanwhile.
+// Await takes a permit, and waits for its time. It returns false if none is near. If a short rest begins meanwhile,
+// it takes another permit after that rest.
 func (b *Bot) Await(ctx context.Context, r botpace.Request) (p botpace.Permit, ok bool, err error) {
-	began := b.store.Now()
-	if b.restsAfter(began) {
-		return p, false, nil
+	for range 2 {
+		restUntil, isNear := b.awaitRest(ctx)
+		if !isNear {
+			break
+		}
+		if p, err = b.take(ctx, r); err != nil || p.At.IsZero() {
+			break
+		}
+		if err = retry.Sleep(ctx, duration.Later(p.At, restUntil).Sub(b.store.Now())); err != nil {
+			break
+		}
+		if latest, _ := b.rest(); latest.Equal(restUntil) {
+			return p, true, nil
+		}
 	}
-	patience := 2 * (claimLead.On(b.store) + claimSpan)
-	p, err = b.change(ctx, func(s *botpace.State, now time.Time) botpace.Permit {
+	return botpace.Permit{}, false, err
+}
+
+// awaitRest waits until this replica's latest rest is almost over, and returns its end. It returns false for a long rest.
+func (b *Bot) awaitRest(ctx context.Context) (end time.Time, isNear bool) {
+	for latest := b.store.Now().Add(shortRest); ; { // further rejections may extend the rest
+		end, pausedUntil := b.rest()
+		left := end.Sub(b.store.Now())
+		switch {
+		case left <= 0:
+			return end, true
+		case pausedUntil.After(latest), pausedUntil.After(end):
+			return end, false
+		case left < botpace.ResumeLead:
+			return end, true
+		case retry.Sleep(ctx, left-botpace.ResumeLead*2/3) != nil:
+			return end, false
+		}
+	}
+}
+
+func (b *Bot) rest() (until, pausedUntil time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.restUntil, b.pausedUntil
+}
+
+// take asks for a permit. The permit is zero if none is near.
+func (b *Bot) take(ctx context.Context, r botpace.Request) (botpace.Permit, error) {
+	b.addAwaiting(1)
+	defer b.addAwaiting(-1)
+	patience := claimLead.On(b.store) + 2*claimSpan
+	return b.change(ctx, func(s *botpace.State, now time.Time) botpace.Permit {
 		permit, _ := s.Take(r, now, patience)
 		return permit
 	})
-	if err != nil || p.At.IsZero() {
-		return p, false, err
-	}
-	if err := retry.Sleep(ctx, p.At.Sub(b.store.Now())); err != nil {
-		return p, false, err
-	}
-	return p, !b.restsAfter(began), nil
 }
 
-func (b *Bot) restsAfter(t time.Time) bool {
+func (b *Bot) addAwaiting(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.restUntil.After(t)
+	b.awaiting += n
 }
 
 // Served counts a response other than "busy". It reports whether to call Flush, because the pace after the current
@@ -171,10 +223,11 @@ func (b *Bot) Flush(ctx context.Context) error {
 }
 
 // Rest stops this replica's requests at once. Call Reject next.
-func (b *Bot) Rest(until time.Time) {
+func (b *Bot) Rest(r botpace.Rejection) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.restUntil = duration.Later(b.restUntil, until)
+	b.restUntil = duration.Later(b.restUntil, r.RestUntil)
+	b.pausedUntil = duration.Later(b.pausedUntil, r.PausedUntil)
 }
 
 // Reject stores a rejection for all replicas.
@@ -213,7 +266,7 @@ func (b *Bot) write(ctx context.Context, calls []*batch.Call[stateChange, botpac
 		}
 		if state.Learns(now) {
 			served += b.takeServed(now)
-			state.Served(served)
+			state.Served(served, now)
 		}
 		q.Bot = &state
 		return state != before

@@ -87,7 +87,7 @@ func (w *EffectWorker) recordBusy(run *workerRun, lane rows.Lane, le *trigger.La
 	if permits != nil {
 		// The pause covers the remainder, so that a person can end it.
 		r := botpace.Rejection{Permit: permit, RestUntil: now.Add(min(rest, rows.PausesMaxAge)), PausedUntil: now.Add(rest)}
-		permits.Rest(r.RestUntil)
+		permits.Rest(r)
 		w.storePace(run, lane, func(ctx context.Context) error { return permits.Reject(ctx, r) })
 	}
 	pause := botPause{why: whyBusy + ": " + le.Message, until: now.Add(rest), cause: botpace.Busy}

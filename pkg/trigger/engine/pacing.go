@@ -78,7 +78,7 @@ func (l *lender) awaitPermit(ctx context.Context, bot *trigger.Bot) (botpace.Per
 		return botpace.Permit{}, true, nil
 	}
 	w.bots.put(l.lane, bot, recentFor) // the lane's next claim has to know of a new rate
-	defer l.pool.Yield(w.running.Load().visits.SlotFreed)()
+	defer l.pool.Yield(l.lane, w.running.Load().visits.SlotFreed)()
 	return permits.Await(ctx, request)
 }
 

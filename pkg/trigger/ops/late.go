@@ -264,8 +264,6 @@ func lateTrouble(tenantID string, row *trigger.Effect, wait wording.Wait, laneEr
 			t.Repository = row.Repository
 		case wording.WaitDeferred:
 			t.Since = &row.Run.Deferral.Since
-		case wording.WaitDailyLimit: // the worker keeps postponing such a row
-			t.Since = &row.CreatedAt
 		}
 	case laneError != "":
 		t.Severity = SeverityWarning

@@ -148,6 +148,9 @@ func (p *Pool) mayBeginOneLocked(lane rows.Lane) bool { return p.lanes[lane] == 
 // roomLocked returns how many rows of the lane may begin now, with some slots left to other lanes.
 func (p *Pool) roomLocked(lane rows.Lane, now time.Time) (n int, stoppedUntil time.Time) {
 	limit := p.laneLimit()
+	if pace, _ := p.paces.Get(lane); pace != nil && pace.requests >= paceKnown && pace.requestMean <= fastMax {
+		limit += min(pace.yielded, 2*limit) // quick requests that wait for their permits don't overlap
+	}
 	if b := p.breakers[lane]; b != nil && b.limit > 0 {
 		if now.Before(b.heldUntil) {
 			return 0, b.heldUntil
@@ -238,19 +241,19 @@ func (p *Pool) addPlacesLocked(lane rows.Lane, n int) {
 
 // Yield releases an attempt's slot during a short wait before its request, and calls onFree. done takes a slot
 // again, even if none is free.
-func (p *Pool) Yield(onFree func()) (done func()) {
+func (p *Pool) Yield(lane rows.Lane, onFree func()) (done func()) {
 	p.mu.Lock()
 	p.busy--
+	pace := p.paceLocked(lane)
+	pace.yielded++
 	p.freed.Broadcast()
-	wasFull := p.size-p.busy <= p.reservedSlots()+1
 	p.mu.Unlock()
-	if wasFull {
-		onFree()
-	}
+	onFree()
 	return func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.busy++
+		pace.yielded--
 	}
 }
 

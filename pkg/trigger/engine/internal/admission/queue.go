@@ -43,6 +43,7 @@ type pace struct {
 	// requests and requestMean are the same for the attempts' requests to the bot or the tracker.
 	requests    int
 	requestMean time.Duration
+	yielded     int  // attempts that wait for a permit
 	backlog     bool // the lane has more due rows than there was room for
 }
 

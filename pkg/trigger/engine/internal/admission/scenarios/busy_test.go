@@ -14,14 +14,15 @@ func TestW35_ABusyBotGetsMostOfItsLimit(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		bot            behavior
-		limit, seconds int
-		workTime       time.Duration
+		bot                 behavior
+		limit, seconds      int
+		workTime, writeTime time.Duration
 	}{
 		"a window of 5":       {bot: window(5), limit: 5, seconds: 30},
 		"a window of 50":      {bot: window(50), limit: 50, seconds: 20},
 		"a bucket of 5":       {bot: bucket(5, 5), limit: 5, seconds: 30},
 		"a bucket of 50":      {bot: bucket(50, 50), limit: 50, seconds: 20},
+		"a slow database":     {bot: window(50), limit: 50, seconds: 30, writeTime: 60 * time.Millisecond},
 		"a deep bucket":       {bot: bucket(5, 50), limit: 5, seconds: 60},
 		"a shallow bucket":    {bot: bucket(20, 5), limit: 20, seconds: 60},
 		"no burst":            {bot: bucket(5, 1), limit: 5, seconds: 90},
@@ -30,6 +31,7 @@ func TestW35_ABusyBotGetsMostOfItsLimit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			play(t, 2, c.bot, func(t *testing.T, s *scene) {
 				s.behave(c.bot, max(c.workTime, 10*time.Millisecond))
+				s.store.writeTime.Store(int64(c.writeTime))
 				n := c.limit * c.seconds
 				share := float64(c.seconds) / s.await(10*time.Minute, s.send("c", n)...).Seconds()
 				rejected := float64(len(s.all())-n) / float64(n)

@@ -210,16 +210,31 @@ func (s *scene) awaitOpenBreaker() {
 type countingStore struct {
 	*boardmem.Store
 	claimed, paceCommands atomic.Int64
+	// writeTime is the mean duration of the worker's writes.
+	writeTime atomic.Int64
+}
+
+func (s *countingStore) awaitWrite() {
+	time.Sleep(time.Duration(2 * rand.Float64() * float64(s.writeTime.Load())))
+}
+
+func (s *countingStore) LaneReschedule(ctx context.Context, lane trigger.Lane, due time.Time) (bool, error) {
+	defer s.awaitWrite()
+	return s.Store.LaneReschedule(ctx, lane, due)
 }
 
 func (s *countingStore) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
+	defer s.awaitWrite()
 	claimed, err := s.Store.EffectClaim(ctx, p)
 	s.claimed.Add(int64(len(claimed)))
 	return claimed, err
 }
 
 func (s *countingStore) HookStates() trigger.Table[trigger.HookState] {
-	return intercept.Table(s.Store.HookStates(), func(_ context.Context, _, _ string, do func() error) error {
+	return intercept.Table(s.Store.HookStates(), func(_ context.Context, call, _ string, do func() error) error {
+		if call == "Save" {
+			defer s.awaitWrite()
+		}
 		s.paceCommands.Add(1)
 		time.Sleep(time.Millisecond) // so that replicas conflict
 		return do()
