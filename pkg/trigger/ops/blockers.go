@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // NameBlockers sets Blockers in those of a tenant's rows that wait for blockers, and Behind in those that
@@ -113,26 +113,24 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// nameFirstInLine sets Behind in the rows that await their turn. It reads each line once.
+// nameFirstInLine sets Behind in the rows that await their turn. It reads their lines together.
 func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
-	lines := make(map[string][]trigger.Effect)
+	rows = slices.DeleteFunc(slices.Clone(rows), func(row *trigger.Effect) bool { return row == nil || !row.AwaitsTurn() })
+	if len(rows) == 0 {
+		return nil
+	}
+	keys := make([]string, len(rows))
+	for i, row := range rows {
+		keys[i] = row.OrderKey
+	}
+	slices.Sort(keys)
+	lines, err := capability.Of(store).EffectsInLines(ctx, tenantID, slices.Compact(keys), 2)
 	for _, row := range rows {
-		if row == nil || !row.AwaitsTurn() {
-			continue
-		}
-		line, read := lines[row.OrderKey]
-		if !read {
-			var err error
-			if line, err = engine.ReadLine(ctx, store, tenantID, row.OrderKey); err != nil {
-				return err
-			}
-			lines[row.OrderKey] = line
-		}
-		if len(line) > 0 && line[0].ID < row.ID {
+		if line := lines[row.OrderKey]; len(line) > 0 && line[0].ID < row.ID {
 			row.Behind = line[0].ID
 		}
 	}
-	return nil
+	return err
 }
 
 // newestAwaitingTurn returns the tenant's newest rows that wait for an earlier one. If no trigger has an

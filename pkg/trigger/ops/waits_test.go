@@ -46,6 +46,27 @@ func (s *waitReads) EffectList(ctx context.Context, q trigger.EffectQuery) ([]tr
 	return s.Store.EffectList(ctx, q)
 }
 
+func (s *waitReads) HookStates() trigger.Table[trigger.HookState] {
+	s.n++
+	return s.Store.HookStates()
+}
+
+func (s *waitReads) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	s.n++
+	return s.Store.EffectsInLines(ctx, tenantID, orderKeys, limit)
+}
+
+func TestNameWaits_ReadsLinesTogether(t *testing.T) {
+	t.Parallel()
+	store := &waitReads{Store: boardmem.New()}
+	var page []*trigger.Effect
+	for _, key := range []string{"a", "b", "c"} {
+		page = append(page, &trigger.Effect{TenantID: "acme", State: trigger.StateWaiting, Reason: trigger.ReasonOrder, OrderKey: key})
+	}
+	require.NoError(t, NameWaits(t.Context(), store, "acme", page...))
+	require.Equal(t, 1, store.n)
+}
+
 func TestNameWaits_ReadsForEachBot(t *testing.T) {
 	t.Parallel()
 	reads := func(state trigger.State, each int) int {
