@@ -858,6 +858,10 @@ components:
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
+        rate:
+          description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
+          maxLength: 63
+          type: string
         replay:
           description: "safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"
           enum:
