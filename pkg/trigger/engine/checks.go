@@ -303,6 +303,9 @@ func (c *candidate) checkOrder(ctx context.Context) (*rows.Obstacle, error) {
 		if c.v.Tail == nil {
 			return nil, rows.Lookup(errors.New("ordered launches need an evaluator with a tail"))
 		}
+		if c.v.knownFirst(ctx, row) {
+			return nil, nil
+		}
 		// The rows of a batch are inserted in any order, so the line is complete only up to the cursor.
 		head, err := c.v.head(ctx, row.TenantID)
 		if err != nil {

@@ -30,6 +30,7 @@ type claimView struct {
 
 	rivals map[int64]int // known.rivals, or nil
 	head   *trigger.Head // or nil
+	lines  claimLines
 }
 
 // known is what this replica has just read or written for a batch. Preclaimed rows use it in place of
@@ -111,6 +112,7 @@ func newClaimView(config EvaluatorConfig, board *Board, rows []trigger.Effect) *
 		EvaluatorConfig: config, board: board,
 		subs: &readOnce[trigger.Subscription]{Table: config.Subscriptions()}, bots: &readOnce[trigger.Bot]{Table: config.Bots()},
 	}
+	c.lines.init(rows)
 	for i := range rows {
 		if id := rows[i].CardID; id != "" && !slices.Contains(c.cardIDs, id) {
 			c.cardIDs = append(c.cardIDs, id)
