@@ -97,6 +97,7 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 		return w.reschedule(ctx, v, w.Clock.Now().Add(time.Until(v.StoppedUntil)))
 	}
 	bot := w.bots.of(ctx, w.Evaluator, v.Key)
+	w.withdrawSoon(run, v.Key, bot)
 	if bot != nil && bot.Kind != trigger.BotPull && bot.MaxRunning() > 0 {
 		if !w.prefers(v.Key) && v.Leave() { // replicas would compete for the same rows and slots
 			return admission.Left, nil

@@ -77,9 +77,10 @@ type EffectWorker struct {
 	whole     trigger.Store
 	wholeOnce sync.Once
 
-	paces     cache.Map[rows.Lane, *pace.Bot]
-	passed    cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
-	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
+	paces       cache.Map[rows.Lane, *pace.Bot]
+	withdrawals cache.Map[rows.Lane, withdrawal]
+	passed      cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
+	rerouteAt   cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
 	epoch       int64     // the primary's epoch whose clock was measured
 	reclaimFrom time.Time // nothing is reclaimed before (W11, clocks)

@@ -132,7 +132,7 @@ func TestW36_ALaunchThatEndsUnsentDoesNotCount(t *testing.T) {
 		s.limit("1/m")
 		s.send("c", 50)
 		enginetest.Pass(time.Second)
-		s.editTrigger(func(sub *trigger.Subscription) { sub.Disabled = true })
+		s.editTrigger(func(sub *trigger.Subscription) { sub.If.LabelsAll = []string{"other"} })
 		enginetest.Pass(70 * time.Second)
 		require.Zero(t, s.replicas[0].Count(t, trigger.StatePending))
 		require.Len(t, s.all(), 1)
