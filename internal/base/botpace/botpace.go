@@ -59,6 +59,18 @@ type Request struct {
 	Rate   rate.Rate
 	// Probe is set for an untried launch that passes an open circuit breaker.
 	Probe bool
+	// PerDay is the launches_per_day of a probe's tenant, or 0.
+	PerDay int
+}
+
+// probeGap returns the time after a probe that fails. Such a probe may count toward the daily limit, so a low limit
+// makes probes as rare as the breaker's other requests.
+func (r Request) probeGap() time.Duration {
+	if r.PerDay == 0 {
+		return ProbeEvery
+	}
+	usesHalf := 2 * 24 * time.Hour / time.Duration(r.PerDay)
+	return min(max(ProbeEvery, usesHalf), time.Minute)
 }
 
 // Permit allows one request. The zero value stands for a request that needed none.
@@ -126,7 +138,7 @@ func (s *State) Take(r Request, now time.Time, patience time.Duration) (p Permit
 		s.Learned.resume()
 	}
 	if r.Probe {
-		s.ProbeAt = at.add(ProbeEvery)
+		s.ProbeAt = at.add(r.probeGap())
 	}
 	s.RefilledAt = max(s.refilledAt(r.Rate), at).add(r.Rate.Gap())
 	s.LastAt = at

@@ -97,6 +97,7 @@ func (w *EffectWorker) recordBusy(run *workerRun, lane rows.Lane, le *trigger.La
 // recordFailure counts a failure. If that opens a bot's breaker, it pauses the bot for all replicas.
 func (w *EffectWorker) recordFailure(run *workerRun, lane rows.Lane, le *trigger.LaunchError, probes bool, log zerolog.Logger) {
 	isBot := isBotLane(lane)
+	probes = probes && le.RetryAfter == 0 // otherwise the bot has asked for no requests
 	failure := admission.Failure{RetryAfter: le.RetryAfter, Probes: probes}
 	reached := le.Status != 0 && isBot
 	if reached {

@@ -77,6 +77,13 @@ func (l *lender) awaitPermit(ctx context.Context, bot *trigger.Bot) (botpace.Per
 	if permits == nil {
 		return botpace.Permit{}, true, nil
 	}
+	if l.probe {
+		tenant, err := w.Evaluator.tenant(ctx, l.lane.TenantID)
+		if err != nil {
+			return botpace.Permit{}, false, err
+		}
+		request.PerDay = tenant.LaunchesPerDay
+	}
 	w.bots.put(l.lane, bot, recentFor) // the lane's next claim has to know of a new rate
 	defer l.pool.Yield(l.lane, w.running.Load().visits.SlotFreed)()
 	return permits.Await(ctx, request)

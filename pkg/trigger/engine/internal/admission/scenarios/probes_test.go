@@ -91,6 +91,7 @@ func TestW35_SomeFailuresGetNoProbes(t *testing.T) {
 		replay trigger.ReplayClass
 	}{
 		"no connection":                        {errUnreachable, trigger.ReplaySafe},
+		"an error with Retry-After":            {&trigger.LaunchError{Message: "502", Status: 502, RetryAfter: time.Minute}, trigger.ReplaySafe},
 		"an unclear response of an unsafe bot": {errServer, trigger.ReplayUnsafe},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,4 +112,15 @@ func TestW35_SomeFailuresGetNoProbes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestW35_ProbesSpareTheDailyLimit(t *testing.T) {
+	play(t, 1, failsAll, func(t *testing.T, s *scene) {
+		s.limitPerDay(200)
+		s.send("c", 200)
+		enginetest.Pass(2 * time.Minute)
+		began := time.Now()
+		enginetest.Pass(3 * time.Minute)
+		require.InDelta(t, 6, len(s.since(began)), 1)
+	})
 }
