@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // queueBehind gives the bot launches that took 24 seconds, some in flight, and n queued ones. Only the first is late.
@@ -49,7 +50,7 @@ func TestBacklogInStatusAndOnTheBotsPage(t *testing.T) {
 		"two replicas": {30, 150, secondReplica, "150 queued; 30 at once, 24 s each; about 2 minutes left"},
 		"max_running":  {0, 20, (*waitScene).useSlots, "20 queued; 1 at once, 24 s each; about 8 minutes left"},
 		"order":        {1, 20, ordered, "20 queued; 1 at once, 24 s each; about 8 minutes left"},
-		"rate":         {0, 20, (*waitScene).useRate, "20 queued; at most 1/h, 24 at once, 24 s each; about 20 hours left"},
+		"rate":         {0, 20, (*waitScene).useRate, "20 queued; at most 1/h; about 20 hours left"},
 		"paused":       {0, 20, pausedFor("acme", "crm", 0), "20 queued; the bot is paused"},
 		"stalled":      {0, 20, nil, "20 queued; 24 at once, 24 s each; no replica has claimed the next one"},
 		"daily limit":  {24, 20, func(s *waitScene) { s.useDailyLimit(60, 54) }, "24 s each; the daily launch limit allows 6 more today"},
@@ -65,6 +66,9 @@ func TestBacklogInStatusAndOnTheBotsPage(t *testing.T) {
 			status := s.cli.run(t, "status")
 			require.Equal(t, 1, strings.Count(withoutWraps(status.out+status.err), c.want), status)
 			require.Contains(t, s.page("bots/crm"), c.want)
+			fleet, err := (&ops.Health{Store: s.Mem}).Check(t.Context(), "")
+			require.NoError(t, err)
+			require.Len(t, fleet.Backlogs, 1)
 		})
 	}
 }

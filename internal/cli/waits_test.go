@@ -199,7 +199,9 @@ func (s *waitScene) useRate() {
 
 func (s *waitScene) slowDown() {
 	until := s.now.Add(time.Hour)
-	require.NoError(s.t, pace.NewBot(s.Mem, "acme", s.row.Lane).Reject(s.t.Context(), botpace.Rejection{RestUntil: until, PausedUntil: until}))
+	require.NoError(s.t, pace.NewBot(s.Mem, "acme", s.row.Lane).Reject(s.t.Context(), botpace.Rejection{RestUntil: s.now, PausedUntil: until}))
+	rest := trigger.Pause{TenantID: "acme", BotID: "crm", By: trigger.PausedByTriggerd, At: until.Add(-time.Second), Until: until, Cause: botpace.Busy, Revision: 1}
+	require.NoError(s.t, s.Mem.Pauses().Save(s.t.Context(), &rest))
 }
 
 func (s *waitScene) deferRun() {

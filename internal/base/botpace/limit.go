@@ -23,8 +23,9 @@ type Limit struct {
 
 // Limit returns what limits the requests to a bot with a rate, which may be zero.
 func (s *State) Limit(r rate.Rate, now time.Time) (l Limit) {
+	rests := s.Learns(now.Add(Remembered)) && s.ResumedAt == 0
 	switch {
-	case s.Learns(now) && s.Learned.gap() > r.Gap():
+	case rests, s.Learns(now) && s.Learned.gap() > r.Gap():
 		l.Learned = true
 		if s.Learned.Pace > 0 {
 			l.Gap = s.Learned.gap()
@@ -36,6 +37,6 @@ func (s *State) Limit(r rate.Rate, now time.Time) (l Limit) {
 		l.Gap = r.Gap()
 		l.Text = r.String()
 	}
-	l.Reached = now.Sub(s.Next(Request{Rate: r}, now)) < claimDelay
+	l.Reached = rests || now.Sub(s.Next(Request{Rate: r}, now)) < claimDelay
 	return l
 }

@@ -223,7 +223,7 @@ func (x *Explainer) boardTriggers(ctx context.Context, board *tracker.Board) (ou
 	if err != nil {
 		return nil, err
 	}
-	pauses, err := trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now())
+	pauses, err := readShownPauses(ctx, x.store.Pauses(), x.store.Now())
 	if err != nil {
 		return nil, err
 	}

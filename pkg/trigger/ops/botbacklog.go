@@ -22,6 +22,8 @@ const (
 	queuedMax = 10_000
 	// paceRows is how many rows before the front of a queue show its pace.
 	paceRows = 200
+	// permitWaitMax is how much of a paced launch's duration may be the wait for its permit.
+	permitWaitMax = time.Second
 	// notableBacklog is the size from which a health report has a backlog that is not late.
 	notableBacklog = 10
 )
@@ -137,7 +139,14 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 			return nil, err
 		}
 	}
+	if c.permits.Learned { // its rests lower the pace
+		pace.Rate = ""
+		pace.Spacing = max(pace.Spacing, seen.spacing)
+	}
 	switch {
+	case pace.AtOnce == 0:
+		b.Stopped = "no server is running"
+		return b, nil
 	case cause.Code == waitcause.WorkerBusy: // the runners take fewer than max_running allows
 		pace.AtOnce = min(pace.AtOnce, seen.active)
 	case q.ordered > 0 && !c.bot.KnowsRuns(): // each line sends one launch at a time
@@ -152,11 +161,14 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 
 // estimate sets the backlog's limits, and its expected end if launches proceed.
 func (b *Backlog) estimate(pace waitcause.Pace, seen observedPace, now time.Time) {
-	b.AtOnce = pace.AtOnce
 	b.Rate = pace.Rate
-	b.EachMS = seen.each.Milliseconds()
 	spacing := pace.Spacing
-	if pace.AtOnce > 0 {
+	onlyPaced := spacing > 0 && seen.each-permitWaitMax <= spacing*time.Duration(pace.AtOnce)
+	if !onlyPaced {
+		b.AtOnce = pace.AtOnce
+		b.EachMS = seen.each.Milliseconds()
+	}
+	if b.AtOnce > 0 {
 		spacing = max(spacing, seen.each/time.Duration(pace.AtOnce))
 	}
 	switch {
@@ -174,6 +186,8 @@ type observedPace struct {
 	// active is how many are in progress, and each how long the latest ones took.
 	active int
 	each   time.Duration
+	// spacing is the mean time between those that have ended while the front was queued.
+	spacing time.Duration
 	// movedAt is when the latest one ended, or when the front became due if that is later.
 	movedAt time.Time
 }
@@ -198,6 +212,9 @@ func (r *backlogReader) observe(ctx context.Context, front *trigger.Effect, c *c
 			case row.Outcome.Launched() && !row.ClaimedAt.IsZero() && timed < botTimes:
 				timed++
 				total += row.DoneAt.Sub(row.ClaimedAt)
+				if row.DoneAt.After(front.CreatedAt) {
+					seen.spacing = c.now.Sub(row.DoneAt) / time.Duration(timed)
+				}
 				if row.DoneAt.After(seen.movedAt) {
 					seen.movedAt = row.DoneAt
 				}
@@ -221,21 +238,26 @@ func (r *backlogReader) requestsAtOnce(ctx context.Context) (n int, _ error) {
 	return n, err
 }
 
-// isLateQueue reports whether launches are late although no limit or error explains that.
-func isLateQueue(t *Trouble) bool { return t.Kind == TroubleWaiting && t.Bot != "" && t.Cause == "" }
+func isQueue(t *Trouble) bool { return t.Kind == TroubleWaiting && t.Bot != "" }
 
-// addBacklogs adds the backlogs of a tenant. For the fleet, it adds those of the tenants with a late queue.
+// isLateQueue reports whether launches are late although no limit or error explains that.
+func isLateQueue(t *Trouble) bool { return isQueue(t) && t.Cause == "" }
+
+// addBacklogs adds the backlogs of a tenant. For the fleet, it adds those of the tenants with a long or late queue.
 func (h *health) addBacklogs(ctx context.Context, tenantID string) error {
 	if tenantID != "" {
 		return h.addTenantBacklogs(ctx, tenantID)
 	}
-	added := make(map[string]bool)
+	tenants := h.withQueue
 	for i := range h.out.Troubles {
-		if t := &h.out.Troubles[i]; isLateQueue(t) && !added[t.Tenant] {
-			added[t.Tenant] = true
-			if err := h.addTenantBacklogs(ctx, t.Tenant); err != nil {
-				return err
-			}
+		if t := &h.out.Troubles[i]; isQueue(t) {
+			tenants = append(tenants, t.Tenant)
+		}
+	}
+	slices.Sort(tenants)
+	for _, id := range slices.Compact(tenants) {
+		if err := h.addTenantBacklogs(ctx, id); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -256,7 +278,8 @@ func (h *health) addTenantBacklogs(ctx context.Context, tenantID string) error {
 			return isLateQueue(&t) && t.Tenant == tenantID && t.Bot == tracker.NameOf(botID)
 		})
 		least := notableBacklog
-		if late >= 0 {
+		waits := func(t Trouble) bool { return isQueue(&t) && t.Tenant == tenantID && t.Bot == tracker.NameOf(botID) }
+		if slices.ContainsFunc(h.out.Troubles, waits) {
 			least = 1
 		}
 		b, err := r.backlog(ctx, botID, least)

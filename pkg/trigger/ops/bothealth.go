@@ -117,7 +117,7 @@ func (a *activity) bot(b *trigger.Bot) BotHealth {
 	if !accepted.IsZero() {
 		h.State, h.HeardAt = BotAnswers, &accepted
 	}
-	if len(took) > 0 {
+	if len(took) > 0 && b.Rate == "" { // with a rate, the claim precedes the request
 		slices.Sort(took)
 		h.TookMS = took[len(took)/2].Milliseconds()
 	}
@@ -175,7 +175,7 @@ func (h *BotHealth) fetched(botID string, instances []trigger.Instance, now time
 // paused adds what a pause tells of the bot. One by triggerd is for a bot that fails, and ends by
 // itself.
 func (h *BotHealth) paused(b *trigger.Bot, p *trigger.Pause, now time.Time) {
-	if !p.Covers(b.TenantID, trigger.LaneBot(b.ID)) {
+	if !p.Covers(b.TenantID, trigger.LaneBot(b.ID)) || isBriefRest(p) {
 		return
 	}
 	switch {

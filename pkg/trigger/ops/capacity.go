@@ -161,6 +161,18 @@ func (c *capacity) limitWait(row *trigger.Effect, q queue) wording.Wait {
 	return wording.NewWait(room.Cause, "limit", room.Limit, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.spent))
 }
 
+// isBriefRest reports whether a pause is only a part of a busy bot's pace, and so no problem.
+func isBriefRest(p *trigger.Pause) bool {
+	isRest := p.Cause == botpace.Busy && !p.Until.IsZero()
+	return p.Cause == botpace.Recovered || (isRest && p.Until.Sub(p.At) <= healthPatience)
+}
+
+// readShownPauses is trigger.ReadPauses without brief rests.
+func readShownPauses(ctx context.Context, table trigger.Table[trigger.Pause], now time.Time) ([]trigger.Pause, error) {
+	pauses, err := trigger.ReadPauses(ctx, table, now)
+	return slices.DeleteFunc(pauses, func(p trigger.Pause) bool { return isBriefRest(&p) }), err
+}
+
 // pauseWait returns the pause that covers the row. The text for a pause of all tenants doesn't say who set it.
 func pauseWait(pauses []trigger.Pause, row *trigger.Effect) wording.Wait {
 	i := slices.IndexFunc(pauses, func(p trigger.Pause) bool { return p.Covers(row.TenantID, row.Lane) })

@@ -58,6 +58,7 @@ func (h *health) worstTenants(ctx context.Context) error {
 	for i := range parts {
 		h.out.Troubles = append(h.out.Troubles, parts[i].out.Troubles...)
 		h.withBulk = append(h.withBulk, parts[i].withBulk...)
+		h.withQueue = append(h.withQueue, parts[i].withQueue...)
 		h.fleet.Limited = append(h.fleet.Limited, parts[i].fleet.Limited...)
 	}
 	return ctx.Err()

@@ -205,6 +205,8 @@ type health struct {
 	fleet   trigger.FleetHealth
 	// withBulk lists the tenants that have pending or claimed bulk rows.
 	withBulk []string
+	// withQueue lists those that have enough pending rows for a notable backlog.
+	withQueue []string
 	// evidence is set for Incidents.
 	evidence *evidence
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
@@ -223,7 +225,7 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 	if h.running = h.Served || len(replicas) > 0; !h.running {
 		h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleNoReplica})
 	}
-	if h.pauses, err = trigger.ReadPauses(ctx, h.Pauses(), h.now); err != nil {
+	if h.pauses, err = readShownPauses(ctx, h.Pauses(), h.now); err != nil {
 		return err
 	}
 	for i := range h.pauses {

@@ -19,7 +19,7 @@ const failingFor = 10 * time.Minute
 // Late returns the tenant's effects that should have been launched by now, by bot and error.
 func Late(ctx context.Context, store trigger.Store, tenantID string) ([]Trouble, error) {
 	now := store.Now()
-	pauses, err := trigger.ReadPauses(ctx, store.Pauses(), now)
+	pauses, err := readShownPauses(ctx, store.Pauses(), now)
 	if err != nil {
 		return nil, fmt.Errorf("read pauses: %w", err)
 	}
@@ -42,6 +42,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	isBulk := func(row trigger.Effect) bool { return row.Bulk }
 	if slices.ContainsFunc(rows, isBulk) || slices.ContainsFunc(claimed, isBulk) {
 		h.withBulk = append(h.withBulk, tenantID)
+	}
+	if len(rows) >= notableBacklog {
+		h.withQueue = append(h.withQueue, tenantID)
 	}
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble

@@ -107,7 +107,7 @@ func (r *waitReader) capacity(ctx context.Context, row *trigger.Effect) (c *capa
 		return c, nil
 	}
 	if !r.hasPauses {
-		if r.pauses, err = trigger.ReadPauses(ctx, r.store.Pauses(), r.store.Now()); err != nil {
+		if r.pauses, err = readShownPauses(ctx, r.store.Pauses(), r.store.Now()); err != nil {
 			return nil, err
 		}
 		r.hasPauses = true
