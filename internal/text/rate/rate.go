@@ -28,7 +28,7 @@ var (
 	symbols = map[time.Duration]string{time.Second: "s", time.Minute: "m", time.Hour: "h"}
 
 	errSyntax = errors.New("must be a whole number of requests per s, m or h, such as 5/s or 300/m")
-	errCount  = errors.New("must allow 1 to 1,000,000 requests; leave it out for no limit")
+	errCount  = errors.New("must allow 1 to 1,000,000 requests; leave it empty for no limit")
 )
 
 // Parse reads a rate as people type it: "5/s", "300 / min" or "1,000 per hour". An empty text is no limit.
