@@ -319,7 +319,7 @@ func findAnswers(ctx context.Context, store trigger.Store, tenantID string, list
 	if !slices.ContainsFunc(list, func(c EffectCause) bool { return failed(&c) }) {
 		return nil
 	}
-	pauses, err := trigger.ReadPauses(ctx, store.Pauses(), store.Now())
+	pauses, err := readShownPauses(ctx, store.Pauses(), store.Now())
 	if err != nil {
 		return err
 	}

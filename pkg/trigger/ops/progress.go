@@ -124,7 +124,7 @@ func readProgress(ctx context.Context, store trigger.Store, tenantID string, lim
 	if err != nil || len(found.jobs)+len(found.writes) == 0 {
 		return nil, err
 	}
-	pauses, err := trigger.ReadPauses(ctx, store.Pauses(), store.Now())
+	pauses, err := readShownPauses(ctx, store.Pauses(), store.Now())
 	if err != nil {
 		return nil, err
 	}
