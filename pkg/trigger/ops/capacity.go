@@ -102,7 +102,8 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	return c, nil
 }
 
-// wait says why a pending row does not start now, in the worker's order: the claim, and then the checks. It is pure.
+// wait says why a pending row does not start now, in the worker's order: the claim, the checks, and the count
+// for the day. It is pure.
 func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 	due := !row.NotBefore.After(c.now)
 	switch {
@@ -111,7 +112,7 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 	case wording.Retrying(row) && !due: // the limits may have room again by the next attempt
 		return cmp.Or(pauseWait(c.pauses, row), postponedWait(q.postponed))
 	}
-	w := cmp.Or(c.claimWait(row, q), postponedWait(q.postponed), c.outage)
+	w := cmp.Or(c.claimWait(row, q), postponedWait(q.postponed), c.limitWait(row, q), c.outage)
 	if w.Code == "" && row.Bulk && row.FailingSince.IsZero() {
 		return wording.NewWait(waitcause.Bulk)
 	}
@@ -121,6 +122,9 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 // claimWait says why no worker claims a pending row.
 func (c *capacity) claimWait(row *trigger.Effect, q queue) wording.Wait {
 	w := c.limitWait(row, q)
+	if w.Code == wording.WaitDailyLimit { // a replica stops its claims only after a launch has passed the checks and met it
+		w = wording.Wait{}
+	}
 	switch {
 	case !c.limits(row) || c.bot.Kind != trigger.BotPull:
 		return w

@@ -52,7 +52,7 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 		"approved text and no worker":       {obstacles{outsidersText, noWorker, approvedText}, "pending", wording.WaitNoWorker},
 		"consumed label and deleted bot":    {obstacles{outranked, botDeleted}, "bot_gone", ""},
 		"consumed label and invalid action": {obstacles{outranked, invalidAction}, "one_shot_spent", ""},
-		"reserved label and daily limit":    {obstacles{outranked, atDailyLimit}, "pending", wording.WaitDailyLimit},
+		"reserved label and daily limit":    {obstacles{outranked, atDailyLimit}, "pending", wording.WaitLabel},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
