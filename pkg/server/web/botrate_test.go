@@ -16,6 +16,6 @@ func TestRateInTheForm(t *testing.T) {
 
 	edit := func(typed string) seen { return v.submit(t, v.get(t, "/w/acme/bots/crm/edit"), "rate", "rate", typed) }
 	require.Contains(t, edit("fast").Body, "must be a whole number of requests")
-	edit("")
+	edit(" ") // submit leaves out an empty field
 	require.NotContains(t, v.get(t, "/w/acme/bots/crm").Body, "At most 300/m")
 }
