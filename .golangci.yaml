@@ -198,6 +198,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/text/rate
             - github.com/triggerd/triggerd/internal/text/exprtext
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$

@@ -163,7 +163,9 @@ func (c *command) stop(ctx context.Context) error {
 	})
 	for i := range launches {
 		row := &launches[i]
-		unsent := row.State == trigger.StatePending && !row.Deferred() || row.State == trigger.StateHeld || row.State == trigger.StateWaiting && !row.Reason.AwaitsTime()
+		queued := row.State == trigger.StatePending && !row.Deferred()
+		waits := row.State == trigger.StateWaiting && !row.Reason.AwaitsTime()
+		unsent := queued || waits || row.State == trigger.StateHeld
 		if !unsent && !c.decided(row) {
 			continue
 		}

@@ -102,7 +102,7 @@ func newEffect(row *trigger.Effect) Effect {
 	if row.Outcome == trigger.OutcomeMoveSkipped {
 		e.Skipped = row.Skipped
 	}
-	if row.State.Live() || row.State == trigger.StateRunning || row.State == trigger.StateWaiting && row.Reason.AwaitsTime() {
+	if row.State.Live() || row.State == trigger.StateRunning || (row.State == trigger.StateWaiting && row.Reason.AwaitsTime()) {
 		e.NotBefore = &row.NotBefore
 	}
 	if !row.DeliveryStartedAt.IsZero() {

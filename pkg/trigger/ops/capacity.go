@@ -230,7 +230,7 @@ func (c *capacity) repositoryWait(row *trigger.Effect) wording.Wait {
 	routed := false
 	for _, w := range c.workers {
 		routed = routed || len(w.Repositories) > 0
-		if _, working := c.stateOf(&w); working || !w.Away(c.now) && !w.Disconnected {
+		if _, working := c.stateOf(&w); working || (!w.Away(c.now) && !w.Disconnected) {
 			if c.routings[w.Name].Serves(row.Repository) {
 				return wording.Wait{}
 			}
@@ -240,7 +240,7 @@ func (c *capacity) repositoryWait(row *trigger.Effect) wording.Wait {
 	slices.Sort(served)
 	name := tracker.NameOf(row.SubscriptionID)
 	switch {
-	case !routed || row.Repository == "" || row.Repository == trigger.RepositoryNone && len(served) == 0:
+	case !routed || row.Repository == "" || (row.Repository == trigger.RepositoryNone && len(served) == 0):
 		return wording.Wait{}
 	case row.Repository == trigger.RepositoryNone:
 		return wording.NewWait(waitcause.NoRepository, "trigger", name, "served", strings.Join(slices.Compact(served), ", "))

@@ -205,7 +205,7 @@ type health struct {
 	fleet   trigger.FleetHealth
 	// withBulk lists the tenants that have pending or claimed bulk rows.
 	withBulk []string
-	// withQueue lists those that have enough pending rows for a notable backlog.
+	// withQueue lists those that have enough queued rows for a notable backlog.
 	withQueue []string
 	// evidence is set for Incidents.
 	evidence *evidence

@@ -155,6 +155,9 @@ func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble,
 	if err != nil {
 		return nil, err
 	}
+	if len(rows) >= notableBacklog {
+		h.withQueue = append(h.withQueue, tenantID)
+	}
 	paused := trigger.CoveredBy(h.pauses)
 	groups := make(map[Trouble]int)
 	for i := range rows {
