@@ -16,6 +16,7 @@ func TestW13_TheDailyLimitStopsTheLane(t *testing.T) {
 	for _, reports := range []bool{false, true} {
 		t.Run(fmt.Sprint("reports ", reports), func(t *testing.T) {
 			play(t, 2, rejectsBad, func(t *testing.T, s *scene) {
+				s.store.writeTime.Store(int64(20 * time.Millisecond)) // so that time passes even if the lane spins
 				s.editBot(func(b *trigger.Bot) { b.Reports = reports })
 				s.limitPerDay(1)
 				retry := s.send("bad", 1)
