@@ -38,7 +38,7 @@ type effectDocs struct {
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
-	"repository", "follow_up", "bulk", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
+	"repository", "follow_up", "bulk", "feed", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
 }
 
 func newEffectDocs(s *store) effectDocs {
@@ -52,8 +52,8 @@ func newEffectDocs(s *store) effectDocs {
 	}
 	return effectDocs{
 		docs:             d,
-		byCard:           d.index(func(e *row) []string { return []string{term(e.CardID)} }),
-		unfinishedByCard: d.index(func(e *row) []string { return termIf(!e.State.Over(), e.CardID) }),
+		byCard:           d.index(func(e *row) []string { return termIf(e.ListedWithCard(), e.CardID) }),
+		unfinishedByCard: d.index(func(e *row) []string { return termIf(e.ListedWithCard() && !e.State.Over(), e.CardID) }),
 		bySubscription:   d.index(func(e *row) []string { return termIf(e.SubscriptionID != "", e.SubscriptionID) }),
 		bySlot:           d.index(func(e *row) []string { return termIf(e.Slot != "", e.Slot) }),
 		inLine:           d.index(func(e *row) []string { return termIf(e.InLine(), e.OrderKey) }),

@@ -97,7 +97,7 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	case q.EventID != "":
 		return append(filter, bson.E{Key: "_id", Value: withPrefix(q.EventID + "|")}), opts.SetHint(indexID)
 	case q.CardIDs != nil:
-		filter = append(filter, bson.E{Key: "card_id", Value: in(q.CardIDs)})
+		filter = append(filter, bson.E{Key: "card_id", Value: in(q.CardIDs)}, listedWithCard)
 		if q.States != nil {
 			filter = append(filter, bson.E{Key: "state", Value: in(q.States)})
 		}
@@ -118,6 +118,9 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	}
 	return append(filter, idBetween(after, before)...), opts
 }
+
+// listedWithCard is trigger.Effect.ListedWithCard.
+var listedWithCard = bson.E{Key: "$nor", Value: bson.A{bson.D{isFeed, {Key: "state", Value: bson.D{{Key: "$ne", Value: trigger.StateFailed}}}}}}
 
 // forLists is true of every row. As a part of an index's filter, it keeps claims from using that index.
 var forLists = bson.E{Key: "created_at", Value: exists}

@@ -31,12 +31,14 @@ const indexBulk = "pending_bulk"
 
 var notBulk = bson.E{Key: "bulk", Value: nil}
 
+var isFeed = bson.E{Key: "feed", Value: true}
+
 var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}}
 
 // countedFor is trigger.Effect.CountedFor. It negates twice, because a claim's filter may have $or and $and already.
 func countedFor(day string) bson.E {
 	resumesDeferred := bson.D{{Key: "run.deferral", Value: exists}, {Key: "run.started_at", Value: nil}}
-	uncounted := bson.D{{Key: "$nor", Value: bson.A{bson.D{{Key: "counted_on", Value: day}}, resumesDeferred}}}
+	uncounted := bson.D{{Key: "$nor", Value: bson.A{bson.D{{Key: "counted_on", Value: day}}, resumesDeferred, bson.D{isFeed}}}}
 	return bson.E{Key: "$nor", Value: bson.A{uncounted}}
 }
 

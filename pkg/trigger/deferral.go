@@ -55,7 +55,10 @@ func (e *Effect) ResumesDeferred() bool {
 }
 
 // CountedFor reports whether the launch may be sent on a day without counting toward launches_per_day again.
-func (e *Effect) CountedFor(day string) bool { return e.CountedOn == day || e.ResumesDeferred() }
+// A feed's launch never counts.
+func (e *Effect) CountedFor(day string) bool {
+	return e.Feed || e.CountedOn == day || e.ResumesDeferred()
+}
 
 // Deferred reports whether the launch waits to resume after a deferral. Run.Text says why, and NotBefore
 // until when.

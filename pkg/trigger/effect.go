@@ -258,6 +258,8 @@ type Effect struct {
 	FollowUp bool `json:"follow_up,omitempty"`
 	// Bulk is set on a row of bulk work, such as a sweep. Other rows come first (W31, people go first).
 	Bulk bool `json:"bulk,omitempty"`
+	// Feed is set on a feed's launch, which no guard or quota holds (W39, the feed).
+	Feed bool `json:"feed,omitempty"`
 	// Behind is the id of the first row in the line of a row that awaits its turn. Like Blockers, it is not stored.
 	Behind string `json:"-"`
 	// Postponed is why a check last handed the row back. WaitsFor is not stored: see ops.NameWaits.

@@ -53,6 +53,7 @@ type EffectQuery struct {
 	IDs []string
 	// EventID selects the launches that the event fired, not its projections.
 	EventID string
+	// CardIDs selects the cards' rows that are ListedWithCard.
 	CardIDs []string
 	// States, with CardIDs, says that the caller needs only rows in these states. A store may return others too.
 	States []State

@@ -68,6 +68,7 @@ var knownFeatures = map[string]bool{
 	featureEffects:         true,
 	FeatureEvents:          true,
 	featureExpressions:     true,
+	featureFeed:            true,
 	featureFinished:        true,
 	featureFromRun:         true,
 	FeatureGitHub:          true,
@@ -173,6 +174,7 @@ func (s *Subscription) features() (list []string) {
 		{FeatureOwnPulls, s.On.Cards != ""},
 		{FeatureLocks, s.setsLock()},
 		{name: featureGlob},
+		{featureFeed, s.Feed},
 	} {
 		if f.byField || slices.Contains(ofExpressions, f.name) {
 			list = append(list, f.name)

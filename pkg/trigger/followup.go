@@ -1,8 +1,8 @@
 package trigger
 
-// MayFollowUp reports whether the row can be a FollowUp: it launches a bot for a card, and has no order.
+// MayFollowUp reports whether the row can be a FollowUp: it launches a bot for a card, has no order, and is no feed's.
 func (e *Effect) MayFollowUp() bool {
-	return e.Job().ForBot() && e.CardID != "" && e.OrderKey == ""
+	return !e.Feed && e.Job().ForBot() && e.CardID != "" && e.OrderKey == ""
 }
 
 // ReportsRun reports whether the event is about a bot's run.

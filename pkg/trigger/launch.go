@@ -125,6 +125,9 @@ type LaunchBody struct {
 	// SlackText is args.text in Slack's formatting, with the author's own links and mentions. Only bots of the kind
 	// slack get it.
 	SlackText string `json:"slack_text,omitempty"`
+	// State is only in a feed's launches. Comment is then the event's comment, unless the application has sent it.
+	State   *LaunchState   `json:"state,omitempty"`
+	Comment *LaunchComment `json:"comment,omitempty"`
 	// LaunchDigest is nil unless the subscription has `digest`.
 	*LaunchDigest
 	// Vars are the subscription's vars. The engine sends an empty object if it has none.

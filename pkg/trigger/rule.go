@@ -11,7 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 )
 
-// Type returns what makes the subscription fire: event, command, state, timer, idle, schedule, sweep or digest.
+// Type returns what makes the subscription fire: event, command, state, timer, idle, schedule, sweep, digest or feed.
 func (s *SubscriptionSpec) Type() ruletype.Type {
 	return ruletype.Of(ruletype.Given{
 		Kinds:    len(s.On.Kinds) > 0,
@@ -23,6 +23,7 @@ func (s *SubscriptionSpec) Type() ruletype.Type {
 		For:      s.For != "",
 		Idle:     s.Idle != "",
 		Digest:   s.Digest,
+		Feed:     s.Feed,
 	})
 }
 

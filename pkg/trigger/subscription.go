@@ -89,6 +89,8 @@ type SubscriptionSpec struct {
 	Idle string `json:"idle,omitempty" maxLength:"63" doc:"like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"`
 	// Digest needs a schedule with a board.
 	Digest bool `json:"digest,omitempty" doc:"with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"`
+	// Feed allows no conditions (W39, the feed).
+	Feed bool `json:"feed,omitempty" doc:"launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits"`
 	// Order makes rows wait, too.
 	Order Order `json:"order,omitempty" enum:"card,trigger" doc:"send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"`
 	// OnLeave has no fixed default: see LeavePolicy.
@@ -112,7 +114,7 @@ func (s *SubscriptionSpec) PerCard() int {
 	switch {
 	case s.MaxPerCard != nil:
 		return *s.MaxPerCard
-	case s.Do != nil:
+	case s.Do != nil, s.Feed:
 		return 0
 	}
 	return MaxPerCardDefault

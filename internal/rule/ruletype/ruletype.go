@@ -25,18 +25,22 @@ const (
 	Sweep Type = "sweep"
 	// Digest triggers fire once at each scheduled time, with a list of the matching cards.
 	Digest Type = "digest"
+	// Feed triggers fire for each change of a keyed card.
+	Feed Type = "feed"
 )
 
 // Given says which of the fields that decide the type are set.
 type Given struct {
 	Kinds, From, To, Command, Schedule, Board bool
-	For, Idle, Digest                         bool
+	For, Idle, Digest, Feed                   bool
 }
 
 // Of returns the type of a trigger. An invalid trigger has a type too, and validation rejects the fields that
 // conflict with that type.
 func Of(g Given) Type {
 	switch {
+	case g.Feed:
+		return Feed
 	case g.Schedule && !g.Board:
 		return Schedule
 	case g.Schedule && g.Digest:
