@@ -17,6 +17,8 @@ const BulkMax = 10_000
 // the filter are listed. Then it is applied to exactly these, page by page. A row
 // that has changed since it was listed is left alone.
 //
+// A decision about the rows of all tenants has no TenantID. Its Filter has the names of a bot and a subscription.
+//
 // Bulk has the progress, which is saved often. BulkRows has the list, which is long.
 type Bulk struct {
 	TenantID string       `json:"tenant_id"`
@@ -46,11 +48,17 @@ type Bulk struct {
 	LeftOutSample []BulkLeftOut `json:"left_out_sample,omitempty"`
 	// ExceedsBudget counts the rows that will start although their bot has reached its daily budget.
 	ExceedsBudget int `json:"exceeds_budget,omitempty"`
+	// Tenants counts the tenants of the rows, in a decision about all tenants.
+	Tenants int `json:"tenants,omitempty"`
+	// Corrected counts the rows of a replay that Selection.Corrected would select.
+	Corrected int `json:"corrected,omitempty"`
 	// PerMinute is how many rows are due in a minute; all are immediately if 0.
 	PerMinute int `json:"per_minute,omitempty"`
 	// Next is the index of the next row to decide about.
 	Next    int `json:"next"`
 	Applied int `json:"applied"`
+	// Held counts the applied rows that were held instead of queued.
+	Held int `json:"held,omitempty"`
 	// Refused counts rows that had changed or were gone.
 	Refused   int       `json:"refused"`
 	Stopped   bool      `json:"stopped,omitempty"`
@@ -65,6 +73,8 @@ type Selection struct {
 	Causes []string `json:"causes,omitempty"`
 	// Text is in the card's name or title, or in the error.
 	Text string `json:"text,omitempty"`
+	// Corrected selects the rejected launches whose template or args have changed since.
+	Corrected bool `json:"corrected,omitempty"`
 }
 
 // BulkCard is the card of a row, as it was at the row's event.
