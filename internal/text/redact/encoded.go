@@ -25,14 +25,14 @@ func findEncoded(text string, known []string, found func(from, to int)) {
 			return isKey && !strings.ContainsAny(value, " :") // a URL or a document also has parts that are public
 		})
 	}
-	for _, at := range base64Word.FindAllStringIndex(text, -1) {
-		word := strings.TrimRight(text[at[0]:at[1]], "=")
+	for from, to := range wordsOf(text, 16, "+/") {
+		word := text[from:to]
 		raw, _ := base64.RawStdEncoding.DecodeString(word) // a word that was cut still gives its beginning
 		decoded := string(raw)
 		hasValue := slices.ContainsFunc(known, func(value string) bool { return len(value) >= knownMinBytes && strings.Contains(decoded, value) })
 		words := base64Word.FindAllString(strings.ReplaceAll(decoded, `\n`, "\n"), -1)
 		if hasValue || isPart(word) || slices.ContainsFunc(words, isPart) {
-			found(at[0], at[1])
+			found(from, len(text)-len(strings.TrimLeft(text[to:], "=")))
 		}
 	}
 }

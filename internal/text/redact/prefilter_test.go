@@ -23,6 +23,17 @@ func TestSecretsMasksShortestFormsOfPrefilteredShapes(t *testing.T) {
 		}
 	}
 	add("bearer ", long)
+	longer := strings.Repeat(long, 3)
+	for prefix := range strings.SplitSeq(strings.NewReplacer("[a-z]", "q", "[sr]", "sk_live_|r").Replace(tokenPrefixes), "|") {
+		forms[prefix+longer] = Mask
+	}
+	for _, before := range []string{"/r/a/1/b/0/", "hooks.slack.com/a/", "/webhooks/1/"} {
+		forms[before+longer] = before + Mask
+	}
+	forms["/sign-in/"+strings.Repeat("A", 26)] = "/sign-in/" + Mask
+	forms["eyJ"+short+"."+short+"."] = Mask
+	forms["-----BEGIN PRIVATE KEY"] = Mask
+	forms["://:b@"] = "://" + Mask + "@"
 	for _, separator := range []string{":", "="} {
 		for _, scheme := range []string{"bearer", "basic", "token"} {
 			add("authorization"+separator+scheme+" ", short)
@@ -45,7 +56,7 @@ func TestSecretsMasksShortestFormsOfPrefilteredShapes(t *testing.T) {
 		for text := range forms {
 			if shape.anyOf != "" && shape.MatchString(text) {
 				covered = true
-				require.True(t, strings.ContainsAny(text, shape.anyOf), "anyOf of %s rejects %q", shape, text)
+				require.True(t, hasAny(lowerASCII(text), shape.anyOf), "anyOf of %s rejects %q", shape, text)
 			}
 		}
 		require.True(t, covered, "add the shortest forms of %s", shape)
@@ -56,7 +67,7 @@ func TestSecretsMasksShortestFormsOfPrefilteredShapes(t *testing.T) {
 // character that anyOf asks for.
 func TestSecretsMasksAfterEachKindOfEscape(t *testing.T) {
 	t.Parallel()
-	for _, before := range []string{`?token%3D`, `?token\u003d`, "?to\x1b[mken="} {
+	for _, before := range []string{`?token%3D`, `?token\u003d`, `?token&#61;`, `?token%253D`, "?to\x1b[mken="} {
 		require.Equal(t, before+Mask, Secrets(before+"x"))
 	}
 }

@@ -19,10 +19,15 @@ const keyDigitRuns = 3
 // mixed case, and with digits throughout. Paths, URLs and the hashes of commits stay.
 func Prose(text string) string {
 	return longToken.ReplaceAllStringFunc(Secrets(Controls(text)), func(word string) string {
-		mixed := word != strings.ToLower(word) && word != strings.ToUpper(word)
-		if mixed && !strings.ContainsAny(word, "/.") && len(digitRun.FindAllString(word, -1)) >= keyDigitRuns && isRandom(word) {
+		if !strings.ContainsAny(word, "/.") && isGenerated(word) {
 			return Mask
 		}
 		return word
 	})
+}
+
+// isGenerated reports whether a long word is in mixed case, and has digits throughout.
+func isGenerated(word string) bool {
+	mixed := word != strings.ToLower(word) && word != strings.ToUpper(word)
+	return mixed && len(digitRun.FindAllString(word, keyDigitRuns)) >= keyDigitRuns && isRandom(word)
 }
