@@ -58,6 +58,7 @@ func listed(row *trigger.Effect, fields fieldSet) trigger.Effect {
 	bare := *row
 	bare.Plan, bare.Rendered, bare.Event.Before = nil, "", nil
 	bare.Event.Body = nil
+	bare.Exchanges = nil
 	if bare.Event.After != nil {
 		bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
 	}

@@ -155,6 +155,10 @@ func (s *store) EffectSettleMany(_ context.Context, settles []trigger.Settle) ([
 		}
 		if step := settle.Step(); step.Allows(row) {
 			row = s.putEffect(step.Apply(*row))
+		} else if settle.Exchanges != nil && settle.Applied(row) {
+			recorded := *row
+			recorded.Exchanges = *settle.Exchanges
+			row = s.putEffect(recorded)
 		}
 		stands[i] = settle.Applied(row)
 	}
@@ -274,6 +278,7 @@ func (s *store) EffectsUnannounced(_ context.Context, due time.Time, limit int) 
 	for _, row := range s.effects.byAnnounceAt.list(upTo(due), limit) {
 		bare := *row
 		bare.Plan, bare.Rendered = nil, ""
+		bare.Exchanges = nil
 		out = append(out, clone.Of(bare))
 	}
 	return out, nil

@@ -18,7 +18,7 @@ import (
 // withoutBodies leaves out the request bodies, withoutSnapshots also the cards that the
 // rows' events saw, except for the title: a page may have thousands of rows.
 var (
-	withoutBodies    = bson.D{{Key: "plan", Value: 0}, {Key: "rendered", Value: 0}}
+	withoutBodies    = bson.D{{Key: "plan", Value: 0}, {Key: "rendered", Value: 0}, {Key: "exchanges", Value: 0}}
 	withoutSnapshots = func() bson.D {
 		out := append(slices.Clone(withoutBodies), bson.E{Key: "event.before", Value: 0}, bson.E{Key: "event.body", Value: 0})
 		for _, f := range reflect.VisibleFields(reflect.TypeFor[tracker.Snapshot]()) {

@@ -20,6 +20,7 @@ type alike struct {
 	outcome   trigger.Outcome
 	maybeSent bool
 	run       bool // the settles have run ids
+	recorded  bool // they have exchanges
 }
 
 // settleModels returns the updates for the settles: one for each group that is alike, and
@@ -32,7 +33,7 @@ func (s *Store) settleModels(settles []trigger.Settle) []mongo.WriteModel {
 			models = append(models, mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, st.Step())).SetUpdate(update(st.Step())))
 			continue
 		}
-		k := alike{s.shardKey(collEffects, st.TenantID), st.Outcome, st.MaybeSent, st.RunID != ""}
+		k := alike{s.shardKey(collEffects, st.TenantID), st.Outcome, st.MaybeSent, st.RunID != "", st.Exchanges != nil}
 		groups[k] = append(groups[k], st)
 	}
 	for _, group := range groups {
@@ -49,9 +50,11 @@ func (s *Store) settleAlike(group []trigger.Settle) mongo.WriteModel {
 	}
 	var ids, runs []string
 	var fences [][]string
+	var exchanges []*[]trigger.Exchange
 	for _, st := range group {
 		ids = append(ids, st.EffectID)
 		runs = append(runs, st.RunID)
+		exchanges = append(exchanges, st.Exchanges)
 		fences = append(fences, []string{st.EffectID, st.TenantID, st.ClaimID})
 		if st.At.After(all.At) {
 			all.At = st.At
@@ -64,12 +67,13 @@ func (s *Store) settleAlike(group []trigger.Settle) mongo.WriteModel {
 		{Key: "state", Value: in(all.Step().From)},
 		{Key: "$expr", Value: bson.D{{Key: "$gte", Value: bson.A{index, 0}}}},
 	}))
-	// The update is a pipeline, so that each row can get its own run id.
-	run := bson.D{{Key: "$arrayElemAt", Value: bson.A{literal(runs), index}}}
+	// The update is a pipeline, so that each row can get its own run id and exchanges.
+	perRow := map[string]bson.A{"run_id": {literal(runs), index}, "exchanges": {literal(exchanges), index}}
 	set, unset := fields(all.Step())
 	for i := range set {
-		if set[i].Value = literal(set[i].Value); set[i].Key == "run_id" {
-			set[i].Value = run
+		set[i].Value = literal(set[i].Value)
+		if own, ok := perRow[set[i].Key]; ok {
+			set[i].Value = bson.D{{Key: "$arrayElemAt", Value: own}}
 		}
 	}
 	return model.SetUpdate(mongo.Pipeline{{{Key: "$set", Value: set}}, {{Key: "$unset", Value: unset}}})
@@ -90,7 +94,7 @@ func (s *Store) EffectSettleMany(ctx context.Context, settles []trigger.Settle) 
 		}
 	}
 	res, werr := s.bulkWrite(ctx, collEffects, models)
-	if werr == nil && res.MatchedCount == int64(len(settles)) {
+	if werr == nil && (res.MatchedCount == int64(len(settles)) || s.recordOvertaken(ctx, settles)) {
 		return slices.Repeat([]bool{true}, len(settles)), nil
 	}
 	// Some claims were lost, or the answer was. The rows show which settles were applied
@@ -114,4 +118,25 @@ func (s *Store) EffectSettleMany(ctx context.Context, settles []trigger.Settle) 
 		return nil, fmt.Errorf("settle %d rows: %w", len(settles), werr)
 	}
 	return applied, nil
+}
+
+// recordOvertaken stores the exchanges of settles whose claims a bot's report has ended first. It reports whether all
+// settles count as applied (Settle.Applied). The write then replaces the read that would find that out.
+func (s *Store) recordOvertaken(ctx context.Context, settles []trigger.Settle) bool {
+	if !slices.ContainsFunc(settles, func(st trigger.Settle) bool { return st.Exchanges != nil }) {
+		return false
+	}
+	models := make([]mongo.WriteModel, len(settles))
+	for i, st := range settles {
+		applied := slices.DeleteFunc(trigger.States(), func(state trigger.State) bool {
+			return !st.Applied(&trigger.Effect{TenantID: st.TenantID, ClaimID: st.ClaimID, State: state})
+		})
+		step := trigger.SetField("claim_id", st.ClaimID, applied...) // changes nothing, but counts as a match
+		if st.Exchanges != nil {
+			step = trigger.SetField("exchanges", *st.Exchanges, applied...)
+		}
+		models[i] = mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, step)).SetUpdate(update(step))
+	}
+	res, err := s.bulkWrite(ctx, collEffects, models)
+	return err == nil && res.MatchedCount == int64(len(settles))
 }

@@ -2,7 +2,7 @@
 //
 // The messages of this package's errors are stored on rows and logged. So they contain nothing
 // from a bot's answer, and no path or query of a URL: both can contain secrets. What a bot says
-// when it refuses a launch is apart from them, and only stored.
+// when it refuses a launch is apart from them, and only stored. So is the record of a request.
 //
 // This package is meant for import; see docs/embedding.md.
 package launch
@@ -152,12 +152,35 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	if err != nil {
 		return trigger.Launched{}, &trigger.LaunchError{Message: err.Error(), Permanent: true, Definite: true}
 	}
+	began := time.Now()
+	got := h.deliver(ctx, req, &r)
+	if r.Record != nil {
+		r.Record(record(&r, req.Header, &got, time.Since(began)))
+	}
+	if got.failed != nil {
+		got.failed.Host = req.URL.Host
+		return trigger.Launched{}, got.failed
+	}
+	return got.run, nil
+}
+
+// delivery is the result of one request.
+type delivery struct {
+	status int // 0 without a response
+	body   []byte
+	broken bool // the body could not be read to its end
+	run    trigger.Launched
+	failed *trigger.LaunchError
+}
+
+// deliver sends the request of a launch, and judges the response.
+func (h *HTTP) deliver(ctx context.Context, req *http.Request, r *trigger.LaunchRequest) delivery {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	resp, failed := h.send(req.WithContext(ctx))
 	if failed != nil {
 		failed.Message = fmt.Sprintf("bot at %s: %s", req.URL.Host, failed.Message)
-		return trigger.Launched{}, failed
+		return delivery{failed: failed}
 	}
 	defer func() { _ = resp.Body.Close() }()
 	limit := int64(successMaxBytes)
@@ -168,22 +191,25 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 		defer time.AfterFunc(drainTimeout, cancel).Stop()
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, limit))
-	if err != nil {
+	got := delivery{status: resp.StatusCode, body: body, broken: err != nil}
+	if got.broken {
 		body = nil
 	}
-	accepted, run, unclear := judge(resp.StatusCode, body, &r)
+	accepted, run, unclear := judge(resp.StatusCode, body, r)
 	if accepted {
-		return run, nil
+		got.run = run
+		return got
 	}
 	if unclear != nil && len(body) == successMaxBytes {
 		unclear = fmt.Errorf("only the first %d MiB of the response are read, and %w", successMaxBytes>>20, unclear)
 	}
 	refused := h.answerError(req.URL.Host, resp, counts, unclear)
-	refused.Said = said(resp.Header, body, &r)
+	refused.Said = said(resp.Header, body, r)
 	if !counts && resp.StatusCode/100 == 3 {
-		explainRedirect(refused, resp, &r)
+		explainRedirect(refused, resp, r)
 	}
-	return trigger.Launched{}, refused
+	got.failed = refused
+	return got
 }
 
 // explainRedirect adds the other remedy, and where the redirect leads. It omits the path, which may have a secret.

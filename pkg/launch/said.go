@@ -31,16 +31,20 @@ func said(header http.Header, body []byte, r *trigger.LaunchRequest) string {
 // Excerpt returns the beginning of what a bot said in one line, without its secrets and what may be
 // one. An answer can have them escaped, as JSON does, and JSON can stand in a text of JSON.
 func Excerpt(text string, r *trigger.LaunchRequest) string {
-	secrets := secretsOf(r)
-	if u, err := url.Parse(placeholder.StripURL(r.Bot.URL)); err == nil && !sends(&r.Bot) {
-		// The URL is the only credential, so even a word in it may be one. An excerpt can do without.
-		secrets = append(secrets, u.RawQuery)
-		secrets = append(secrets, slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })...)
-		for _, values := range u.Query() {
-			secrets = append(secrets, values...)
-		}
+	return redact.Line(text[:min(len(text), answerMaxBytes)], append(secretsOf(r), wordsInURL(&r.Bot)...)...)
+}
+
+// wordsInURL returns the parts of a URL that is the bot's only credential: even a word in it may be secret.
+func wordsInURL(bot *trigger.BotSpec) []string {
+	u, err := url.Parse(placeholder.StripURL(bot.URL))
+	if err != nil || sends(bot) {
+		return nil
 	}
-	return redact.Line(text[:min(len(text), answerMaxBytes)], secrets...)
+	words := slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })
+	for _, values := range u.Query() {
+		words = append(words, values...)
+	}
+	return append(words, u.RawQuery)
 }
 
 // secretsOf returns the bot's secrets, and the tokens in its URLs.

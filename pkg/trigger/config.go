@@ -86,6 +86,8 @@ type BotSpec struct {
 	// RetryFor is a number and a unit. Go's durations have no days.
 	RetryFor string `json:"retry_for,omitempty" zero:"24h" doc:"how long a failing launch is retried; it gets at least five attempts"`
 	Rate     string `json:"rate,omitempty" maxLength:"63" doc:"with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"`
+	// Record is ignored by replicas that don't know it, which record nothing.
+	Record *bool `json:"record,omitempty" zero:"true" doc:"with the kind http or slack: launches keep the beginning of each request and response, without secrets"`
 
 	Reports     bool   `json:"reports,omitempty" doc:"the bot reports the progress and result of its runs, so that lost runs are detected"`
 	SilentAfter string `json:"silent_after,omitempty" zero:"30m" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`

@@ -363,6 +363,8 @@ type Effect struct {
 	// Told is the number of the run's latest change that an event has reported (RunStep).
 	Told   int            `json:"told,omitempty"`
 	Errors []AttemptError `json:"errors,omitempty"`
+	// Exchanges has the requests of those errors and of the latest success, oldest first. Lists omit it.
+	Exchanges []Exchange `json:"exchanges,omitempty"`
 	// History has the latest decisions of operators about the row.
 	History []HistoryEntry `json:"history,omitempty"`
 
@@ -405,6 +407,8 @@ type AttemptError struct {
 	// Status is the HTTP status of the bot's answer, and Said the reason that the bot gave.
 	Status int    `json:"status,omitempty"`
 	Said   string `json:"said,omitempty"`
+	// Host is where an HTTP request was sent, with the port if the URL has one. Versions before 0.10.0 don't set it.
+	Host string `json:"host,omitempty"`
 	// TookMS is how long the attempt took.
 	TookMS int64 `json:"took_ms,omitempty"`
 	// Subscription is the id of the trigger whose condition could not be evaluated, and Evaluation

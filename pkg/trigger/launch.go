@@ -31,6 +31,8 @@ type LaunchRequest struct {
 	Test bool
 	// Judge reads the bot's answer. It is nil if the bot's spec says nothing about answers.
 	Judge Judge
+	// Record, if set, takes the record of the request before Launch returns. A launcher need not call it.
+	Record func(*Exchange)
 
 	// RunID is the bot's id of the run, for a Follower or a Stopper.
 	RunID string
@@ -98,6 +100,8 @@ type LaunchError struct {
 	Definite bool
 	// Status is the HTTP status of the answer; 0 if there was none.
 	Status int
+	// Host is where an HTTP request was sent.
+	Host string
 	// Said is the reason that the bot gave, as one short line. It is stored, but not logged.
 	Said string
 	// Cause is what errors.Is and errors.As see. It may contain secrets: log

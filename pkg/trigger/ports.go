@@ -205,6 +205,9 @@ type Settle struct {
 	NotBefore time.Time
 	// Error is appended to the row's errors.
 	Error *AttemptError
+	// Exchanges, if set, is the row's new Effect.Exchanges. A store also writes it if a report of the bot has
+	// ended the claim first, so that the settle counts as Applied without its Step.
+	Exchanges *[]Exchange
 	// FailingSince is the row's new Effect.FailingSince.
 	FailingSince time.Time
 	// Rendered, if set, is stored on the row for later attempts.
@@ -242,7 +245,7 @@ func (s *Settle) definite() bool {
 
 // EffectOutbox stores the rows.
 //
-// Lists are without the request bodies (Plan, Rendered), which can be large, where
+// Lists are without the request bodies (Plan, Rendered, Exchanges), which can be large, where
 // the comment says so.
 type EffectOutbox interface {
 	// EffectMaterialize inserts the rows that do not exist yet. It never changes an

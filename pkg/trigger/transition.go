@@ -232,6 +232,9 @@ func (s *Settle) Step() Step {
 	if s.Rendered != "" {
 		step.Set["rendered"] = s.Rendered
 	}
+	if s.Exchanges != nil {
+		step.Set["exchanges"] = *s.Exchanges
+	}
 	step = step.WithArgsDigest(s.ArgsDigest)
 	if s.FreesSlot {
 		step.Set["slot"], step.Set["doubt_until"] = "", time.Time{}

@@ -45,12 +45,12 @@ var viewFields = [...][]string{
 	ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
 	ViewTile:    withoutLarge(),
 	ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
-	ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered"),
+	ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered", "exchanges"),
 }
 
 // withoutLarge returns the fields of a row without its bodies and long texts, and without the omitted ones.
 func withoutLarge(omitted ...string) []string {
-	omitted = append(omitted, "plan", "rendered", "url_values", "run.detail", "run.edit", "cue.run.detail",
+	omitted = append(omitted, "plan", "rendered", "exchanges", "url_values", "run.detail", "run.edit", "cue.run.detail",
 		"event.before", "event.after", "event.payload", "event.data", "event.comment", "event.late_comment", "event.notice")
 	return append(fieldsExcept(reflect.TypeFor[Effect](), "", omitted...), "event.after.title")
 }

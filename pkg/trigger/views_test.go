@@ -50,6 +50,7 @@ func TestViews_LeaveOutOnlyTheLargeParts(t *testing.T) {
 	want.TenantID = views[0].TenantID
 	want.Plan = nil
 	want.Rendered = ""
+	want.Exchanges = nil
 	require.Equal(t, want, views[trigger.ViewWhole])
 
 	want.URLValues = nil

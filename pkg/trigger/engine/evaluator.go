@@ -59,6 +59,8 @@ type Evaluation struct {
 	// Took is how long the attempt took.
 	Took time.Duration
 
+	// exchange is the record of the request, if the launcher made one.
+	exchange *trigger.Exchange
 	// rival is the better-ranked row for which the row waits, if any.
 	rival *trigger.Effect
 	// postponed is the cause of Wait, if the settle has to store it.

@@ -188,6 +188,10 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 	if row.Damaged != "" {
 		s.Error = nil // the list of errors may be what is damaged
 	}
+	if x := ev.exchange; x != nil && (x.Accepted || s.Error != nil) { // a busy bot's response is no attempt
+		x.At = now
+		s.Exchanges = new(row.ExchangesWith(x))
+	}
 	if row.Slot != "" {
 		if ev.Bot == nil {
 			ev.Bot = w.bots.of(context.Background(), w.Evaluator, rows.LaneOf(row))
@@ -265,7 +269,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	errors.As(ev.Err, &le)
 	s.Error = &trigger.AttemptError{
 		At: s.At, Attempt: row.Attempts, Message: tracker.Clip(ev.Err.Error(), 1024),
-		Status: le.Status, Said: le.Said, TookMS: ev.Took.Milliseconds(),
+		Status: le.Status, Said: le.Said, Host: le.Host, TookMS: ev.Took.Milliseconds(),
 	}
 	if le.Busy { // no failure
 		s.To, s.Uncount, s.Error, s.NotBefore = trigger.StatePending, true, nil, s.At.Add(max(time.Second, min(le.RetryAfter, retryAfterMax)))

@@ -80,15 +80,19 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		}
 	}
 	request.Secret, request.NextSecret, request.Judge = secret, next, judge
+	var exchange *trigger.Exchange
+	if bot.Records() {
+		request.Record = func(x *trigger.Exchange) { exchange = x }
+	}
 	got, err := v.Launcher.Launch(ctx, request)
 	if err != nil {
 		if le := (*trigger.LaunchError)(nil); errors.As(err, &le) && le.Definite {
 			v.uncountForDay(ctx, row)
 		}
-		return Evaluation{Err: err, Rendered: rendered, Bot: bot}
+		return Evaluation{Err: err, Rendered: rendered, Bot: bot, exchange: exchange}
 	}
 	got = got.Clean()
-	ev := Evaluation{Outcome: trigger.OutcomeLaunched, RunID: got.RunID, Rendered: rendered, Bot: bot}
+	ev := Evaluation{Outcome: trigger.OutcomeLaunched, RunID: got.RunID, Rendered: rendered, Bot: bot, exchange: exchange}
 	if bot.KnowsRuns() || row.HasThen || got != (trigger.Report{RunID: got.RunID}) {
 		ev.Said = &got
 	}
