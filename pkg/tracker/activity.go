@@ -65,9 +65,14 @@ func (c *Card) LastActive() time.Time {
 func (c *Card) TrackActivity(was *Card, e *BoardEvent) {
 	now := c.UpdatedAt
 	c.ActiveRev = c.Rev
+	var imported time.Time
+	if e != nil {
+		imported = e.Change.ActiveAt
+	}
 	if was == nil {
-		c.noteActivity(cmp.Or(c.Upstream.Floor, now), now) // an import sets Floor to the last update
+		c.noteActivity(cmp.Or(imported, c.Upstream.Floor, now), now) // an import sets Floor to the last update
 	} else {
+		c.noteActivity(imported, now)
 		c.noteActivity(was.LastActive(), now)
 	}
 	switch {

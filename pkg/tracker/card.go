@@ -38,6 +38,11 @@ type Card struct {
 	// writer compares LastWrite to learn whether the write was applied.
 	LastWrite string `json:"last_write"`
 
+	// AppKey is set on a keyed card, which is the copy of an application's card with this id. Version is that of the
+	// latest CardChange.
+	AppKey  string `json:"key,omitempty"`
+	Version int64  `json:"version,omitempty"`
+
 	BoardID  string `json:"board_id"`
 	ColumnID string `json:"column_id"`
 	// Position orders the cards of a column, see PositionsBetween. Cards of older
@@ -201,7 +206,7 @@ func (c *Card) Snapshot() *Snapshot {
 		BoardID: c.BoardID, ColumnID: c.ColumnID, Title: c.Title,
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
-		Number: c.Number, Author: c.authorLogin(),
+		Number: c.Number, Author: c.authorLogin(), AppKey: c.AppKey,
 		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
 		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason, Dormant: c.IsDormant(),
 	}
@@ -246,6 +251,7 @@ type Snapshot struct {
 	Locked          bool       `json:"-" bson:"locked,omitempty"`
 	LockReason      string     `json:"-" bson:"lock_reason,omitempty"`
 	Dormant         bool       `json:"-" bson:"dormant,omitempty"`
+	AppKey          string     `json:"-" bson:"key,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }

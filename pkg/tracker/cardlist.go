@@ -94,7 +94,7 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 
 // hasWords reports whether each folded word is in the card's title, name, labels or assignees.
 func (c *Card) hasWords(words []string) bool {
-	texts := slices.Concat([]string{c.Title, c.Name()}, c.Labels, c.Assignees)
+	texts := slices.Concat([]string{c.Title, c.Name(), c.AppKey}, c.Labels, c.Assignees)
 	for i, text := range texts {
 		texts[i] = Fold(text)
 	}

@@ -86,10 +86,13 @@ func IsWebURL(address string) bool {
 }
 
 // ParseCard reads a text that names a card: its id, or another name. ok is false if it is
-// neither.
+// neither. For an application's key, such as key:T-17, it returns the id.
 func ParseCard(text string) (id string, name CardName, ok bool) {
 	if len(text) > CardTextMaxBytes {
 		return "", name, false
+	}
+	if key, keyed := strings.CutPrefix(text, KeyPrefix); keyed && key != "" {
+		return KeyedCardID(key), name, true
 	}
 	if len(text) == uuidLength && uuid.Validate(text) == nil { // its end may look like a card's number
 		return text, name, true
@@ -126,17 +129,19 @@ type CardFinder interface {
 // cards names none. SuggestCards finds what such a text may have meant.
 func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, texts []string) ([]string, error) {
 	asked := make(map[string]CardName)
-	for _, text := range texts {
+	ids := slices.Clone(texts)
+	for i, text := range texts {
 		id, name, ok := ParseCard(text)
 		if !ok {
 			return nil, Fieldf(field, "must be %s", CardNameHelp)
 		}
+		ids[i] = cmp.Or(id, text)
 		if id == "" {
 			asked[text] = name
 		}
 	}
 	if len(asked) == 0 {
-		return texts, nil
+		return ids, nil
 	}
 	cards, err := store.CardsNamed(ctx, tenantID, slices.Collect(maps.Values(asked)))
 	if err != nil {
@@ -163,7 +168,7 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 			}
 		}
 	}
-	ids, unsure := slices.Clone(texts), make(map[int]bool)
+	unsure := make(map[int]bool)
 	for i, text := range texts {
 		if name, ok := asked[text]; ok {
 			if on := hosts[name.Address]; name.Host == "" && len(on) > 1 {

@@ -42,18 +42,21 @@ func (e Edit) Apply(card *Card) (*BoardEvent, error) {
 	card.setLock(e.Lock, e.LockReason)
 
 	card.RemoveLabels(e.RemoveLabels)
-	for _, label := range UniqueFold(e.AddLabels) {
-		if !card.HasLabel(label) {
-			card.Labels = append(card.Labels, label)
-		}
+	if card.AppKey == "" { // an application's names are its ids
+		e.AddLabels = UniqueFold(e.AddLabels)
 	}
+	card.Labels = addVerbatim(card.Labels, e.AddLabels, Fold)
 	if len(card.Labels) > LabelsMax {
 		return nil, Fieldf("add", "a card can have at most %d labels", LabelsMax)
 	}
 	unassigns := InFold(ParsePeople(e.Unassign))
 	// Earlier versions stored names as they were typed, such as "@mona".
 	card.Assignees = slices.DeleteFunc(card.Assignees, func(have string) bool { return unassigns(ParsePerson(have)) })
-	card.AddAssignees(ParsePeople(e.Assign))
+	if card.AppKey == "" {
+		card.AddAssignees(ParsePeople(e.Assign))
+	} else {
+		card.Assignees = addVerbatim(card.Assignees, e.Assign, foldPerson)
+	}
 	if len(card.Assignees) > AssigneesMax {
 		return nil, Fieldf("add", "a card can have at most %d assignees", AssigneesMax)
 	}

@@ -172,6 +172,9 @@ type BoardEvent struct {
 	// Files is Card.Files for `when`. In the log, only a KindPushed has it.
 	Files *PullFiles `json:"-" bson:"files,omitempty"`
 
+	// Change is set if the event is that of a CardChange.
+	Change AppliedChange `json:"-" bson:"change,omitempty"`
+
 	// Contains lists the kinds of changes that one edit has made, if there are several (Also).
 	Contains []Kind `json:"contains,omitempty" doc:"the kinds of changes that the edit has made, if there are several"`
 

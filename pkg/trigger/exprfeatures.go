@@ -32,6 +32,7 @@ var pathFeatures = []struct {
 	{featurePlanning, anywhere, exprtext.PlanningPaths},
 	{FeatureOwnPulls, anywhere, exprtext.PullPaths},
 	{FeatureLocks, anywhere, exprtext.LockPaths},
+	{featureKeyedCards, anywhere, []exprtext.Path{"card.key", "event.before.key"}},
 	{FeatureEvents, anywhere, []exprtext.Path{"event.data", "event.card"}},
 	{FeatureProblems, anywhere, []exprtext.Path{"event.problem"}},
 	{featureFinished, inWhen, []exprtext.Path{"card.finished"}},

@@ -74,6 +74,7 @@ var knownFeatures = map[string]bool{
 	FeatureGitHub:          true,
 	featureGlob:            true,
 	featureIdle:            true,
+	featureKeyedCards:      true,
 	featureLeave:           true,
 	featureLimits:          true,
 	featureLinks:           true,
@@ -174,6 +175,7 @@ func (s *Subscription) features() (list []string) {
 		{FeatureOwnPulls, s.On.Cards != ""},
 		{FeatureLocks, s.setsLock()},
 		{name: featureGlob},
+		{name: featureKeyedCards},
 		{featureFeed, s.Feed},
 	} {
 		if f.byField || slices.Contains(ofExpressions, f.name) {

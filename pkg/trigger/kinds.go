@@ -76,7 +76,7 @@ var eventKinds = []struct {
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureOwnPulls, TriggerFeature: FeatureOwnPulls},
 	},
 	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
-	{[]tracker.Kind{tracker.KindLinksChanged}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
+	{[]tracker.Kind{tracker.KindLinksChanged, tracker.KindTouched}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
 	{
 		[]tracker.Kind{KindEffectFailed, KindEffectReconcile, KindEffectHeld, KindRunSucceeded, KindRunFailed, KindRunLost, KindRunNeedsInput, KindBotPaused},
 		KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, Report: true, TriggerFeature: featureEffects},

@@ -170,6 +170,8 @@ type LaunchCard struct {
 	Title    string            `json:"title"`
 	Body     string            `json:"body"`
 	External *tracker.External `json:"external,omitempty"`
+	// Key is the application's id of a keyed card.
+	Key string `json:"key,omitempty"`
 	// URL is the address of the card's issue or page. Only bots of the kind slack get it.
 	URL string `json:"url,omitempty"`
 	// Author is who wrote the card's issue. Earlier releases don't send it.

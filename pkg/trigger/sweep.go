@@ -121,4 +121,6 @@ type DigestCard struct {
 	Due   string `json:"due"`
 	// Assignees is nil in the launches of earlier releases. It is a pointer, so that the type stays comparable.
 	Assignees *[]string `json:"assignees,omitempty"`
+	// Key is the application's id of a keyed card.
+	Key string `json:"key,omitempty"`
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -34,6 +35,7 @@ type Set struct {
 	// Only a database that other programs write to has these.
 	Outbox        trigger.EventOutbox
 	OutboxCounter trigger.OutboxCounter
+	CardOutbox    cardoutbox.Store
 
 	// These save commands, or measure them.
 	Alerts     trigger.AlertIndex
@@ -72,6 +74,7 @@ func Of(store any) (s Set) {
 	s.Runs, _ = store.(trigger.RunIndex)
 	s.Outbox, _ = store.(trigger.EventOutbox)
 	s.OutboxCounter, _ = store.(trigger.OutboxCounter)
+	s.CardOutbox, _ = store.(cardoutbox.Store)
 	s.Alerts, _ = store.(trigger.AlertIndex)
 	s.Backlog, _ = store.(BacklogIndex)
 	s.Changes, _ = store.(trigger.ChangeIndex)

@@ -180,7 +180,7 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 	}
 	body := trigger.LaunchBody{
 		Type: launch.TypeTest, EffectID: key, TenantID: bot.TenantID, Event: trigger.LaunchEvent{ID: key, Event: event},
-		Card:         &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body},
+		Card:         &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Key: card.AppKey, Rev: card.Rev, Title: card.Title, Body: card.Body},
 		Subscription: trigger.LaunchSubscription{ID: sub.ID, Name: sub.Name(), Revision: sub.Revision},
 		Bot:          trigger.LaunchBot{ID: bot.ID, Name: bot.Name()}, Args: args, Vars: vars,
 	}

@@ -20,6 +20,8 @@ import (
 type CardHead struct {
 	ID         string            `json:"id"`
 	Name       string            `json:"name" doc:"octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7"`
+	Key        string            `json:"key,omitempty" doc:"the application's id of a keyed card; key:T-17 names that card"`
+	Version    int64             `json:"version,omitempty" doc:"the version of the application's latest change"`
 	Rev        int64             `json:"rev"`
 	Board      string            `json:"board"`
 	Column     string            `json:"column"`
@@ -64,7 +66,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount, PullRequest: c.PullRequest,
-		Locked: c.Locked, LockReason: c.LockReason,
+		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, Version: c.Version,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}

@@ -225,6 +225,9 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	if err != nil || next == nil {
 		return nil, err
 	}
+	if err := checkKeyed(live, next); err != nil {
+		return nil, err
+	}
 	w := &tracker.CardWrite{Prev: card, Next: next, Event: event}
 	if event != nil && event.KeepComments != nil {
 		w.KeepComments = event.KeepComments
@@ -238,7 +241,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	}
 	if live == nil {
 		next.Incarnation, next.Rev, next.CreatedAt = uuid.NewString(), 1, now
-		if next.External == nil {
+		if next.External == nil && !next.Deleted {
 			if event != nil && event.Actor.Kind == tracker.ActorHuman {
 				next.OpenedBy = event.Actor.Login()
 			}
@@ -259,7 +262,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	}
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {
 		next.EditedAt = now
-		if event != nil && event.Actor.Via == "" { // a tracker's event may be about another person's change
+		if event != nil && (event.Actor.Via == "" || event.FromApplication()) { // a tracker's event may be about another person's change
 			next.EditedBy = event.Actor
 		}
 	}
@@ -278,10 +281,11 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 			return nil, err
 		}
 		event.EID, event.At, event.TraceParent = tracker.NewBoardEID(), now, tracker.TraceParentOf(ctx)
-		if live == nil || live.ColumnID != next.ColumnID {
+		moved := live != nil && (live.ColumnID != next.ColumnID || (next.AppKey != "" && live.BoardID != next.BoardID))
+		if live == nil || moved {
 			next.ColumnBy = tracker.ColumnBy{EID: event.EID, Seq: event.ProjectedSeq, At: now, Cause: event.Cause}
 		}
-		if live != nil && live.ColumnID != next.ColumnID {
+		if moved {
 			next.TrackMove(event)
 		}
 		event.BoardID, event.CardID, event.Card, event.CardRev = next.BoardID, cardID, next.Name(), next.Rev

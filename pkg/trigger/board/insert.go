@@ -231,5 +231,6 @@ func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
 	event.MovePayload()
 	event.RequireUndo()
 	event.RequireDormant()
+	event.RequireKeyed()
 	return event
 }

@@ -151,6 +151,9 @@ func (r *Relay) batch(ctx context.Context, tenantID string, cards []*tracker.Car
 			return again, err
 		}
 	}
+	if cards, err = r.keepKeyedTombstones(ctx, cards); err != nil {
+		return false, err
+	}
 	// A card without events is here because it is still marked as pending. This removes the
 	// mark, or the card if it is deleted.
 	if err := r.Cards.CardPendingRemove(ctx, tenantID, cards); err != nil {

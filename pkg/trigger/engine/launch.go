@@ -247,7 +247,7 @@ func newLaunchBody(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot,
 		body.Event.Payload = ""
 	}
 	if card := l.Card; card != nil {
-		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
+		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Key: card.AppKey, Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
 	}
 	return body
 }

@@ -68,6 +68,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"due":       textField(func(c *cardFacts) string { return c.s.Due }),
 		"column":    textField(func(c *cardFacts) string { return c.s.ColumnID }),
 		"board":     textField(func(c *cardFacts) string { return tracker.NameOf(c.s.BoardID) }),
+		"key":       textField(func(c *cardFacts) string { return c.s.AppKey }),
 		"author":    textField(func(c *cardFacts) string { return c.s.Author }),
 		"number":    field(cel.IntType, func(c *cardFacts) any { return types.Int(c.number()) }, func(c *cardFacts) bool { return c.number() != 0 }),
 		"external": field(externalType, func(c *cardFacts) any {

@@ -25,6 +25,7 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
 	}
+	row.Event.RequireKeyed()
 	row.Event.Files = nil // an attempt tests the card's current paths
 	if s.Mode == trigger.ModePromote {
 		row.Lane = trigger.LanePromotions
@@ -53,6 +54,7 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 		row.Timer = s.Timer.ID
 		row.Idle = s.Idle
 		row.DueAt = slices.MaxFunc([]time.Time{row.Event.At, s.Timer.Since}, time.Time.Compare).Add(delay)
+		row.DueAt = row.DueAt.Add(-min(idleAtImport(row), delay))
 	}
 	fate := row.Fate(s)
 	row.State = fate.State
@@ -64,6 +66,15 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 		row.AnnounceAt = row.CreatedAt
 	}
 	startWait(row, s)
+}
+
+// idleAtImport returns how long the card of an idle timer had been idle in its application, if an import created it.
+func idleAtImport(row *trigger.Effect) time.Duration {
+	e := &row.Event
+	if row.Idle == "" || e.Before != nil || e.Change.ActiveAt.IsZero() {
+		return 0
+	}
+	return max(e.At.Sub(e.Change.ActiveAt), 0)
 }
 
 func timed(row *trigger.Effect, s *trigger.Subscription) bool {

@@ -1,0 +1,78 @@
+// Package cardoutbox is the port of a store into which applications insert the changes of their cards, within their
+// own transactions (ADR 50).
+package cardoutbox
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// Store has the collection card_outbox. Its writes skip the documents that have changed since they were read.
+type Store interface {
+	// OutboxesDue says with one command which pages have documents, so that an idle poll costs no more.
+	OutboxesDue(ctx context.Context) (Due, error)
+	// CardOutboxPage returns a page of the new documents, or of the waiting ones whose RetryAt has come. after and
+	// except are as in trigger.EventOutbox.
+	CardOutboxPage(ctx context.Context, waiting bool, after *string, except []string) ([]Entry, error)
+	// CardOutboxCount counts a tenant's new documents.
+	CardOutboxCount(ctx context.Context, tenantID string) (int, error)
+	// CardOutboxCounts counts all documents of some cards, by key. It returns nil if there are too many.
+	CardOutboxCounts(ctx context.Context, tenantID string, keys []string) (map[string]int, error)
+	// CardOutboxOfCard returns a card's documents with a version above after, the lowest first, without rejected ones.
+	CardOutboxOfCard(ctx context.Context, tenantID, key string, after int64, limit int) ([]Entry, error)
+	// CardOutboxDelete deletes documents, and returns their number.
+	CardOutboxDelete(ctx context.Context, entries []Entry) (int, error)
+	// CardOutboxDeleteBelow deletes a card's documents with a lower version, or with none. That includes rejected ones.
+	CardOutboxDeleteBelow(ctx context.Context, tenantID, key string, version int64) error
+	// CardOutboxPostpone stores the Wait of each entry. A zero Wait makes the document new again.
+	CardOutboxPostpone(ctx context.Context, entries []Entry) error
+	// CardOutboxReject is trigger.EventOutbox.OutboxReject for a change.
+	CardOutboxReject(ctx context.Context, entry *Entry, tenantID, cause string) error
+	// CardOutboxStuck returns the rejected documents, and then each card's first document that began to wait before
+	// a time. tenantIDs is nil for all tenants. It reads a limited number for each.
+	CardOutboxStuck(ctx context.Context, tenantIDs []string, before time.Time) ([]Stuck, error)
+}
+
+// Due says where a poll would find documents.
+type Due struct {
+	// Events is for event_outbox.
+	Events, NewChanges, WaitingChanges bool
+}
+
+// Entry is a document of card_outbox.
+type Entry struct {
+	// ID is equal for two readings of one document.
+	ID string
+	// TenantID is the tenant that the document names, which may not exist.
+	TenantID string
+	// Change has the key and the version even if the document is invalid, as far as they can be read.
+	Change tracker.CardChange
+	// CreatedAt is when the sender created the document; zero if it does not say.
+	CreatedAt time.Time
+	// Invalid says why the change can never apply.
+	Invalid error
+	Wait    Wait
+	// Stored is the document as it was read.
+	Stored []byte
+}
+
+// Wait says why and how long a change waits. It is zero for a new document.
+type Wait struct {
+	Since, RetryAt time.Time
+	// Cause is empty if the change only waits behind an earlier document of its card.
+	Cause string
+}
+
+// Stuck is a document that needs a person.
+type Stuck struct {
+	// TenantID is empty if the tenant does not exist, and Key if the document has no valid one.
+	TenantID, Key string
+	// ID is the document's id, for people.
+	ID, Cause string
+	// Since is zero for a rejected document.
+	Since time.Time
+	// More says that the tenant may have further ones that were not read.
+	More bool
+}

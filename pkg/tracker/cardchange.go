@@ -1,0 +1,190 @@
+package tracker
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/triggerd/triggerd/internal/text/duedate"
+)
+
+const (
+	// keyMaxBytes leaves room for KeyPrefix within CardTextMaxBytes.
+	keyMaxBytes = 250
+	// versionMax is the highest integer that JavaScript reads exactly.
+	versionMax = 1<<53 - 1
+)
+
+// CardChange is an application's change of one of its own cards (docs/reference/card-changes.md).
+type CardChange struct {
+	Key     string `json:"key" doc:"the application's id of the card, unique in the tenant; at most 250 bytes"`
+	Version int64  `json:"version" doc:"counts the card's changes: 1, 2, 3"`
+	Actor   string `json:"actor,omitempty" doc:"the person who made the change. Without it, the change counts as a bot's"`
+
+	Create *CardContent `json:"create,omitempty" doc:"creates the card, with version 1"`
+	Import *CardContent `json:"import,omitempty" doc:"sets the whole card at any higher version, and starts only timers"`
+	Delete bool         `json:"delete,omitempty" doc:"deletes the card at any higher version"`
+
+	Board        string   `json:"board,omitempty" doc:"the board to move the card to"`
+	Move         string   `json:"move,omitempty" doc:"the column to move the card to, by id or name"`
+	AddLabels    []string `json:"add_labels,omitempty" doc:"labels to add"`
+	RemoveLabels []string `json:"remove_labels,omitempty" doc:"labels to remove"`
+	Assign       []string `json:"assign,omitempty" doc:"people to assign"`
+	Unassign     []string `json:"unassign,omitempty" doc:"people to unassign"`
+	Title        *string  `json:"title,omitempty" doc:"a long title is cut, and an empty one becomes the key"`
+	Body         *string  `json:"body,omitempty" doc:"a long body is cut"`
+	Due          *string  `json:"due,omitempty" doc:"the due date, such as 2027-03-31; none or an empty string removes it"`
+	Comment      string   `json:"comment,omitempty" doc:"a comment to add; a long one is cut"`
+}
+
+// CardContent is the card that a CardChange creates or imports.
+type CardContent struct {
+	Board     string    `json:"board" doc:"the board's name"`
+	Column    string    `json:"column" doc:"the column's id or name"`
+	Title     string    `json:"title,omitempty" doc:"a long title is cut, and an empty one becomes the key"`
+	Body      string    `json:"body,omitempty" doc:"a long body is cut"`
+	Labels    []string  `json:"labels,omitempty" doc:"the labels"`
+	Assignees []string  `json:"assignees,omitempty" doc:"the assigned people"`
+	Due       string    `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
+	BlockedBy []string  `json:"blocked_by,omitempty" doc:"the cards that have to be finished first, such as key:T-16"`
+	Links     []string  `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
+	ActiveAt  time.Time `json:"active_at,omitempty,omitzero" doc:"only for import: the time of the latest activity, from which idle counts"`
+}
+
+// Supersedes reports whether the change applies at any higher version, and makes all earlier ones obsolete.
+func (c *CardChange) Supersedes() bool { return c.Import != nil || c.Delete }
+
+// Validate returns a *FieldError if the change could apply to no card.
+func (c *CardChange) Validate() error {
+	if err := checkID("key", c.Key, keyMaxBytes); err != nil {
+		return err
+	}
+	if c.Version < 1 || c.Version > versionMax {
+		return Fieldf("version", "must be an integer from 1 to %d", int64(versionMax))
+	}
+	if c.Actor != "" {
+		if err := checkID("actor", c.Actor, AssigneeMaxBytes); err != nil {
+			return err
+		}
+	}
+	if c.Board != "" && !ValidName(c.Board) {
+		return Fieldf("board", "must match %s", namePattern)
+	}
+	if c.Create != nil && !c.Create.ActiveAt.IsZero() {
+		return Fieldf("create.active_at", "is allowed only in import")
+	}
+	labels := newNameSet(Fold)
+	people := newNameSet(foldPerson)
+	return cmp.Or(
+		c.checkCombination(), c.Create.validate("create", labels, people), c.Import.validate("import", labels, people),
+		labels.add("add_labels", c.AddLabels), labels.add("remove_labels", c.RemoveLabels),
+		people.add("assign", c.Assign), people.add("unassign", c.Unassign), checkDue("due", c.Due),
+	)
+}
+
+// checkCombination rejects any other edit beside import or delete.
+func (c *CardChange) checkCombination() error {
+	if !c.Supersedes() {
+		return nil
+	}
+	first := ""
+	for _, field := range []struct {
+		name string
+		set  bool
+	}{
+		{"delete", c.Delete},
+		{"import", c.Import != nil},
+		{"create", c.Create != nil},
+		{"board", c.Board != ""},
+		{"move", c.Move != ""},
+		{"add_labels", len(c.AddLabels) > 0},
+		{"remove_labels", len(c.RemoveLabels) > 0},
+		{"assign", len(c.Assign) > 0},
+		{"unassign", len(c.Unassign) > 0},
+		{"title", c.Title != nil},
+		{"body", c.Body != nil},
+		{"due", c.Due != nil},
+		{"comment", c.Comment != ""},
+	} {
+		switch {
+		case field.set && first != "":
+			return Fieldf(field.name, "can't be combined with %s", first)
+		case field.set:
+			first = field.name
+		}
+	}
+	return nil
+}
+
+// validate checks the content of a field. c may be nil.
+func (c *CardContent) validate(field string, labels, people nameSet) error {
+	switch {
+	case c == nil:
+		return nil
+	case !ValidName(c.Board):
+		return Fieldf(field+".board", "must match %s", namePattern)
+	case strings.TrimSpace(c.Column) == "":
+		return Fieldf(field+".column", "must not be empty")
+	case len(c.BlockedBy) > BlockersMax:
+		return Fieldf(field+".blocked_by", "at most %d cards", BlockersMax)
+	case len(c.Links) > linksMax:
+		return Fieldf(field+".links", "at most %d links", linksMax)
+	}
+	return cmp.Or(labels.add(field+".labels", c.Labels), people.add(field+".assignees", c.Assignees), checkDue(field+".due", &c.Due))
+}
+
+func checkDue(field string, due *string) error {
+	if due == nil {
+		return nil
+	}
+	if _, err := duedate.Parse(*due); err != nil {
+		return Fieldf(field, "%s", err)
+	}
+	return nil
+}
+
+// checkID checks a text that the application compares, and that is therefore never cut or rewritten.
+func checkID(field, id string, maxBytes int) error {
+	switch {
+	case strings.TrimSpace(id) == "":
+		return Fieldf(field, "must not be empty")
+	case len(id) > maxBytes:
+		return Fieldf(field, "at most %d bytes", maxBytes)
+	case !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl):
+		return Fieldf(field, "must be UTF-8 without control characters")
+	}
+	return nil
+}
+
+// nameSet has the labels or the people of one change, to find two that a card could not tell apart.
+type nameSet struct {
+	fold func(string) string
+	seen map[string]listedName // by folded name
+}
+
+type listedName struct{ field, name string }
+
+func newNameSet(fold func(string) string) nameSet {
+	return nameSet{fold: fold, seen: make(map[string]listedName)}
+}
+
+func (s nameSet) add(field string, names []string) error {
+	if len(names) > LabelsMax {
+		return Fieldf(field, "at most %d", LabelsMax)
+	}
+	for i, name := range names {
+		at := fmt.Sprintf("%s[%d]", field, i)
+		if err := checkID(at, name, LabelMaxBytes); err != nil {
+			return err
+		}
+		listed := listedName{field, name}
+		if other, found := s.seen[s.fold(name)]; found && other != listed {
+			return Fieldf(at, "counts as the same name as another in %s; case is ignored", other.field)
+		}
+		s.seen[s.fold(name)] = listed
+	}
+	return nil
+}

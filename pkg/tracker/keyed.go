@@ -1,0 +1,60 @@
+package tracker
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// KindTouched events report a CardChange that has changed only the card's version. Triggers can't name the kind.
+	KindTouched Kind = "card.touched"
+	// ViaApplication is the Actor.Via of a CardChange's event and comment.
+	ViaApplication = "application"
+	// KeyPrefix and a key name a keyed card, as in key:T-17.
+	KeyPrefix = "key:"
+
+	keyedIDPrefix = "key"
+	keyedIDBytes  = 16
+)
+
+// AppliedChange records a CardChange in its event (E9, card changes).
+type AppliedChange struct {
+	Version int64 `json:"version"`
+	// Digest tells a repeat from other content with the same version.
+	Digest string `json:"digest"`
+	// ActiveAt is CardContent.ActiveAt.
+	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
+}
+
+// KeyedCardID returns the id of the card with an application's key.
+func KeyedCardID(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return keyedIDPrefix + hex.EncodeToString(sum[:keyedIDBytes])
+}
+
+// OfKeyedCard reports whether the event's card is a keyed one. It tests the id, because version 0.9.0 writes
+// snapshots without the key.
+func (e *BoardEvent) OfKeyedCard() bool {
+	digits, prefixed := strings.CutPrefix(e.CardID, keyedIDPrefix)
+	return prefixed && len(digits) == hex.EncodedLen(keyedIDBytes) && strings.Trim(digits, "0123456789abcdef") == ""
+}
+
+// FromApplication reports whether the event, with its comment, is that of a CardChange.
+func (e *BoardEvent) FromApplication() bool { return e.Actor.Via == ViaApplication }
+
+// foldPerson returns the form in which assignees are compared.
+func foldPerson(name string) string { return Fold(ParsePerson(name)) }
+
+// addVerbatim appends the names that the list lacks under fold, without rewriting them.
+func addVerbatim(list, names []string, fold func(string) string) []string {
+	for _, name := range names {
+		folded := fold(name)
+		if folded != "" && !slices.ContainsFunc(list, func(have string) bool { return fold(have) == folded }) {
+			list = append(list, name)
+		}
+	}
+	return list
+}
