@@ -172,6 +172,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate
@@ -206,6 +207,7 @@ linters:
             - github.com/triggerd/triggerd/internal/rule
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/plan$
             - github.com/triggerd/triggerd/internal/base

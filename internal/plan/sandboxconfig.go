@@ -58,7 +58,7 @@ func (s *sandbox) readConfig(ctx context.Context, tenantID string) error {
 	s.projections.add(projections...)
 	bots, err := s.source.Bots().List(ctx, tenantID)
 	for i := range bots { // without their URLs, headers and secrets, no step or error can reveal those
-		s.bots.add(trigger.Bot{TenantID: tenantID, ID: bots[i].ID, BotSpec: trigger.BotSpec{Kind: bots[i].Kind}})
+		s.bots.add(trigger.Bot{TenantID: tenantID, ID: bots[i].ID, BotSpec: trigger.BotSpec{Kind: bots[i].Kind, ForMembers: bots[i].ForMembers}})
 	}
 	return err
 }

@@ -44,6 +44,8 @@ func (t *trace) endingOf(row *trigger.Effect) ending {
 		return keepRow
 	case row.Job() == trigger.JobWriteBack:
 		return t.endingOfWrite(row)
+	case t.ByMember && row.Members == "":
+		return keepRow
 	case row.LaunchAnyway, row.Generation > 0: // a person has asked for it, or it has run before
 		return keepRow
 	case row.Job() == trigger.JobDo, t.neverBegan(row):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -57,9 +58,13 @@ func (u *Undo) saveStopped(ctx context.Context, sub *trigger.Subscription) error
 		return err
 	}
 	u.PausedAt = head.To
-	if !sub.Paused || pausedby.Yields(sub.PausedBy) {
+	by := u.By.ID
+	if u.ByMember {
+		by = pausedby.Member(by)
+	}
+	if member.ReplacesPause(sub, by) {
 		sub.Paused = true
-		sub.PausedBy = u.By.ID
+		sub.PausedBy = by
 		sub.PausedWhy = note
 	}
 	if !u.isRestricted() {

@@ -67,7 +67,7 @@ func (p *page) messageTimers(ctx context.Context) (timers []*match.Matcher, _ er
 	bots, err := p.Store.Bots().List(ctx, p.TenantID)
 	for i := range p.subs {
 		sub := &p.subs[i]
-		isSlack := func(b trigger.Bot) bool { return b.ID == sub.BotID && b.Kind == trigger.BotSlack }
+		isSlack := func(b trigger.Bot) bool { return b.ID == sub.BotID && b.KindOf() == trigger.BotSlack }
 		if sub.Timed() && !sub.Disabled && slices.ContainsFunc(bots, isSlack) {
 			timers = append(timers, p.matcher(sub.ID))
 		}

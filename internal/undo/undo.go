@@ -25,6 +25,8 @@ type Undo struct {
 	Trigger string
 	By      tracker.Actor
 	DryRun  bool
+	// ByMember leaves the unsent work of others' triggers alone.
+	ByMember bool
 	Options
 	Place
 }

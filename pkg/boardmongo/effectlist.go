@@ -142,6 +142,9 @@ func filterBy(f trigger.EffectFilter) bson.D {
 			d = append(d, bson.E{Key: c.key, Value: c.value})
 		}
 	}
+	if f.ByMember {
+		d = append(d, bson.E{Key: "members", Value: bson.D{{Key: "$gt", Value: ""}}})
+	}
 	if f.Unresolved {
 		d = append(d, unresolved)
 	}

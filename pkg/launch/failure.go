@@ -25,6 +25,8 @@ func (h *HTTP) failure(ctx, requestCtx context.Context, err error) string {
 		invalid x509.CertificateInvalidError
 	)
 	switch {
+	case errors.Is(err, errNetwork) && h.forMembers:
+		return memberNetworkDenied
 	case errors.Is(err, errNetwork):
 		return errNetwork.Error()
 	case errors.Is(err, errInterfaces):

@@ -71,6 +71,8 @@ type HTTPParams struct {
 	// Networks are the networks that bots may be in, besides public addresses.
 	// Link-local addresses are allowed only by a network that is link-local itself.
 	Networks []netip.Prefix
+	// MemberNetworks replace Networks for the bots of members.
+	MemberNetworks []netip.Prefix
 }
 
 // HTTP launches bots with a request, by default a JSON POST. It is signed as Standard Webhooks describes, unless
@@ -91,12 +93,24 @@ type HTTP struct {
 	proxy      func(*http.Request) (*url.URL, error)
 	transport  *http.Transport
 	now        func() time.Time
+	// members sends to the bots of members. It shares no connection, because addresses are checked when connecting.
+	members *HTTP
+	// forMembers is set in that sender.
+	forMembers bool
 }
 
 var _ trigger.Launcher = (*HTTP)(nil)
 
 // NewHTTP returns a launcher.
 func NewHTTP(params HTTPParams) *HTTP {
+	h := newSender(params)
+	params.Networks = params.MemberNetworks
+	h.members = newSender(params)
+	h.members.forMembers = true
+	return h
+}
+
+func newSender(params HTTPParams) *HTTP {
 	h := &HTTP{
 		timeout: params.Timeout, userAgent: cmp.Or(params.UserAgent, userAgentDefault), networks: params.Networks,
 		interfaces: net.InterfaceAddrs, proxy: http.ProxyFromEnvironment, now: time.Now,
@@ -128,7 +142,10 @@ func NewHTTP(params HTTPParams) *HTTP {
 }
 
 // Close drops idle connections. Connections in use are closed after their request.
-func (h *HTTP) Close() { h.transport.CloseIdleConnections() }
+func (h *HTTP) Close() {
+	h.transport.CloseIdleConnections()
+	h.members.transport.CloseIdleConnections()
+}
 
 // Launch sends one request and judges the answer:
 //
@@ -177,7 +194,7 @@ type delivery struct {
 func (h *HTTP) deliver(ctx context.Context, req *http.Request, r *trigger.LaunchRequest) delivery {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	resp, failed := h.send(req.WithContext(ctx))
+	resp, failed := h.senderFor(&r.Bot).send(req.WithContext(ctx))
 	if failed != nil {
 		failed.Message = fmt.Sprintf("bot at %s: %s", req.URL.Host, failed.Message)
 		return delivery{failed: failed}
@@ -245,7 +262,9 @@ func (h *HTTP) Stop(ctx context.Context, r trigger.LaunchRequest) error {
 	if err != nil {
 		return err
 	}
+	ofMembers := r.Bot.OfMembers()
 	r.Key, r.Body, r.Bot = r.Key+StopKeySuffix, string(body), trigger.BotSpec{URL: r.Bot.StopURL, Headers: r.Bot.Headers}
+	r.Bot.SetOfMembers(ofMembers)
 	if len(r.Secret) == 0 {
 		r.Bot.Body = trigger.Template(body) // a bot whose secret is optional gets its stops unsigned too
 	}

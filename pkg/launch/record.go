@@ -30,7 +30,7 @@ func record(r *trigger.LaunchRequest, header http.Header, got *delivery, took ti
 	x := &trigger.Exchange{
 		Attempt: r.Attempt, Generation: r.Generation, BotID: r.BotID, Accepted: got.failed == nil, TookMS: took.Milliseconds(),
 		Method: r.Bot.MethodOf(), URL: recordedURL(shownURL, r.URLValues, secrets), Headers: recordedHeaders(r.Bot.Headers, secrets),
-		CustomBody: r.Bot.Body != "" || r.Bot.Kind == trigger.BotSlack, Status: got.status,
+		CustomBody: r.Bot.Body != "" || r.Bot.KindOf() == trigger.BotSlack, Status: got.status,
 	}
 	if r.Bot.SendsBody() && (x.CustomBody || !x.Accepted) {
 		x.Request, x.RequestCut = redact.Body(r.Body, recordedRequestBytes, secrets...)

@@ -22,7 +22,7 @@ func said(header http.Header, body []byte, r *trigger.LaunchRequest) string {
 	switch media, _, _ := mime.ParseMediaType(header.Get("Content-Type")); {
 	case json.Unmarshal(body, &v) == nil: // whatever it is called
 		text = reasonIn(v)
-	case media == "text/plain", r.Bot.Kind == trigger.BotSlack && !bytes.Contains(body, []byte("<")): // Slack calls it HTML
+	case media == "text/plain", r.Bot.KindOf() == trigger.BotSlack && !bytes.Contains(body, []byte("<")): // Slack calls it HTML
 		text = string(body)
 	}
 	return Excerpt(text, r)

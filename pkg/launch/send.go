@@ -42,7 +42,7 @@ func (h *HTTP) send(req *http.Request) (*http.Response, *trigger.LaunchError) {
 	once.GetBody = nil
 	once.Header.Set("User-Agent", h.userAgent)
 	// An http.Client would follow redirects, and put the URL into its errors.
-	resp, err := h.transport.RoundTrip(once)
+	resp, err := h.checkedRoundTrip(once)
 	if err != nil {
 		defer cancel()
 		failed := &trigger.LaunchError{Message: h.failure(req.Context(), ctx, err), Definite: !connected}

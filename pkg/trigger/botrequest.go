@@ -24,20 +24,21 @@ const methodDefault = "POST"
 
 // storedMethod returns the method in the stored kind of an HTTP bot.
 func (s *BotSpec) storedMethod() (method string, stored bool) {
+	kind := string(s.unmarkedKind())
 	for _, prefix := range []string{rateKindPrefix, statusesKindPrefix} {
-		if method, stored = strings.CutPrefix(string(s.Kind), prefix); stored {
+		if method, stored = strings.CutPrefix(kind, prefix); stored {
 			return method, true
 		}
 	}
-	return strings.CutPrefix(string(s.Kind), storedKindPrefix)
+	return strings.CutPrefix(kind, storedKindPrefix)
 }
 
 // KindOf returns the bot's kind. Use it instead of Kind, which may be empty or in its stored form.
 func (s *BotSpec) KindOf() BotKind {
-	if _, stored := s.storedMethod(); stored || s.Kind == "" {
+	if _, stored := s.storedMethod(); stored {
 		return BotHTTP
 	}
-	return s.Kind
+	return cmp.Or(s.unmarkedKind(), BotHTTP)
 }
 
 // MethodOf returns the HTTP method of the bot's launches.
@@ -61,6 +62,7 @@ func (s *BotSpec) SendsBody() bool {
 
 // ToStored rewrites Kind and Method to the form that is stored, which older replicas can't misread.
 func (s *BotSpec) ToStored() {
+	defer s.SetOfMembers(s.OfMembers())
 	s.ToShown()
 	switch {
 	case s.KindOf() == BotHTTP && s.Rate != "":
@@ -77,6 +79,7 @@ func (s *BotSpec) ToStored() {
 
 // ToShown rewrites Kind and Method to the form that people write, without defaults.
 func (s *BotSpec) ToShown() {
+	s.SetOfMembers(false)
 	if s.KindOf() != BotHTTP {
 		return
 	}

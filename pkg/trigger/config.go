@@ -101,6 +101,8 @@ type BotSpec struct {
 	DailyBudget Budget `json:"daily_budget,omitempty,omitzero" doc:"with reports: once runs have used this much in a day (UTC), new launches wait"`
 	// Route is ignored by replicas that don't know it: any instance then gets any launch.
 	Route Route `json:"route,omitempty" zero:"any" enum:"any,actor" doc:"with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"`
+	// ForMembers is checked before each attempt (T13, members).
+	ForMembers bool `json:"for_members,omitempty" doc:"members' triggers may launch the bot, with their own args. Not for a feed's bot, or one whose url or unescaped body takes args"`
 	// May is nil for the default (Allows).
 	May []Right `json:"may,omitempty" maxItems:"5" enum:"read,move,comment,label,none" doc:"what a run may do to its own card, with its report URL as the token. By default read, move and comment for the kind pull, and otherwise nothing. An empty list is stored as none"`
 

@@ -72,6 +72,8 @@ type Decision struct {
 	CardRev int64
 	// NoApproval is set if the decision approves no text, because its author may not have seen the card's.
 	NoApproval bool
+	// ByMember restricts the decision to what a member may decide (T13, members).
+	ByMember bool
 }
 
 // HistoryEntry is a past decision about a row.

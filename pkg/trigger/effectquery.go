@@ -18,6 +18,8 @@ type EffectFilter struct {
 	// UpdatedFrom and UpdatedBefore select by the time of the last write.
 	UpdatedBefore time.Time `json:"updated_before,omitempty,omitzero"`
 	UpdatedFrom   time.Time `json:"updated_from,omitempty,omitzero"`
+	// ByMember selects the rows of members' triggers.
+	ByMember bool `json:"by_member,omitempty"`
 	// Unresolved leaves out failed rows that were made good.
 	Unresolved bool `json:"-"`
 }
@@ -27,6 +29,7 @@ func (f *EffectFilter) Accepts(row *Effect) bool {
 	return (f.State == "" || f.State == row.State) &&
 		(f.SubscriptionID == "" || f.SubscriptionID == row.SubscriptionID) &&
 		(f.BotID == "" || f.BotID == row.BotID) &&
+		(!f.ByMember || row.Members != "") &&
 		(!f.Unresolved || row.MadeGoodBy == "") &&
 		(f.Reason == "" || f.Reason == row.Reason) &&
 		(f.UpdatedBefore.IsZero() || row.UpdatedAt.Before(f.UpdatedBefore)) &&

@@ -79,6 +79,7 @@ var knownFeatures = map[string]bool{
 	featureLimits:          true,
 	featureLinks:           true,
 	FeatureLocks:           true,
+	featureMembers:         true,
 	featureMentions:        true,
 	featureMonthDays:       true,
 	featureNewIssue:        true,
@@ -138,6 +139,7 @@ func (s *Subscription) features() (list []string) {
 		name    string
 		byField bool
 	}{
+		{featureMembers, s.ByMember},
 		{featureWhen, s.When != ""},
 		{featureLimits, s.Approve || s.MaxPerCard != nil},
 		{featureRounds, s.Rounds > 0},

@@ -42,6 +42,10 @@ type Subscription struct {
 	ManagedByFile bool `json:"managed_by_file,omitempty"`
 	// EditedAt is the ChangedAt of such an edit. The next apply clears it.
 	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
+	// ByMember is set if a member has created the subscription, and no file has taken it over (T13, members).
+	ByMember bool `json:"by_member,omitempty"`
+	// ByMemberAt is when the member created it. Their undo ends there, since an earlier subscription may have had its name.
+	ByMemberAt time.Time `json:"by_member_at,omitempty,omitzero"`
 	// Policy names the policy whose file owns the subscription. Other edits keep it.
 	Policy string `json:"policy,omitempty"`
 	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.

@@ -12,6 +12,8 @@ const (
 	RoleEditor Role = "editor"
 	// RoleViewer may read its tenant.
 	RoleViewer Role = "viewer"
+	// RoleMember may use its tenant's cards, and the triggers and bots that members have created (T13, members).
+	RoleMember Role = "member"
 	// RoleBot may read what concerns its bot.
 	RoleBot Role = "bot"
 )
@@ -35,6 +37,8 @@ type Token struct {
 	// Invitation is set until a person accepts it. Until then Hash matches no API token, and ExpiresAt
 	// is the end of the invitation.
 	Invitation bool `json:"invitation,omitempty"`
+	// SessionTTL is how long the access lasts once the invitation is accepted; 0 for the default.
+	SessionTTL time.Duration `json:"session_ttl,omitempty"`
 	// OtherTenants has the further tenants of a person's session. Older replicas allow only TenantID.
 	OtherTenants *Grants `json:"other_tenants,omitempty"`
 }

@@ -1,4 +1,4 @@
-// Package pausedby has the values of a trigger's PausedBy that concern its policy. They are no field of their own,
+// Package pausedby has the values of a trigger's PausedBy that concern its policy or members. They are no field of their own,
 // so that whoever ends or replaces the pause also removes them, even in a version that knows no policies.
 package pausedby
 
@@ -19,7 +19,20 @@ func Policy(person string) string { return policyPrefix + person }
 func IsPolicy(by string) bool { return strings.HasPrefix(by, policyPrefix) }
 
 // Person returns who has set the pause, of the trigger or of its policy.
-func Person(by string) string { return strings.TrimPrefix(by, policyPrefix) }
+func Person(by string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(by, policyPrefix), memberPrefix)
+}
+
+const memberPrefix = "member:"
+
+// Member returns the value for a member who pauses a trigger or a bot.
+func Member(person string) string { return memberPrefix + person }
+
+// IsMember reports whether a member has set the pause.
+func IsMember(by string) bool { return strings.HasPrefix(by, memberPrefix) }
 
 // Yields reports whether a pause of the trigger alone replaces this one, and so outlasts it.
 func Yields(by string) bool { return by == Apply || IsPolicy(by) }
+
+// OverridesMember reports whether a new pause replaces an earlier one, because only the earlier one is a member's.
+func OverridesMember(by, earlier string) bool { return IsMember(earlier) && !IsMember(by) }

@@ -73,7 +73,7 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 }
 
 // onlyNotifies reports whether a bot's launches are messages, which the tracker does not show.
-func onlyNotifies(bot *trigger.Bot) bool { return bot != nil && bot.Kind == trigger.BotSlack }
+func onlyNotifies(bot *trigger.Bot) bool { return bot != nil && bot.KindOf() == trigger.BotSlack }
 
 // onlyAccepted reports whether a launch was a notification: an HTTP bot has accepted it, and there is no run to follow.
 // The response of a tracker's API has a URL too, but not that of a run.

@@ -108,7 +108,7 @@ func warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
 
 func (r *Tenant) notifiesSlack(s *trigger.Subscription) bool {
 	bot := r.Bots[tracker.NameOf(s.BotID)]
-	return bot != nil && bot.Kind == trigger.BotSlack
+	return bot != nil && bot.KindOf() == trigger.BotSlack
 }
 
 // warnOfSlackArgs warns of a message under another name than text.

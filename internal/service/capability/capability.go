@@ -61,6 +61,9 @@ type Set struct {
 // Of returns the optional interfaces of a store, or of one of its ports. It never looks behind a wrapper, whose
 // methods the optional ones would bypass.
 func Of(store any) (s Set) {
+	if view, ok := store.(interface{ Capabilities() Set }); ok { // it chooses what to forward
+		return view.Capabilities()
+	}
 	s.Blockers, _ = store.(trigger.BlockerIndex)
 	s.Connected, _ = store.(trigger.ConnectedHooks)
 	s.Due, _ = store.(trigger.DueIndex)

@@ -84,7 +84,7 @@ type Work struct {
 // Estimate returns how long the work takes at the pace of its tracker or of Slack; 0 if nothing paces it.
 func Estimate(w Work) time.Duration {
 	cards := time.Duration(w.Cards)
-	if w.Bot != nil && w.Bot.Kind == trigger.BotSlack {
+	if w.Bot != nil && w.Bot.KindOf() == trigger.BotSlack {
 		return cards * rowGap //nolint:durationcheck // cards is a count
 	}
 	if w.Hook == nil || w.Action == nil || !w.Hook.HasToken() {

@@ -185,7 +185,7 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		Bot:          trigger.LaunchBot{ID: bot.ID, Name: bot.Name()}, Args: args, Vars: vars,
 	}
 	sample := &match.Launch{Event: &event, Card: card, Args: args, Key: key, Message: message.Plain(&body)}
-	if bot.Kind == trigger.BotSlack {
+	if bot.KindOf() == trigger.BotSlack {
 		if body.SlackText, err = match.Stored(sub).SlackText(sample); err != nil {
 			return nil, &trigger.RefusedError{Why: err.Error()}
 		}

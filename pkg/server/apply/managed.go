@@ -17,6 +17,9 @@ import (
 // planStatus sets the status of a listed trigger, and notes what the person who applies the file may not expect. was
 // is nil for a new trigger.
 func (t *tenantPlan) planStatus(path string, c *Change, was, next *trigger.Subscription) {
+	if next.ByMember { // the file does not change it
+		return
+	}
 	next.ChangedBy = t.editor()
 	next.ChangedAt = t.now
 	if was != nil {

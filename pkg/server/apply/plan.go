@@ -262,6 +262,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if t.checked.expressions > match.ExpressionsMaxBytes && k.Name == config.Subscriptions.Name {
 			continue // the file is rejected, and Set would parse more expressions
 		}
+		takesOver := was != nil && takeOver(t, k, next, it)
 		bot, _ := it.spec.(*trigger.BotSpec)
 		faults := config.Set(t.refs, k, next, it.spec)
 		t.refuse(path, slices.DeleteFunc(faults, func(fault tracker.FieldError) bool { return t.file.excuses(bot, &fault) }))
@@ -275,6 +276,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if was != nil {
 			details = diff(t.refs, k, was, next)
 		}
+		if takesOver {
+			details = append(details, takenOver[k.Name])
+		}
 		t.refuse(path, k.Grow(&total, was, next))
 		if k.Compile != nil && (was == nil || len(details) > 0) {
 			t.refuse(path, compile(t.checked, path, k, next))
@@ -285,6 +289,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		if k.Secret != nil {
 			secret := k.Secret(next)
+			if takesOver {
+				secret.Needed = "is required, because the file takes this bot over from the members"
+			}
 			secret.Optional = secret.Optional || t.file.isGoBot(bot)
 			details = slices.Concat(details, t.planSecret(path, it.secret, secret, was == nil), ofToken)
 		}

@@ -139,6 +139,10 @@ var (
 		New:  func(tenantID, id string) *trigger.Bot { return &trigger.Bot{TenantID: tenantID, ID: id} },
 		Spec: func(b *trigger.Bot) any { return &b.BotSpec },
 		Check: func(refs *References, was, b *trigger.Bot) []tracker.FieldError {
+			b.SetOfMembers(was.OfMembers())
+			if found := refs.checkMemberBot(was, b); found != nil {
+				return found
+			}
 			if b.Route == trigger.RouteActor && refs.noQueueIndex {
 				return []tracker.FieldError{{Field: "route", Want: "needs a store that implements trigger.QueueIndex"}}
 			}
@@ -195,6 +199,7 @@ var (
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)
+			found = append(found, refs.checkMemberTrigger(s)...)
 			if s.Order != "" && refs.noQueueIndex {
 				found = append(found, tracker.FieldError{Field: "order", Want: "needs a store that implements trigger.QueueIndex"})
 			}

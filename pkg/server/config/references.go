@@ -171,7 +171,7 @@ func (r *References) dropDefaultLimit(s *trigger.SubscriptionSpec) {
 // PerCard returns the max_per_card that applies to a subscription. It may have its bot's name or id.
 func (r *References) PerCard(s *trigger.SubscriptionSpec) int {
 	if bot := r.Bots[tracker.NameOf(s.BotID)]; bot != nil {
-		return s.PerCardFor(bot.Kind)
+		return s.PerCardFor(bot.KindOf())
 	}
 	return s.PerCard()
 }

@@ -220,7 +220,7 @@ func checkNotWebhookURL(b *trigger.BotSpec, text string) error {
 		return nil
 	}
 	host := hostOf(text)
-	isWebhookURL := host != "" && (b.Kind == trigger.BotSlack || strings.EqualFold(host, hostOf(before)))
+	isWebhookURL := host != "" && (b.KindOf() == trigger.BotSlack || strings.EqualFold(host, hostOf(before)))
 	if !isWebhookURL {
 		return nil
 	}

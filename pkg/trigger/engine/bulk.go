@@ -41,7 +41,7 @@ func (w *EffectWorker) claimRows(ctx context.Context, p trigger.ClaimParams) ([]
 func isPaced(lane string) bool { return bulkwork.ParseLane(lane).HookID != "" }
 
 // pacesMessages reports whether a bot, which may be nil, gets bulk launches one at a time.
-func pacesMessages(bot *trigger.Bot) bool { return bot != nil && bot.Kind == trigger.BotSlack }
+func pacesMessages(bot *trigger.Bot) bool { return bot != nil && bot.KindOf() == trigger.BotSlack }
 
 // admitBulk returns how many rows of a paced lane may begin now, up to most. If none may, it returns when to look again.
 func (w *EffectWorker) admitBulk(ctx context.Context, key rows.Lane, most int) (n int, again time.Time, err error) {

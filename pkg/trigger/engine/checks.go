@@ -34,6 +34,8 @@ var checks = []check{
 	{run: (*candidate).checkManualRun},
 	// The bot exists.
 	{run: (*candidate).checkBot},
+	// Members' triggers and bots are combined only with what is open to them.
+	{run: (*candidate).checkMembers},
 	// For a state trigger's action: the rest of an edit on a tracker has had time to arrive.
 	forDo((*actions.Checks).CheckPieces),
 	// The card has not left, if on_leave cancels the launch for that.
@@ -279,7 +281,7 @@ func (c *candidate) checkRounds(ctx context.Context) (*rows.Obstacle, error) {
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Row.ConsumeMarked || c.Sub.PerCardFor(c.Bot.Kind) == 0 {
+	if c.Row.ConsumeMarked || c.Sub.PerCardFor(c.Bot.KindOf()) == 0 {
 		return nil, nil
 	}
 	switch over, undecided, err := rows.CountForCard(ctx, c.v.Outbox, c.Row, c.Sub); {

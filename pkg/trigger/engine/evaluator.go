@@ -298,6 +298,9 @@ func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigg
 		args, err := v.args(row, sub, card)
 		return trigger.LaunchPlan{BotID: bot.ID, Promote: &trigger.Promotion{Args: args, ToColumn: sub.ToColumn}}, err
 	}
+	if err := v.recordMemberUse(ctx, row, sub, bot); err != nil {
+		return trigger.LaunchPlan{}, err
+	}
 	body, err := v.renderRequest(ctx, row, sub, bot, card)
 	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
 }

@@ -142,7 +142,7 @@ func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigg
 func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (body string, err error) {
 	var feedback []trigger.LaunchFeedback
 	var received []string
-	if store := v.capabilities().store; store != nil && card != nil && b.Kind != trigger.BotSlack {
+	if store := v.capabilities().store; store != nil && card != nil && b.KindOf() != trigger.BotSlack {
 		if feedback, received, err = rounds.Feedback(ctx, store, row, card); err != nil {
 			return "", rows.Lookup(err)
 		}
@@ -194,7 +194,7 @@ func (v *Evaluator) renderBody(
 	if len(body.Vars) == 0 && v.sharedWithOldVersion(row) {
 		body.Vars = nil
 	}
-	if b.Kind == trigger.BotSlack { // a notification is not worth a look-up of the author
+	if b.KindOf() == trigger.BotSlack { // a notification is not worth a look-up of the author
 		err = v.completeSlackBody(ctx, &body, row, s, launch)
 	} else {
 		err = v.completeBody(ctx, &body, row, b, card, comments)
@@ -283,7 +283,7 @@ func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trig
 		comments, err = v.Board.Comments(ctx, card)
 	}
 	comments = withFiringComment(comments, &row.Event)
-	if err == nil && bot.Kind != trigger.BotSlack {
+	if err == nil && bot.KindOf() != trigger.BotSlack {
 		err = v.screen().VerifyAuthors(ctx, row.TenantID, comments)
 	}
 	return comments, rows.Lookup(err)

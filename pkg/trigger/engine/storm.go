@@ -158,7 +158,7 @@ func (t *Tail) hasCheapTimers(ctx context.Context, s *trigger.Subscription, bots
 	if errors.Is(err, tracker.ErrNotFound) {
 		return false, nil
 	}
-	return err == nil && bot.Kind == trigger.BotSlack, err
+	return err == nil && bot.KindOf() == trigger.BotSlack, err
 }
 
 // subscription checks the rows of one subscription. If there are too many, it pauses the

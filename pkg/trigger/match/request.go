@@ -367,6 +367,7 @@ func BotFaults(b *trigger.Bot) (found []tracker.FieldError) {
 		_, wrong := compileBody(b.Body, mediaType(b.Headers))
 		found = append(found, wrong...)
 	}
+	found = append(found, sharingFaults(&b.BotSpec)...)
 	_, wrong := compileAnswer(&b.Answer)
 	return append(found, wrong...)
 }

@@ -190,6 +190,7 @@ func (f *faults) checkExpressions(s *trigger.Subscription) {
 	if s.When != "" {
 		when, err := compileWhen(s.When, s.On.Zone, FiresOnEvent(s))
 		f.checkBody(s, when)
+		f.checkMemberData(s, when)
 		f.checkFiles(s, when)
 		if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 			*f = append(*f, *fault)

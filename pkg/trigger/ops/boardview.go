@@ -351,7 +351,7 @@ func (c *CardView) setRun(rows []*trigger.Effect, bots []trigger.Bot) {
 			c.firedAt = row.CreatedAt
 		}
 		rank := urgency(row, rows)
-		if row.Job() == trigger.JobPromotion || slices.ContainsFunc(bots, func(b trigger.Bot) bool { return b.ID == row.BotID && b.Kind == trigger.BotSlack }) {
+		if row.Job() == trigger.JobPromotion || slices.ContainsFunc(bots, func(b trigger.Bot) bool { return b.ID == row.BotID && b.KindOf() == trigger.BotSlack }) {
 			if rank < urgentDecision && row.State != trigger.StateWaiting {
 				continue
 			}

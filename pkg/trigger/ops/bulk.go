@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -319,12 +320,13 @@ func (dl *DeadLetters) bulkPage(ctx context.Context, b *trigger.Bulk, items []tr
 		item := items[i]
 		row, err := dl.decide(ctx, trigger.Decision{
 			TenantID: b.TenantID, EffectID: item.ID, ID: b.ID + "/" + strconv.Itoa(i), Action: b.Action, By: b.By, Note: b.Note, SeenAt: item.UpdatedAt, NotBefore: b.DueAt(i),
+			ByMember: b.Filter.ByMember,
 		})
 		switch {
 		case err == nil:
 			marks.Add(row)
 			p.applied++
-		case errors.Is(err, tracker.ErrConflict), errors.Is(err, tracker.ErrNotFound):
+		case errors.Is(err, tracker.ErrConflict), errors.Is(err, tracker.ErrNotFound), member.IsDenied(err):
 			p.refused++
 		default:
 			return p, fmt.Errorf("bulk decision %s, row %s: %w", b.ID, item.ID, err)

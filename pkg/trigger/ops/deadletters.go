@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -119,6 +119,9 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 	if d.At.IsZero() {
 		d.At = dl.Clock.Now()
 	}
+	if err := member.CheckDecision(ctx, dl.Outbox, dl.Tables, &d); err != nil {
+		return nil, err
+	}
 	if err := dl.setCardRev(ctx, &d); err != nil {
 		return nil, err
 	}
@@ -194,7 +197,7 @@ func (dl *DeadLetters) SubscriptionPause(ctx context.Context, tenantID, id, by, 
 		return nil, err
 	}
 	return dl.setPaused(ctx, tenantID, id, "pause", func(s *trigger.Subscription) bool {
-		if s.Paused && !pausedby.Yields(s.PausedBy) {
+		if !member.ReplacesPause(s, by) {
 			return false
 		}
 		s.Paused, s.PausedBy, s.PausedWhy = true, by, why

@@ -122,7 +122,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	}
 	bot, err := x.store.Bots().Get(ctx, tenantID, draft.BotID)
 	if err == nil {
-		sim.bot = bot.Kind
+		sim.bot = bot.KindOf()
 	} else if ignoreNotFound(err) != nil {
 		return nil, wrap(err)
 	}

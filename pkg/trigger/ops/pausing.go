@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -37,7 +39,7 @@ func (dl *DeadLetters) Pause(ctx context.Context, p trigger.Pause) (*trigger.Pau
 		p.At, p.Revision = dl.Clock.Now(), 1
 		have, err := dl.Tables.Pauses().Get(ctx, "", trigger.KeyOf(&p).ID)
 		switch {
-		case err == nil && p.AdminOnly:
+		case err == nil && (p.AdminOnly || pausedby.OverridesMember(p.By, have.By)):
 			p.At = have.At // launches have waited since then, which must not count towards retry_for
 			p.Revision = have.Revision + 1
 		case err == nil && (have.AdminOnly || have.By != trigger.PausedByTriggerd):
@@ -131,6 +133,9 @@ func (dl *DeadLetters) unpause(ctx context.Context, role trigger.Role, scope *tr
 		if err == nil && have.AdminOnly && role != trigger.RoleAdmin {
 			return false, ErrAdminOnly
 		}
+		if err == nil && role == trigger.RoleMember && !member.MayEnd(have.By) {
+			return false, member.ErrEditorsPause
+		}
 		if err == nil {
 			err = dl.Tables.Pauses().Delete(ctx, "", trigger.KeyOf(scope).ID, have.Revision)
 		}
@@ -220,7 +225,13 @@ func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, to t
 	if err != nil {
 		return nil, 0, wrap(err)
 	}
+	var denied error
 	s, err = dl.setPaused(ctx, tenantID, id, "resume", func(s *trigger.Subscription) bool {
+		if pausedby.IsMember(r.by) {
+			if denied = member.CheckStart(s); denied != nil {
+				return false
+			}
+		}
 		if r.ofPolicy && !pausedby.IsPolicy(s.PausedBy) {
 			return false
 		}
@@ -233,7 +244,7 @@ func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, to t
 		}
 		return changed
 	})
-	if err != nil {
+	if err := cmp.Or(err, denied); err != nil {
 		return nil, 0, err
 	}
 	rctx, cancel := context.WithDeadline(ctx, r.releaseUntil)

@@ -54,7 +54,14 @@ func (b *suite) TestFleet_CountsRowsOfEachState(t *testing.T) {
 	}
 	madeGood := laneRow(98, trigger.StateFailed, "bot:zz", now)
 	madeGood.MadeGoodBy = "a later row"
+	madeGood.Members = trigger.MemberShared
 	b.materialize(t, madeGood)
+	ofMembers, err := b.store.EffectList(t.Context(), trigger.EffectQuery{
+		TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed, ByMember: true}, Limit: 10,
+	})
+	require.NoError(t, err)
+	require.Len(t, ofMembers, 1)
+	require.Equal(t, trigger.MemberShared, ofMembers[0].Members)
 	for unresolved, n := range map[bool]int{false: 2, true: 1} {
 		failed, err := b.store.EffectList(t.Context(), trigger.EffectQuery{
 			TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed, Unresolved: unresolved}, Limit: 10,

@@ -95,7 +95,7 @@ func (r Reader) Read(ctx context.Context, row *trigger.Effect, b *trigger.Bot) (
 // outsiders).
 func (r Reader) digestTitle(ctx context.Context, row *trigger.Effect, b *trigger.Bot, card *tracker.Card) (string, error) {
 	s := r.Matcher.Subscription()
-	if s.Outsiders == trigger.OutsidersAllow || (s.Outsiders == "" && b.Kind == trigger.BotSlack) {
+	if s.Outsiders == trigger.OutsidersAllow || (s.Outsiders == "" && b.KindOf() == trigger.BotSlack) {
 		return card.Title, nil
 	}
 	m := r.Matcher

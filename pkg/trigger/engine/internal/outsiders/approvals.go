@@ -207,7 +207,7 @@ func (c *TextCheck) searchHistory(ctx context.Context) error {
 // DecidesNothing reports whether the row is a message or a reaction to any activity, which nobody was asked to
 // release. The person who fired it has decided nothing about the card.
 func DecidesNothing(row *trigger.Effect, bot *trigger.Bot) bool {
-	return (bot.Kind == trigger.BotSlack || row.Event.Kind == tracker.KindActivity) && row.Approval() == nil
+	return (bot.KindOf() == trigger.BotSlack || row.Event.Kind == tracker.KindActivity) && row.Approval() == nil
 }
 
 // events returns the card's newest changes.

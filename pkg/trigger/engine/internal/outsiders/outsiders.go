@@ -38,7 +38,7 @@ func ScreenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matche
 		return
 	}
 	bot := readBot(botID)
-	if bot == nil || (!textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow) {
+	if bot == nil || (!textMayHold && m.OutsidersFor(&row.Event, bot.KindOf()) == trigger.OutsidersAllow) {
 		return
 	}
 	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
@@ -85,7 +85,7 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 	}
 	policy := trigger.OutsidersAllow
 	if c.Sub != nil {
-		policy = c.Matcher.OutsidersFor(&event, bot.Kind)
+		policy = c.Matcher.OutsidersFor(&event, bot.KindOf())
 	}
 	if policy != trigger.OutsidersAllow && row.Approval() == nil {
 		switch outsider, err := s.IsOutsider(ctx, row.TenantID, event.Account); {
@@ -100,10 +100,10 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 	switch {
 	case text == nil:
 	case row.Job().ForBot():
-		if reason, err := text.Hold(ctx, bot.Kind); reason != "" || err != nil {
+		if reason, err := text.Hold(ctx, bot.KindOf()); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
-	case editConcernsAction(row, text.m.Subscription().Do, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
+	case editConcernsAction(row, text.m.Subscription().Do, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.KindOf(), text.text)):
 		if outsider, err := s.IsOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
 		}

@@ -27,6 +27,11 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 	}
 	row.Event.RequireKeyed()
 	row.Event.Files = nil // an attempt tests the card's current paths
+	if s.ByMember {
+		row.Members = trigger.MemberOwn
+		row.Event.Data = nil
+		row.Event.Webhook = nil
+	}
 	if s.Mode == trigger.ModePromote {
 		row.Lane = trigger.LanePromotions
 	}

@@ -96,8 +96,8 @@ func (r *Runs) ApprovedCard(ctx context.Context, run *Credential, card *tracker.
 	if err != nil {
 		return nil, err
 	}
-	allowsEvents := sub != nil && match.Stored(sub).OutsidersFor(&row.Event, run.Bot.Kind) == trigger.OutsidersAllow
-	if (allowsEvents && rows.AllowsEdits(row, sub, run.Bot.Kind, card)) || !r.byOutsider(ctx, card) {
+	allowsEvents := sub != nil && match.Stored(sub).OutsidersFor(&row.Event, run.Bot.KindOf()) == trigger.OutsidersAllow
+	if (allowsEvents && rows.AllowsEdits(row, sub, run.Bot.KindOf(), card)) || !r.byOutsider(ctx, card) {
 		return card, nil
 	}
 	known = cmp.Or(known, &trigger.RunText{Title: card.Name(), Body: withheldBody})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -80,11 +81,13 @@ func thenRow(launch *trigger.Effect, cue trigger.Cue, now time.Time) trigger.Eff
 	if launch.Key != "" {
 		key = trigger.ThenID(launch.Key, &cue)
 	}
-	return trigger.Effect{
+	row := trigger.Effect{
 		ID: trigger.ThenID(launch.ID, &cue), Key: key, TenantID: launch.TenantID, Kind: trigger.KindAction, Lane: trigger.LaneActions,
 		State: trigger.StatePending, NotBefore: now, Replay: trigger.ReplaySafe,
 		SubscriptionID: launch.SubscriptionID, SubscriptionRevision: launch.SubscriptionRevision, LaunchID: launch.ID, Cue: &cue,
 		EventSeq: launch.EventSeq, CardID: launch.CardID, CardRev: launch.CardRev, Event: event, Person: launch.Person,
 		CreatedAt: now, UpdatedAt: now,
 	}
+	member.Inherit(&row, launch)
+	return row
 }

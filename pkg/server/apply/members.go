@@ -1,0 +1,49 @@
+package apply
+
+import (
+	"time"
+
+	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// takenOver is the detail of a resource that a file takes over, by its kind.
+var takenOver = map[string]string{
+	config.Bots.Name:          "taken over from the members, without its secrets",
+	config.Subscriptions.Name: "taken over from the members",
+}
+
+// takeOver takes a stored resource from the members if the file changes it, and reports whether it did (T13, members).
+func takeOver[T any](t *tenantPlan, k *config.Kind[T], v *T, it item) bool {
+	if !member.Owns(v) || !changes(t, k, v, it) {
+		return false
+	}
+	switch v := any(v).(type) {
+	case *trigger.Subscription:
+		v.ByMember = false
+		v.ByMemberAt = time.Time{}
+	case *trigger.Bot: // its URL may have a secret too
+		*v = trigger.Bot{TenantID: v.TenantID, ID: v.ID, Revision: v.Revision}
+	}
+	return true
+}
+
+// changes reports whether the file has another spec or secret for a stored resource, or adds it to a policy.
+func changes[T any](t *tenantPlan, k *config.Kind[T], stored *T, it item) bool {
+	next := *stored
+	faults := config.Set(t.refs, k, &next, it.spec)
+	if len(faults) > 0 || len(diff(t.refs, k, stored, &next)) > 0 {
+		return true
+	}
+	if k.Secret == nil {
+		return t.file.policy != ""
+	}
+	secret := k.Secret(&next)
+	if it.secret == nil || t.file.skipsSecrets || (it.secret.Initial && *secret.Is != "") {
+		return false
+	}
+	text, _ := t.read(it.secret.SecretRef) // planSecret reports the errors
+	changed, err := secret.Set(t.Sealer, text)
+	return changed || err != nil
+}

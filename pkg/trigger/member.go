@@ -1,0 +1,38 @@
+package trigger
+
+import "strings"
+
+// featureMembers is required by members' triggers. Older versions would not check for_members.
+const featureMembers = "members"
+
+// memberKindPrefix precedes the stored kind of a members' bot. A replica of 0.9.0 would let such a bot reach
+// --bot-networks, but sends nothing to a kind that it doesn't know.
+const memberKindPrefix = "member "
+
+// OfMembers reports whether a stored bot belongs to the tenant's members. A Launcher must not let such a bot reach
+// anything private (T13, members).
+func (s *BotSpec) OfMembers() bool { return strings.HasPrefix(string(s.Kind), memberKindPrefix) }
+
+// SetOfMembers gives a stored bot to the tenant's members, or takes it from them.
+func (s *BotSpec) SetOfMembers(theirs bool) {
+	s.Kind = s.unmarkedKind()
+	if theirs {
+		s.Kind = memberKindPrefix + s.Kind
+	}
+}
+
+func (s *BotSpec) unmarkedKind() BotKind {
+	return BotKind(strings.TrimPrefix(string(s.Kind), memberKindPrefix))
+}
+
+// MemberUse says whose bots a row of a members' trigger has used. It is empty for other rows.
+type MemberUse string
+
+const (
+	// MemberOwn rows have used no bot but members' own. Members see all of such a row.
+	MemberOwn MemberUse = "own"
+	// MemberShared rows have their latest body from a bot with for_members.
+	MemberShared MemberUse = "shared"
+	// MemberOnceShared rows have their latest body from a members' bot, and an earlier one from another bot.
+	MemberOnceShared MemberUse = "once_shared"
+)
