@@ -210,6 +210,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/plan$
+            - github.com/triggerd/triggerd/internal/repair$
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate

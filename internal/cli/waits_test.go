@@ -298,6 +298,8 @@ func waitCases() map[waitcause.Code]waitCase {
 		"disabled":      {arrange: consumed, says: "trigger was disabled"},
 		"deleted":       {arrange: consumed, says: "trigger was deleted"},
 		"changed":       {arrange: consumed, says: "no longer matches"},
+		"bot_deleted":   {says: "bot was deleted"},
+		"no_body":       {says: "request is not stored"},
 		"approval":      {says: "requires approval", board: "Needs approval"},
 		"outsider":      {says: "an outsider fired"},
 		"outsider_edit": {says: "an outsider edited"},

@@ -100,33 +100,6 @@ func (h *Handover) matcher(s *trigger.Subscription) *match.Matcher {
 	return h.matchers[s]
 }
 
-// Work counts what a trigger has yet to do.
-type Work struct {
-	// Timers are not due.
-	Timers int
-	// Launches are the unsent launches of bots, and the actions that wait for a person.
-	Launches int
-}
-
-// WorkOf counts the work of a trigger.
-func WorkOf(ctx context.Context, store trigger.Store, s *trigger.Subscription) (w Work, _ error) {
-	states := []trigger.State{trigger.StateWaiting, trigger.StatePending, trigger.StateClaimed, trigger.StateHeld}
-	err := eachPage(ctx, store, s, states, func(rows []trigger.Effect) error {
-		for i := range rows {
-			row := &rows[i]
-			awaitsPerson := row.State == trigger.StateHeld && !isPaused(row)
-			switch {
-			case row.Reason.AwaitsTime():
-				w.Timers++
-			case row.Job().ForBot(), awaitsPerson:
-				w.Launches++
-			}
-		}
-		return nil
-	})
-	return w, err
-}
-
 func isPaused(row *trigger.Effect) bool {
 	return row.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), row.Reason)
 }
@@ -135,18 +108,27 @@ func isPaused(row *trigger.Effect) bool {
 func eachPage(ctx context.Context, store trigger.Store, s *trigger.Subscription, states []trigger.State, visit func([]trigger.Effect) error) error {
 	isOther := func(row trigger.Effect) bool { return !row.Job().ForBot() && row.Job() != trigger.JobDo }
 	for _, state := range states {
-		q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{State: state, SubscriptionID: s.ID}, Limit: pageSize}
-		for more := true; more; {
-			rows, err := store.EffectList(ctx, q)
-			if err != nil {
-				return err
-			}
-			if more = len(rows) == pageSize; more {
-				q.AfterID = rows[pageSize-1].ID
-			}
-			if err := visit(slices.DeleteFunc(rows, isOther)); err != nil {
-				return err
-			}
+		q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{State: state, SubscriptionID: s.ID}}
+		err := readPages(ctx, store, q, func(rows []trigger.Effect) error { return visit(slices.DeleteFunc(rows, isOther)) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func readPages(ctx context.Context, store trigger.Store, q trigger.EffectQuery, visit func([]trigger.Effect) error) error {
+	q.Limit = pageSize
+	for more := true; more; {
+		rows, err := store.EffectList(ctx, q)
+		if err != nil {
+			return err
+		}
+		if more = len(rows) == pageSize; more {
+			q.AfterID = rows[pageSize-1].ID
+		}
+		if err := visit(rows); err != nil {
+			return err
 		}
 	}
 	return nil

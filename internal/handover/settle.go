@@ -88,7 +88,7 @@ func (h *Handover) decide(ctx context.Context, old *trigger.Subscription, row *t
 	switch {
 	case h.listed[old.Name()]:
 		return keep, nil
-	case begun, row.Job().ForBot():
+	case begun, row.Owed(), row.Job().ForBot():
 		return askPerson, nil
 	}
 	return end, nil

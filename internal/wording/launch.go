@@ -41,8 +41,12 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 	return e
 }
 
-// disabledUnsent is a launch whose trigger a policy's file has dropped.
-var disabledUnsent = Entry{Held, "held_by_pause", "the trigger was disabled while the launch was queued", decide, ""}
+// heldByEdit has the texts of the launches that an edit holds, and that have consumed no label.
+var heldByEdit = map[trigger.Reason]string{
+	trigger.ReasonDisabled: "the trigger was disabled before the launch was accepted",
+	trigger.ReasonDeleted:  "the trigger was deleted",
+	trigger.ReasonChanged:  "the event no longer matches the trigger",
+}
 
 // ignoredBlockers returns the end of the text of a row that has ignored blockers, or "".
 func ignoredBlockers(row *trigger.Effect) string {
@@ -128,8 +132,8 @@ func lookUp(row *trigger.Effect) Entry {
 		return awaitsCard
 	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason.AwaitsTime():
 		return idleTimer
-	case row.State == trigger.StateHeld && row.Reason == trigger.ReasonDisabled && !row.ConsumeMarked:
-		return disabledUnsent
+	case row.State == trigger.StateHeld && heldByEdit[row.Reason] != "" && !row.ConsumeMarked:
+		return Entry{Held, "held_by_pause", heldByEdit[row.Reason], decide, ""}
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
 		return takenBack

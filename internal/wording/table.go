@@ -177,6 +177,12 @@ var Actions = map[trigger.Action]Action{
 	trigger.ActionForce:   {"Send again", "sent it again", "Queued to be sent again."},
 }
 
+// SendCorrected labels the rerun of a launch for which Effect.Corrected holds. RetryRepeats warns of its retry.
+const (
+	SendCorrected = "Send corrected"
+	RetryRepeats  = "A retry repeats the rejected request, without your correction."
+)
+
 // Offered lists the decisions that the web UI and the CLI offer in each state, the main one first.
 var Offered = map[trigger.State][]trigger.Action{
 	trigger.StatePending:   {trigger.ActionDiscard},

@@ -125,6 +125,11 @@ var decisionsFrom = map[Action][]State{
 // applied before succeeds and changes nothing. It returns tracker.ErrNotFound, or
 // tracker.ErrConflict if the row does not allow the decision.
 func Decide(ctx context.Context, rows EffectOutbox, d Decision) (*Effect, error) {
+	return DecideWith(ctx, rows, d, d.Step)
+}
+
+// DecideWith is Decide with another source of the step, which must build on Decision.Step.
+func DecideWith(ctx context.Context, rows EffectOutbox, d Decision, stepFor func(*Effect) (Step, error)) (*Effect, error) {
 	var lastErr error
 	for range retry.Attempts(ctx) {
 		row, err := rows.EffectGet(ctx, d.TenantID, d.EffectID)
@@ -134,7 +139,7 @@ func Decide(ctx context.Context, rows EffectOutbox, d Decision) (*Effect, error)
 		if slices.ContainsFunc(row.History, func(h HistoryEntry) bool { return h.ID == d.ID }) {
 			return row, nil
 		}
-		step, err := d.Step(row)
+		step, err := stepFor(row)
 		if err != nil {
 			return nil, err
 		}

@@ -174,7 +174,7 @@ const (
 	// the storm guard. A resume releases the rows.
 	ReasonPaused Reason = "paused"
 	ReasonStorm  Reason = "storm"
-	// ReasonDisabled and ReasonDeleted: the row had spent a one-shot label when its
+	// ReasonDisabled and ReasonDeleted: the row is owed (Effect.Owed), but its
 	// subscription was disabled or deleted. An operator releases or discards it.
 	ReasonDisabled Reason = "disabled"
 	ReasonDeleted  Reason = "deleted"
@@ -338,6 +338,8 @@ type Effect struct {
 	Rendered string `json:"rendered,omitempty"`
 	// ArgsDigest identifies the args that the latest body was rendered with (SetArgs).
 	ArgsDigest string `json:"args_digest,omitempty"`
+	// TemplateDigest identifies the bot's template and the subscription's unevaluated args of that body (Corrected).
+	TemplateDigest string `json:"template_digest,omitempty"`
 	// URLValues belong to the body in Rendered or Plan, and are replaced with it.
 	URLValues URLValues `json:"url_values,omitempty"`
 	// Received names the reviews, failed checks and conflicts that the latest body has (W23, rounds).

@@ -214,6 +214,8 @@ type Settle struct {
 	Rendered string
 	// ArgsDigest, if set, is the row's new Effect.ArgsDigest.
 	ArgsDigest string
+	// TemplateDigest, if set, is the row's new Effect.TemplateDigest.
+	TemplateDigest string
 	// HandBack returns a row that was not tried: the attempt does not count. It is not
 	// applied if DeliveryStartedAt is set.
 	HandBack bool

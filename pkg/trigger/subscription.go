@@ -50,6 +50,8 @@ type Subscription struct {
 	Policy string `json:"policy,omitempty"`
 	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.
 	DroppingSince time.Time `json:"dropping_since,omitempty,omitzero"`
+	// DroppedAt is when an apply disabled the subscription for that reason. It counts while it equals ChangedAt.
+	DroppedAt time.Time `json:"dropped_at,omitempty,omitzero"`
 
 	// Requires names features that a replica must know to serve the subscription.
 	Requires  []string  `json:"requires,omitempty"`
@@ -215,12 +217,12 @@ type Fate struct {
 // attempt, and a resume for each held row. So if a replica with old data wrote the
 // row, the next component to look corrects it.
 //
-// A row that has spent a one-shot label is held where another row would end: the
-// label is gone, so nothing else would launch for it (W7, one-shot labels).
+// A row that is owed is held where another row would end (W7, one-shot labels; W37, a repair
+// loses nothing). Destination then decides which bot gets the row.
 func (e *Effect) Fate(s *Subscription) Fate {
-	spent := e.ConsumeMarked
+	owed := e.Owed()
 	switch {
-	case s == nil && !spent:
+	case s == nil && !owed:
 		return Fate{State: StateDone, Outcome: OutcomeSubscriptionGone}
 	case e.Job() == JobThen: // its launch has passed these checks
 		return Fate{State: StatePending}
@@ -230,7 +232,7 @@ func (e *Effect) Fate(s *Subscription) Fate {
 		return Fate{State: StatePending}
 	case s == nil:
 		return Fate{State: StateHeld, Reason: ReasonDeleted}
-	case s.Disabled && spent:
+	case s.Disabled && (owed || e.outlastsHandover(s)):
 		return Fate{State: StateHeld, Reason: ReasonDisabled}
 	case s.Disabled:
 		return Fate{State: StateDone, Outcome: OutcomeSubscriptionDisabled}

@@ -235,7 +235,7 @@ func (s *Settle) Step() Step {
 	if s.Exchanges != nil {
 		step.Set["exchanges"] = *s.Exchanges
 	}
-	step = step.WithArgsDigest(s.ArgsDigest)
+	step = step.WithArgsDigest(s.ArgsDigest).withTemplateDigest(s.TemplateDigest)
 	if s.FreesSlot {
 		step.Set["slot"], step.Set["doubt_until"] = "", time.Time{}
 	}

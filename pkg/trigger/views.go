@@ -16,7 +16,7 @@ const (
 	// ViewSummary has everything but the large parts: the request bodies, the history, the run's detail, replies,
 	// progress lines and lists of work, and the event's texts and snapshots, apart from the card's title.
 	ViewSummary
-	// ViewWhole has everything but the request bodies, which only EffectGet and claims return.
+	// ViewWhole has everything but the request bodies.
 	ViewWhole
 	// ViewTile is ViewSummary with the history and all of the run but its detail and edit. It is for showing many rows.
 	ViewTile
@@ -26,6 +26,8 @@ const (
 	ViewUndo
 	// ViewClaim has only the lane, the slot, and the time at which the lease ends.
 	ViewClaim
+	// ViewRepair is ViewWhole with the request bodies, which Effect.Destination needs.
+	ViewRepair
 )
 
 // viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord and ViewClaim.
@@ -46,6 +48,7 @@ var viewFields = [...][]string{
 	ViewTile:    withoutLarge(),
 	ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
 	ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered", "exchanges"),
+	ViewRepair:  fieldsExcept(reflect.TypeFor[Effect](), "", "exchanges"),
 }
 
 // withoutLarge returns the fields of a row without its bodies and long texts, and without the omitted ones.

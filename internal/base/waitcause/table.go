@@ -295,19 +295,31 @@ var table = []Cause{
 		Code: "disabled", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_one_shot",
 		Text:   "the trigger was disabled after it consumed the label",
 		More:   "The label is {labels}. " + decide,
-		Manual: "The trigger was disabled after the launch consumed its label, or a policy dropped the trigger",
+		Manual: "The trigger is disabled, and the launch has consumed its label or a person has retried it. Or a policy dropped the trigger",
 	},
 	{
 		Code: "deleted", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_one_shot",
 		Text:   "the trigger was deleted after it consumed the label",
 		More:   "The label is {labels}. " + decide,
-		Manual: "The trigger was deleted after the launch consumed its label",
+		Manual: "The trigger was deleted, and the launch has consumed its label or a person has retried it",
 	},
 	{
 		Code: "changed", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_one_shot",
 		Text:   "the card no longer matches, and the label is consumed",
 		More:   "The label is {labels}. " + decide,
-		Manual: "The card stopped matching after the launch consumed its label",
+		Manual: "The trigger no longer matches, and the launch has consumed its label or a person has retried it",
+	},
+	{
+		Code: "bot_deleted", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_by_pause",
+		Text:   "its bot was deleted",
+		More:   rerunElsewhere,
+		Manual: "The launch's bot was deleted, and may have received the launch, or the trigger was deleted too",
+	},
+	{
+		Code: "no_body", State: Held, EndedBy: ByPerson, LeavesLine: true, Answer: "held_by_pause",
+		Text:   "its request is not stored, and the trigger was deleted or names another bot",
+		More:   rerunElsewhere,
+		Manual: "The launch's body is not stored, and the trigger was deleted or names another bot",
 	},
 	{
 		Code: "approval", State: Held, EndedBy: ByApproval, LeavesLine: true, Badge: BadgeApproval, Answer: "needs_approval",
@@ -355,3 +367,5 @@ var table = []Cause{
 		Manual:    "The card has reached `max_per_card`",
 	},
 }
+
+const rerunElsewhere = "If the trigger names another bot, a release runs the launch there, although the former bot may have received it. Otherwise, discard the launch."

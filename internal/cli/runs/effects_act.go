@@ -107,6 +107,12 @@ func (c *actFlags) act(ctx context.Context, std output.Streams, action trigger.A
 			if row.ExceedsBudget {
 				a.Note("%s", wording.ExceedsBudget)
 			}
+			if row.State == trigger.StateHeld {
+				a.Note("%s", wording.Of(row.Row()).Sentences())
+			}
+			if row.Corrected {
+				a.Note("%s `triggerd launches rerun` sends the corrected request.", wording.RetryRepeats)
+			}
 			if err := a.Say("%s is %s", trigger.ShortID(row.ID), row.State); err != nil {
 				return err
 			}

@@ -121,6 +121,7 @@ func (c *subsDryRunCmd) try(ctx context.Context, a *call.APIClient, request clie
 	for _, w := range dry.Warnings {
 		a.Note("warning: %s", w)
 	}
+	call.NoteAll(a, dry.IfSaved)
 	if dry.Matching != nil {
 		slices.SortStableFunc(dry.Matching.Cards, func(a, b ops.MatchingCard) int {
 			return cmp.Or(a.DueAt.Compare(b.DueAt), plan.CompareNames(a.Name, b.Name))

@@ -60,6 +60,9 @@ func (c *PlanCmd) Run(ctx context.Context, std output.Streams) (err error) {
 		case !c.ForPeople():
 			return c.Print(a.Out, sum)
 		}
+		for _, warning := range sum.Shared {
+			a.Note("warning: %s", warning)
+		}
 		return printPlan(a.Streams, sum, c.Card != "" || c.Output == "wide")
 	})
 }

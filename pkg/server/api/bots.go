@@ -36,9 +36,9 @@ func newBot(refs *config.References, b *trigger.Bot) Bot {
 
 func botResource(a *API) *resource[trigger.Bot, Bot] {
 	return &resource[trigger.Bot, Bot]{
-		API: a, kind: &config.Bots, remove: a.botDelete,
+		API: a, kind: &config.Bots, remove: a.botDelete, foresee: a.foreseeBotEdit,
 		create: "Create a bot.", replace: "Replace the bot's fields. The secret is kept if none is given, but an edit that sends a token elsewhere requires it again.",
-		delete: "Delete a bot that no trigger launches. Its remaining launches end with the outcome bot_gone.",
+		delete: "Delete a bot that no trigger launches. Its unfinished launches go to their triggers' present bots, or are held.",
 		show:   newBot,
 		parts:  func(b *Bot) (string, any, *string) { return b.Name, &b.BotSpec, &b.Secret },
 	}

@@ -20,6 +20,7 @@ type Dangling struct {
 // Deleted is the response to the deletion of something that others may refer to.
 type Deleted struct {
 	Dangling []Dangling `json:"dangling" doc:"references that the deletion broke"`
+	Notes    []string   `json:"notes,omitempty" doc:"what the deletion does to unfinished launches"`
 }
 
 // links has what a tenant's resources can refer to, and everything that refers to it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -129,6 +130,10 @@ func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (
 	}
 	noteChange(ctx, "effect", row.ID, newEffect(before), newEffect(row))
 	out := newEffectDetail(row)
+	if d.Action == trigger.ActionReplay {
+		corrected, _ := repair.Corrected(ctx, a.Store, []*trigger.Effect{before}) // the decision is stored
+		out.Corrected = corrected[row.ID]
+	}
 	out.ExceedsBudget, _ = ops.ExceedsBudget(ctx, a.Store, row) // the decision is stored, so the request must not fail
 	return &one[EffectDetail]{out}, nil
 }

@@ -68,6 +68,8 @@ type Effect struct {
 
 	WaitsFor *trigger.Wait `json:"waits_for,omitempty" doc:"what the effect waits for, unless its reason says so"`
 
+	Corrected bool `json:"corrected,omitempty" doc:"failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"`
+
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
 	Changed string           `json:"changed,omitempty" doc:"in a list with changes: what the action has changed, while the event is kept"`
@@ -138,6 +140,8 @@ func (e *Effect) Row() *trigger.Effect {
 		row.WaitsFor = &trigger.Wait{Code: string(waitcause.Budget), Text: waitcause.Of(waitcause.Budget).Text}
 	}
 	row.Idle = e.Idle
+	row.ConsumeMarked = e.Consumed
+	row.Consume = e.Consume
 	row.Left = e.Left
 	row.MadeGoodBy = e.MadeGoodBy
 	row.Retries = e.Retries
@@ -181,7 +185,7 @@ type FilterInput struct {
 	State        string `query:"state" enum:"pending,claimed,running,done,failed,reconcile,held,waiting,discarded" doc:"only effects in this state"`
 	Subscription string `query:"subscription" maxLength:"120" pattern:"^[a-z0-9~-]*$" doc:"only effects of this trigger"`
 	Bot          string `query:"bot" maxLength:"120" pattern:"^[a-z0-9~-]*$" doc:"only effects of this bot"`
-	Reason       string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
+	Reason       string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
 	OlderThan    string `query:"older_than" maxLength:"20" doc:"only effects that have not changed for this long, such as 90m or 24h"`
 	NewerThan    string `query:"newer_than" maxLength:"20" doc:"only effects that changed within this time, such as 90m or 24h"`
 }
@@ -432,7 +436,10 @@ func (a *API) registerEffects(api *routeTable) {
 		if err := a.noteUnfollowed(ctx, in.Tenant, noted); err != nil {
 			return nil, a.fail(err)
 		}
-		out.Run = noted[0].Run
+		if err := a.markCorrected(ctx, []*trigger.Effect{row}, noted); err != nil {
+			return nil, a.fail(err)
+		}
+		out.Effect = noted[0]
 		if out.Request, err = a.sentRequest(ctx, row); err != nil {
 			return nil, a.fail(err)
 		}

@@ -24,6 +24,8 @@ type DryRunInput struct {
 	Since  string `query:"since" maxLength:"20" doc:"check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"`
 	All    bool   `query:"all" doc:"list up to 10,000 matching cards instead of 50, and with since as many results"`
 	Sample bool   `query:"sample" doc:"also evaluate the trigger's expressions for one card"`
+
+	IfDeleted bool `query:"if_deleted" doc:"for a draft: also say what deleting the stored trigger of its name does to unfinished launches"`
 }
 
 func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
@@ -76,10 +78,16 @@ func (a *API) registerExplain(api *routeTable) {
 			return nil, a.refuse(faults(found))
 		}
 		dry, err := a.dryRun(ctx, refs, draft, &in.DryRunInput)
-		for i := 0; err == nil && i < len(dry.Body.Verdicts); i++ {
+		if err != nil {
+			return nil, err
+		}
+		if err := a.foreseeDraft(ctx, draft, &in.DryRunInput, &dry.Body); err != nil {
+			return nil, a.fail(err)
+		}
+		for i := range dry.Body.Verdicts {
 			dry.Body.Verdicts[i].SubscriptionID = in.Body.Name // a draft has no id
 		}
-		return dry, err
+		return dry, nil
 	}, named("dry-run-draft", "Show which stored events a draft of a trigger would match. Changes nothing."), readsOnly, few.apply,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
 

@@ -57,10 +57,10 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	if p.Place, err = a.readPlanPlace(in); err != nil {
 		return nil, err
 	}
-	var gaps plan.Gaps
+	var ofFile plan.Plan
 	if in.Body.File != "" {
 		p.Matchers = nil
-		if err := a.planWithFile(ctx, &p, in.Body.File, &gaps); err != nil {
+		if err := a.planWithFile(ctx, &p, in.Body.File, &ofFile); err != nil {
 			return nil, err
 		}
 	}
@@ -71,7 +71,8 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	if err != nil {
 		return nil, err
 	}
-	out.Incomplete = slices.Concat(gaps, out.Incomplete)
+	out.Incomplete = slices.Concat(ofFile.Incomplete, out.Incomplete)
+	out.Shared = ofFile.Shared
 	if next != nil {
 		out.Next = newCursor(in.list(), asJSON(next))
 	}
@@ -93,15 +94,18 @@ func (a *API) readPlanPlace(in *planInput) (place plan.Place, _ error) {
 	return place, nil
 }
 
-// planWithFile gives p the store as applying a file would leave it, and adds a gap for each new connection. The
+// planWithFile gives p the store as applying a file would leave it, and adds the file's gaps and warnings to out. The
 // details of the changes stay here, because they would tell a viewer whether a guessed URL is the stored one.
-func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, gaps *plan.Gaps) error {
+func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, out *plan.Plan) error {
 	file, err := apply.Parse("file", []byte(text))
 	if err != nil {
 		return err
 	}
 	result, err := apply.Preview(ctx, file.Only(p.TenantID), apply.Params{Store: a.Store, Clock: a.Store, Tenant: p.TenantID})
 	if err != nil {
+		return err
+	}
+	if out.Shared, err = a.sharedWithPolicies(ctx, p.TenantID, file.Policy(), result.Changes); err != nil {
 		return err
 	}
 	var logEnd int64
@@ -123,7 +127,7 @@ func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, gap
 			}
 		case *trigger.Hook:
 			if c.Action == apply.Created && (len(v.Repositories) > 0 || v.Project != "") {
-				gaps.Add(plan.GapIssues, c.Name, 0)
+				out.Incomplete.Add(plan.GapIssues, c.Name, 0)
 			}
 		}
 		planChange(store, c)

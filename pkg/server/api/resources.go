@@ -75,6 +75,8 @@ type resource[T, V any] struct {
 	more func(ctx context.Context, v *T, body *V) error
 	// edited, if set, adds what only the response to an edit has.
 	edited func(was, next *T, body *V)
+	// foresee, if set, says what an edit does to unfinished launches. next is nil for a deletion.
+	foresee func(ctx context.Context, was, next *T) []string
 	// save and remove replace Save and Delete of the table, if set. They return the references
 	// that they broke.
 	save   func(ctx context.Context, was, next *T) ([]Dangling, error)
@@ -355,6 +357,7 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 				return k.refuse(err)
 			}
 		}
+		notes := k.notes(ctx, was, &next)
 		broken, err := k.write(ctx, was, &next)
 		if errors.Is(err, tracker.ErrConflict) {
 			return err
@@ -366,12 +369,22 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 		if k.edited != nil {
 			k.edited(was, &next, &out.Body)
 		}
-		if b, ok := any(&out.Body).(*Board); ok {
-			b.Dangling = broken
+		switch body := any(&out.Body).(type) {
+		case *Board:
+			body.Dangling = broken
+		case *Subscription:
+			body.Notes = notes
 		}
 		return nil
 	})
 	return out, err
+}
+
+func (k *resource[T, V]) notes(ctx context.Context, was, next *T) []string {
+	if k.foresee == nil {
+		return nil
+	}
+	return k.foresee(ctx, was, next)
 }
 
 // drop deletes a resource.
@@ -380,7 +393,7 @@ func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Delet
 	if err != nil {
 		return nil, k.fail(err)
 	}
-	out := &one[Deleted]{Deleted{[]Dangling{}}}
+	out := &one[Deleted]{Deleted{Dangling: []Dangling{}}}
 	return out, k.retryConflicts(ctx, func() error {
 		was, err := k.table().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
@@ -395,6 +408,7 @@ func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Delet
 		if err != nil && !errors.Is(err, tracker.ErrConflict) {
 			return err
 		}
+		out.Body.Notes = k.notes(ctx, was, nil)
 		if k.remove != nil {
 			out.Body.Dangling, err = k.remove(ctx, was)
 		} else {
@@ -445,7 +459,7 @@ func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles f
 			k.kind.Edited(next, k.Store.Now())
 			return true, nil
 		})
-	}, named("disable-"+k.kind.Name, "Disable the "+noun(k.kind.Name)+". Its remaining effects end with the outcome subscription_disabled."), smallBody)
+	}, named("disable-"+k.kind.Name, "Disable the "+noun(k.kind.Name)+". Its queued effects end with the outcome subscription_disabled."), smallBody)
 }
 
 // noun returns what messages call a kind of resource.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -43,6 +44,7 @@ type SubscriptionStatus struct {
 	Skipped  trigger.Skipped `json:"skipped,omitempty,omitzero" doc:"the most recently skipped scheduled times"`
 	Requires []string        `json:"requires,omitempty" doc:"features that a replica must support to serve it"`
 	Warnings []match.Warning `json:"warnings,omitempty" doc:"conditions that can never hold; omitted in lists"`
+	Notes    []string        `json:"notes,omitempty" doc:"in the response to an edit: what the edit does to unfinished launches"`
 }
 
 // showSubscription is newSubscription with the times of the schedule.
@@ -102,26 +104,32 @@ func (a *API) askedSubscriptions(ctx context.Context, in *ListInput, name string
 
 func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] {
 	return &resource[trigger.Subscription, Subscription]{
-		API: a, kind: &config.Subscriptions, listed: a.showSubscription, save: a.subscriptionSave, remove: a.subscriptionDelete,
+		API: a, kind: &config.Subscriptions, listed: a.showSubscription, save: a.subscriptionSave, remove: a.subscriptionDelete, foresee: a.foreseeEdit,
 		show: func(refs *config.References, s *trigger.Subscription) Subscription {
 			out := a.showSubscription(refs, s)
 			out.Warnings = refs.Warnings(s)
 			return out
 		},
 		create: "Create a trigger.", replace: "Replace the trigger's fields. A pause remains; the error in the field failing is cleared.",
-		delete: "Delete the trigger. Its remaining launches end with the outcome subscription_gone.",
+		delete: "Delete the trigger. Its queued launches end with the outcome subscription_gone.",
 		parts:  func(s *Subscription) (string, any, *string) { return s.Name, &s.SubscriptionSpec, nil },
 	}
 }
 
 // subscriptionSave saves a trigger, with the caller as its last editor.
-func (a *API) subscriptionSave(ctx context.Context, _, s *trigger.Subscription) ([]Dangling, error) {
+func (a *API) subscriptionSave(ctx context.Context, was, s *trigger.Subscription) ([]Dangling, error) {
 	s.ChangedBy = caller(ctx).Name
 	s.ChangedAt = s.UpdatedAt
 	if s.ManagedByFile {
 		s.EditedAt = s.ChangedAt
 	}
-	return nil, a.Store.Subscriptions().Save(ctx, s)
+	err := a.Store.Subscriptions().Save(ctx, s)
+	if err == nil && was != nil && was.BotID != s.BotID {
+		if err := repair.Redirect(context.WithoutCancel(ctx), a.Store, s); err != nil {
+			a.Logger.Warn().Err(err).Str("tenant", s.TenantID).Str("subscription", s.ID).Msg("API: launches move to their trigger's new bot when they are next claimed")
+		}
+	}
+	return nil, err
 }
 
 // subscriptionDelete deletes a trigger, and has its waiting launches ended. If that fails, they end

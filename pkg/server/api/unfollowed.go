@@ -19,6 +19,9 @@ func (a *API) completeEffects(ctx context.Context, tenantID string, rows []*trig
 	for i, row := range rows {
 		effects[i] = newEffect(row)
 	}
+	if err := a.markCorrected(ctx, rows, effects); err != nil {
+		return nil, err
+	}
 	return effects, a.noteUnfollowed(ctx, tenantID, effects)
 }
 

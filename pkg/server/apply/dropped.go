@@ -73,12 +73,12 @@ func (t *tenantPlan) workOf(ctx context.Context, s *trigger.Subscription) (hando
 	return handover.Work{}, nil
 }
 
-// describeDropped decides what becomes of a dropped trigger. One with held launches is not deleted, because a launch
+// describeDropped decides what becomes of a dropped trigger. One with unfinished work is not deleted, because a launch
 // needs its trigger's args and its rule for outsiders.
 func (t *tenantPlan) describeDropped(c *Change, s *trigger.Subscription, work handover.Work, prune bool) {
 	*c = Change{Tenant: c.Tenant, Kind: c.Kind, Name: c.Name, ID: c.ID, Dropped: true, Before: s}
 	switch {
-	case prune && work.Launches == 0:
+	case prune && !work.NeedsTrigger():
 		c.Action = Deleted
 		c.Details = []string{"deleted, because the file has dropped it"}
 	case isRetired(s):
@@ -95,8 +95,15 @@ func (t *tenantPlan) describeDropped(c *Change, s *trigger.Subscription, work ha
 	if work.Launches > 0 {
 		c.Details = append(c.Details, "holds "+wording.Plural(work.Launches, "unsent launch")+" for you to release or discard")
 	}
-	if work.Launches > 0 && prune {
+	if work.Failures > 0 {
+		c.notef("keeps %s: to send one, retry it and then release it", wording.Plural(work.Failures, "failure"))
+	}
+	switch {
+	case !prune:
+	case work.Launches > 0:
 		c.notef("not deleted while it has held launches: release or discard them, and apply with --prune again")
+	case work.NeedsTrigger():
+		c.notef("not deleted while it has failures or runs in progress: apply with --prune again when they have ended")
 	}
 }
 
@@ -106,6 +113,7 @@ func (t *tenantPlan) disabled(was *trigger.Subscription) *trigger.Subscription {
 	s.Disabled = true
 	s.ChangedBy = t.editor()
 	s.ChangedAt = t.now
+	s.DroppedAt = t.now
 	s.EditedAt = time.Time{}
 	config.Subscriptions.Edited(&s, t.now)
 	return &s

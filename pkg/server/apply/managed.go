@@ -22,6 +22,7 @@ func (t *tenantPlan) planStatus(path string, c *Change, was, next *trigger.Subsc
 	}
 	next.ChangedBy = t.editor()
 	next.ChangedAt = t.now
+	next.DroppedAt = time.Time{}
 	if was != nil {
 		t.planAdoption(path, c, was)
 	}

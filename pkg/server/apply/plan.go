@@ -122,8 +122,7 @@ type tenantPlan struct {
 	refs *config.References
 	// removed has the columns that the file removes.
 	removed []config.ColumnRef
-	// last are the steps that remove columns. They follow those of the resources that still
-	// refer to the columns.
+	// last are the steps that remove columns, or move launches to another bot. They follow those of all resources.
 	last []step
 	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
 	boardChanges, hookChanges map[string]*Change
@@ -233,6 +232,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 	subs, ofTriggers := any(stored).([]trigger.Subscription)
 	if ofTriggers {
 		t.beginPolicy(subs, items)
+		t.warnOfSharedBots(subs)
 	}
 	old := config.ByName(stored)
 	for i := range stored {
@@ -338,6 +338,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if len(t.errs) == 0 {
 				c.Warnings = t.refs.Warnings(v)
 			}
+			t.planRepair(ctx, c, any(was).(*trigger.Subscription), v)
 			t.refs.Planned = append(t.refs.Planned, *v)
 		case *trigger.Hook:
 			t.refs.PlannedHooks = append(t.refs.PlannedHooks, *v)

@@ -50,7 +50,7 @@ type Change struct {
 	Upcoming bool `json:"upcoming,omitempty"`
 	// Dropped is set for a trigger of the file's policy that the file no longer lists.
 	Dropped bool `json:"dropped,omitempty"`
-	// Notes say that a trigger is paused, joins the policy, or loses a person's edit.
+	// Notes say that a trigger is paused, joins the policy or loses a person's edit, and what becomes of its launches.
 	Notes []string `json:"notes,omitempty"`
 	// Socket is set for a hook that connects to Slack, and so needs no path.
 	Socket bool `json:"socket,omitempty"`

@@ -33,7 +33,7 @@ func (p *Pages) botRoutes() {
 		return c.botPage(), c.send(http.MethodDelete, c.botPath("pause"), nil, c.PathValue("name")+" was resumed.")
 	})
 	p.act("/w/{tenant}/bots/{name}/delete", func(c *call) (string, error) {
-		return c.to("bots"), c.send(http.MethodDelete, c.botPath(), nil, c.PathValue("name")+" was deleted.")
+		return c.to("bots"), c.deleteResource(c.botPath(), c.PathValue("name")+" was deleted.")
 	})
 	p.form("/w/{tenant}/bots/{name}/secret", p.bot, p.botSecret)
 }

@@ -127,3 +127,36 @@ func progressLine(run *trigger.Run, text string) string {
 	}
 	return text
 }
+
+// resultOf says what a decision has made of a launch.
+func resultOf(action trigger.Action, e *api.Effect) string {
+	result := wording.Actions[action].Result
+	switch {
+	case e.State == trigger.StateHeld:
+		return wording.Of(e.Row()).Sentences()
+	case e.ExceedsBudget:
+		return result + " " + wording.ExceedsBudget
+	case e.Corrected:
+		return result + " " + wording.RetryRepeats
+	}
+	return result
+}
+
+// asSentences returns the API's notes about an edit, each after a space.
+func asSentences(notes []string) string {
+	var text strings.Builder
+	for _, note := range notes {
+		text.WriteString(" " + wording.Sentence(note))
+	}
+	return text.String()
+}
+
+// deleteResource deletes a resource, and confirms that with a message and the API's notes.
+func (c *call) deleteResource(path, message string) error {
+	var deleted api.Deleted
+	if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodDelete, Path: path}, &deleted); err != nil {
+		return err
+	}
+	c.say(message + asSentences(deleted.Notes))
+	return nil
+}

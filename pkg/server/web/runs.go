@@ -277,6 +277,7 @@ func routeOf(action trigger.Action) string {
 // runAct does something with one launch. The forms are on several pages, and lead back there.
 func (p *Pages) runAct(c *call) (string, error) {
 	effect, action := c.PathValue("effect"), c.PathValue("action")
+	var decided api.Effect
 	path := c.path("effects", effect, action)
 	known := slices.IndexFunc(trigger.Actions(), func(a trigger.Action) bool { return routeOf(a) == action })
 	if known < 0 && action != "stop" {
@@ -306,7 +307,7 @@ func (p *Pages) runAct(c *call) (string, error) {
 			}
 			body.Confirm = true
 		}
-		if err := c.api.Post(c.Context(), c.path("effects", effect, "resolve"), body, nil); err != nil {
+		if err := c.api.Post(c.Context(), c.path("effects", effect, "resolve"), body, &decided); err != nil {
 			return "", err
 		}
 	default:
@@ -314,15 +315,10 @@ func (p *Pages) runAct(c *call) (string, error) {
 		if rev := c.PostForm.Get("card_rev"); rev != "" && action == "release" {
 			request.Query = url.Values{"card_rev": {rev}}
 		}
-		var out api.Effect
-		if _, err := c.api.Do(c.Context(), request, &out); err != nil {
+		if _, err := c.api.Do(c.Context(), request, &decided); err != nil {
 			return "", err
 		}
-		if out.ExceedsBudget {
-			c.say(wording.Actions[trigger.Action(action)].Result + " " + wording.ExceedsBudget)
-			return "", nil
-		}
 	}
-	c.say(wording.Actions[trigger.Actions()[known]].Result)
+	c.say(resultOf(trigger.Actions()[known], &decided))
 	return "", nil
 }

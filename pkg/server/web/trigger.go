@@ -244,7 +244,7 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.triggerSaved(&saved, "Saved "+shownName(&saved)+"."+revertedNote(&saved)), nil
+	return c.triggerSaved(&saved, "Saved "+shownName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
 }
 
 // triggerSaved confirms a save, and returns the next page: the list, or the trigger's own page if
@@ -253,7 +253,7 @@ func (c *call) triggerSaved(s *api.Subscription, message string) string {
 	notifies := c.PostForm.Get("next") == "notify"
 	second := c.to("triggers", "new") + "?notify=" + s.Name
 	if len(s.Warnings) > 0 {
-		c.say("Saved " + shownName(s) + ", but it may not work as intended. See the warning.")
+		c.say("Saved " + shownName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes))
 		if notifies {
 			c.said.Link = second
 			c.said.Label = "Continue with the notification"

@@ -36,6 +36,8 @@ type would struct {
 	// StartedBy names the other triggers that can fire it.
 	StartedBy string
 	Forecast  []string
+	// IfSaved and IfDeleted say what becomes of the unfinished launches.
+	IfSaved, IfDeleted string
 	// CanFire is set if the heading says most of the forecast. Forecast then has only what is missing.
 	CanFire []string
 	// Since is set if the answer is not about the whole seven days.
@@ -100,6 +102,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		w.Preview = d.At + "/preview"
 	}
 	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}, "all": {strconv.FormatBool(w.All)}}
+	query.Set("if_deleted", strconv.FormatBool(d.Stored != nil && c.Method == http.MethodGet))
 	if d.ByClock() {
 		query.Set("since", "1m") // past events don't matter
 	}
@@ -115,6 +118,10 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Warnings = d.Advise(dry.Warnings)
 	w.StartedBy = startedByWords(d.Mentions(d.StartedBy(d.Name, &s)))
 	w.Sample = dry.Sample
+	if d.Stored != nil && s.BotID == d.Spec.BotID {
+		w.IfSaved = asSentences(dry.IfSaved)
+		w.IfDeleted = asSentences(dry.IfDeleted)
+	}
 	onPushes := slices.Contains(s.On.Kinds, tracker.KindPushed) // the log may lack those, and the forecast says so
 	switch {
 	case !s.Sweeps() && !s.Timed() && !onPushes:

@@ -262,7 +262,8 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 	shown := shownName(&s)
 	switch change {
 	case "pause", "disable", "enable":
-		if err := c.api.Post(c.Context(), at(change), nil, nil); err != nil {
+		var changed api.Subscription
+		if err := c.api.Post(c.Context(), at(change), nil, &changed); err != nil {
 			return "", err
 		}
 		fromNow := "It fires for changes from now on."
@@ -271,7 +272,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		}
 		c.say(map[string]string{
 			"pause":   "Paused " + shown + ". Its launches are held until you resume it.",
-			"disable": "Disabled " + shown + "." + revertedNote(&s),
+			"disable": "Disabled " + shown + "." + asSentences(changed.Notes) + revertedNote(&s),
 			"enable":  "Enabled " + shown + ". " + fromNow + revertedNote(&s),
 		}[change])
 	case "resume":
@@ -294,11 +295,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
 		}
 	case "delete":
-		if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodDelete, Path: at()}, nil); err != nil {
-			return "", err
-		}
-		c.say("Deleted " + shown + "." + revertedNote(&s))
-		return c.to("triggers"), nil
+		return c.to("triggers"), c.deleteResource(at(), "Deleted "+shown+"."+revertedNote(&s))
 	default:
 		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
 	}

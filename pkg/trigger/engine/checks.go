@@ -32,7 +32,7 @@ var checks = []check{
 	{run: (*candidate).checkFeatures},
 	// A manual run of a schedule over cards has its cards.
 	{run: (*candidate).checkManualRun},
-	// The bot exists.
+	// The bot exists, and is the one that gets the launch. From here on, the candidate has a trigger.
 	{run: (*candidate).checkBot},
 	// Members' triggers and bots are combined only with what is open to them.
 	{run: (*candidate).checkMembers},
@@ -124,14 +124,6 @@ func (c *candidate) checkFeatures(context.Context) (*rows.Obstacle, error) {
 	return nil, rows.Lookup(trigger.CheckFeatures("event "+c.Row.Event.ID(), c.Row.Event.Requires))
 }
 
-func (c *candidate) checkBot(ctx context.Context) (_ *rows.Obstacle, err error) {
-	c.Bot, err = rows.Bot(ctx, c.v.Config.Bots(), c.Row)
-	if errors.Is(err, tracker.ErrNotFound) {
-		return rows.EndAs(trigger.OutcomeBotGone), nil
-	}
-	return nil, rows.Lookup(err)
-}
-
 // checkOnLeave passes a row that an earlier attempt may have sent.
 func (c *candidate) checkOnLeave(ctx context.Context) (*rows.Obstacle, error) {
 	row, sub := c.Row, c.Sub
@@ -202,7 +194,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error)
 		return nil, fmt.Errorf("evaluate trigger %s: %w", c.Sub.ID, err)
 	case matches:
 		return nil, nil
-	case row.ConsumeMarked: // as in Effect.Fate
+	case row.Owed(): // as in Effect.Fate
 		return rows.Suspend(trigger.ReasonChanged), nil
 	}
 	return rows.EndAs(trigger.OutcomeNoLongerMatches), nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -264,8 +263,10 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 // perform carries out a row that has passed all checks.
 func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) Evaluation {
 	switch {
+	case row.ConsumeMarked && row.Plan == nil:
+		return v.replan(ctx, row, sub, bot, card)
 	case row.ConsumeMarked:
-		if row.Plan != nil && row.Plan.Body != "" {
+		if row.Plan.Body != "" {
 			if err := v.completeAddress(ctx, row, sub, bot); err != nil {
 				return Evaluation{Err: err}
 			}
@@ -308,8 +309,6 @@ func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigg
 // followPlan carries out a plan. A row that has consumed its labels follows its stored one (W7, one-shot labels).
 func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, plan *trigger.LaunchPlan) Evaluation {
 	switch {
-	case plan == nil:
-		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
 	case row.Job().IsAction():
 		return v.afterAction(ctx, row, v.actions().Apply(ctx, row, sub))
 	case plan.Promote != nil:
@@ -321,6 +320,9 @@ func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *tr
 // applyObstacle postpones, holds or ends a row that has failed a check.
 func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *rows.Obstacle) Evaluation {
 	row := c.Row
+	if o.Redirects {
+		return v.redirect(ctx, row, c.Sub)
+	}
 	if o.Lane != "" {
 		return v.moveToLane(ctx, row, o.Lane)
 	}

@@ -200,6 +200,7 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 	}
 	if s.Heard != nil || !s.To.Over() { // a launch that ends without a run neither fails nor makes a failure good
 		s.ArgsDigest = row.ArgsDigest
+		s.TemplateDigest = row.TemplateDigest
 	}
 	s.MaybeSent = row.Job().ForBot() && !s.To.Over() && s.Heard == nil && mayHaveBegun(row, ev, &s)
 	s.Announce = row.MayBeStopped && s.To == trigger.StateRunning

@@ -45,7 +45,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	}
 	if bot.Kind == trigger.BotPull {
 		if rendered != "" && row.Rendered == "" {
-			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithArgsDigest(row.ArgsDigest)); err != nil {
+			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithDigests(row)); err != nil {
 				return Evaluation{Err: rows.Lookup(err)}
 			}
 		}
@@ -68,7 +68,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		row.Replay = trigger.ReplayUnsafe // even if the bot becomes safe again
 		at := v.Board.Clock.Now()
 		row.DeliveryStartedAt = at
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered).WithArgsDigest(row.ArgsDigest))
+		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered).WithDigests(row))
 		switch {
 		case errors.Is(err, trigger.ErrFenceLost):
 			return Evaluation{Err: err}
@@ -109,7 +109,7 @@ func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *tr
 	if storedWithBody := row.Rendered != "" || bot.Kind == trigger.BotPull || bot.Unsafe(); storedWithBody {
 		return nil
 	}
-	return rows.Lookup(v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithArgsDigest(row.ArgsDigest)))
+	return rows.Lookup(v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithDigests(row)))
 }
 
 // args returns the subscription's args for the row's event and its card, which may be nil.
@@ -157,7 +157,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if len(WantedLabels(row)) > 0 {
 		stored = "" // the plan will have it
 	}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored).WithArgsDigest(row.ArgsDigest)); err != nil {
+	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored).WithDigests(row)); err != nil {
 		return "", rows.Lookup(err)
 	}
 	row.Received = received
@@ -176,6 +176,7 @@ func (v *Evaluator) renderBody(
 	if err != nil {
 		return "", err
 	}
+	row.SetTemplate(s, b)
 	conversation := trigger.NewConversation(row, comments)
 	conversation.Feedback = feedback
 	event := launch.Event

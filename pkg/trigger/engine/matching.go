@@ -101,6 +101,8 @@ type matchTargets struct {
 	// cardAwaited leaves out the subscriptions that depend on the event's card, and those whose evaluation
 	// fails. The event's own row matches it again later.
 	cardAwaited bool
+	// retriedFor is the subscription that could not evaluate a retried event. It may have been enabled again since.
+	retriedFor string
 }
 
 // loadTargets reads the tenant's subscriptions and projections. Call it after reading
@@ -174,7 +176,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {
 		s := m.Subscription()
-		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun {
+		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun && s.ID != targets.retriedFor {
 			return
 		}
 		if targets.cardAwaited && m.DependsOnCard(e) {

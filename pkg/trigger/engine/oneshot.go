@@ -115,7 +115,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithArgsDigest(row.ArgsDigest)); err != nil {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithDigests(row)); err != nil {
 			return nil, nil, err
 		}
 		row.Plan = &plan

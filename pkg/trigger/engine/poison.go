@@ -185,6 +185,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	if t.Epochs.Epoch() != epoch {
 		return Evaluation{Err: rows.Lookup(errPrimaryChanged)} // (T7, new triggers)
 	}
+	targets.retriedFor = failedSubscription(row)
 	var out matchedBatch
 	if e.Source != trigger.SourceVoid {
 		t.matchEvent(&out, e, targets)
@@ -196,6 +197,10 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 			rows.SetFate(r, targets.subs.subs[r.SubscriptionID].Subscription())
 		}
 	}
+	deleted, err := t.matchWithdrawn(ctx, &out, row, e, targets)
+	if err != nil {
+		return Evaluation{Err: rows.Lookup(err)}
+	}
 	// If the event is still poison, out has its poison row again. The stored one stays as
 	// it is (R3, no overwrite).
 	if err := t.write(ctx, row.TenantID, out.rows, nil, nil); err != nil {
@@ -206,6 +211,9 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	}
 	if len(out.poison) > 0 {
 		return permanent("%s", out.poison[0].Errors[0].Message)
+	}
+	if deleted != "" {
+		return permanent("the trigger %s was deleted, so the event launches nothing for it: discard the event", deleted)
 	}
 	return Evaluation{Outcome: trigger.OutcomeMatched}
 }

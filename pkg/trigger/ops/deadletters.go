@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -125,7 +126,7 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 	if err := dl.setCardRev(ctx, &d); err != nil {
 		return nil, err
 	}
-	row, err := trigger.Decide(ctx, dl.Outbox, d)
+	row, err := repair.Decider{Board: dl.Board, Outbox: dl.Outbox, Tables: dl.Tables}.Decide(ctx, d)
 	if err != nil {
 		return nil, err
 	}

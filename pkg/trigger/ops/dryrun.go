@@ -65,6 +65,9 @@ type DryRun struct {
 	CanFire    []string `json:"can_fire,omitempty" doc:"the other triggers that its actions can fire"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
+	// IfSaved and IfDeleted are set by the API, for a draft with the name of a stored trigger.
+	IfSaved   []string `json:"if_saved,omitempty" doc:"what saving the draft does to the trigger's unfinished launches"`
+	IfDeleted []string `json:"if_deleted,omitempty" doc:"on request: what deleting the trigger does to them"`
 	// Sample is set by the API, on request.
 	Sample *Sample `json:"sample,omitempty"`
 }

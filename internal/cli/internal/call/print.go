@@ -54,6 +54,7 @@ func (f OutputFlag) Made(a *APIClient, answer json.RawMessage, what string) erro
 	}
 	Warn(a, i)
 	NoteManaged(a, i)
+	NoteLaunches(a, i)
 	secret := i.Str("secret")
 	if secret != "" {
 		a.Note("Save the secret: it is not shown again.")
@@ -151,4 +152,19 @@ func (f OutputFlag) Show(w io.Writer, text json.RawMessage, cols ...output.Colum
 		rows[n] = [2]string{strings.ToLower(cols[n].Head), cols[n].Text(i, f.Output == "wide")}
 	}
 	return output.PrintTexts(w, rows)
+}
+
+// NoteLaunches prints to standard error what the edit of a trigger does to its unfinished launches.
+func NoteLaunches(a *APIClient, edited output.Item) {
+	type status struct {
+		Notes []string `json:"notes"`
+	}
+	NoteAll(a, output.ItemAs[status](output.Mapping(edited["status"])).Notes)
+}
+
+// NoteAll prints a response's notes to standard error.
+func NoteAll(a *APIClient, notes []string) {
+	for _, note := range notes {
+		a.Note("note: %s", note)
+	}
 }

@@ -156,10 +156,12 @@ func (c *DeleteCmd[K]) Run(ctx context.Context, std output.Streams) error {
 				Kind string `json:"kind"`
 				Name string `json:"name"`
 			} `json:"dangling"`
+			Notes []string `json:"notes"`
 		}
 		if _, err := a.Do(ctx, client.Request{Method: http.MethodDelete, Path: path}, &left); err != nil {
 			return err
 		}
+		call.NoteAll(a, left.Notes)
 		for _, d := range left.Dangling {
 			a.Note("the %s %s still refers to it", wording.Kind(d.Kind), d.Name)
 		}
@@ -373,6 +375,7 @@ func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *cal
 			return err
 		}
 		call.NoteManaged(a, turned)
+		call.NoteLaunches(a, turned)
 		if err := a.Say("%s %s is %sd", k.resource().one, n.Name, verb); err != nil || verb != "enable" || k.resource() != &SubscriptionResource {
 			return err
 		}

@@ -188,6 +188,9 @@ func ShowEffect(w io.Writer, row output.Item, tenantHint string) error {
 	if e.Row().AwaitsBase() {
 		next = append(next, [2]string{"Check again:", "triggerd launches retry " + id})
 	}
+	if e.Corrected {
+		next = append(next, [2]string{wording.SendCorrected + ":", "triggerd launches rerun " + id})
+	}
 	for _, action := range actions {
 		command := string(action) + " " + id
 		switch action {

@@ -18,7 +18,7 @@ import (
 // Apply applies the action of a row of KindAction. It first creates the action's new card, if any, and
 // then edits the row's card. Each of the two writes is made once.
 func (x *Executor) Apply(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) Result {
-	if sub == nil { // a person released the row after it had consumed its label
+	if sub == nil { // the trigger of a `then` was deleted
 		return Result{Outcome: trigger.OutcomeSubscriptionGone, Declined: true}
 	}
 	action := sub.ActionOf(row)

@@ -91,7 +91,7 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 		switch outsider, err := s.IsOutsider(ctx, row.TenantID, event.Account); {
 		case err != nil:
 			return trigger.Fate{}, err
-		case outsider && policy == trigger.OutsidersIgnore && !row.ConsumeMarked:
+		case outsider && policy == trigger.OutsidersIgnore && !row.Owed():
 			return trigger.Fate{State: trigger.StateDone, Outcome: trigger.OutcomeOutsiderIgnored}, nil
 		case outsider:
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}, nil

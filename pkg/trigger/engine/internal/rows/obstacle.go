@@ -52,6 +52,8 @@ type Obstacle struct {
 	Departure *trigger.Departure
 	// Screened is set if the row has to move into its bot's lane.
 	Screened bool
+	// Redirects is set if the row has to move to its subscription's present bot.
+	Redirects bool
 	// Lane, if set, is the lane in which an action is checked again.
 	Lane string
 	// RestartsRetries resets the row's failed attempts and deferrals, so that retry_for starts again after the wait.

@@ -175,6 +175,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return trigger.WaitResult{Fate: fate}, nil
 	case row.AwaitsTurn():
 		return checkTurn(row, sub, view.lines[row.OrderKey], view.now), nil
+	case sub == nil: // the row is owed
+		return trigger.WaitResult{Fate: fate}, nil
 	case card == nil || rows.CardRecreated(row, card):
 		return ended(trigger.OutcomeCardGone), nil
 	case awaitsRetiming(row, sub):
@@ -215,7 +217,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		fate = trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonNotPlanned}
 	}
 	v := trigger.WaitResult{Fate: fate}
-	if sub != nil && sub.BotID != row.BotID && row.Unsent() && row.Generation == 0 {
+	untried := row.ArgsDigest == "" && len(row.Errors) == 0 && !row.ConsumeMarked // otherwise a worker replaces its body
+	if sub.BotID != row.BotID && untried && row.Unsent() && row.Generation == 0 {
 		fresh := rows.New(sub, &row.Event, w.Store)
 		v.Kind = fresh.Kind
 		v.Lane = fresh.Lane

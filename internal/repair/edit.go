@@ -1,0 +1,237 @@
+package repair
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+const (
+	pageSize = 200
+	// countMax bounds the rows that a forecast reads.
+	countMax = 10_000
+	// uncounted replaces an error, which must not keep an operator from stopping a trigger.
+	uncounted = "the unfinished launches could not be counted: see `triggerd launches ls`"
+)
+
+// unsent has the states of the launches that may still be sent without a rerun.
+var unsent = []trigger.State{
+	trigger.StatePending, trigger.StateClaimed, trigger.StateHeld, trigger.StateFailed, trigger.StateReconcile, trigger.StateWaiting,
+}
+
+// impact counts what an edit does to a trigger's rows.
+type impact struct {
+	read                        int
+	ends, timers, holds         int
+	follows, stays, failedStays int
+}
+
+// Foresee says what an edit does to the trigger's unfinished launches, in one clause for each kind. next is nil for
+// a deletion. Call it before the edit is saved.
+func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscription) []string {
+	stops := next == nil || (next.Disabled && !was.Disabled)
+	if !stops && was.BotID == next.BotID && sameConditions(was, next) {
+		return nil
+	}
+	var n impact
+	r := Decider{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Tables: store}
+	bots, err := botsByID(ctx, store, was.TenantID)
+	if err != nil {
+		return []string{uncounted}
+	}
+	err = eachPage(ctx, store, was, filters(unsent, stops), func(page []trigger.Effect) (bool, error) {
+		before, err := r.fates(ctx, was, page)
+		if err != nil {
+			return false, err
+		}
+		after, err := r.fates(ctx, next, page)
+		for i := range after {
+			if row := &page[i]; !before[i].State.Over() && row.MadeGoodBy == "" {
+				n.add(row, before[i], after[i], next, bots[row.BotID])
+			}
+		}
+		n.read += len(page)
+		return n.read < countMax, err
+	})
+	if err != nil {
+		return []string{uncounted}
+	}
+	return n.clauses(was, next)
+}
+
+func sameConditions(a, b *trigger.Subscription) bool {
+	return a.When == b.When && reflect.DeepEqual(a.On, b.On) && reflect.DeepEqual(a.If, b.If)
+}
+
+func (n *impact) add(row *trigger.Effect, before, after trigger.Fate, next *trigger.Subscription, bot *trigger.Bot) {
+	heldForPerson := row.State == trigger.StateHeld && !slices.Contains(trigger.PauseReasons(), row.Reason)
+	queued := !heldForPerson && !row.State.Parked()
+	otherBot := next != nil && row.Job().ForBot() && row.BotID != next.BotID
+	_, follows := row.Destination(next, bot)
+	switch {
+	case after.State.Over() && row.Reason.AwaitsTime():
+		n.timers++
+	case after.State.Over() && queued:
+		n.ends++
+	case after.State == trigger.StateHeld && after != before && queued:
+		n.holds++
+	case next == nil && !queued:
+		n.failedStays++
+	case !otherBot:
+	case row.RunFailed(), follows && row.State != trigger.StateClaimed:
+		n.follows++
+	default:
+		n.stays++
+	}
+}
+
+func (n *impact) clauses(was, next *trigger.Subscription) (lines []string) {
+	add := func(count int, verb, noun, rest string) {
+		if count == 0 {
+			return
+		}
+		if n.read >= countMax {
+			verb += " at least"
+		}
+		lines = append(lines, "this change "+verb+" "+wording.Plural(count, noun)+rest)
+	}
+	work := "launch"
+	if was.Do != nil {
+		work = "action"
+	}
+	add(n.ends, "ends", "queued "+work, "")
+	add(n.timers, "ends", "timer", "")
+	add(n.holds, "holds", "queued "+work, " for you to release or discard")
+	add(n.failedStays, "keeps", "failed or held "+work, "; without the trigger, only a stored request can still be sent")
+	if next != nil {
+		heir := "the bot " + tracker.NameOf(next.BotID)
+		if next.Do != nil {
+			heir = "the action"
+		}
+		add(n.follows, "passes", "unsent launch", " to "+heir)
+		add(n.stays, "leaves", "launch", " with the former bot, which may have received the request; a rerun goes to "+heir)
+	}
+	return lines
+}
+
+// ForeseeWithoutBot says what the deletion of a bot does to its unfinished launches.
+func ForeseeWithoutBot(ctx context.Context, store trigger.Store, bot *trigger.Bot) []string {
+	count := 0
+	atLeast := ""
+	for _, filter := range filters(unsent, false) {
+		filter.BotID = bot.ID
+		filter.Unresolved = true
+		rows, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, EffectFilter: filter, Limit: countMax}.Select(trigger.ViewClaim))
+		if err != nil {
+			return []string{uncounted}
+		}
+		count += len(rows)
+		if len(rows) == countMax {
+			atLeast = "at least "
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	return []string{"the bot had " + atLeast + wording.Plural(count, "unfinished launch") +
+		". A launch goes to its trigger's present bot, or is held if the deleted bot may have received the request"}
+}
+
+// Redirect moves a trigger's unsent launches to its present bot. Call it after an edit is saved. A worker would do
+// the same, but claims no launch while the former bot is paused, down or without a runner.
+func Redirect(ctx context.Context, store trigger.Store, s *trigger.Subscription) error {
+	bots, err := botsByID(ctx, store, s.TenantID)
+	if err != nil {
+		return err
+	}
+	states := []trigger.State{trigger.StateWaiting, trigger.StateHeld, trigger.StatePending}
+	return eachPage(ctx, store, s, filters(states, false), func(page []trigger.Effect) (bool, error) {
+		page = slices.DeleteFunc(page, func(row trigger.Effect) bool {
+			_, follows := row.Destination(s, bots[row.BotID])
+			return !follows || row.MayWriteCard() || row.Damaged != ""
+		})
+		return true, redirectAll(ctx, store, s, page)
+	})
+}
+
+// redirectAll needs one command for all rows that change alike. A worker decides about a row that has changed since.
+func redirectAll(ctx context.Context, store trigger.Store, s *trigger.Subscription, page []trigger.Effect) error {
+	now := store.Now()
+	marks := engine.LaneMarks{}
+	for len(page) > 0 {
+		step := page[0].RedirectStep(s, now)
+		var alike, others []trigger.Effect
+		for i := range page {
+			if row := &page[i]; reflect.DeepEqual(step, row.RedirectStep(s, now)) {
+				alike = append(alike, *row)
+				marks.Add(new(step.Apply(*row)))
+			} else {
+				others = append(others, *row)
+			}
+		}
+		if _, err := store.EffectUpdateMany(ctx, alike, step); err != nil {
+			return err
+		}
+		page = others
+	}
+	if len(marks) == 0 {
+		return nil
+	}
+	return store.LaneMarkMany(ctx, marks.List())
+}
+
+func botsByID(ctx context.Context, store trigger.Store, tenantID string) (map[string]*trigger.Bot, error) {
+	list, err := store.Bots().List(ctx, tenantID)
+	bots := make(map[string]*trigger.Bot, len(list))
+	for i := range list {
+		bots[list[i].ID] = &list[i]
+	}
+	return bots, err
+}
+
+// filters selects the rows in some states. A trigger can have a timer for each card, so timers are optional.
+func filters(states []trigger.State, withTimers bool) (all []trigger.EffectFilter) {
+	for _, state := range states {
+		if state != trigger.StateWaiting || withTimers {
+			all = append(all, trigger.EffectFilter{State: state})
+			continue
+		}
+		for _, cause := range waitcause.All() {
+			if reason := trigger.Reason(cause.Code); trigger.State(cause.State) == state && !reason.AwaitsTime() {
+				all = append(all, trigger.EffectFilter{State: state, Reason: reason})
+			}
+		}
+	}
+	return all
+}
+
+// eachPage visits a trigger's launches and `do` actions, with their bodies, while visit returns true.
+func eachPage(ctx context.Context, store trigger.Store, s *trigger.Subscription, selected []trigger.EffectFilter, visit func([]trigger.Effect) (bool, error)) error {
+	for _, filter := range selected {
+		filter.SubscriptionID = s.ID
+		q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: filter, Limit: pageSize}.Select(trigger.ViewRepair)
+		for full := true; full; {
+			page, err := store.EffectList(ctx, q)
+			if err != nil {
+				return err
+			}
+			if full = len(page) == pageSize; full {
+				q.AfterID = page[pageSize-1].ID
+			}
+			page = slices.DeleteFunc(page, func(row trigger.Effect) bool { return !passesChecks(&row) })
+			if len(page) == 0 {
+				continue
+			}
+			if more, err := visit(page); !more || err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

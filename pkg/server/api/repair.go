@@ -1,0 +1,67 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/pkg/server/apply"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// foreseeEdit says what an edit does to a trigger's unfinished launches. next is nil for a deletion.
+func (a *API) foreseeEdit(ctx context.Context, was, next *trigger.Subscription) []string {
+	return repair.Foresee(ctx, a.Store, was, next)
+}
+
+// foreseeBotEdit is foreseeEdit for a bot.
+func (a *API) foreseeBotEdit(ctx context.Context, was, next *trigger.Bot) []string {
+	if next != nil {
+		return nil
+	}
+	return repair.ForeseeWithoutBot(ctx, a.Store, was)
+}
+
+// foreseeDraft adds to a dry run what saving the draft does to the launches of the stored trigger of its name.
+func (a *API) foreseeDraft(ctx context.Context, draft *trigger.Subscription, in *DryRunInput, dry *ops.DryRun) error {
+	was, err := a.Store.Subscriptions().Get(ctx, draft.TenantID, draft.Name())
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	next := *was
+	next.SubscriptionSpec = draft.SubscriptionSpec
+	dry.IfSaved = a.foreseeEdit(ctx, was, &next)
+	if in.IfDeleted {
+		dry.IfDeleted = a.foreseeEdit(ctx, was, nil)
+	}
+	return nil
+}
+
+// markCorrected sets Corrected in the effects, which show the rows.
+func (a *API) markCorrected(ctx context.Context, rows []*trigger.Effect, effects []Effect) error {
+	corrected, err := repair.Corrected(ctx, a.Store, rows)
+	for i := range effects {
+		effects[i].Corrected = corrected[effects[i].ID]
+	}
+	return err
+}
+
+// sharedWithPolicies warns of a file's bots and triggers that another policy uses or owns. A plan compares no secret,
+// and must not confirm a guessed URL, so it warns of unchanged ones too.
+func (a *API) sharedWithPolicies(ctx context.Context, tenantID, policy string, changes []apply.Change) (warnings []string, _ error) {
+	stored, err := a.Store.Subscriptions().List(ctx, tenantID)
+	for i := range changes {
+		switch v := changes[i].After.(type) {
+		case *trigger.Bot:
+			warnings = append(warnings, repair.OtherUsers(policy, v, stored)...)
+		case *trigger.Subscription:
+			warnings = append(warnings, repair.OtherOwner(policy, v)...)
+		}
+	}
+	return warnings, err
+}
