@@ -68,7 +68,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*te
 	slices.SortFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(a.ID, b.ID) })
 	var played []*trigger.Subscription
 	for i := range subs {
-		if subs[i].Disabled {
+		if subs[i].Disabled || subs[i].Feed {
 			continue
 		}
 		r, err := t.newRule(&subs[i])

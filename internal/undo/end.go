@@ -40,7 +40,7 @@ const (
 func (t *trace) endingOf(row *trigger.Effect) ending {
 	c, caused := t.causeOf(row)
 	switch {
-	case !caused, row.State.Over():
+	case !caused, row.State.Over(), row.Feed:
 		return keepRow
 	case row.Job() == trigger.JobWriteBack:
 		return t.endingOfWrite(row)

@@ -16,7 +16,7 @@ func (r *Tenant) RateWarnings(bot *trigger.Bot) []match.Warning {
 	var guarded []string
 	for _, s := range r.Triggers() {
 		launchesBot := s.BotID == bot.ID && !s.Disabled && s.Mode != trigger.ModePromote
-		guardIsOff := s.MaxPerMinute != nil && *s.MaxPerMinute == 0
+		guardIsOff := s.Feed || (s.MaxPerMinute != nil && *s.MaxPerMinute == 0)
 		if launchesBot && !guardIsOff && !s.Alerts() && !s.Type().Scheduled() {
 			guarded = append(guarded, s.Name())
 		}

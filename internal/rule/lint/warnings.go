@@ -35,6 +35,9 @@ func (w *warnings) add(field, format string, args ...any) {
 func (r *Tenant) Warnings(s *trigger.Subscription) []match.Warning { return r.check(s).list }
 
 func (r *Tenant) check(s *trigger.Subscription) warnings {
+	if s.Feed { // it has no conditions, and sees no issue
+		return warnings{}
+	}
 	w := warnings{list: r.VanishedLabels(s)}
 	unwanted := tracker.InFold(s.If.LabelsNone)
 	if i := slices.IndexFunc(s.If.LabelsAll, unwanted); i >= 0 {

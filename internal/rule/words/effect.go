@@ -47,6 +47,8 @@ func (r *Rule) deed() Phrase {
 		return plain(r.Does(s.Do))
 	case r.Type == ruletype.Digest:
 		return say("send {} a digest of the {}{}", strong(cmp.Or(s.BotID, "a bot")), plain(NounFor(s.On.Cards).Many), r.swept())
+	case r.Type == ruletype.Feed:
+		return say("send its state to {}", strong(cmp.Or(s.BotID, "a bot")))
 	case s.BotID == "":
 		return plain("launch a bot")
 	case s.Mode == trigger.ModePromote && s.ToColumn != "":

@@ -50,7 +50,10 @@ func (is *Issue) StartsAgent(s *trigger.Subscription) bool {
 
 func (is *Issue) launchesAgent(s *trigger.Subscription) bool {
 	bot := is.Bots[s.BotID]
-	return s.Launches() && bot != nil && (is.AnyBot || bot.KnowsRuns())
+	if bot == nil || s.Feed {
+		return false
+	}
+	return s.Launches() && (is.AnyBot || bot.KnowsRuns())
 }
 
 // Finishes reports whether a card in the column is finished.

@@ -26,6 +26,8 @@ func (r *Rule) cause() Phrase {
 	switch r.Type {
 	case ruletype.Schedule, ruletype.Digest: // a digest's effect names the cards
 		return scheduleWords(on.Schedule, on.Zone)
+	case ruletype.Feed:
+		return plain("When a keyed card changes")
 	case ruletype.Sweep:
 		return say("{}, for each {}{}", scheduleWords(on.Schedule, on.Zone), r.card(), r.swept())
 	case ruletype.Idle:

@@ -153,7 +153,7 @@ var (
 			if !launch.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}
-			return faults(append(launch.Check(&b.BotSpec), checkColumnName(&b.BotSpec))...)
+			return faults(append(launch.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)
 		},
 		Edited:  func(b *trigger.Bot, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
 		Compile: match.BotFaults, Expressions: match.BotExpressionBytes,
@@ -200,6 +200,7 @@ var (
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)
 			found = append(found, refs.checkMemberTrigger(s)...)
+			found = append(found, faults(refs.checkFeed(s))...)
 			if s.Order != "" && refs.noQueueIndex {
 				found = append(found, tracker.FieldError{Field: "order", Want: "needs a store that implements trigger.QueueIndex"})
 			}

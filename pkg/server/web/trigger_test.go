@@ -210,3 +210,21 @@ func TestAnEmptyTriggerIsRefused(t *testing.T) {
 	require.Equal(t, http.StatusUnprocessableEntity, got.Status)
 	require.Contains(t, got.Body, "Choose a column or a label.")
 }
+
+func TestFeedInTheBuilder(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	editorPage := s.as(t, trigger.RoleEditor)
+	require.Contains(t, editorPage.post(t, "/w/acme/triggers/new/preview", "event", "feed").Body, "Choose a service")
+	got := editorPage.post(t, "/w/acme/triggers/new", "event", "feed", "if.labels_all", "bug", "bot", servertest.BotID, "name", "sync")
+	require.Contains(t, got.Body, "When a keyed card changes, send its state to <b>implementer</b>")
+	stored, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "sync")
+	require.NoError(t, err)
+	require.Equal(t, trigger.SubscriptionSpec{Feed: true, BotID: stored.BotID}, stored.SubscriptionSpec)
+
+	page := editorPage.get(t, "/w/acme/triggers/sync").Body
+	require.Contains(t, page, "Run it for all matching cards")
+	for _, absent := range []string{"row-approve", "row-limits", "row-when", "row-then", "can only be edited in YAML"} {
+		require.NotContains(t, page, absent)
+	}
+}

@@ -91,7 +91,8 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	s := d.Spec
 	w.Timed = s.Type() == ruletype.Timer
 	if s.Do == nil && s.BotID == "" {
-		if len(d.Bots) == 0 || d.Lacking() != nil || d.Type() == ruletype.Digest {
+		needsCertainKind := d.Type() == ruletype.Digest || s.Feed
+		if len(d.Bots) == 0 || d.Lacking() != nil || needsCertainKind {
 			w.Hint = d.Note([]client.Field{{Field: "bot"}}, false)
 			return w, nil
 		}

@@ -108,7 +108,7 @@ type candidate struct {
 
 // firstObstacle runs the checks in order, and returns nil if all pass.
 func (c *candidate) firstObstacle(ctx context.Context) (*rows.Obstacle, error) {
-	for _, check := range checks {
+	for _, check := range c.checks() {
 		if obstacle, err := check.run(c, ctx); obstacle != nil || err != nil {
 			return obstacle, err
 		}

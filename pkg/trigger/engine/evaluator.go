@@ -257,7 +257,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if err := rows.ReadColumnNames(ctx, v.Config.Boards(), row, sub); err != nil {
 		return Evaluation{Err: err}
 	}
-	return c.performPaced(ctx)
+	return c.retryFeed(c.performPaced(ctx))
 }
 
 // perform carries out a row that has passed all checks.

@@ -250,6 +250,7 @@ func newLaunchBody(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot,
 	if card := l.Card; card != nil {
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Key: card.AppKey, Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
 	}
+	addFeed(&body, s, l.Card)
 	return body
 }
 

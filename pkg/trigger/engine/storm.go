@@ -28,6 +28,9 @@ func perMinute(s *trigger.Subscription) int {
 	if s.Alerts() { // a pause would silence the report of that pause
 		return 0
 	}
+	if s.Feed { // it has to send every change (W39, the feed)
+		return 0
+	}
 	if s.MaxPerMinute == nil {
 		return trigger.MaxPerMinuteDefault
 	}

@@ -67,7 +67,7 @@ func Stored(s *trigger.Subscription) *Matcher {
 	}
 	testsCard := !noConditions(&s.If) || s.On.Cards != "" || (m.when != nil && m.when.card)
 	changesCard := s.Mode == trigger.ModePromote || s.EditsCard()
-	m.needsCard = !m.onEvent || testsCard || changesCard
+	m.needsCard = !m.onEvent || testsCard || changesCard || s.Feed
 	return m
 }
 
@@ -103,6 +103,9 @@ func (m *Matcher) fires(f *Facts) (bool, error) {
 	}
 	if e.Fires != "" {
 		return e.Fires == m.sub.ID, nil
+	}
+	if m.sub.Feed {
+		return firesFeed(e), nil
 	}
 	if e.Source == trigger.SourceVoid || !m.acceptsCard(e) || !m.accepts(f) {
 		return false, nil

@@ -31,6 +31,9 @@ func (m *Matcher) SweepEvent(sweep *trigger.Sweep, card *tracker.Card) trigger.E
 // MayHold reports whether the conditions other than `when` hold for a card, which may come from a list.
 func (m *Matcher) MayHold(card *tracker.Card) bool {
 	s := card.Snapshot()
+	if m.sub.Feed {
+		return card.AppKey != "" // also if it is finished
+	}
 	if m.hidesDormant(s) {
 		return false
 	}

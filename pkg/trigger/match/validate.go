@@ -63,6 +63,12 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	if !slices.Contains([]trigger.Outsiders{"", trigger.OutsidersHold, trigger.OutsidersAllow, trigger.OutsidersIgnore}, s.Outsiders) {
 		f.add("outsiders", "must be %s, %s or %s", trigger.OutsidersHold, trigger.OutsidersAllow, trigger.OutsidersIgnore)
 	}
+	if s.Feed {
+		f.checkFeed(s)
+		f.checkArgs("args", s.Args)
+		f.checkExpressions(s)
+		return f
+	}
 	f.checkFilters(s)
 	f.checkCards(s)
 	f.checkCommand(&s.On)

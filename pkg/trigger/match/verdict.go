@@ -77,6 +77,11 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		v.Summary = v.summary(true)
 		return v
 	}
+	if m.sub.Feed {
+		describeFeed(&v, e)
+		v.Summary = v.summary(true)
+		return v
+	}
 	m.describeFilters(&v, f, boards)
 	if m.sub.IdleTimed() {
 		m.describeFinished(&v, f.after.s)

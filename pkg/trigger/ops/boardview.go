@@ -278,6 +278,9 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 		}
 		for i := range rows {
 			row := &rows[i]
+			if !row.ListedWithCard() {
+				continue
+			}
 			if !row.Job().ForBot() && row.State != trigger.StateWaiting || row.Event.BoardID != v.Board.ID || row.State == trigger.StateFailed && !row.NeedsRetry() {
 				continue
 			}

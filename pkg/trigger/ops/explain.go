@@ -131,7 +131,7 @@ type Explanation struct {
 	Latest *match.Verdict `json:"latest,omitempty"`
 	Notes  []string       `json:"notes,omitempty"`
 
-	Unrelated bool `json:"unrelated,omitempty" doc:"the card can't fire the trigger, and has not"`
+	Unrelated bool `json:"unrelated,omitempty" doc:"the card can't fire the trigger, and has not. A feed is unrelated unless its launch has failed"`
 	Stage     int  `json:"stage,omitempty" doc:"0 starts a bot, 1 a later round, and 2 an action"`
 	Distance  int  `json:"distance,omitempty" doc:"how far the card is from firing the trigger. Each page begins with the lowest"`
 }
@@ -223,6 +223,9 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		}
 		if out[i].Row == nil && h.card != nil {
 			out[i].Unrelated = !Concerns(s, h.card.BoardID) || !s.On.Cards.Sees(h.card.External)
+		}
+		if s.Feed {
+			out[i].Unrelated = out[i].Row == nil || out[i].Row.State != trigger.StateFailed
 		}
 		out[i].Distance = out[i].distance(s, h.card)
 		if i > 0 && time.Now().After(until) {

@@ -113,6 +113,9 @@ func (x *Explainer) enabled(ctx context.Context, tenantID, boardID string) ([]co
 	}
 	var out []compiled
 	for i := range subs {
+		if subs[i].Feed { // it fires for every change, which is no news
+			continue
+		}
 		if s := &subs[i]; !s.Disabled && (s.On.BoardID == "" || s.On.BoardID == boardID) && trigger.CheckFeatures("the trigger", s.Requires) == nil {
 			out = append(out, compiled{x.matchers.Of(s), s})
 		}

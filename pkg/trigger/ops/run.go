@@ -54,6 +54,9 @@ func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effect
 		if err != nil {
 			return "", wrap(err)
 		}
+		if sub.Feed && card.AppKey == "" {
+			return "", tracker.Fieldf("card", "has no key, and a feed sends only keyed cards")
+		}
 		event.BoardID, event.CardID, event.Card, event.CardRev = card.BoardID, card.ID, card.Name(), card.Rev
 		event.After = card.Snapshot()
 		event.Before = event.After // nothing changed

@@ -65,7 +65,7 @@ type actionSlot struct {
 // actionSlots returns the fields of `then` that the trigger can have an action in.
 func (b *Builder) actionSlots() (slots []actionSlot) {
 	s := &b.Spec
-	if s.BotID == "" && s.Then.IsZero() {
+	if s.Feed || (s.BotID == "" && s.Then.IsZero()) {
 		return nil
 	}
 	reports := true

@@ -72,6 +72,7 @@ var starts = []struct {
 	{EventCustom, "another system sends the event", nil},
 	{"schedule", "a schedule is due", nil},
 	{eventSweep, "a schedule checks the cards", nil},
+	{eventFeed, "a keyed card changes (the feed)", nil},
 }
 
 // formerStarts are offered only for a trigger that was saved with them. The first misses new cards, and the second
@@ -93,6 +94,7 @@ const (
 	eventPushed    = "pushed"
 	eventIdle      = "idle"
 	eventSweep     = "sweep"
+	eventFeed      = "feed"
 	eventProblem   = "problem"
 	eventAsks      = "asks"
 	eventAttention = "attention"
@@ -117,6 +119,8 @@ func kindsOfStart(event string) []tracker.Kind {
 // EventOf returns the start of a trigger's sentence.
 func EventOf(s *trigger.SubscriptionSpec) string {
 	switch {
+	case s.Feed:
+		return eventFeed
 	case s.Type().SelectsCards():
 		return eventSweep
 	case s.Type() == ruletype.Schedule:
@@ -181,6 +185,7 @@ func (b *Builder) Type() ruletype.Type {
 		For:      b.Spec.For != "",
 		Idle:     b.Event == eventIdle || b.Spec.Idle != "",
 		Digest:   b.Spec.Digest,
+		Feed:     b.Event == eventFeed,
 	})
 }
 
@@ -208,6 +213,9 @@ func followsRun(kind tracker.Kind) bool {
 // Shows reports whether the page has a field's folded row: if the field applies to the trigger, or is set.
 func (b *Builder) Shows(field string) bool {
 	s := &b.Spec
+	if s.Feed {
+		return field == "args"
+	}
 	hasCard := b.HasCard()
 	t := b.Type()
 	timed := t.Scheduled() || t.Timed()
@@ -290,7 +298,7 @@ func (b *Builder) Kept() (out []string) {
 	s := b.Spec
 	s.Args = nil
 	shown, fields := b.Values(), FieldsOf(s)
-	otherwise := []string{"on.kinds", "on.board", "on.schedule", "consume", "disabled", "do"} // menus and notices show them
+	otherwise := []string{"on.kinds", "on.board", "on.schedule", "consume", "disabled", "do", "feed"} // menus and notices show them
 	if shown.Has("do." + stepTurns) {
 		otherwise = append(otherwise, "do.assign")
 	}

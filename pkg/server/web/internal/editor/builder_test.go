@@ -194,7 +194,9 @@ func TestEditor_OffersOnlyValidVariables(t *testing.T) {
 		for _, v := range b.Variables() {
 			sub := trigger.Subscription{TenantID: "acme", ID: "t", SubscriptionSpec: b.Spec}
 			card := &trigger.NewCard{BoardID: "plan", Title: "T"}
-			sub.Then.Started = &trigger.CardAction{Create: card}
+			if !sub.Feed {
+				sub.Then.Started = &trigger.CardAction{Create: card}
+			}
 			for _, scope := range v.Scopes {
 				switch text := "${" + v.Expression + "}"; scope {
 				case inWhen:

@@ -160,6 +160,10 @@ func (b *Builder) apply() {
 	d, s := &b.Draft, &b.Spec
 	*s = d.SubscriptionSpec
 	b.Event = d.Event
+	if s.Feed = d.Event == eventFeed; s.Feed {
+		b.applyFeed()
+		return
+	}
 	for _, list := range conditionLists(s) {
 		*list = d.entries(*list)
 	}

@@ -21,6 +21,8 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 		return "Choose a column or a label.", true
 	case name == "bot" && b.Lacking() != nil:
 		return "Add the " + b.Lacking().Noun + ".", true
+	case name == "bot" && s.BotID == "" && s.Feed:
+		return "Choose a service.", true
 	case name == "bot" && s.BotID == "":
 		return "Choose an action or a bot.", true
 	case name == "do":

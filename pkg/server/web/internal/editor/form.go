@@ -108,7 +108,9 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	edited := edits(b.Values(), form)
 	togglesPeopleOnly := b.OffersPeopleOnly() && form.Has(peopleOnly) != b.PeopleOnly()
 	wrong = b.fill(edited)
-	b.Draft.Approve = form.Has("approve")
+	if !b.Spec.Feed { // its page has no such box
+		b.Draft.Approve = form.Has("approve")
+	}
 	if b.Shows("wait_for_blockers") {
 		b.Draft.WaitForBlockers = form.Has("wait_for_blockers")
 	}

@@ -16,6 +16,7 @@ var fieldSections = map[string]string{
 	"missed":      "docs/time.md#schedules",
 	"overlap":     "docs/time.md#schedules",
 	"digest":      "docs/time.md#digests",
+	"feed":        "docs/reference/feed.md",
 
 	"if":                "docs/triggers.md#conditions",
 	"when":              "docs/triggers.md#cel-expressions",

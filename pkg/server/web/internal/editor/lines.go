@@ -61,6 +61,8 @@ func (b *Builder) Lines() []line {
 		when.Parts = append(when.Parts, b.kindsControl())
 	}
 	switch {
+	case s.Feed:
+		return []line{when, b.feedLine()}
 	case !b.Type().Allows(ruletype.Conditions):
 		return slices.Concat([]line{when}, b.times(), b.effectLines())
 	case b.Event == eventProblem:

@@ -50,6 +50,9 @@ func (b *Builder) Variables() []variable { return append(b.cardVariables(), b.ev
 
 func (b *Builder) cardVariables() (out []variable) {
 	offer := func(about, expression string, scopes ...scope) {
+		if b.Spec.Feed { // it has no condition
+			scopes = slices.DeleteFunc(scopes, func(s scope) bool { return s == inWhen })
+		}
 		if b.HasCard() {
 			out = append(out, variable{about, expression, scopes})
 		} else if b.Type() == ruletype.Digest && slices.Contains(scopes, inWhen) { // only its condition has a card

@@ -30,6 +30,9 @@ type Screen struct {
 // show late: a pull bot's rows get no attempt until it fetches them, and an approval would be requested
 // first. It only affects when the hold shows, because every attempt screens its row.
 func ScreenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matcher, readBot func(id string) *trigger.Bot) {
+	if row.Feed {
+		return
+	}
 	account := row.Event.Account
 	_, approves := row.TextApproval()
 	textMayHold := !approves && rows.ComesFromOutside(row.Event) && sub.Outsiders != trigger.OutsidersAllow

@@ -103,8 +103,12 @@ func launchesOf(ctx context.Context, store CauseReader, tenantID string, cardIDs
 	}), err
 }
 
-// mayLaunch reports whether the row has launched its bot or may still do so.
+// mayLaunch reports whether the row has launched its bot or may still do so. A feed's launch causes no change,
+// and doesn't count.
 func mayLaunch(e *trigger.Effect) bool {
+	if e.Feed {
+		return false
+	}
 	switch e.State {
 	case trigger.StateDone:
 		return e.Outcome.Launched()

@@ -14,13 +14,13 @@ const progressDelay = 30 * time.Second
 
 // New returns the row of a subscription that the event fires. If the event's chain of causes already
 // contains this subscription and card, or is too long, the row is done from the start, with the outcome
-// loop_cut.
+// loop_cut. A feed changes no card, so it can't continue a loop.
 func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger.Effect {
 	now := clock.Now()
 	row := trigger.Effect{
 		ID: trigger.EffectID(e.ID(), s.ID), TenantID: e.TenantID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot(s.BotID),
 		State: trigger.StatePending, NotBefore: now,
-		SubscriptionID: s.ID, SubscriptionRevision: s.Revision, BotID: s.BotID, Rank: s.Rank,
+		SubscriptionID: s.ID, SubscriptionRevision: s.Revision, BotID: s.BotID, Rank: s.Rank, Feed: s.Feed,
 		Consume: tracker.UniqueFold(s.Consume), OrderKey: s.OrderKey(e.CardID), Person: e.Person(),
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
@@ -42,7 +42,7 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 	SetFate(&row, s)
 	row.Bulk = IsBulk(&row.Event)
 	row.Event.Cause = s.CauseFor(e)
-	if ChainEnds(row.Event.Cause, s.ID, e.CardID) {
+	if !s.Feed && ChainEnds(row.Event.Cause, s.ID, e.CardID) {
 		row.State = trigger.StateDone
 		row.Outcome = trigger.OutcomeLoopCut
 		row.DoneAt = now

@@ -1,0 +1,56 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// feedChecks replaces checks for a feed's launch. Any other check could leave the application's copy of a card
+// behind (W39, the feed).
+var feedChecks = []check{
+	{run: (*candidate).checkTrigger},
+	{run: (*candidate).checkFeatures},
+	{run: (*candidate).checkBot},
+	{run: (*candidate).checkMembers},
+	{run: (*candidate).checkCard},
+}
+
+// checks returns the checks that apply to the row. Its trigger may no longer be a feed.
+func (c *candidate) checks() []check {
+	if c.Row.Feed && (c.Sub == nil || c.Sub.Feed) {
+		return feedChecks
+	}
+	return checks
+}
+
+// addFeed adds the card's current state to the body of a feed's launch, and the event's comment unless the application
+// has sent that.
+func addFeed(body *trigger.LaunchBody, s *trigger.Subscription, card *tracker.Card) {
+	if !s.Feed || card == nil {
+		return
+	}
+	body.State = &trigger.LaunchState{
+		Key: card.AppKey, Version: card.Version, Rev: card.Rev, Column: card.ColumnID, Due: card.Due, Locked: card.Locked,
+		Labels: append([]string{}, card.Labels...), Assignees: append([]string{}, card.Assignees...),
+	}
+	if e := &body.Event; e.Comment != nil && !e.FromApplication() {
+		body.Comment = &trigger.LaunchComment{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text}
+	}
+}
+
+// retryFeed makes every failure of a feed's launch temporary. An application that responds with 401 or 404 during a
+// deployment then still gets each change.
+func (c *candidate) retryFeed(ev Evaluation) Evaluation {
+	failure, failed := errors.AsType[*trigger.LaunchError](ev.Err)
+	if !c.Row.Feed || !failed {
+		return ev
+	}
+	temporary := *failure
+	temporary.Permanent = false
+	ev.Err = &temporary
+	ev.Bot = cmp.Or(ev.Bot, c.Bot) // it has the retry_for
+	return ev
+}
