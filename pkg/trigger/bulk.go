@@ -59,6 +59,9 @@ type Bulk struct {
 	Applied int `json:"applied"`
 	// Held counts the applied rows that were held instead of queued.
 	Held int `json:"held,omitempty"`
+	// PartHeld and PartRefused count only the rows of the latest tenant, in a decision about all tenants.
+	PartHeld    int `json:"part_held,omitempty"`
+	PartRefused int `json:"part_refused,omitempty"`
 	// Refused counts rows that had changed or were gone.
 	Refused   int       `json:"refused"`
 	Stopped   bool      `json:"stopped,omitempty"`
