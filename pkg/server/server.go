@@ -189,6 +189,11 @@ type Server struct {
 	failed   chan error
 }
 
+// addressChecker is a launcher that knows which addresses it may call.
+type addressChecker interface {
+	CheckAddress(ctx context.Context, bot *trigger.BotSpec) error
+}
+
 // New returns a replica that is ready to Start.
 func New(p Params) (*Server, error) {
 	if err := p.Timing.Validate(); err != nil {
@@ -199,6 +204,10 @@ func New(p Params) (*Server, error) {
 	}
 	p.Trackers = cmp.Or(p.Trackers, p.GitHub)
 	p.Logger = p.Logger.With().Str("replica", p.Name).Logger()
+	var checkAddress func(context.Context, *trigger.BotSpec) error
+	if checker, ok := p.Launcher.(addressChecker); ok {
+		checkAddress = checker.CheckAddress
+	}
 	if p.Tracer != nil {
 		p.Launcher = newTracedLauncher(p.Launcher, p.Tracer)
 	}
@@ -232,7 +241,7 @@ func New(p Params) (*Server, error) {
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
-		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
+		CheckAddress: checkAddress, Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{

@@ -6,6 +6,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"time"
 
@@ -37,6 +38,8 @@ type Params struct {
 	Runs   *engine.Runs
 	// Fetcher, if set, hands out launches to bots that fetch them.
 	Fetcher Fetcher
+	// CheckAddress, if set, returns an error if this server may not call a bot.
+	CheckAddress func(context.Context, *trigger.BotSpec) error
 	// Streams, if set, has what changes. A running replica has one.
 	Streams *engine.Streams
 	// Connections checks and connects the hooks of all providers. The default has the fields of GitHub.
@@ -169,6 +172,7 @@ func (a *API) register(api *routeTable) {
 	a.registerUndo(api)
 	a.registerAnswer(api)
 	a.registerStats(api)
+	a.registerVersions(api)
 	a.registerAudit(api)
 	a.registerTokens(api)
 	a.registerPeople(api)

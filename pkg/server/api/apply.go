@@ -99,6 +99,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 	if err != nil {
 		return nil, a.refusedFile(err)
 	}
+	a.warnOfAddresses(ctx, result.Changes)
 	a.addForecasts(ctx, file.Policy(), &result)
 	if result.Changes == nil {
 		result.Changes = []apply.Change{}

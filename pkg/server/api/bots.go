@@ -40,6 +40,7 @@ func botResource(a *API) *resource[trigger.Bot, Bot] {
 		create: "Create a bot.", replace: "Replace the bot's fields. The secret is kept if none is given, but an edit that sends a token elsewhere requires it again.",
 		delete: "Delete a bot that no trigger launches. Its unfinished launches go to their triggers' present bots, or are held.",
 		show:   newBot,
+		warn:   a.warnOfAddress,
 		parts:  func(b *Bot) (string, any, *string) { return b.Name, &b.BotSpec, &b.Secret },
 	}
 }

@@ -33,6 +33,8 @@ type BotTest struct {
 	Error    string `json:"error,omitempty" doc:"why the launch was not accepted"`
 	RunID    string `json:"run_id,omitempty"`
 	URL      string `json:"url,omitempty" doc:"the run's URL"`
+
+	Exchange *trigger.Exchange `json:"exchange,omitempty" doc:"the HTTP request and its response, as a launch records them"`
 }
 
 // Text describes the result for people.
@@ -118,6 +120,10 @@ func (a *API) botTry(ctx context.Context, bot *trigger.Bot) (*one[BotTest], erro
 		return nil, a.refuse(err)
 	}
 	out := BotTest{}
+	request.Record = func(x *trigger.Exchange) {
+		x.At = a.Store.Now()
+		out.Exchange = x
+	}
 	judge := request.Judge
 	request.Judge = func(status int, body []byte) (bool, trigger.Launched, error) {
 		out.Status, out.Answer = status, launch.Excerpt(string(body), request)

@@ -161,9 +161,12 @@ type EffectDetail struct {
 	Event   trigger.Event          `json:"event"`
 	Waits   string                 `json:"waits,omitempty" doc:"what an effect that is due waits for, and who can change it"`
 	Wait    string                 `json:"wait,omitempty" doc:"the code of what it waits for, as in explain, such as no_worker"`
-	Request *SentRequest           `json:"request,omitempty" doc:"the latest request to the bot, without its secrets; returned only by get-effect"`
+	Request *SentRequest           `json:"request,omitempty" doc:"the latest request to the bot, without its secrets, if it had the default body; returned only by get-effect"`
 	Output  string                 `json:"output,omitempty" doc:"the bounded log of the launch's runs, without secrets; returned only by get-effect"`
 	Lock    string                 `json:"lock,omitempty" doc:"what the event did to the lock of the conversation, as in the timeline"`
+
+	Exchanges    []trigger.Exchange `json:"exchanges,omitempty" doc:"the recorded requests and responses, oldest first; returned only by get-effect"`
+	BodiesHidden bool               `json:"bodies_hidden,omitempty" doc:"the exchanges lack their bodies, because the caller may not edit the bot"`
 }
 
 // newEffectDetail returns a row with all details.
@@ -440,7 +443,7 @@ func (a *API) registerEffects(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		out.Effect = noted[0]
-		if out.Request, err = a.sentRequest(ctx, row); err != nil {
+		if err := a.addExchanges(ctx, row, &out); err != nil {
 			return nil, a.fail(err)
 		}
 		if out.Output, err = a.runOutput(ctx, row); err != nil {

@@ -178,6 +178,10 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 			ok(err)
 			return name(i)
 		}},
+		"list-subscription-versions": {path: acme + "/subscriptions/greet/versions", key: "revision", row: func(i int) string {
+			b.retitled(t, at.Add(time.Duration(i)*time.Second-time.Hour), name(i))
+			return strconv.Itoa(i + 1)
+		}},
 		"log-subscription": {path: acme + "/subscriptions/greet/log", key: "id", row: func(i int) string {
 			return logged(int64(1+i*37%100), func(e *trigger.Effect) { e.CreatedAt, e.UpdatedAt = at, at })
 		}},

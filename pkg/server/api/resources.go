@@ -77,6 +77,8 @@ type resource[T, V any] struct {
 	edited func(was, next *T, body *V)
 	// foresee, if set, says what an edit does to unfinished launches. next is nil for a deletion.
 	foresee func(ctx context.Context, was, next *T) []string
+	// warn, if set, adds the warnings that need the network to the response about a single resource.
+	warn func(ctx context.Context, v *T, body *V)
 	// save and remove replace Save and Delete of the table, if set. They return the references
 	// that they broke.
 	save   func(ctx context.Context, was, next *T) ([]Dangling, error)
@@ -297,11 +299,18 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	}
 	out := answer(v)
 	noteChange(ctx, k.kind.Name, id, nil, out.Body)
+	k.addWarnings(ctx, v, &out.Body)
 	if generated != "" {
 		_, _, secret := k.parts(&out.Body)
 		*secret = generated
 	}
 	return out, nil
+}
+
+func (k *resource[T, V]) addWarnings(ctx context.Context, v *T, body *V) {
+	if k.warn != nil {
+		k.warn(ctx, v, body)
+	}
 }
 
 // roomFor returns an error if the tenant has no room for next. was is nil if it is new.
@@ -346,6 +355,7 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 		}
 		if !write {
 			out = &tagged[V]{resourceTag(was), k.show(refs, was)}
+			k.addWarnings(ctx, was, &out.Body)
 			return nil
 		}
 		if k.kind.SizeOf(next).Exceeds(k.kind.SizeOf(*was)) {
@@ -366,6 +376,7 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 		}
 		out = &tagged[V]{resourceTag(&next), k.show(refs, &next)}
 		noteChange(ctx, k.kind.Name, trigger.KeyOf(was).ID, k.show(refs, was), out.Body)
+		k.addWarnings(ctx, &next, &out.Body)
 		if k.edited != nil {
 			k.edited(was, &next, &out.Body)
 		}

@@ -77,6 +77,11 @@ func adminCalls() map[string]string {
 	}
 }
 
+// editorReads has valid calls of the reads that only those may call who may edit the object.
+func editorReads() map[string]string {
+	return map[string]string{"list-subscription-versions": "/v1/tenants/acme/subscriptions/greet/versions"}
+}
+
 func filled(t *testing.T) *bundle {
 	t.Helper()
 	b := setup(t)
@@ -116,6 +121,7 @@ func TestTheTablesKnowEveryOperation(t *testing.T) {
 	reads, writes := setup(t).operations(t)
 	want := calls()
 	maps.Copy(want, adminCalls())
+	maps.Copy(want, editorReads())
 	want["get-bulk"] = "" // with the writes, which make one
 	want["get-comment"] = ""
 	require.ElementsMatch(t, slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(reads)))
@@ -262,6 +268,10 @@ func badParameters() []badParameter {
 		{"get-bulk", "tenant", "/v1/tenants/" + at + "/effects/bulk/x", "path.tenant"},
 		{"get-bulk", "bulk", "/v1/tenants/acme/effects/bulk/" + at, "path.bulk"},
 		{"get-effect", "tenant", "/v1/tenants/" + at + "/effects/x", "path.tenant"},
+		{"list-subscription-versions", "tenant", "/v1/tenants/" + at + "/subscriptions/greet/versions", "path.tenant"},
+		{"list-subscription-versions", "name", "/v1/tenants/acme/subscriptions/" + at + "/versions", "path.name"},
+		{"list-subscription-versions", "after", "/v1/tenants/acme/subscriptions/greet/versions?after=" + in, "query.after"},
+		{"list-subscription-versions", "limit", "/v1/tenants/acme/subscriptions/greet/versions?limit=" + in, "query.limit"},
 		{"list-instances", "tenant", "/v1/tenants/" + at + "/bots/x/instances", "path.tenant"},
 		{"list-instances", "name", "/v1/tenants/acme/bots/" + at + "/instances", "path.name"},
 		{"get-effect", "effect", "/v1/tenants/acme/effects/" + at, "path.effect"},

@@ -45,6 +45,7 @@ func (b *bundle) goodCalls(t *testing.T) map[string]call {
 	out := b.writes(t)
 	reads := calls()
 	maps.Copy(reads, adminCalls())
+	maps.Copy(reads, editorReads())
 	for op, path := range reads {
 		out[op] = call{method: http.MethodGet, path: path, status: http.StatusOK}
 	}

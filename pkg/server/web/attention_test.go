@@ -314,6 +314,7 @@ func TestRun_ShowsTheRequest(t *testing.T) {
 		body, err := trigger.EncodeJSON(trigger.LaunchBody{Type: "launch", EffectID: e.ID, ReportURL: "report-url:s3cret", Card: &trigger.LaunchCard{Title: "It's <b>"}})
 		require.NoError(t, err)
 		e.Rendered = body
+		e.Exchanges = []trigger.Exchange{{At: s.Mem.Now(), Attempt: 1, BotID: e.BotID, Method: "POST", URL: "http://127.0.0.1:1/launch"}}
 	})
 	own := s.effect(t, 2, trigger.StateFailed, func(e *trigger.Effect) { e.Rendered = `{"token":"s3cret"}` })
 	v := s.as(t, trigger.RoleViewer)

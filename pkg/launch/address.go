@@ -1,0 +1,42 @@
+package launch
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/placeholder"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// neverPrivate matches the hosts that are not worth a look-up: public services, and names that RFC 2606 reserves.
+var neverPrivate = lazyregexp.MustCompile(`(?i)(^|\.)(slack\.com|github\.com|example(\.com|\.net|\.org)?|invalid)$`)
+
+// CheckAddress returns an error if every address of a bot's host is outside the allowed networks. It connects to
+// nothing. A host that can't be resolved, or that a proxy would resolve, passes.
+func (l *Launcher) CheckAddress(ctx context.Context, bot *trigger.BotSpec) error {
+	u, err := url.Parse(placeholder.StripURL(bot.URL))
+	if err != nil {
+		return nil //nolint:nilerr // Check reports it
+	}
+	if proxy, _ := l.http.proxy(&http.Request{URL: u}); proxy != nil {
+		return nil
+	}
+	for _, address := range addressesOf(ctx, u.Hostname()) {
+		if err = l.http.check(address); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+func addressesOf(ctx context.Context, host string) []netip.Addr {
+	if host == "" || neverPrivate.MatchString(host) {
+		return nil
+	}
+	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	return addresses
+}

@@ -1,0 +1,18 @@
+package api
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// mayEditBot reports whether the caller may edit a bot of the call's tenant. bot is nil if it was deleted.
+func mayEditBot(ctx context.Context, _ *trigger.Bot) bool { return editsTenant(ctx) }
+
+// mayEditTrigger reports whether the caller may edit a trigger of the call's tenant.
+func mayEditTrigger(ctx context.Context, _ *trigger.Subscription) bool { return editsTenant(ctx) }
+
+func editsTenant(ctx context.Context) bool {
+	role := caller(ctx).Role
+	return role == trigger.RoleAdmin || role == trigger.RoleEditor
+}
