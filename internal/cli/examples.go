@@ -68,6 +68,8 @@ triggers enable ship
 triggers disable ship
 triggers dry-run ship --since 7d
 triggers log ship
+triggers versions ship
+triggers versions ship --revision 3
 triggers delete ship
 boards create work --column Todo,Ready,Done:terminal
 boards ls

@@ -7,6 +7,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -28,6 +29,9 @@ func (c *botTestCmd) Run(ctx context.Context, std output.Streams) error {
 			err = c.Print(a.Out, test)
 		case test.Accepted:
 			err = a.Say("%s", test.Text())
+		}
+		if err == nil && c.ForPeople() && test.Exchange != nil {
+			err = view.ShowExchanges(std.Err, *test.Exchange)
 		}
 		if !test.Accepted {
 			return errors.New(test.Text())

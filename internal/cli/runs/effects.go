@@ -170,7 +170,15 @@ func (c *effectsShowCmd) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
-		return view.ShowEffect(a.Out, row, c.tenantHint(ctx, a, c.ID))
+		if err := view.ShowEffect(a.Out, row, c.tenantHint(ctx, a, c.ID)); err != nil {
+			return err
+		}
+		launch := view.EffectOf(row)
+		err = view.ShowExchanges(std.Err, launch.Exchanges...)
+		if launch.BodiesHidden {
+			a.Note("Only those who may edit the bot see the bodies.")
+		}
+		return err
 	})
 }
 

@@ -34,6 +34,8 @@ type TriggersCmd struct {
 	Explain explain.Cmd   `cmd:"" help:"Explain why a card did or did not fire."`
 	DryRun  subsDryRunCmd `cmd:"" help:"Test a trigger, or a draft, on past events. Launches nothing."`
 	Log     subsLogCmd    `cmd:"" help:"List what a trigger, or every trigger, has changed and launched."`
+
+	Versions subsVersionsCmd `cmd:"" help:"List a trigger's earlier versions, or print one."`
 }
 
 type subsLsCmd struct {
