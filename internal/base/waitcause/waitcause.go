@@ -60,6 +60,21 @@ const (
 	BadgeDeferred
 )
 
+// Place is the page of the web UI on which a person can do what a cause's texts advise.
+type Place int
+
+// The places. AtLaunch also stands for none.
+const (
+	AtLaunch Place = iota
+	AtOverview
+	AtBot
+	AtBotSettings
+	AtTrigger
+	AtCard
+	AtEarlierLaunch
+	AtConnections
+)
+
 // Cause is a row of the table. Package wording fills in the placeholders of its texts.
 type Cause struct {
 	Code     Code
@@ -71,7 +86,8 @@ type Cause struct {
 	// Stored is set if only a check after the claim finds the cause. The settle then stores it on the pending row.
 	Stored bool
 
-	Badge Badge
+	Badge  Badge
+	Remedy Place
 	// Answer is the code that explain returns. The default is "waits".
 	Answer string
 	// Text is a clause that follows the badge. More has whole sentences with details and the next step.

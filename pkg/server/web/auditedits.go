@@ -28,6 +28,11 @@ func editedFields(c *api.AuditChange) string {
 	if c.Kind != config.Subscriptions.Name || json.Unmarshal(c.Before, &before) != nil || json.Unmarshal(c.After, &after) != nil {
 		return ""
 	}
+	return editsBetween(before, after)
+}
+
+// editsBetween is editedFields for two versions of a trigger.
+func editsBetween(before, after trigger.SubscriptionSpec) string {
 	was := editor.FieldsOf(before)
 	is := editor.FieldsOf(after)
 	either := maps.Clone(was)

@@ -244,7 +244,7 @@ func (p *Pages) botTest(c *call) (string, error) {
 	if err := c.api.Post(c.Context(), c.botPath("test"), nil, &out); err != nil {
 		return "", err
 	}
-	c.said = said{Text: out.Text(), Bad: !out.Accepted}
+	c.said = said{Text: testSummary(&out), Bad: !out.Accepted}
 	return c.botPage(), nil
 }
 
@@ -360,6 +360,7 @@ func readBot(form url.Values, b *api.Bot) error {
 		b.Secret = ""
 	}
 	readRights(form, &b.BotSpec)
+	readRecord(form, &b.BotSpec)
 	var errs []error
 	number := func(name string) int {
 		text := strings.TrimSpace(form.Get(name))
@@ -448,7 +449,7 @@ func (p *Pages) botSave(c *call) (string, error) {
 		if err := c.api.Post(c.Context(), c.path("bots", cmp.Or(name, "new-bot"), "test"), draftOf(&b), &out); err != nil {
 			return "", err
 		}
-		c.said = said{Text: out.Text(), Bad: !out.Accepted}
+		c.said = said{Text: testTranscript(&out), Bad: !out.Accepted}
 		c.form = Form{Values: c.PostForm}
 		data := &botForm{botRow: botRow{Bot: b}, New: isNew, Tested: c.said.Text, HeaderText: c.PostForm.Get("headers"), ETag: c.PostForm.Get("etag")}
 		data.BodyText = c.PostForm.Get("body")

@@ -57,8 +57,6 @@ func (q *whyNot) plain() wording.Entry {
 // fixes returns the buttons that lead to a launch, other than the decisions about an existing one.
 func (q *whyNot) fixes() []fix {
 	switch q.x.Answer {
-	case ops.AnswerLaunchesPaused:
-		return []fix{{Text: "Open " + q.s.BotID, To: q.to("bots", q.s.BotID), Link: true}}
 	case ops.AnswerHeldByPause:
 		return []fix{{Text: "Resume the trigger", To: q.to("triggers", q.s.Name, "resume")}}
 	case ops.AnswerDisabled:
@@ -74,6 +72,13 @@ func (q *whyNot) fixes() []fix {
 		return again(q)
 	case ops.AnswerOneShotSpent, ops.AnswerNotLaunched, ops.AnswerActor, ops.AnswerEdgeSpent, ops.AnswerEnabledAfter, ops.AnswerChangedSince, ops.AnswerEventNotKept:
 		return again(q)
+	}
+	code := q.x.Wait
+	if code == "" && q.x.Row != nil {
+		code = string(q.x.Row.Reason)
+	}
+	if remedy := q.remedy(code, &api.Effect{Bot: q.s.BotID, Subscription: q.s.Name}); remedy != nil {
+		return []fix{*remedy}
 	}
 	return nil
 }

@@ -217,7 +217,7 @@ func (p *Pages) boardParts(c *call, board string, cards []string, columns, sums 
 	for i := range b.Columns {
 		column := &b.Columns[i]
 		if columns {
-			render(livePart{Event: "column", ID: column.ID}, "column-head", map[string]any{"Column": column, "Listens": b.Listens(column)})
+			render(livePart{Event: "column", ID: column.ID}, "column-head", map[string]any{"Column": column, "Listens": b.Listens(column), "Board": b})
 		}
 		for j := range column.Cards {
 			card := &column.Cards[j]

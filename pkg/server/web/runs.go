@@ -1,12 +1,9 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"html/template"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -55,8 +52,10 @@ type runPage struct {
 	Change   template.HTML
 	// Request is the request as text, and Curl the command that sends it.
 	Request, Curl string
-	// Response is the latest answer.
-	Response string
+	// Requests are the recorded ones, the latest first.
+	Requests []recordedRequest
+	// Remedy leads to where a person can end the wait.
+	Remedy *fix
 }
 
 // Result says how the launch has ended, or why it needs a person.
@@ -111,10 +110,8 @@ func (p *Pages) run(c *call) (*page, error) {
 	if e.Request != nil {
 		data.Request, data.Curl = requestText(e.Request), curl(e.Request)
 	}
-	if n := len(e.Errors); n > 0 && e.Errors[n-1].Status != 0 && e.Errors[n-1].Attempt == e.Attempts {
-		last := e.Errors[n-1]
-		data.Response = strings.TrimSpace(fmt.Sprintf("%d %s\n\n%s", last.Status, http.StatusText(last.Status), last.Said))
-	}
+	data.Requests = requestsOf(e.Exchanges)
+	data.Remedy = c.remedy(cmp.Or(e.Wait, string(e.Reason)), &e.Effect)
 	title := data.About
 	if e.Card != "" {
 		title += " on " + cardNumber(e.Card)
@@ -231,36 +228,6 @@ func attempts(e *api.EffectDetail) (out []happened) {
 		out = append(out, happened{"done", text, *e.AcceptedAt})
 	}
 	return out
-}
-
-// requestText writes a request as HTTP has it.
-func requestText(r *api.SentRequest) string {
-	var b strings.Builder
-	if u, err := url.Parse(r.URL); err == nil && r.URL != "" {
-		fmt.Fprintf(&b, "%s %s\nHost: %s\n", cmp.Or(r.Method, "POST"), cmp.Or(u.RequestURI(), "/"), u.Host)
-		for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
-			fmt.Fprintf(&b, "%s: %s\n", name, r.Headers[name])
-		}
-		b.WriteString("\n")
-	}
-	var body bytes.Buffer
-	if json.Indent(&body, []byte(r.Body), "", "  ") != nil {
-		return b.String() + r.Body
-	}
-	return b.String() + body.String()
-}
-
-// curl returns a command that sends a request. The signature is missing: it needs the bot's secret.
-func curl(r *api.SentRequest) string {
-	if r.URL == "" {
-		return ""
-	}
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-	parts := []string{"curl -X POST " + quote(r.URL)}
-	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
-		parts = append(parts, "-H "+quote(name+": "+r.Headers[name]))
-	}
-	return strings.Join(append(parts, "--data-binary "+quote(r.Body)), " \\\n  ")
 }
 
 // routeOf returns the last segment of the route that takes a decision.

@@ -46,6 +46,9 @@ type triggerPage struct {
 	Follows string
 	// Progress is that of its bulk work.
 	Progress ops.Progress
+	// Versions are the earlier ones. Loaded is the one that the editor shows, if any.
+	Versions versionList
+	Loaded   *api.SubscriptionVersion
 	// form is what the visitor sent.
 	form url.Values
 }
@@ -115,6 +118,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		if d.Name != "" {
 			// The page is also where people stop a sweep, so it has to open without this.
 			_, _ = c.api.Get(c.Context(), c.path("subscriptions", d.Name, "progress"), nil, &d.Progress)
+			d.Versions = c.versionList(d)
 		}
 	}
 	return pg, err
@@ -151,6 +155,8 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		d.ETag = c.PostForm.Get("etag")
 		d.Draft, err = editor.BaseOf(c.PostForm)
 		return c.PostForm, err
+	case d.Name != "" && query.Has("version"):
+		err = d.loadVersion(c)
 	case d.Name != "":
 		d.Template = nil
 		d.Draft = editor.DraftFrom(d.Stored.SubscriptionSpec)
@@ -168,6 +174,9 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		d.Follows = original.Name
 	case query.Has("event"):
 		return query, nil
+	case query.Has("column"):
+		d.Draft.Chosen.BoardID = board.Name
+		d.Draft.Columns = []string{query.Get("column")}
 	case d.Template != nil:
 		filled, err := c.fillTemplate(d.Template.Name)
 		if err != nil {

@@ -1,0 +1,40 @@
+package web
+
+import (
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// remedy returns the link to the page on which a person can end a launch's wait; nil if there is none.
+func (c *call) remedy(code string, e *api.Effect) *fix {
+	link := func(text string, path ...string) *fix {
+		if path[len(path)-1] == "" {
+			return nil
+		}
+		return &fix{Text: text, To: c.to(path...), Link: true}
+	}
+	switch waitcause.Of(code).Remedy {
+	case waitcause.AtOverview:
+		return link("Open the overview", "overview")
+	case waitcause.AtBot:
+		return link("Open "+e.Bot, "bots", e.Bot)
+	case waitcause.AtBotSettings:
+		return link("Edit "+e.Bot, "bots", e.Bot, "edit")
+	case waitcause.AtTrigger:
+		return link("Open the trigger", "triggers", e.Subscription)
+	case waitcause.AtCard:
+		return link("Open the card", "cards", e.CardID)
+	case waitcause.AtEarlierLaunch:
+		return link("Open the earlier launch", "runs", trigger.ShortID(e.Behind))
+	case waitcause.AtConnections:
+		return link("Connect a tracker", "connect")
+	}
+	return nil
+}
+
+// AwaitsRetry reports whether resuming the bot would close its circuit breaker, or retry its launches early.
+func (b *botRow) AwaitsRetry() bool {
+	return b.Health.NextTry != nil && b.Health.State != ops.BotPaused
+}
