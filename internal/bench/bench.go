@@ -42,6 +42,9 @@ type Params struct {
 	Slots         int
 	// HTTP launches by HTTP to a bot on loopback, instead of not at all.
 	HTTP bool
+	// Record is the bots' `record`. Response, if set, returns the body of each of their responses.
+	Record   *bool
+	Response func() string
 	// Slices are how many parts the events come in: what is compared takes
 	// turns with them.
 	Slices   int

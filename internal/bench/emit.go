@@ -63,7 +63,7 @@ func (r *run) configure(ctx context.Context) error {
 					return err
 				}
 				if err := r.store.Bots().Save(ctx, &trigger.Bot{
-					TenantID: id, ID: botID(j), BotSpec: trigger.BotSpec{URL: r.botURL(), Replay: trigger.ReplaySafe}, Secret: sealed, Revision: 1,
+					TenantID: id, ID: botID(j), BotSpec: trigger.BotSpec{URL: r.botURL(), Replay: trigger.ReplaySafe, Record: r.Record}, Secret: sealed, Revision: 1,
 				}); err != nil {
 					return err
 				}

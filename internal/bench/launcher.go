@@ -129,7 +129,11 @@ func (r *run) makeLauncher(ctx context.Context) (stop func(), err error) {
 		}
 		r.launched.launched(q.Header.Get("Idempotency-Key"), string(body))
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = io.WriteString(w, `{"run_id":"run"}`)
+		response := `{"run_id":"run"}`
+		if r.Response != nil {
+			response = r.Response()
+		}
+		_, _ = io.WriteString(w, response)
 	})}
 	served := make(chan error, 1)
 	go func() { served <- bot.Serve(ln) }()
