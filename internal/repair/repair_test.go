@@ -98,6 +98,8 @@ func TestA6_PruneWaitsForARunAndItsThen(t *testing.T) {
 	t.Parallel()
 	inScene(t, func(t *testing.T, s *scene) {
 		s.editBot("prod", func(b *trigger.Bot) { b.Reports = true })
+		s.rule.more = []string{"then: {succeeded: {comment: Shipped}}"}
+		s.apply()
 		s.fire()
 		s.settle()
 		s.prune = true
@@ -111,7 +113,7 @@ func TestA6_PruneWaitsForARunAndItsThen(t *testing.T) {
 		require.Contains(t, s.ColumnAndComments(t), "Shipped")
 		s.apply()
 		require.Contains(t, s.said, "- trigger ship: deleted")
-	}, "then: {succeeded: {comment: Shipped}}")
+	})
 }
 
 func TestA6_ARenameKeepsAnAttemptThatFailsLater(t *testing.T) {

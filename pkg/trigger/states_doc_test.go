@@ -201,7 +201,7 @@ func decisions(t *testing.T) (list []transition) {
 	t.Helper()
 	meanings := map[trigger.Action]string{
 		trigger.ActionReplay:  "Retries with the same idempotency key, or a new one after a failed or lost run. The CLI also calls it `retry`",
-		trigger.ActionRerun:   "Launches again with a new key (`<id>#1`) and, unless it consumed a label, a new body",
+		trigger.ActionRerun:   "Launches again with a new key (`<id>#1`) and a new body. After a consumed label, only a correction replaces the body",
 		trigger.ActionDiscard: "Abandons the launch, and tells a running bot to stop. A consumed label stays consumed",
 		trigger.ActionConfirm: "Records that the bot received the launch",
 		trigger.ActionForce:   "Sends the launch again",
