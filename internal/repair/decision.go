@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -74,6 +75,9 @@ func find[T any](ctx context.Context, table trigger.Table[T], tenantID, id strin
 
 // Corrected returns the ids of those of a tenant's rows for which Effect.Corrected holds.
 func Corrected(ctx context.Context, tables trigger.Tables, rows []*trigger.Effect) (map[string]bool, error) {
+	if view, ok := tables.(member.View); ok {
+		return correctedForMembers(ctx, view.Store, rows)
+	}
 	type target struct{ tenantID, subscriptionID, botID string }
 	failed := make(map[target][]*trigger.Effect)
 	for _, row := range rows {
@@ -94,4 +98,27 @@ func Corrected(ctx context.Context, tables trigger.Tables, rows []*trigger.Effec
 		}
 	}
 	return corrected, nil
+}
+
+// correctedForMembers is Corrected for one tenant's rows in a member's view, which lacks others' templates and errors.
+func correctedForMembers(ctx context.Context, store trigger.Store, shown []*trigger.Effect) (map[string]bool, error) {
+	var q trigger.EffectQuery
+	for _, row := range shown {
+		if row.Members != "" && row.NeedsRetry() {
+			q.TenantID = row.TenantID
+			q.IDs = append(q.IDs, row.ID)
+		}
+	}
+	if len(q.IDs) == 0 {
+		return map[string]bool{}, nil
+	}
+	stored, err := store.EffectList(ctx, q.Select(trigger.ViewSummary))
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]*trigger.Effect, len(stored))
+	for i := range stored {
+		rows[i] = &stored[i]
+	}
+	return Corrected(ctx, store, rows)
 }

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"net/netip"
@@ -22,13 +23,17 @@ func (l *Launcher) CheckAddress(ctx context.Context, bot *trigger.BotSpec) error
 	if err != nil {
 		return nil //nolint:nilerr // Check reports it
 	}
-	if proxy, _ := l.http.proxy(&http.Request{URL: u}); proxy != nil {
+	sender := l.http.senderFor(bot)
+	if proxy, _ := sender.proxy(&http.Request{URL: u}); proxy != nil && !sender.forMembers {
 		return nil
 	}
 	for _, address := range addressesOf(ctx, u.Hostname()) {
-		if err = l.http.check(address); err == nil {
+		if err = sender.check(address); err == nil {
 			break
 		}
+	}
+	if sender.forMembers && errors.Is(err, errNetwork) {
+		return errors.New(memberNetworkDenied)
 	}
 	return err
 }

@@ -36,3 +36,12 @@ const (
 	// MemberOnceShared rows have their latest body from a members' bot, and an earlier one from another bot.
 	MemberOnceShared MemberUse = "once_shared"
 )
+
+// takenOver reports whether a file has taken the row's subscription or bot from the members since its body was built.
+// bot may be nil.
+func (e *Effect) takenOver(s *Subscription, bot *Bot) bool {
+	if e.Members == "" || bot == nil {
+		return false
+	}
+	return !s.ByMember || (e.Members != MemberShared && !bot.OfMembers())
+}

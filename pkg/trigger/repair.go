@@ -138,7 +138,7 @@ func (e *Effect) RepairStep(decided Step, s *Subscription, bot *Bot) Step {
 	case !rerun:
 	case s == nil: // no other body can be built
 		delete(step.Set, "rendered")
-	case e.ConsumeMarked && (e.namesOtherBot(s) || e.Corrected(s, bot)):
+	case e.ConsumeMarked && (e.namesOtherBot(s) || e.Corrected(s, bot) || e.takenOver(s, bot)):
 		step.Set["plan"] = (*LaunchPlan)(nil)
 	}
 	next := step.Apply(*e)

@@ -40,6 +40,8 @@ type botFlags struct {
 	Header []string `sep:"none" env:"-" help:"A custom request header. $${secret} in it is replaced with the secret." placeholder:"NAME: VALUE"`
 	Body   string   `field:"body" env:"-" help:"A custom request body: JSON or a string. $${card.title} in it is replaced with the card's title." placeholder:"JSON"`
 
+	ForMembers *bool `field:"for_members" negatable:"" env:"-" help:"Members' triggers may launch the bot, with their own args."`
+
 	AnswerStatuses *string `env:"-" help:"With --kind http: further HTTP statuses that count like 2xx, such as 302,409. Empty for none." placeholder:"LIST"`
 
 	Exchange   *string `field:"amqp.exchange" env:"-" help:"With --kind amqp: the exchange to publish to." placeholder:"NAME"`

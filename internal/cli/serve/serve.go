@@ -65,6 +65,8 @@ type ServeCmd struct {
 	// BotNetworks are in addition to public addresses.
 	PublicURL   string         `name:"public-url" help:"The URL at which people, GitHub and bots reach this server, with its sub-path if it has one; http://localhost:PORT if empty." placeholder:"URL"`
 	BotNetworks []netip.Prefix `help:"Non-public networks that bots may be in, such as 10.1.0.0/16,127.0.0.0/8." placeholder:"CIDR"`
+
+	MemberNetworks []netip.Prefix `help:"Non-public networks that members' bots may be in. --bot-networks does not apply to them." placeholder:"CIDR"`
 	openIDFlags
 	storage.StoreFlags
 	storage.LogFlags
@@ -133,7 +135,7 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	if _, missing := sealer.(seal.Missing); missing {
 		log.Warn().Msg("NO SEAL KEY: bots can't be launched and deliveries can't be verified; set " + seal.KeyEnv + " or --seal-key-file to the key that the secrets were sealed with")
 	}
-	launcher := launch.New(launch.HTTPParams{Timeout: c.HTTPTimeout, UserAgent: "triggerd/" + build.Version, Networks: c.BotNetworks})
+	launcher := launch.New(launch.HTTPParams{Timeout: c.HTTPTimeout, UserAgent: "triggerd/" + build.Version, Networks: c.BotNetworks, MemberNetworks: c.MemberNetworks})
 	defer launcher.Close()
 	provider, err := c.openID(c.PublicURL)
 	if err != nil {

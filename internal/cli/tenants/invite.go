@@ -19,9 +19,11 @@ import (
 
 type tokenInviteCmd struct {
 	Name   string        `arg:"" help:"The colleague's name, which appears beside their changes. With a connected tracker, use their login there."`
-	Role   string        `help:"Their role: ${enum}. An admin reads and changes every tenant, an editor one tenant, and a viewer reads one." enum:"admin,editor,viewer" default:"viewer"`
+	Role   string        `help:"Their role: ${enum}. An admin reads and changes every tenant, an editor one tenant, and a viewer reads one. A member uses its cards, and adds triggers that can change any card." enum:"admin,editor,member,viewer" default:"viewer"`
 	Tenant string        `help:"Their tenant; by default that of the login, or the only one. An admin has none." placeholder:"ID"`
-	TTL    time.Duration `help:"How long the link is valid, such as 12h. The token that it gives does not expire." default:"7d" placeholder:"DURATION"`
+	TTL    time.Duration `help:"How long the link is valid, such as 12h. The token that it gives expires only with --session-ttl." default:"7d" placeholder:"DURATION"`
+
+	SessionTTL string `name:"session-ttl" env:"-" help:"With --role member: the access ends this long after acceptance, such as 1h. The link opens Triggers, and shows no token." placeholder:"DURATION"`
 	call.APIFlags
 }
 
@@ -52,13 +54,14 @@ func (c *tokenInviteCmd) UsualTenant() *string {
 func (c *tokenInviteCmd) Run(ctx context.Context, std output.Streams) error {
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		var made api.MadeToken
-		body := api.NewTokenBody{Name: c.Name, Role: c.Role, Tenant: c.Tenant, TTL: c.TTL.String(), Invitation: true}
+		body := api.NewTokenBody{Name: c.Name, Role: c.Role, Tenant: c.Tenant, TTL: c.TTL.String(), Invitation: true, SessionTTL: c.SessionTTL}
 		if err := a.Create(ctx, client.Path("tokens"), body, &made); err != nil {
 			return call.Missing(err, adminOnly)
 		}
 		if strings.HasPrefix(made.Link, "/") {
 			made.Link = strings.TrimRight(c.Server, "/") + made.Link
 		}
+		noteMemberRights(a, c.Role)
 		a.Note("Send this link to %s (%s). It works once, until %s:", c.Name, c.Role, made.ExpiresAt.Local().Format("2 Jan 15:04"))
 		err := a.Say("%s", made.Link)
 		if link, _ := url.Parse(made.Link); link == nil || link.Host == "" {

@@ -13,12 +13,13 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // PeopleCmd is `triggerd people`.
 type PeopleCmd struct {
-	Ls     peopleLsCmd     `cmd:"" help:"List who has access, with one line for each name."`
-	Revoke peopleRevokeCmd `cmd:"" help:"Revoke all tokens, sessions and invitations of a name, in all tenants."`
+	Ls     peopleLsCmd     `cmd:"" help:"List who has access, with one line for each name. An editor sees their tenant's members."`
+	Revoke peopleRevokeCmd `cmd:"" help:"Revoke all tokens, sessions and invitations of a name, in all tenants. An editor revokes their tenant's members."`
 }
 
 type peopleLsCmd struct {
@@ -32,7 +33,7 @@ func (c *peopleLsCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	return c.With(ctx, std, func(a *call.APIClient) error {
-		return call.Missing(c.List(ctx, a, client.Path("people"), nil, []output.Column{
+		return call.Missing(c.List(ctx, a, client.Path("people"), peopleQuery(editorsTenant(ctx, a)), []output.Column{
 			{Head: "NAME", Path: "name"},
 			{Head: "ACCESS", Show: accessOf},
 			{Head: "TOKENS", Show: func(person output.Item) string { return strconv.Itoa(len(itemsAt(person, "tokens"))) }},
@@ -82,17 +83,21 @@ func revokePerson(ctx context.Context, a *call.APIClient, name string) error {
 		return errTokenItself
 	}
 	var person api.Person
-	err := a.Post(ctx, client.Path("people", "revoke"), api.PersonBody{Name: name}, &person)
+	tenant := editorsTenant(ctx, a)
+	err := a.Post(ctx, client.Path("people", "revoke"), api.PersonBody{Name: name, Tenant: tenant}, &person)
 	if call.IsStatus(err, http.StatusNotFound) {
-		if _, err := a.Get(ctx, client.Path("people"), nil, nil); err != nil {
+		if _, err := a.Get(ctx, client.Path("people"), peopleQuery(tenant), nil); err != nil {
 			return call.Missing(err, adminOnly)
+		}
+		if tenant != "" {
+			return &call.MissingError{What: fmt.Sprintf("no member is named %s. For other roles, %s", name, adminOnly), Name: name}
 		}
 		return &call.MissingError{What: fmt.Sprintf("nobody is named %s: `triggerd people ls` lists who has access", name), Name: name, List: client.Path("people")}
 	}
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(person.Tokens, func(t api.Token) bool { return t.Session }) {
+	if slices.ContainsFunc(person.Tokens, func(t api.Token) bool { return t.Session && t.Role != trigger.RoleMember }) {
 		a.Note("With single sign-on, %s can sign in again while your identity provider allows it.", name)
 	}
 	return a.Say("access of %s revoked: %s", name, wording.Plural(len(person.Tokens), "token"))

@@ -27,11 +27,11 @@ type TokensCmd struct {
 	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token or an invitation."`
 }
 
-const adminOnly = "an admin's token is required to manage tokens"
+const adminOnly = "an admin's token is required to manage tokens. An editor manages members, with `tokens invite --role member` and `people`"
 
 type tokenCreateCmd struct {
 	Name   string        `arg:"" help:"What the token is for."`
-	Role   string        `help:"Its role: ${enum}. An admin reads and changes every tenant, an editor one tenant, and a viewer reads one. A bot reads its own data and fetches its launches." enum:"admin,editor,viewer,bot" default:"viewer"`
+	Role   string        `help:"Its role: ${enum}. An admin reads and changes every tenant, an editor one tenant, and a viewer reads one. A member uses its cards, and adds triggers that can change any card. A bot reads its own data and fetches its launches." enum:"admin,editor,member,viewer,bot" default:"viewer"`
 	Tenant string        `help:"The only tenant that the token is for; an admin's token has none." placeholder:"ID"`
 	Bot    string        `env:"-" help:"With --role bot: the bot that uses the token." placeholder:"BOT"`
 	TTL    time.Duration `help:"How long it is valid, such as 30d or 12h; 0 means that it never expires." default:"0s" placeholder:"DURATION"`
@@ -73,6 +73,7 @@ func (c *tokenCreateCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := a.Create(ctx, client.Path("tokens"), body, &made); err != nil {
 		return call.Missing(err, adminOnly)
 	}
+	noteMemberRights(a, c.Role)
 	a.Note("token %s (%s); save it, it is not shown again:", made.ID, c.Role)
 	return a.Say("%s", made.Token)
 }
@@ -110,6 +111,9 @@ type tokenRevokeCmd struct {
 // Run revokes a token.
 func (c *tokenRevokeCmd) Run(ctx context.Context, std output.Streams) error {
 	return c.With(ctx, std, func(a *call.APIClient) error {
+		if editorsTenant(ctx, a) != "" {
+			return revokeMember(ctx, a, c.Token)
+		}
 		id, err := tokenID(ctx, a, c.Token)
 		if errors.Is(err, errIsPerson) {
 			return revokePerson(ctx, a, c.Token)

@@ -5,6 +5,7 @@ package member
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -37,6 +38,12 @@ func Owns[T any](resource *T) bool {
 		return v.OfMembers()
 	}
 	return false
+}
+
+// MayUseKinds reports whether a members' trigger may fire on the kinds of events. Those without a card have others'
+// data and errors.
+func MayUseKinds(kinds []tracker.Kind) bool {
+	return !slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return !trigger.HasCard(k) })
 }
 
 // MayEnd reports whether a member may end somebody's pause of a members' trigger or bot. by is empty without a pause.

@@ -144,6 +144,9 @@ func (v View) Capabilities() capability.Set {
 	if all.Changes != nil {
 		out.Changes = wrapped
 	}
+	if all.Runs != nil {
+		out.Runs = runIndex{all.Runs}
+	}
 	if all.Histories != nil {
 		out.Histories = wrapped
 	}
@@ -183,3 +186,11 @@ func (o optional) RunOutputGet(ctx context.Context, tenantID, effectID string) (
 }
 
 func (optional) RunOutputPut(context.Context, *trigger.RunOutput) error { return errView }
+
+// runIndex forwards the usage for daily budgets, which only members' bots have in a View.
+type runIndex struct{ trigger.RunIndex }
+
+func (x runIndex) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+	rows, err := x.RunIndex.RunsList(ctx, tenantID, botID, beforeID, limit)
+	return each(rows, Row), err
+}

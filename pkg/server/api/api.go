@@ -73,6 +73,8 @@ type API struct {
 	lastBoards cache.Map[string, string]
 	// explainer has compiled subscriptions, so there is one for all calls.
 	explainer *ops.Explainer
+	// memberViews serve the reads of members.
+	memberViews map[memberSource]func() *API
 	// These log at most one line a second, since callers could
 	// otherwise fill the log.
 	badTokens, refused, overloaded zerolog.Logger
@@ -102,6 +104,7 @@ func New(p Params) *API {
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.refused = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.overloaded = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
+	a.memberViews = a.newMemberViews()
 	a.routes()
 	return a
 }

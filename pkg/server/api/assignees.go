@@ -69,7 +69,8 @@ func (a *API) assigneeList(ctx context.Context, in *assigneesInput) (*one[Page[A
 	}
 	now := a.Store.Now()
 	for i := range tokens {
-		if namesPerson(&tokens[i], now) {
+		hidden := isMember(ctx) && tokens[i].Role == trigger.RoleAdmin // admins belong to no tenant
+		if !hidden && namesPerson(&tokens[i], now) {
 			add(tokens[i].Name, false)
 		}
 	}

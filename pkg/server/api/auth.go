@@ -169,6 +169,9 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 	if op.Metadata["everyone"] == true {
 		return 0, "", nil
 	}
+	if op.Metadata["manages_tokens"] == true && isEditorSomewhere(token) {
+		return 0, "", nil // the handler calls checkManages
+	}
 	switch tenant := ctx.Param("tenant"); {
 	case token.Role != trigger.RoleAdmin && token.TenantID != tenant:
 		return http.StatusNotFound, NotFound, nil
@@ -196,6 +199,9 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 		return status, why, nil
 	case op.Metadata["admins"] == true && token.Role != trigger.RoleAdmin:
 		return http.StatusForbidden, "an admin's token is required", nil
+	case token.Role == trigger.RoleMember && !forMembers(op):
+		return http.StatusForbidden, "a member may not do this: ask an editor", nil
+	case token.Role == trigger.RoleMember:
 	case !mayRead(op, ctx.Method()) && token.Role != trigger.RoleAdmin && token.Role != trigger.RoleEditor:
 		return http.StatusForbidden, "the token's role may only read: an editor's or an admin's token is required", nil
 	}

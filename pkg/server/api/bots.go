@@ -27,10 +27,11 @@ type BotStatus struct {
 	Status
 	RotatingSince time.Time       `json:"rotating_since,omitempty,omitzero" doc:"when the rotation of the secret began; until it ends, two secrets sign the launches"`
 	Warnings      []match.Warning `json:"warnings,omitempty" doc:"settings that can't take effect"`
+	ByMember      bool            `json:"by_member,omitempty" doc:"a member has created it, so members may change it"`
 }
 
 func newBot(refs *config.References, b *trigger.Bot) Bot {
-	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, refs.BotWarnings(b)}
+	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, refs.BotWarnings(b), b.OfMembers()}
 	return Bot{Named: config.Named{Name: b.Name()}, BotSpec: config.ShowBot(b.BotSpec), BotStatus: status}
 }
 

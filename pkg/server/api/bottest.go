@@ -75,6 +75,10 @@ func (a *API) botDraft(ctx context.Context, in *ResourceInput, draft *Bot) (*tri
 	if isNew {
 		id, _ := newID(ctx)
 		bot, err = config.Bots.New(in.Tenant, tracker.NewID(in.Name, id)), nil
+		setOwner(ctx, bot, a.Store.Now())
+	}
+	if err == nil {
+		err = checkOwner(ctx, bot)
 	}
 	if err != nil {
 		return nil, a.fail(err)
@@ -85,7 +89,7 @@ func (a *API) botDraft(ctx context.Context, in *ResourceInput, draft *Bot) (*tri
 	if draft.Name != in.Name {
 		return nil, a.refuse(tracker.Fieldf("name", "must be the name in the path"))
 	}
-	refs, err := config.ReadReferences(ctx, a.Store, in.Tenant)
+	refs, err := a.references(ctx, in.Tenant)
 	if err != nil {
 		return nil, a.fail(err)
 	}

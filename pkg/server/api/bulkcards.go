@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -230,6 +231,9 @@ func (a *API) cardResult(r *engine.CardChanged) CardResult {
 		out.Result = "not_found"
 	case errors.As(r.Err, &field):
 		out.Result, out.Detail = "refused", field.Error()
+	case errors.Is(r.Err, member.ErrKeyedCard):
+		out.Result = "refused"
+		out.Detail = member.ErrKeyedCard.Error()
 	case errors.Is(r.Err, tracker.ErrPendingFull):
 		out.Result, out.Detail = "refused", tracker.ErrPendingFull.Error()+"; retry"
 	case r.Err != nil:

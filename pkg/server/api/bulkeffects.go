@@ -156,6 +156,7 @@ func (a *API) bulkParams(ctx context.Context, tenantID string, body *BulkBody) (
 	if err != nil {
 		return p, err
 	}
+	filter.ByMember = isMember(ctx)
 	for i, id := range body.IDs {
 		if !effectKeyForm.MatchString(id) || !strings.HasPrefix(id, tenantID+"/") {
 			return p, tracker.Fieldf(fmt.Sprintf("body.ids[%d]", i), "must be the id of one of the tenant's launches, as list-effects returns it")

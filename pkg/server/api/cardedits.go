@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -27,6 +28,9 @@ func (a *API) changer(ctx context.Context, tenantID, cardID string, match *Match
 	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
 			return nil, nil, tracker.ErrNotFound
+		}
+		if card.AppKey != "" && isMember(ctx) && !a.isMemberView() { // the view only previews
+			return nil, nil, member.ErrKeyedCard
 		}
 		if err := match.check(etag(card.Rev), false); err != nil {
 			return nil, nil, err

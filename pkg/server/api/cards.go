@@ -323,7 +323,7 @@ func (a *API) cardCreate(ctx context.Context, tenantID string, body *CardBody) (
 // cardMake creates the card with an id. again is set if an earlier call may have done so.
 func (a *API) cardMake(ctx context.Context, tenantID, id string, again bool, body *CardBody) (*made[Card], error) {
 	answer := func(c *tracker.Card) *made[Card] {
-		return &made[Card]{http.StatusCreated, etag(c.Rev), cardPath(tenantID, id), newCard(c)}
+		return &made[Card]{http.StatusCreated, etag(c.Rev), cardPath(tenantID, id), newCard(visibleCard(ctx, c))}
 	}
 	if again {
 		card, err := a.Board.CardGet(ctx, tenantID, id)

@@ -29,7 +29,7 @@ func (a *API) registerCauses(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		if in.Cause+in.Bot+in.NewerThan+in.Text == "" {
+		if in.Cause+in.Bot+in.NewerThan+in.Text == "" && !isMember(ctx) {
 			health := a.Health()
 			health.Served = true // list what is late, also if no replica runs
 			health.Admin = caller(ctx).Role == trigger.RoleAdmin

@@ -107,6 +107,7 @@ func lacksRight(run *engine.Credential, right trigger.Right) string {
 
 // readable returns a card as the caller may read it. A run gets no unapproved text (W15, outsiders).
 func (a *API) readable(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
+	card = visibleCard(ctx, card)
 	if run := callingRun(ctx); run != nil {
 		return a.Runs.ApprovedCard(ctx, run, card)
 	}
@@ -115,7 +116,7 @@ func (a *API) readable(ctx context.Context, card *tracker.Card) (*tracker.Card, 
 
 // readableEffect is readable for an effect of such a card. Its event may have a title that nobody has approved.
 func readableEffect(ctx context.Context, row *trigger.Effect, card *tracker.Card) Effect {
-	e := newEffect(row)
+	e := newEffect(visibleRow(ctx, row))
 	if callingRun(ctx) != nil && !card.TextAuthor().IsZero() {
 		e.Title = card.Title
 	}

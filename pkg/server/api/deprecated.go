@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"context"
-	"errors"
 	"net/http"
 	"sync"
 
@@ -62,14 +61,11 @@ func (a *API) serveDeprecated() {
 func (a *API) acceptDeprecated(api huma.API) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		translated, err := a.translate(ctx)
-		if err == nil {
-			next(translated)
-		} else if problem, ok := errors.AsType[*Problem](a.fail(err)); ok {
-			for name, values := range problem.GetHeaders() {
-				ctx.SetHeader(name, values[0])
-			}
-			_ = huma.WriteErr(api, ctx, problem.Status, problem.Detail, err)
+		if err != nil {
+			a.writeError(api, ctx, err)
+			return
 		}
+		next(translated)
 	}
 }
 

@@ -62,7 +62,7 @@ func (a *API) registerEffectActions(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		noteChange(ctx, "effect", row.ID, nil, newEffect(row))
-		return &one[Stopped]{Stopped{newEffect(row), told}}, nil
+		return &one[Stopped]{Stopped{newEffect(visibleRow(ctx, row)), told}}, nil
 	}, named("stop-effect", "Ask the bot to stop a run: immediately if it has a stop_url, and in the response to each report."), smallBody)
 
 	onPost(api, "/v1/tenants/{tenant}/effects/{effect}/resolve", func(ctx context.Context, in *struct {
@@ -120,6 +120,7 @@ func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (
 		return nil, a.fail(err)
 	}
 	d.TenantID, d.EffectID, d.By = in.Tenant, id, by(ctx)
+	d.ByMember = isMember(ctx)
 	before, err := a.Store.EffectGet(ctx, d.TenantID, d.EffectID)
 	if err != nil {
 		return nil, a.fail(err)
@@ -129,7 +130,7 @@ func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (
 		return nil, a.fail(inBody(err))
 	}
 	noteChange(ctx, "effect", row.ID, newEffect(before), newEffect(row))
-	out := newEffectDetail(row)
+	out := newEffectDetail(visibleRow(ctx, row))
 	if d.Action == trigger.ActionReplay {
 		corrected, _ := repair.Corrected(ctx, a.Store, []*trigger.Effect{before}) // the decision is stored
 		out.Corrected = corrected[row.ID]

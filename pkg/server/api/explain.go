@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -67,13 +66,16 @@ func (a *API) registerExplain(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		draft := &trigger.Subscription{TenantID: in.Tenant, ID: in.Body.Name}
-		if in.Body.Timed() { // an edit keeps the stored trigger's timers
-			stored, err := a.Store.Subscriptions().List(ctx, in.Tenant)
-			if err != nil {
-				return nil, a.fail(err)
-			}
-			draft = cmp.Or(config.ByName(stored)[in.Body.Name], draft)
+		switch stored, err := a.Store.Subscriptions().Get(ctx, in.Tenant, in.Body.Name); {
+		case errors.Is(err, tracker.ErrNotFound):
+		case err != nil:
+			return nil, a.fail(err)
+		case in.Body.Timed(): // an edit keeps the stored trigger's timers
+			draft = stored
+		default:
+			draft.ByMember = stored.ByMember
 		}
+		setOwner(ctx, draft, a.Store.Now())
 		if found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...); len(found) > 0 {
 			return nil, a.refuse(faults(found))
 		}

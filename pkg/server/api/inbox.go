@@ -14,7 +14,7 @@ func (a *API) registerInbox(api *routeTable) {
 	},
 	) (*one[ops.Inbox], error) {
 		inbox, err := ops.ReadInbox(ctx, a.Store, in.Tenant, in.Texts)
-		if err == nil && !in.ItemsOnly {
+		if err == nil && !in.ItemsOnly && !isMember(ctx) {
 			err = a.Health().AddProblems(ctx, in.Tenant, inbox)
 		}
 		if err != nil {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -27,7 +28,7 @@ const invitationRefused = "the invitation is unknown, expired, revoked or alread
 
 // invitationHash returns the hash under which an invitation is stored. No API token has it, also on a
 // replica that knows no invitations, because a token begins with TokenPrefix.
-func invitationHash(code string) string { return tokenHash("invitation:" + code) }
+func invitationHash(code string) string { return tokenHash(hashDomain(code) + "invitation:" + code) }
 
 // forInvited marks an operation that takes an invitation's code in place of a token.
 func forInvited(o *huma.Operation) {
@@ -48,13 +49,13 @@ func (a *API) registerInvitations(api *routeTable) {
 // invitationAccept turns the caller's invitation into a token. The write is conditional on the revision
 // that was authenticated, so it fails after another acceptance or a revocation.
 func (a *API) invitationAccept(ctx context.Context) (*one[MadeToken], error) {
-	text := newTokenText()
 	token := *caller(ctx)
+	text := newTokenText(token.Role)
 	token.Hash = tokenHash(text)
 	token.Invitation = false
 	token.ExpiresAt = time.Time{}
 	if token.Session {
-		token.ExpiresAt = a.Store.Now().Add(linkSessionAge)
+		token.ExpiresAt = a.Store.Now().Add(cmp.Or(token.SessionTTL, linkSessionAge))
 	}
 	token.Revision++
 	switch err := a.Store.Tokens().Save(ctx, &token); {

@@ -10,7 +10,7 @@ import (
 // Me says who calls.
 type Me struct {
 	Name   string       `json:"name" doc:"the name of the token"`
-	Role   trigger.Role `json:"role" enum:"admin,editor,viewer,bot"`
+	Role   trigger.Role `json:"role" enum:"admin,editor,member,viewer,bot"`
 	Tenant string       `json:"tenant,omitempty" doc:"the token's tenant; absent for admins"`
 	Bot    string       `json:"bot,omitempty"`
 

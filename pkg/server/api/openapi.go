@@ -65,6 +65,12 @@ func rolesOf(op *huma.Operation) []trigger.Role {
 		return out
 	}
 	out = append(out, trigger.RoleEditor)
+	if op.Metadata["manages_tokens"] == true {
+		return out
+	}
+	if forMembers(op) {
+		out = append(out, trigger.RoleMember)
+	}
 	if mayRead(op, op.Method) {
 		out = append(out, trigger.RoleViewer)
 	}

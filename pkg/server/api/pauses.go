@@ -24,6 +24,7 @@ type Pause struct {
 	At     time.Time `json:"at"`
 
 	AdminOnly bool `json:"admin_only,omitempty" doc:"only an admin can end or replace the pause"`
+	ByMember  bool `json:"by_member,omitempty" doc:"a member has set it, so members may end it"`
 }
 
 // TenantPauseBody says why a tenant is paused, and who may resume it.
@@ -41,7 +42,7 @@ func newPause(p *trigger.Pause) Pause {
 	case p.BotID == "":
 		scope = "tenant"
 	}
-	return Pause{scope, p.TenantID, tracker.NameOf(p.BotID), p.By, p.Note, p.At, p.AdminOnly}
+	return Pause{scope, p.TenantID, tracker.NameOf(p.BotID), pausedby.Person(p.By), p.Note, p.At, p.AdminOnly, pausedby.IsMember(p.By)}
 }
 
 // PausesPage has everything that is paused in a tenant.
@@ -155,7 +156,7 @@ func (a *API) registerPauses(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		sub, err := a.Dead.SubscriptionPause(ctx, in.Tenant, before.ID, by(ctx), in.Body.note())
+		sub, err := a.Dead.SubscriptionPause(ctx, in.Tenant, before.ID, pauser(ctx), in.Body.note())
 		if err != nil {
 			return nil, a.fail(inBody(err))
 		}
@@ -177,7 +178,7 @@ func (a *API) registerPauses(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		sub, n, err := end(ctx, in.Tenant, before.ID, by(ctx))
+		sub, n, err := end(ctx, in.Tenant, before.ID, pauser(ctx))
 		if err != nil {
 			return nil, a.fail(err)
 		}
@@ -202,7 +203,7 @@ type ResumeBody struct {
 }
 
 func (a *API) pause(ctx context.Context, asked trigger.Pause) (*one[Pause], error) {
-	asked.By = by(ctx)
+	asked.By = pauser(ctx)
 	p, err := a.Dead.Pause(ctx, asked)
 	if err != nil {
 		return nil, a.fail(inBody(err))

@@ -30,9 +30,9 @@ type peopleInput struct {
 
 func (a *API) registerPeople(api *routeTable) {
 	onGet(api, "/v1/people", a.peopleList,
-		named("list-people", "List who has access, by name, each with their active tokens, sessions and invitations. For admins."), forAdmins)
+		named("list-people", "List who has access, by name, each with their active tokens, sessions and invitations. For admins, and for editors with their tenant's members."), managesTokens)
 	onPost(api, "/v1/people/revoke", a.personRevoke,
-		named("revoke-person", "Revoke all tokens, sessions and invitations of a name, and return them. For admins."), smallBody, forAdmins)
+		named("revoke-person", "Revoke all tokens, sessions and invitations of a name, and return them. For admins, and for editors with their tenant's members."), smallBody, managesTokens)
 }
 
 // tokensOf returns the tokens that are for a tenant, or all for "".
@@ -51,7 +51,7 @@ func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	tokens, err := a.tokensOf(ctx, in.Tenant)
+	tokens, err := a.managedTokens(ctx, in.Tenant)
 	if err != nil {
 		return nil, a.fail(err)
 	}
@@ -80,7 +80,7 @@ func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person
 
 // personRevoke may be repeated, also after a failure: it revokes what is still active.
 func (a *API) personRevoke(ctx context.Context, in *struct{ Body PersonBody }) (*one[Person], error) {
-	tokens, err := a.tokensOf(ctx, in.Body.Tenant)
+	tokens, err := a.managedTokens(ctx, in.Body.Tenant)
 	if err != nil {
 		return nil, a.fail(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -59,6 +60,9 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	}
 	var ofFile plan.Plan
 	if in.Body.File != "" {
+		if isMember(ctx) {
+			return nil, member.ErrFile
+		}
 		p.Matchers = nil
 		if err := a.planWithFile(ctx, &p, in.Body.File, &ofFile); err != nil {
 			return nil, err

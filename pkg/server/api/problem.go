@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -148,7 +149,10 @@ func (a *API) fail(err error) error {
 	var field *tracker.FieldError
 	var refused *trigger.RefusedError
 	var status huma.StatusError
+	var denied member.DeniedError
 	switch {
+	case errors.As(err, &denied):
+		return huma.Error403Forbidden(denied.Error())
 	case errors.As(err, &status): // it already is an error response
 		return status
 	case errors.Is(err, tracker.ErrPendingFull):
@@ -203,4 +207,14 @@ func inBody(err error) error {
 		return &tracker.FieldError{Field: "body." + field.Field, Want: field.Want, Code: field.Code}
 	}
 	return err
+}
+
+// writeError responds with an error from a middleware.
+func (a *API) writeError(api huma.API, ctx huma.Context, err error) {
+	if problem, ok := errors.AsType[*Problem](a.fail(err)); ok {
+		for name, values := range problem.GetHeaders() {
+			ctx.SetHeader(name, values[0])
+		}
+		_ = huma.WriteErr(api, ctx, problem.Status, problem.Detail, err)
+	}
 }

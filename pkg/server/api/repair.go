@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -13,6 +14,9 @@ import (
 
 // foreseeEdit says what an edit does to a trigger's unfinished launches. next is nil for a deletion.
 func (a *API) foreseeEdit(ctx context.Context, was, next *trigger.Subscription) []string {
+	if view, ok := a.Store.(member.View); ok && was.ByMember { // the counts depend on stored bodies
+		return repair.Foresee(ctx, view.Store, was, next)
+	}
 	return repair.Foresee(ctx, a.Store, was, next)
 }
 

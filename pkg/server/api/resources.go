@@ -218,7 +218,7 @@ func (k *resource[T, V]) list(ctx context.Context, in *ListInput) (*one[Page[V]]
 		}
 		return &one[Page[V]]{Page[V]{Items: []V{bot.Body}}}, nil
 	}
-	refs, err := config.ReadReferences(ctx, k.Store, in.Tenant)
+	refs, err := k.references(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -234,7 +234,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	name, spec, secret := k.parts(&in.Body)
 	seed, again := newID(ctx)
 	id := tracker.NewID(name, seed)
-	refs, err := config.ReadReferences(ctx, k.Store, in.Tenant)
+	refs, err := k.references(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -242,7 +242,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		return &made[V]{http.StatusCreated, resourceTag(v), "/v1/tenants/" + in.Tenant + "/" + k.kind.Path + "/" + name, k.show(refs, v)}
 	}
 	if again {
-		have, err := k.table().Get(ctx, in.Tenant, id)
+		have, err := k.created(ctx, in.Tenant, id)
 		switch {
 		case err == nil:
 			return answer(have), nil
@@ -257,6 +257,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		}
 	}
 	v, generated := k.kind.New(in.Tenant, id), ""
+	setOwner(ctx, v, k.Store.Now())
 	if err := k.set(ctx, refs, v, spec); err != nil {
 		return nil, k.refuse(err)
 	}
@@ -285,7 +286,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	}
 	_, err = k.write(ctx, nil, v)
 	if errors.Is(err, tracker.ErrConflict) {
-		have, err := k.table().Get(ctx, in.Tenant, id)
+		have, err := k.created(ctx, in.Tenant, id)
 		switch {
 		case err == nil:
 			return answer(have), nil
@@ -335,7 +336,7 @@ func (k *resource[T, V]) write(ctx context.Context, was, next *T) ([]Dangling, e
 // unless If-Match forbids that. whole makes If-Match required.
 func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchInput, whole bool, change func(refs *config.References, next *T) (bool, error)) (*tagged[V], error) {
 	// References are read before the write, so that no read can fail after it was applied.
-	refs, err := config.ReadReferences(ctx, k.Store, in.Tenant)
+	refs, err := k.references(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -343,6 +344,9 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 	err = k.retryConflicts(ctx, func() error {
 		was, err := k.table().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
+			return err
+		}
+		if err := checkOwner(ctx, was); err != nil && !k.isMemberView() {
 			return err
 		}
 		if err := m.check(resourceTag(was), whole); err != nil {
@@ -400,7 +404,7 @@ func (k *resource[T, V]) notes(ctx context.Context, was, next *T) []string {
 
 // drop deletes a resource.
 func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Deleted], error) {
-	refs, err := config.ReadReferences(ctx, k.Store, in.Tenant)
+	refs, err := k.references(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -408,6 +412,9 @@ func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Delet
 	return out, k.retryConflicts(ctx, func() error {
 		was, err := k.table().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
+			return err
+		}
+		if err := checkOwner(ctx, was); err != nil {
 			return err
 		}
 		key := trigger.KeyOf(was)

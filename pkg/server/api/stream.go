@@ -110,7 +110,7 @@ func sendStream(ctx context.Context, w http.ResponseWriter, stream *engine.Strea
 			text = append(text, ":\n\n"...)
 		}
 		for _, c := range changes {
-			if text, err = appendChange(text, c); err != nil {
+			if text, err = appendChange(text, visibleChange(ctx, c)); err != nil {
 				return err
 			}
 			if len(text) < streamText {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -34,6 +35,10 @@ type SubscriptionStatus struct {
 	ManagedByFile    bool   `json:"managed_by_file,omitempty" doc:"an applied triggers.yaml has listed it, so applying that file again reverts other edits"`
 	Policy           string `json:"policy,omitempty" doc:"the policy whose file owns it"`
 	PausedWithPolicy bool   `json:"paused_with_policy,omitempty" doc:"resuming its policy ends its pause"`
+
+	ByMember       bool `json:"by_member,omitempty" doc:"a member has created it, so members may change it"`
+	PausedByEditor bool `json:"paused_by_editor,omitempty" doc:"it is a member's, but members can't resume it"`
+
 	// Guard has data about the last resume.
 	Guard         trigger.Guard `json:"guard,omitempty,omitzero"`
 	Failing       string        `json:"failing,omitempty" doc:"the error, if evaluations of the trigger keep failing"`
@@ -64,6 +69,7 @@ func newSubscription(refs *config.References, s *trigger.Subscription) Subscript
 		Paused: s.Paused, PausedBy: pausedby.Person(s.PausedBy), PausedWhy: s.PausedWhy, Guard: s.Guard, ChangedBy: s.ChangedBy, ChangedAt: s.ChangedAt,
 		Failing: s.Failing, FailingSince: s.FailingSince, ActiveFromSeq: s.ActiveFromSeq, Requires: s.Requires, ManagedByFile: s.ManagedByFile,
 		Policy: s.Policy, PausedWithPolicy: pausedby.IsPolicy(s.PausedBy),
+		ByMember: s.ByMember, PausedByEditor: s.ByMember && !member.MayEnd(s.PausedBy),
 	}}
 }
 

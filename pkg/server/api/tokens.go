@@ -29,7 +29,7 @@ import (
 type Token struct {
 	ID        string       `json:"id"`
 	Name      string       `json:"name"`
-	Role      trigger.Role `json:"role" enum:"admin,editor,viewer,bot"`
+	Role      trigger.Role `json:"role" enum:"admin,editor,member,viewer,bot"`
 	Tenant    string       `json:"tenant,omitempty"`
 	Bot       string       `json:"bot,omitempty"`
 	Status    string       `json:"status" enum:"active,expired,revoked"`
@@ -64,12 +64,14 @@ func NewToken(t *trigger.Token, now time.Time) Token {
 // NewTokenBody is a token to create.
 type NewTokenBody struct {
 	Name   string `json:"name" minLength:"1" maxLength:"100" doc:"what the token is for"`
-	Role   string `json:"role" enum:"admin,editor,viewer,bot"`
+	Role   string `json:"role" enum:"admin,editor,member,viewer,bot"`
 	Tenant string `json:"tenant,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the token's tenant; required except for admins"`
 	Bot    string `json:"bot,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the token's bot; required for the role bot"`
 	TTL    string `json:"ttl,omitempty" maxLength:"20" doc:"how long the token is valid, such as 30d; by default it does not expire"`
 
 	Invitation bool `json:"invitation,omitempty" doc:"create a link with which a person gets the token, once. ttl is then that of the link, and 7d by default"`
+
+	SessionTTL string `json:"session_ttl,omitempty" maxLength:"20" doc:"with a member's invitation: the access ends this long after acceptance, such as 1h. The link then opens Triggers, and shows no token"`
 }
 
 // MadeToken is a new token, including the token itself.
@@ -90,26 +92,26 @@ func (a *API) registerTokens(api *routeTable) {
 	}, named("list-tokens", "List the tokens, without their secret values. For admins."), forAdmins)
 
 	onGet(api, "/v1/tokens/{token}", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
-		token, err := a.Store.Tokens().Get(ctx, "", in.Token)
+		token, err := a.managedToken(ctx, in.Token)
 		if err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[Token]{NewToken(token, a.Store.Now())}, nil
-	}, named("get-token", "Get a token, without its secret value. For admins."), forAdmins)
+	}, named("get-token", "Get a token, without its secret value. For admins, and for editors with their tenant's members."), managesTokens)
 
 	onPost(api, "/v1/tokens", func(ctx context.Context, in *struct{ Body NewTokenBody }) (*made[MadeToken], error) {
 		return a.tokenCreate(ctx, &in.Body)
-	}, named("create-token", "Create a token or an invitation. Only this response shows it. For admins."), smallBody, creates, forAdmins)
+	}, named("create-token", "Create a token or an invitation. Only this response shows it. For admins, and for editors with their tenant's members."), smallBody, creates, managesTokens)
 
 	onPost(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
 		return a.tokenRevoke(ctx, in.Token)
-	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins."), forAdmins)
+	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins, and for editors with their tenant's members."), managesTokens)
 }
 
 func (a *API) tokenRevoke(ctx context.Context, id string) (*one[Token], error) {
 	var out Token
 	err := a.retryConflicts(ctx, func() error {
-		token, err := a.Store.Tokens().Get(ctx, "", id)
+		token, err := a.managedToken(ctx, id)
 		if err != nil {
 			return err
 		}
@@ -140,11 +142,17 @@ func positiveDuration(field, text string) (time.Duration, error) {
 }
 
 func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeToken], error) {
+	if err := checkManages(ctx, trigger.Role(body.Role), cmp.Or(body.Tenant, caller(ctx).TenantID)); err != nil {
+		return nil, a.fail(err)
+	}
 	ttl, err := positiveDuration("body.ttl", body.TTL)
 	if err != nil {
 		return nil, a.fail(err)
 	}
 	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl, Invitation: body.Invitation}
+	if p.SessionTTL, err = positiveDuration("body.session_ttl", body.SessionTTL); err != nil {
+		return nil, a.fail(err)
+	}
 	id, again := newID(ctx)
 	if again {
 		switch _, err := a.Store.Tokens().Get(ctx, "", id); {
@@ -178,7 +186,7 @@ const TokenPrefix = "trg_"
 type TokenParams struct {
 	Name     string
 	Role     trigger.Role
-	TenantID string // required for an editor, a viewer and a bot, empty for an admin
+	TenantID string // empty for an admin, required for others
 	BotID    string // or its name; required for a bot, empty for others
 	// ID is the token's id; a new one if empty.
 	ID string
@@ -188,13 +196,15 @@ type TokenParams struct {
 	Session bool
 	// Invitation creates an invitation, whose code is returned in place of a token. TTL is 7 days if 0.
 	Invitation bool
+	// SessionTTL makes a member's invitation give a session of this length.
+	SessionTTL time.Duration
 	// OtherTenants are an editor's or viewer's further tenants. If it is set, tenants that don't exist are left out.
 	OtherTenants *trigger.Grants
 }
 
-var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleViewer, trigger.RoleBot}
+var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleMember, trigger.RoleViewer, trigger.RoleBot}
 
-// TokenCreate creates a token of 256 random bits, stores its hash, and returns the token
+// TokenCreate creates a random token, stores its hash, and returns the token
 // itself as the second result.
 func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trigger.Token, string, error) {
 	switch {
@@ -205,7 +215,7 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 	case !slices.Contains(roles, p.Role):
 		return nil, "", tracker.Fieldf("role", "must be one of %v", roles)
 	case p.Role == trigger.RoleBot && p.Invitation:
-		return nil, "", tracker.Fieldf("role", "must be viewer, editor or admin for an invitation")
+		return nil, "", tracker.Fieldf("role", "must be viewer, member, editor or admin for an invitation")
 	case p.Role == trigger.RoleAdmin && p.TenantID != "":
 		return nil, "", tracker.Fieldf("tenant", "must be empty for an admin's token")
 	case p.Role != trigger.RoleAdmin && p.TenantID == "":
@@ -214,6 +224,8 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		return nil, "", tracker.Fieldf("bot", "is required for a token with the role bot")
 	case p.Role != trigger.RoleBot && p.BotID != "":
 		return nil, "", tracker.Fieldf("bot", "is only allowed for a token with the role bot")
+	case p.SessionTTL != 0 && (p.Role != trigger.RoleMember || !p.Invitation):
+		return nil, "", tracker.Fieldf("session_ttl", "is only allowed for an invitation with the role member")
 	case p.TTL < 0:
 		return nil, "", tracker.Fieldf("ttl", "must not be negative")
 	}
@@ -239,11 +251,11 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		}
 		p.BotID = bot.ID
 	}
-	text := newTokenText()
+	text := newTokenText(p.Role)
 	now := store.Now()
 	token := &trigger.Token{
 		ID: cmp.Or(p.ID, uuid.Must(uuid.NewV7()).String()), Hash: tokenHash(text), Name: p.Name, Role: p.Role, TenantID: p.TenantID, BotID: p.BotID,
-		Revision: 1, CreatedAt: now, Session: p.Session, Invitation: p.Invitation, OtherTenants: p.OtherTenants,
+		Revision: 1, CreatedAt: now, Session: p.Session || p.SessionTTL != 0, SessionTTL: p.SessionTTL, Invitation: p.Invitation, OtherTenants: p.OtherTenants,
 	}
 	if p.Invitation {
 		token.Hash = invitationHash(text)
@@ -258,10 +270,15 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 	return token, text, nil
 }
 
-func newTokenText() string {
+// newTokenText returns a token. All have the same length, so a member's has 214 random bits.
+func newTokenText(role trigger.Role) string {
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // never fails (crypto/rand)
-	return TokenPrefix + base64.RawURLEncoding.EncodeToString(secret)
+	text := TokenPrefix + base64.RawURLEncoding.EncodeToString(secret)
+	if role == trigger.RoleMember {
+		return memberPrefix + text[len(memberPrefix):]
+	}
+	return text
 }
 
 // SessionStart creates a token for a browser's session, and enters that in the audit log. address is
@@ -310,7 +327,7 @@ func SessionEnd(ctx context.Context, store trigger.Store, text string) error {
 // tokenHash returns the hash under which a token is stored. A fast hash is enough, since
 // 256 random bits can't be guessed.
 func tokenHash(token string) string {
-	sum := sha256.Sum256([]byte(token))
+	sum := sha256.Sum256([]byte(hashDomain(token) + token))
 	return hex.EncodeToString(sum[:])
 }
 

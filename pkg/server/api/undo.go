@@ -55,7 +55,7 @@ func (a *API) registerUndo(api *routeTable) {
 }
 
 func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summary, error) {
-	u := &undo.Undo{Store: a.Store, Dead: a.Dead, TenantID: in.Tenant, Trigger: in.Name, By: actor(ctx), DryRun: dryRun}
+	u := &undo.Undo{Store: a.Store, Dead: a.Dead, TenantID: in.Tenant, Trigger: in.Name, By: actor(ctx), DryRun: dryRun, ByMember: isMember(ctx)}
 	u.Options = in.Body.Options
 	u.Comment = strings.TrimSpace(u.Comment)
 	if u.Comment == "" && in.Body.Comment != "" {
@@ -119,6 +119,9 @@ func (a *API) beginUndo(ctx context.Context, u *undo.Undo, in *undoInput) error 
 		return tracker.Fieldf("body.since", "must be a time between 1970 and now, such as 2h")
 	}
 	u.Since = since.UTC().Truncate(time.Millisecond)
+	if err := a.limitMemberUndo(ctx, u); err != nil {
+		return err
+	}
 	entry, audited := ctx.Value(entryKey{}).(*trigger.AuditEntry)
 	if !audited {
 		return nil

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -42,10 +41,8 @@ func (r *References) checkMemberTrigger(s *trigger.Subscription) (found []tracke
 	if s.Feed {
 		reject("feed", "is not allowed in a member's trigger")
 	}
-	for i, kind := range s.On.Kinds {
-		if !trigger.HasCard(kind) {
-			reject(fieldpath.Index("on.kinds", i), "must be an event of cards in a member's trigger, such as card.moved")
-		}
+	if !member.MayUseKinds(s.On.Kinds) {
+		reject("on.kinds", "must be events of cards in a member's trigger, such as card.moved")
 	}
 	for path, action := range s.Actions() {
 		if action.Create != nil && action.Create.Issue {

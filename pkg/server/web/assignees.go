@@ -50,7 +50,7 @@ func (k knownPeople) named(onTracker bool) (names []string) {
 // trackerOf returns the tracker that fills a board, or any board for "". It returns the zero value if there is none,
 // and after an error: pages use it only for hints.
 func (c *call) trackerOf(board string) provider.Info {
-	hooks, _ := all[api.Hook](c, "hooks")
+	hooks, _ := c.hooks()
 	for i := range hooks {
 		spec := &hooks[i].HookSpec
 		hasBoard := spec.BoardID != "" && (board == "" || spec.BoardID == board)

@@ -35,6 +35,9 @@ func (p *Pages) boards(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(boards) == 0 && c.isMember() {
+		return errorPage(http.StatusNotFound, "there is no board yet"), nil
+	}
 	if len(boards) == 0 {
 		return redirect(c.to("start")), nil
 	}
@@ -46,6 +49,8 @@ type boardPage struct {
 	api.BoardView
 	Tenant  string
 	CanEdit bool
+	// Member is set if the visitor may edit only cards, and only those without a key.
+	Member bool
 	// Boards are all of the workspace.
 	Boards []api.Board
 	// Text is what the visitor looks for.
@@ -114,7 +119,7 @@ func (b *boardPage) showNew(c *call, id string) error {
 
 // board reads a board as its page shows it. The page of a card shows it too, under the card.
 func (c *call) board(name string, query url.Values) (*boardPage, error) {
-	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit(), Text: query.Get("search"), Long: query.Get("long")}
+	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit() || c.isMember(), Member: c.isMember(), Text: query.Get("search"), Long: query.Get("long")}
 	if _, err := c.api.Get(c.Context(), c.path("boards", name, "view"), query, &b.BoardView); err != nil {
 		return nil, err
 	}
@@ -201,6 +206,9 @@ func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
 	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, Number: cardNumber(card.Name), spends: b.spends}
+	if b.Member && card.Key != "" {
+		f.CanEdit = false
+	}
 	f.DueDate = b.dueOf(&card.CardHead)
 	if card.Run != nil && isTimer(card.Run) {
 		f.BoardCard = new(*card)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
@@ -180,6 +181,8 @@ type botData struct {
 	NewSecret string
 	// OwnPause is false if only a pause of the tenant or of the fleet holds the bot.
 	OwnPause bool
+	// EditorsPause is set if a member can't end that pause.
+	EditorsPause bool
 }
 
 type namedTrigger struct {
@@ -208,7 +211,11 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 			return nil, err
 		}
 	}
+	c.setSubject(data.ByMember)
 	data.Latest = latest.Items
+	data.EditorsPause = slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool {
+		return pause.Bot == name && !pause.ByMember && !member.MayEnd(pause.By)
+	})
 	data.OwnPause = slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool { return pause.Bot == name })
 	boards, err := c.boards()
 	if err != nil {
@@ -228,7 +235,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 			data.Triggers = append(data.Triggers, namedTrigger{s.Name, s.Disabled, styled(words.Rule(&s.SubscriptionSpec).Sentence()).html()})
 		}
 	}
-	if data.Kind == trigger.BotPull {
+	if data.Kind == trigger.BotPull && !c.isMember() {
 		var workers api.Page[api.Instance]
 		if _, err := c.api.Get(c.Context(), c.path("bots", name, "instances"), nil, &workers); err != nil {
 			return nil, err
@@ -314,6 +321,9 @@ func (p *Pages) botFormPage(c *call, data *botForm) *page {
 func (p *Pages) botNew(c *call) (*page, error) {
 	data := &botForm{New: true}
 	data.Kind = trigger.BotPull
+	if c.isMember() {
+		data.Kind = trigger.BotHTTP
+	}
 	if kind := trigger.BotKind(c.URL.Query().Get("kind")); botInputs[kind] != nil {
 		data.Kind = kind
 	}
@@ -331,6 +341,7 @@ func (p *Pages) botEdit(c *call) (*page, error) {
 	if data.ETag, err = c.api.Get(c.Context(), c.botPath(), nil, &data.Bot); err != nil {
 		return nil, err
 	}
+	c.setSubject(data.ByMember)
 	p.typed(c, data)
 	return p.botFormPage(c, data), nil
 }
@@ -359,6 +370,7 @@ func readBot(form url.Values, b *api.Bot) error {
 	if kind == trigger.BotPull || kind == trigger.BotEcho { // the page hides what was typed for another kind
 		b.Secret = ""
 	}
+	b.ForMembers = form.Has("for_members")
 	readRights(form, &b.BotSpec)
 	readRecord(form, &b.BotSpec)
 	var errs []error

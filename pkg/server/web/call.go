@@ -31,6 +31,8 @@ type call struct {
 	Me *api.Me
 	// Tenant is the workspace in the path.
 	Tenant string
+	// readOnly is set if the visitor is a member, and may not change what the page is about.
+	readOnly bool
 	// form is what the visitor sent, if it was refused.
 	form Form
 	said said
@@ -78,6 +80,14 @@ func (c *call) boards() ([]api.Board, error) { return all[api.Board](c, "boards"
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) { return all[api.Bot](c, "bots") }
 
+// hooks returns the workspace's connections. A member sees none.
+func (c *call) hooks() ([]api.Hook, error) {
+	if c.isMember() {
+		return nil, nil
+	}
+	return all[api.Hook](c, "hooks")
+}
+
 // all reads a whole list of the workspace.
 func all[T any](c *call, list string) ([]T, error) {
 	return allAt[T](c, c.path(list), url.Values{"limit": {"100"}})
@@ -117,6 +127,10 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 		c.Me = &me
 		if me.Tenant != "" && c.Tenant != "" && c.Tenant != me.Tenant {
 			p.respond(c, errorPage(http.StatusNotFound, api.NotFound))
+			return
+		}
+		if c.isMember() && !forMembers(r.Pattern) {
+			p.respond(c, readOnly())
 			return
 		}
 		next(c)
@@ -356,8 +370,11 @@ func (p *Pages) takeSaid(c *call) (s said) {
 	return s
 }
 
-// canEdit reports whether the visitor may change the workspace.
+// canEdit reports whether the visitor may change what the page is about.
 func (c *call) canEdit() bool {
+	if c.isMember() {
+		return !c.readOnly
+	}
 	return c.Me != nil && (c.Me.Role == trigger.RoleAdmin || c.Me.Role == trigger.RoleEditor)
 }
 

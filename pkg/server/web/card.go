@@ -127,6 +127,7 @@ func (p *Pages) card(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Close = c.to("boards", d.Board)
+	c.setSubject(d.Key == "")
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
 	d.Version = textVersion(&d.Card)
 	for _, read := range []func(*call) error{d.readBoard, d.readWork, d.readWhys, d.readNext, d.readLog} {

@@ -122,7 +122,7 @@ func (q *whyNot) why() (why, error) {
 	w.state = state(q.status())
 	w.Icon = w.Class
 	w.Words = q.words().html()
-	w.Fixes = q.fixes()
+	w.Fixes = q.usableFixes(q.fixes())
 	w.Waits = q.plain().More
 	verdict := q.x.Verdict
 	if q.x.Row == nil && q.x.Latest != nil {

@@ -27,5 +27,5 @@ func (d *upcomingPage) findExample(c *call, triggers []api.Subscription) {
 		return
 	}
 	narrowed := d.Filter["board"] != "" || d.Filter["card"] != ""
-	d.OffersExample = c.canEdit() && !narrowed
+	d.OffersExample = c.canEdit() && !c.isMember() && !narrowed
 }

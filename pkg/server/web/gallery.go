@@ -228,6 +228,9 @@ func (p *Pages) template(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	if d.Board == "" && c.isMember() {
+		return redirect(c.to("boards")), nil
+	}
 	if d.Board == "" {
 		c.say("A template needs a board. Create one first.")
 		return redirect(c.to("new-board")), nil
@@ -240,7 +243,10 @@ func (p *Pages) template(c *call) (*page, error) {
 		d.YAML += text
 	}
 	if d.unfinished() == "" {
-		err = cmp.Or(d.check(c), d.readPlan(c))
+		err = d.check(c)
+		if !c.isMember() { // the plan takes a file
+			err = cmp.Or(err, d.readPlan(c))
+		}
 	}
 	return &page{Template: "template", Title: d.Title, Tab: "triggers", Main: "page narrow", Scripts: []string{"trigger.js"}, Data: d}, err
 }

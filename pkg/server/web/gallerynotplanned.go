@@ -60,7 +60,9 @@ func (d *templatePage) chooseNotPlanned(ask gallery.Ask, board *api.Board) strin
 	}
 	added := tracker.NewColumn("Dropped", board.Columns)
 	added.Terminal = true
-	if question.Value == "" {
+	if question.Value == "" && d.words.ByMember { // they can't add a column
+		question.Value = workflow.StagesOf(board.Columns).Done
+	} else if question.Value == "" {
 		question.Value = added.ID
 		question.Options = append(question.Options, editor.Option{Value: added.ID, Text: added.Title() + " (add this column)"})
 	}

@@ -80,7 +80,7 @@ const (
 	problemsKeptTenants = 1000
 )
 
-// recentProblems are those of a tenant's inbox. They are the same for every role.
+// recentProblems are those of a tenant's inbox. They are the same for every role but members, who see none.
 type recentProblems struct {
 	list   []trigger.ProblemReport
 	readAt time.Time
@@ -93,6 +93,9 @@ func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
 	query := url.Values{"texts": {strconv.FormatBool(texts)}, "items_only": {strconv.FormatBool(reuse)}}
 	if _, err := c.api.Get(c.Context(), c.path("inbox"), query, &inbox); err != nil {
 		return inbox, err
+	}
+	if c.isMember() {
+		return inbox, nil
 	}
 	if reuse {
 		inbox.Problems = recent.list

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -18,21 +19,29 @@ func (p *Pages) invitationRoutes() {
 
 // invite creates an invitation, and shows its link.
 func (p *Pages) invite(c *call) (string, error) {
+	made, err := p.createInvitation(c, trigger.Role(c.PostForm.Get("access")))
+	if err == nil {
+		c.answer, err = p.settingsShown(c, made)
+	}
+	return "", err
+}
+
+// createInvitation invites the person whom the form names.
+func (p *Pages) createInvitation(c *call, role trigger.Role) (*api.MadeToken, error) {
 	name, err := c.personName("person")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	body := api.NewTokenBody{Name: name, Role: c.PostForm.Get("access"), Invitation: true}
-	if body.Role != string(trigger.RoleAdmin) {
+	body := api.NewTokenBody{Name: name, Role: string(role), Invitation: true, SessionTTL: strings.TrimSpace(c.PostForm.Get("session_ttl"))}
+	if role != trigger.RoleAdmin {
 		body.Tenant = c.Tenant
 	}
 	var made api.MadeToken
 	if err := c.api.Create(c.Context(), client.Path("tokens"), body, &made); err != nil {
-		return "", err
+		return nil, err
 	}
 	made.Link = p.server(c) + api.InvitationPath + made.Text
-	c.answer, err = p.settingsShown(c, &made)
-	return "", err
+	return &made, nil
 }
 
 // LinkIsLocal reports whether the new invitation's link leads to the machine of whoever opens it.
@@ -90,5 +99,8 @@ func (p *Pages) accept(c *call, invited *client.Client, next string) (*page, err
 		return nil, err
 	}
 	p.startSession(c.w, c.Request, data.Text, sessionAge)
+	if data.Session && data.Role == trigger.RoleMember {
+		return redirect(pageURL(data.Tenant, "triggers")), nil
+	}
 	return &page{Template: "invitation", Title: "Welcome", Class: "door", Data: data}, nil
 }

@@ -103,7 +103,7 @@ func (p *Pages) useLink(r *http.Request, code string) (token string, err error) 
 // It leaves a colleague's invitation alone: that must be confirmed, and shows its token.
 func acceptSharedLink(ctx context.Context, invited *client.Client) (string, error) {
 	var made api.MadeToken
-	if _, err := invited.Get(ctx, client.Path("invitation"), nil, &made.Token); err != nil || !made.Session {
+	if _, err := invited.Get(ctx, client.Path("invitation"), nil, &made.Token); err != nil || !made.Session || made.Role == trigger.RoleMember {
 		return "", err
 	}
 	err := invited.Post(ctx, client.Path("invitation", "accept"), nil, &made)

@@ -102,8 +102,8 @@ func (w *liveWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func (w *liveWriter) Write(text []byte) (int, error) {
 	out := text
 	if bytes.Contains(text, []byte("\ndata: ")) {
-		// All visitors who look at a board get the same.
-		key := liveKey{w.call.Tenant, w.board, w.call.canEdit(), sha256.Sum256(text)}
+		// All visitors of a role who look at a board get the same.
+		key := liveKey{w.call.Tenant, w.board, w.call.Me.Role, sha256.Sum256(text)}
 		var err error
 		out, err = w.pages.live.get(key, func() ([]byte, error) { return w.pages.news(w.call, w.board, text) })
 		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnauthorized {
@@ -120,7 +120,7 @@ func (w *liveWriter) Write(text []byte) (int, error) {
 
 type liveKey struct {
 	tenant, board string
-	edit          bool
+	role          trigger.Role
 	text          [sha256.Size]byte
 }
 

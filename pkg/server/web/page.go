@@ -42,9 +42,11 @@ type view struct {
 	*page
 	Me     *api.Me
 	Tenant string
-	// CanEdit says that the visitor may change the workspace.
+	// CanEdit says that the visitor may change what the page is about.
 	CanEdit bool
-	Theme   string
+	// Member says that the visitor has that role.
+	Member bool
+	Theme  string
 	// Here is the address of the page.
 	Here string
 	Said said
@@ -63,10 +65,13 @@ func (p *Pages) respond(c *call, pg *page) {
 		c.redirect(pg.Next)
 		return
 	}
+	if pg.Status == http.StatusForbidden && c.isMember() {
+		pg.Title = "Members can’t do this"
+	}
 	if pg.Class == "" && pg.Main == "" {
 		pg.Main = "page"
 	}
-	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Here: c.here(), Said: c.said, Form: c.form}
+	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Member: c.isMember(), Here: c.here(), Said: c.said, Form: c.form}
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}

@@ -52,6 +52,8 @@ func accessIn(t *api.Token, tenant string) string {
 		return "do everything, in all tenants"
 	case trigger.RoleEditor:
 		return "read and change"
+	case trigger.RoleMember:
+		return "use cards, and members’ triggers and bots"
 	case trigger.RoleViewer:
 		return "read"
 	default:
@@ -72,13 +74,13 @@ func (p *Pages) personRevokeAsk(c *call) (*page, error) {
 	person := people[i]
 	ask := &confirmation{
 		Question: "Revoke the access of " + person.Name + "?", Button: "Revoke",
-		Hidden: map[string]string{"person": person.Name}, Back: c.to("settings"),
+		Hidden: map[string]string{"person": person.Name}, Back: c.peoplePage(),
 		Effects: []string{
 			"This revokes " + wording.Plural(len(person.Tokens), "token") + ". Every browser, command, script and runner that uses one loses access at once. This can’t be undone.",
 			"Tokens that are only for other tenants stay valid.",
 		},
 	}
-	if slices.ContainsFunc(person.Tokens, func(t tokenRow) bool { return t.Session }) && p.openID != nil {
+	if slices.ContainsFunc(person.Tokens, func(t tokenRow) bool { return t.Session && t.Role != trigger.RoleMember }) && p.openID != nil {
 		ask.Effects = append(ask.Effects, "The person can sign in again while your identity provider allows it.")
 	}
 	if person.IsVisitor {
@@ -90,7 +92,7 @@ func (p *Pages) personRevokeAsk(c *call) (*page, error) {
 func (p *Pages) personRevoke(c *call) (string, error) {
 	name := c.PostForm.Get("person")
 	c.say("The access of " + name + " was revoked.")
-	return c.to("settings"), c.api.Post(c.Context(), client.Path("people", "revoke"), api.PersonBody{Name: name, Tenant: c.Tenant}, nil)
+	return c.peoplePage(), c.api.Post(c.Context(), client.Path("people", "revoke"), api.PersonBody{Name: name, Tenant: c.Tenant}, nil)
 }
 
 // visitorIn returns the visitor with one of their other tenants as the current one. For any other tenant, it returns me.

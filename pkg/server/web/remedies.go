@@ -15,7 +15,14 @@ func (c *call) remedy(code string, e *api.Effect) *fix {
 		}
 		return &fix{Text: text, To: c.to(path...), Link: true}
 	}
-	switch waitcause.Of(code).Remedy {
+	remedy := waitcause.Of(code).Remedy
+	if c.isMember() && (remedy == waitcause.AtOverview || remedy == waitcause.AtConnections) {
+		return nil
+	}
+	if c.isMember() && remedy == waitcause.AtBotSettings { // the bot's page knows whose it is
+		remedy = waitcause.AtBot
+	}
+	switch remedy {
 	case waitcause.AtOverview:
 		return link("Open the overview", "overview")
 	case waitcause.AtBot:

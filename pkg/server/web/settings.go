@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/http"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
@@ -28,6 +29,9 @@ type settingsData struct {
 func (p *Pages) settings(c *call) (*page, error) { return p.settingsShown(c, nil) }
 
 func (p *Pages) settingsShown(c *call, made *api.MadeToken) (*page, error) {
+	if c.Me.Role != trigger.RoleAdmin {
+		return errorPage(http.StatusNotFound, api.NotFound), nil
+	}
 	data := &settingsData{New: made, Advice: c.nameAdvice()}
 	var err error
 	if data.People, err = c.people(); err != nil {

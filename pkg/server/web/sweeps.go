@@ -21,7 +21,7 @@ func (s *sweeps) To(segments ...string) string { return pageURL(s.Tenant, segmen
 // sweeps returns the bulk work of the triggers that are changing a board, or for "" all of the tenant's.
 // After an error, the list is empty.
 func (c *call) sweeps(board string) (*sweeps, error) {
-	s := &sweeps{Tenant: c.Tenant, Board: board, CanEdit: c.canEdit()}
+	s := &sweeps{Tenant: c.Tenant, Board: board, CanEdit: c.canEdit() && !c.isMember()}
 	_, err := c.api.Get(c.Context(), c.path("progress"), nil, &s.BulkProgress)
 	if board != "" {
 		s.Items = slices.DeleteFunc(s.Items, func(p ops.Progress) bool {

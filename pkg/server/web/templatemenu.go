@@ -18,7 +18,11 @@ type templateMenu struct {
 }
 
 func (c *call) templateMenu(v *editor.Vocabulary) *templateMenu {
-	return &templateMenu{Templates: gallery.All(), Boards: v.Boards, Board: c.currentBoard(v.Boards).Name, At: c.to("triggers", "new"), Gallery: c.to("templates"), Workflow: c.to("workflow")}
+	menu := &templateMenu{Templates: c.usableTemplates(), Boards: v.Boards, Board: c.currentBoard(v.Boards).Name, At: c.to("triggers", "new"), Gallery: c.to("templates")}
+	if !c.isMember() {
+		menu.Workflow = c.to("workflow")
+	}
+	return menu
 }
 
 // currentBoard returns the board that the address names, or that the visitor saw last, or the first.

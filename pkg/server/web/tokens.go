@@ -27,6 +27,8 @@ func tokenRowOf(t *api.Token) tokenRow {
 		}
 	case t.Session && admin && t.Name == "admin":
 		return tokenRow{*t, "Created by triggerd, for the browser that opened the server’s sign-in link.", "That browser is signed out."}
+	case t.Session && t.Role == trigger.RoleMember:
+		return tokenRow{*t, "Signed in with an invitation, for a limited time.", "That browser is signed out."}
 	case t.Session:
 		return tokenRow{*t, "Created by triggerd, for a browser that signed in through your organisation.", "That browser is signed out. The person can sign in again while your identity provider allows it."}
 	case t.Role == trigger.RoleBot:
@@ -47,7 +49,7 @@ func (p *Pages) tokenRevokeAsk(c *call) (*page, error) {
 	}
 	ask := &confirmation{
 		Question: "Revoke the token “" + token.Name + "”?", Button: "Revoke",
-		Hidden: map[string]string{"token": token.ID}, Back: c.to("settings"),
+		Hidden: map[string]string{"token": token.ID}, Back: c.peoplePage(),
 	}
 	if token.Invitation {
 		ask.Question = "Revoke the invitation of " + token.Name + "?"
@@ -67,5 +69,5 @@ func (p *Pages) tokenRevoke(c *call) (string, error) {
 	var token api.Token
 	err := c.api.Post(c.Context(), client.Path("tokens", c.PostForm.Get("token"), "revoke"), nil, &token)
 	c.say("The access of " + token.Name + " was revoked.")
-	return c.to("settings"), err
+	return c.peoplePage(), err
 }

@@ -89,6 +89,12 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	if d.Stored != nil {
+		if c.isMember() && !d.Stored.ByMember {
+			return c.triggerSummary(d)
+		}
+		d.ByMember = d.Stored.ByMember
+	}
 	unreadable := d.Read(form)
 	base, err := json.Marshal(d.Draft)
 	if err != nil {
@@ -134,7 +140,7 @@ func (c *call) wholeVocabulary() (words *editor.Vocabulary, err error) {
 		words.Triggers, err = all[api.Subscription](c, "subscriptions")
 	}
 	if err == nil {
-		words.Hooks, err = all[api.Hook](c, "hooks")
+		words.Hooks, err = c.hooks()
 	}
 	return words, err
 }

@@ -92,11 +92,12 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Timed = s.Type() == ruletype.Timer
 	if s.Do == nil && s.BotID == "" {
 		needsCertainKind := d.Type() == ruletype.Digest || s.Feed
-		if len(d.Bots) == 0 || d.Lacking() != nil || needsCertainKind {
+		usable := slices.IndexFunc(d.Bots, d.MayLaunch)
+		if usable < 0 || d.Lacking() != nil || needsCertainKind {
 			w.Hint = d.Note([]client.Field{{Field: "bot"}}, false)
 			return w, nil
 		}
-		s.BotID = d.Bots[0].Name // which one does not matter here
+		s.BotID = d.Bots[usable].Name // which one does not matter here
 	}
 	w.All = c.wantsAll()
 	if c.canEdit() {

@@ -105,5 +105,8 @@ func (p *Pages) runAll(c *call) (string, error) {
 	if started.Cards != nil {
 		c.say("Running " + shown + " for " + wording.Plural(*started.Cards, "card") + ".")
 	}
+	if c.isMember() {
+		return c.to("triggers", name), nil
+	}
 	return c.to("overview"), nil
 }

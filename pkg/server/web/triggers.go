@@ -39,7 +39,7 @@ func (c *call) vocabulary() (*editor.Vocabulary, error) {
 		return nil, err
 	}
 	bots, err := c.bots()
-	return &editor.Vocabulary{Boards: boards, Bots: bots}, err
+	return &editor.Vocabulary{Boards: boards, Bots: bots, ByMember: c.isMember()}, err
 }
 
 // triggerRow is a trigger in the list.
@@ -60,6 +60,8 @@ type triggerRow struct {
 	Status   triggerStatus
 	// Change is what the button does: pause or resume.
 	Change string
+	// ByMember is set if a member has created it, and OpenToMembers if members may use the button.
+	ByMember, OpenToMembers bool
 }
 
 // triggerStatus says how a trigger is.
@@ -93,7 +95,7 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	if words.Hooks, err = all[api.Hook](c, "hooks"); err != nil { // a status label can close an issue
+	if words.Hooks, err = c.hooks(); err != nil { // a status label can close an issue
 		return nil, err
 	}
 	list := &triggerList{Vocabulary: words, policies: make(map[string]policyCounts), Filter: c.filter("board", "text")}
@@ -181,6 +183,8 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		row.Title = shownName(s)
 		row.Managed = s.ManagedByFile
 		row.Policy = s.Policy
+		row.ByMember = s.ByMember
+		row.OpenToMembers = startableByMembers(s)
 		row.Marks = found[i].marks
 		if s.Paused {
 			row.Change = "resume"
@@ -191,6 +195,9 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		}
 		row.Week = atLeast(week, row.Stats.AtLeast)
 		row.Status = statusOf(s, &row.Stats, week)
+		if c.isMember() && !s.ByMember { // Needs attention lists only their own
+			row.Status.Attention = false
+		}
 		l.Rows = append(l.Rows, row)
 	}
 	return nil

@@ -78,6 +78,7 @@ func New(p Params) *Pages {
 	s.overviewRoutes()
 	s.settingsRoutes()
 	s.invitationRoutes()
+	s.memberRoutes()
 	s.nameRoutes()
 	s.triggerRoutes()
 	s.cardRoutes()

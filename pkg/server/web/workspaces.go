@@ -20,6 +20,9 @@ func (p *Pages) workspaceRoutes() {
 
 // home leads to the visitor's workspace. An admin who has several chooses one.
 func (p *Pages) home(c *call) (*page, error) {
+	if c.isMember() {
+		return redirect(pageURL(c.Me.Tenant, "triggers")), nil
+	}
 	if c.Me.Tenant != "" {
 		return redirect(pageURL(c.Me.Tenant)), nil
 	}

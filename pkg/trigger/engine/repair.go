@@ -34,7 +34,7 @@ func (c *candidate) checkBot(ctx context.Context) (_ *rows.Obstacle, err error) 
 
 // standIn takes the place of the deleted subscription of a released row. Nobody knows whether that allowed outsiders.
 func standIn(row *trigger.Effect) *trigger.Subscription {
-	s := &trigger.Subscription{TenantID: row.TenantID, ID: row.SubscriptionID}
+	s := &trigger.Subscription{TenantID: row.TenantID, ID: row.SubscriptionID, ByMember: row.Members != ""}
 	s.BotID = row.BotID
 	s.Outsiders = trigger.OutsidersHold
 	if row.Plan != nil && row.Plan.Promote != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -181,7 +182,7 @@ func (h *BotHealth) paused(b *trigger.Bot, p *trigger.Pause, now time.Time) {
 	switch {
 	case p.Until.IsZero():
 		h.State, h.Since, h.NextTry = BotPaused, &p.At, nil
-		h.By, h.Cause = p.By, p.Note
+		h.By, h.Cause = pausedby.Person(p.By), p.Note
 		if p.TenantID == "" { // only admins may see who paused all tenants
 			h.By, h.Cause = "", ""
 		}

@@ -5,14 +5,15 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// foreseeURL sets the row's failure if the bot's URL can't be filled in for it. bot may be nil.
+// foreseeURL sets the row's failure if it may not use the bot, or can't fill in the bot's URL. bot may be nil.
 func (f *forecast) foreseeURL(r *fired, bot *trigger.Bot) {
-	if err := urlFault(r.Matcher, bot, r.row, f.card); err != nil {
+	if err := cmp.Or(memberFault(r.sub, bot), urlFault(r.Matcher, bot, r.row, f.card)); err != nil {
 		r.fail(err)
 	}
 }
@@ -69,4 +70,12 @@ func urlFault(m *match.Matcher, bot *trigger.Bot, row *trigger.Effect, card *tra
 	launch := &match.Launch{Event: event, Card: card, Args: args, Key: cmp.Or(row.IdempotencyKey(), "key"), ReportURL: trigger.ReportPath}
 	_, err = match.StoredBot(&trigger.BotSpec{URL: bot.URL}).URLValues(launch, nil)
 	return err
+}
+
+// memberFault returns an error if the trigger may not launch its bot, which may be nil.
+func memberFault(s *trigger.Subscription, bot *trigger.Bot) error {
+	if bot == nil || s.Do != nil {
+		return nil
+	}
+	return member.CheckBot(s.ByMember, bot)
 }

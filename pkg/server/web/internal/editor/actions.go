@@ -132,7 +132,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		field("create.links", "", actionField{list: &c.Links}),
 		field("create.body", "", actionField{text: &c.Body, Control: Control{Multiline: true}}),
 	}
-	if b.Type().Allows(ruletype.NewIssue) {
+	if b.Type().Allows(ruletype.NewIssue) && !b.ByMember {
 		where := []Option{{"", "a card on the board only"}, {flagText(true), "an issue on the board’s tracker"}}
 		creates = append(creates, field("create.issue", "", actionField{flag: &c.Issue, Control: Control{Options: where}}))
 		if c.Issue {

@@ -161,7 +161,8 @@ func (b *Builder) effectMenu() (menu []Option) {
 		for _, name := range bots {
 			menu = append(menu, Option{name, verb + name})
 		}
-		if len(bots) == 0 || b.Lacking() == use {
+		mayAdd := !b.ByMember || use != useLaunch
+		if (len(bots) == 0 && mayAdd) || b.Lacking() == use {
 			menu = append(menu, Option{use.Placeholder(), use.lacking})
 		}
 	}

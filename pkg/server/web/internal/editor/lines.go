@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -240,6 +241,10 @@ func (b *Builder) wrong(name string, i int) string {
 func (b *Builder) startMenu() []Option {
 	var out []Option
 	for _, s := range starts {
+		forEditors := s.value == EventCustom || s.value == eventFeed || !member.MayUseKinds(s.kinds)
+		if b.ByMember && forEditors {
+			continue
+		}
 		if s.value == b.Draft.Opened || !slices.Contains(formerStarts, s.value) {
 			out = append(out, Option{s.value, b.withNoun(s.words)})
 		}

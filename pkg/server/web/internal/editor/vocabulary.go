@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/words"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -21,6 +22,15 @@ type Vocabulary struct {
 	Triggers []api.Subscription
 	// Hooks say on which boards pull requests have cards.
 	Hooks []api.Hook
+	// ByMember is set if the trigger that is being edited belongs to the members.
+	ByMember bool
+}
+
+// MayLaunch reports whether the trigger that is being edited may launch a bot.
+func (v *Vocabulary) MayLaunch(bot api.Bot) bool {
+	stored := trigger.Bot{BotSpec: bot.BotSpec}
+	stored.SetOfMembers(bot.ByMember)
+	return member.CheckBot(v.ByMember, &stored) == nil
 }
 
 // boardsByName returns the boards with their names as ids, because that is how the API's triggers refer to them.
@@ -59,7 +69,7 @@ func (v *Vocabulary) Mentions(names []string) (out []string) {
 // BotsFor returns the names of the bots that have a use.
 func (v *Vocabulary) BotsFor(use *BotUse) (names []string) {
 	for i := range v.Bots {
-		if UseOf(&v.Bots[i].BotSpec) == use {
+		if UseOf(&v.Bots[i].BotSpec) == use && v.MayLaunch(v.Bots[i]) {
 			names = append(names, v.Bots[i].Name)
 		}
 	}
