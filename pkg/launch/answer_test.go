@@ -54,6 +54,7 @@ func TestAnswersAreReadAsTheBotSays(t *testing.T) {
 			le := launchError(t, err)
 			require.Contains(t, le.Message, c.want.Message)
 			c.want.Message = le.Message
+			c.want.Host = strings.Split(r.Bot.URL, "/")[2]
 			require.Equal(t, c.want, *le)
 		})
 	}

@@ -72,16 +72,15 @@ func printable(r rune) rune {
 }
 
 // findApparent is find, and also finds generated keys and the values of fields with secretNames.
-func findApparent(text string, values []string, found func(from, to int)) {
-	find(text, values, found)
-	for from, to := range wordsOf(text, keyMinBytes, "_+/-") {
+func findApparent(text, lower string, values []string, found func(from, to int)) {
+	find(text, lower, values, found)
+	for from, to := range wordsOf(text, keyMinBytes, keyBytes) {
 		// A path has several short segments, and a key in base64 has few slashes.
 		word := text[from:to]
 		if isPath := strings.Count(word, "/")*10 > len(word); !isPath && isGenerated(word) {
 			found(from, to)
 		}
 	}
-	lower := lowerASCII(text)
 	for _, name := range secretNames {
 		findValue(lower, name, func(_, end int) {
 			m := namedValue.FindStringSubmatch(text[end:])

@@ -25,7 +25,7 @@ func findEncoded(text string, known []string, found func(from, to int)) {
 			return isKey && !strings.ContainsAny(value, " :") // a URL or a document also has parts that are public
 		})
 	}
-	for from, to := range wordsOf(text, 16, "+/") {
+	for from, to := range wordsOf(text, 16, base64Bytes) {
 		word := text[from:to]
 		raw, _ := base64.RawStdEncoding.DecodeString(word) // a word that was cut still gives its beginning
 		decoded := string(raw)

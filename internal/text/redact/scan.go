@@ -5,25 +5,47 @@ import (
 	"strings"
 )
 
-// wordsOf yields the bounds of each run of at least minBytes ASCII letters, digits and further characters.
-// A regular expression would be too slow for the response to every launch.
-func wordsOf(text string, minBytes int, further string) iter.Seq2[int, int] {
-	return func(yield func(from, to int) bool) {
-		from := 0
-		for i := 0; i <= len(text); i++ {
-			if i < len(text) && (isAlphanumeric(text[i]) || strings.IndexByte(further, text[i]) >= 0) {
-				continue
-			}
-			if i-from >= minBytes && !yield(from, i) {
-				return
-			}
-			from = i + 1
-		}
+// An alphabet says which bytes a word may have.
+type alphabet [256]bool
+
+// The alphabets of base64, of tokens with a prefix, and of keys in either form.
+var (
+	base64Bytes = alphanumericAnd("+/")
+	tokenBytes  = alphanumericAnd("_-")
+	keyBytes    = alphanumericAnd("+/_-")
+)
+
+func alphanumericAnd(further string) *alphabet {
+	var a alphabet
+	for _, c := range []byte("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789" + further) {
+		a[c] = true
 	}
+	return &a
 }
 
-func isAlphanumeric(c byte) bool {
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
+// wordsOf yields the bounds of each word of at least minBytes. A regular expression would be too slow for the
+// response to every launch. It tests each candidate from its end, and so skips most bytes of short words.
+func wordsOf(text string, minBytes int, inWord *alphabet) iter.Seq2[int, int] {
+	return func(yield func(from, to int) bool) {
+		for from := 0; from+minBytes <= len(text); {
+			to := from + minBytes
+			start := to
+			for start > from && inWord[text[start-1]] {
+				start--
+			}
+			if start > from {
+				from = start
+				continue
+			}
+			for to < len(text) && inWord[text[to]] {
+				to++
+			}
+			if !yield(from, to) {
+				return
+			}
+			from = to + 1
+		}
+	}
 }
 
 // lowerASCII is strings.ToLower for ASCII only, so that each byte keeps its offset.

@@ -72,23 +72,28 @@ func Secrets(text string, known ...string) string {
 	return masked(text, locate(text, known, find))
 }
 
-// A finder calls found with the position of each secret in a text, given the encodings of the known ones.
-type finder func(text string, values []string, found func(from, to int))
+// A finder calls found with the position of each secret in a text, given the encodings of the known ones. lower
+// is the text after lowerASCII.
+type finder func(text, lower string, values []string, found func(from, to int))
 
-// locate reports for each byte of a text whether it belongs to a secret.
+// locate reports for each byte of a text whether it belongs to a secret. It returns nil if none does.
 func locate(text string, known []string, find finder) []bool {
 	var values []string
 	for _, secret := range known {
 		values = append(values, encodings(secret)...)
 	}
-	hidden := make([]bool, len(text))
+	var hidden []bool
+	size := len(text)
 	hide := func(from, to int) {
+		if hidden == nil {
+			hidden = make([]bool, size)
+		}
 		for i := from; i < to; i++ {
 			hidden[i] = true
 		}
 	}
 	for depth := 0; ; depth++ {
-		find(text, values, hide)
+		find(text, lowerASCII(text), values, hide)
 		findEncoded(text, known, hide)
 		if depth == escapeDepth || !strings.ContainsAny(text, escapeStarts) {
 			return hidden
@@ -105,6 +110,9 @@ func locate(text string, known []string, find finder) []bool {
 
 // masked returns a text with Mask in place of each run of hidden bytes.
 func masked(text string, hidden []bool) string {
+	if hidden == nil {
+		return text
+	}
 	var out strings.Builder
 	out.Grow(len(text))
 	for from := 0; from < len(text); {
@@ -124,7 +132,10 @@ func masked(text string, hidden []bool) string {
 
 // findPrefixed finds the tokens with one of tokenPrefixes.
 func findPrefixed(text string, found func(from, to int)) {
-	for from, to := range wordsOf(text, 16, "_-") {
+	if !hasAny(text, tokenBeginnings) {
+		return
+	}
+	for from, to := range wordsOf(text, 16, tokenBytes) {
 		if word := text[from:to]; hasAny(word, tokenBeginnings) {
 			if token := prefixedToken.FindString(word); isRandom(token) {
 				found(to-len(token), to)
@@ -134,12 +145,11 @@ func findPrefixed(text string, found func(from, to int)) {
 }
 
 // find is the finder of the values, of prefixed tokens and of the shapes.
-func find(text string, values []string, found func(from, to int)) {
+func find(text, lower string, values []string, found func(from, to int)) {
 	for _, value := range values {
 		findValue(text, value, found)
 	}
 	findPrefixed(text, found)
-	lower := lowerASCII(text)
 	for _, shape := range shapes {
 		if !hasAny(lower, shape.anyOf) {
 			continue
