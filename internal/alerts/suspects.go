@@ -65,7 +65,7 @@ func (w *Watcher) suspects(ctx context.Context, tenants []string) ([]string, err
 	return slices.DeleteFunc(slices.Clone(tenants), func(id string) bool { return !troubled[id] && !next.misconfigured[id] }), nil
 }
 
-// pausedOrRejected returns the tenants with a paused bot, or with rejected documents in the event outbox.
+// pausedOrRejected returns the tenants with a paused bot, or with rejected or stuck documents in an outbox.
 func (w *Watcher) pausedOrRejected(ctx context.Context) (ids []string, err error) {
 	pauses, err := trigger.ReadPauses(ctx, w.p.Store.Pauses(), w.p.Store.Now())
 	if err != nil {

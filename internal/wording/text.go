@@ -138,6 +138,7 @@ var Changes = map[tracker.Kind]Change{
 	trigger.KindTimerStarted:    {"already matched a new trigger", "started counting, because the card already matched a new trigger"},
 	trigger.KindScheduleDue:     {"matched a trigger's schedule", "ran a trigger for all matching cards"},
 	trigger.KindRunAll:          {"matched a trigger that was run for all cards", "ran a trigger for all matching cards"},
+	tracker.KindTouched:         {"was saved without a change", "saved it without a change"},
 	tracker.KindLinksChanged:    {"got other links", "changed its links"},
 	tracker.KindPullLinked:      {"got a pull request", "linked a pull request"},
 	tracker.KindMerged:          {"had its pull request merged", "merged its pull request"},

@@ -23,11 +23,13 @@ import (
 
 const (
 	commentsBucket = "comments"
-	// outboxBucket keeps the documents of MongoDB's event outbox as they are, for a later backup. Their _id has any type.
-	outboxBucket = "event_outbox"
 	// loadBytes is how much Load writes in one transaction.
 	loadBytes = 4 << 20
 )
+
+// isOutbox reports whether a bucket keeps the documents of one of MongoDB's outboxes as they are, for a later backup.
+// Their _id has any type.
+func isOutbox(bucket string) bool { return bucket == "event_outbox" || bucket == "card_outbox" }
 
 // idOf returns the _id of the document with a key in a bucket. keyOf is its inverse.
 func idOf(bucket, k string) string {
@@ -95,7 +97,7 @@ func (s *store) Dump(ctx context.Context, put func(collection string, doc []byte
 
 // archived returns a document of the file as MongoDB stores it.
 func (s *store) archived(tx *bbolt.Tx, collection string, k, raw []byte) ([]byte, error) {
-	if collection == outboxBucket && !bson.Raw(raw).Lookup("_id").IsZero() { // an older restore made _id the key
+	if isOutbox(collection) && !bson.Raw(raw).Lookup("_id").IsZero() { // an older restore made _id the key
 		return raw, nil
 	}
 	fields, err := fieldsOf(raw)
@@ -240,7 +242,7 @@ func fill(path string, documents func(put func(string, []byte) error) error) err
 
 // putArchived stores a document that has the form of MongoDB.
 func putArchived(tx *bbolt.Tx, collection string, doc bson.Raw) error {
-	if collection == outboxBucket {
+	if isOutbox(collection) {
 		return putDocument(tx, collection, fmt.Sprintf("%x", sha256.Sum256(doc)), slices.Clone(doc))
 	}
 	id, ok := doc.Lookup("_id").StringValueOK()

@@ -130,7 +130,7 @@ func cardSpans(p tracker.CardListParams) (spans []bson.D, order bson.D) {
 }
 
 // CardCount implements tracker.CardStore. It counts index keys, which don't show whether a card is deleted. So it
-// leaves out the deleted cards by their ids. They are few, because they stay only until their events are in the log.
+// leaves out the deleted cards by their ids. They are few, because they are soon removed.
 func (s *Store) CardCount(ctx context.Context, tenantID, boardID, columnID string) (int, error) {
 	filter := bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "board_id", Value: boardID}}
 	if columnID != "" {

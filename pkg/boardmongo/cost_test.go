@@ -95,7 +95,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		},
 		{
 			"outbox", time.Second,
-			map[string]int{"find event_outbox": 1},
+			map[string]int{"aggregate event_outbox": 1},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).EventOutbox },
 		},
 		{

@@ -13,6 +13,7 @@
 //     attachments, blockers and approvals, its pending events, recent moves, former_boards, action_marks, label uses
 //     (settings) and the state on its tracker (upstream).
 //   - board_events (tenant/seq, 12 digits): The event log.
+//   - card_outbox (The sender's): Changes of keyed cards that applications have inserted (ADR 50), until they are applied.
 //   - event_outbox (The sender's): Events that other programs have inserted (ADR 39), until they are sent. Only on
 //     MongoDB.
 //   - tenant_heads (tenant): The latest seq, the cursor, and the watches on holes and poison events.

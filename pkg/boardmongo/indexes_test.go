@@ -360,6 +360,13 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
 		{"OutboxWaiting", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxWaiting(ctx, nil, nil); return err }},
 		{"OutboxRejected", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxRejected(ctx, nil); return err }},
+		{"OutboxesDue", "event_outbox", []string{"rejected_tenant", "rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.OutboxesDue(ctx); return err }},
+		{"CardOutboxPage", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxPage(ctx, true, nil, nil); return err }},
+		{"CardOutboxCount", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxCount(ctx, tenant); return err }},
+		{"CardOutboxCounts", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxCounts(ctx, tenant, []string{"17"}); return err }},
+		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
+		{"CardOutboxDeleteBelow", "card_outbox", []string{"tenant_key_version"}, func() error { return store.CardOutboxDeleteBelow(ctx, tenant, "17", 3) }},
+		{"CardOutboxStuck", "card_outbox", []string{"rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxStuck(ctx, nil, now); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {
 		mon.reset()
@@ -371,8 +378,8 @@ func TestIndexesAreUsed(t *testing.T) {
 			t.Logf("%-24s %-13s %s", q.name, find.name, p)
 			require.Empty(t, p.Scans, "%s: %s", q.name, find.name)
 			pipelines := 1
-			if q.name == "HooksConnected" || q.name == "TenantsOverdue" { // a $unionWith
-				pipelines = 2
+			if slices.Contains([]string{"HooksConnected", "TenantsOverdue", "OutboxesDue"}, q.name) { // a $unionWith
+				pipelines = len(q.indexes)
 			}
 			require.Len(t, p.Indexes, pipelines, "%s: %s", q.name, find.name)
 			used = append(used, p.Indexes...)

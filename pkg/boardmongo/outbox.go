@@ -19,7 +19,7 @@ const (
 	indexOutbox = "rejected_tenant"
 
 	// The fields that mark a rejected document. The first has the tenant that may see it, or "". Its name must
-	// be no longer than tenant_id: see OutboxReject.
+	// be no longer than tenant_id: see rejectAsRead.
 	fieldRejected = "_rejected"
 	fieldCause    = "_cause"
 
@@ -42,29 +42,38 @@ var notRejected = bson.E{Key: fieldRejected, Value: bson.D{{Key: "$not", Value: 
 
 // outboxFind returns the options for one response, so at most 16 MiB, in the order of the index. A sort would
 // read the whole backlog once any document has had an array as its tenant_id.
-func outboxFind() *options.FindOptionsBuilder {
-	return options.Find().SetHint(indexOutbox).SetLimit(-outboxPage)
+func outboxFind(index string) *options.FindOptionsBuilder {
+	return options.Find().SetHint(index).SetLimit(-outboxPage)
 }
 
-// OutboxWaiting implements trigger.EventOutbox.
-func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
+// otherTenants matches the tenants behind after, if that is set, without those in except.
+func otherTenants(after *string, except []string) bson.E {
 	tenants := bson.D{{Key: "$nin", Value: append([]string{}, except...)}}
 	if after != nil {
 		tenants = append(tenants, bson.E{Key: "$gt", Value: *after})
 	}
-	filter := bson.D{notRejected, {Key: "tenant_id", Value: tenants}}
+	return bson.E{Key: "tenant_id", Value: tenants}
+}
+
+// OutboxWaiting implements trigger.EventOutbox.
+func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
+	filter := bson.D{notRejected, otherTenants(after, except)}
 	return findEach(ctx, s, collOutbox, filter, func(cur *mongo.Cursor) (trigger.OutboxEntry, error) {
 		return outboxEntry(slices.Clone(cur.Current)), nil
-	}, outboxFind())
+	}, outboxFind(indexOutbox))
 }
 
 // OutboxCount implements trigger.OutboxCounter.
 func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
+	return s.countOutbox(ctx, collOutbox, indexOutbox, bson.D{notRejected, {Key: "tenant_id", Value: tenantID}})
+}
+
+func (s *Store) countOutbox(ctx context.Context, coll, index string, filter bson.D) (int, error) {
 	type total struct {
 		N int `json:"n"`
 	}
-	totals, err := aggregate[total](ctx, s, collOutbox, indexOutbox, mongo.Pipeline{
-		{{Key: "$match", Value: bson.D{notRejected, {Key: "tenant_id", Value: tenantID}}}},
+	totals, err := aggregate[total](ctx, s, coll, index, mongo.Pipeline{
+		{{Key: "$match", Value: filter}},
 		{{Key: "$limit", Value: outboxCountMax}},
 		{{Key: "$count", Value: "n"}},
 	})
@@ -75,7 +84,7 @@ func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
 }
 
 // asRead matches a document unless it has changed since it was read. Of a document that may not fit into
-// a command it compares only the size. Such a document is invalid, and so is never deleted.
+// a command it compares only the size.
 func asRead(stored bson.Raw) bson.D {
 	same := bson.A{"$$ROOT", bson.D{{Key: "$literal", Value: stored}}}
 	if len(stored) > outboxDocumentMax {
@@ -86,69 +95,95 @@ func asRead(stored bson.Raw) bson.D {
 
 // OutboxDelete implements trigger.EventOutbox.
 func (s *Store) OutboxDelete(ctx context.Context, entries []trigger.OutboxEntry) (int, error) {
-	if len(entries) == 0 {
+	docs := make([]bson.Raw, len(entries))
+	for i := range entries {
+		docs[i] = entries[i].Stored
+	}
+	return s.deleteAsRead(ctx, collOutbox, docs)
+}
+
+func (s *Store) deleteAsRead(ctx context.Context, coll string, docs []bson.Raw) (int, error) {
+	if len(docs) == 0 {
 		return 0, nil
 	}
-	models := make([]mongo.WriteModel, len(entries))
-	for i := range entries {
-		models[i] = mongo.NewDeleteOneModel().SetFilter(asRead(entries[i].Stored)).SetHint(indexID)
+	models := make([]mongo.WriteModel, len(docs))
+	for i, doc := range docs {
+		models[i] = mongo.NewDeleteOneModel().SetFilter(asRead(doc)).SetHint(indexID)
 	}
-	res, err := s.bulkWrite(ctx, collOutbox, models)
+	res, err := s.bulkWrite(ctx, coll, models)
 	if err != nil {
-		return 0, fmt.Errorf("delete from %s: %w", collOutbox, err)
+		return 0, fmt.Errorf("delete from %s: %w", coll, err)
 	}
 	return int(res.DeletedCount), nil
 }
 
-// OutboxReject implements trigger.EventOutbox. In a document that is too large for the mark, it renames tenant_id.
+// OutboxReject implements trigger.EventOutbox.
 func (s *Store) OutboxReject(ctx context.Context, entry *trigger.OutboxEntry, tenantID, cause string) error {
+	return s.rejectAsRead(ctx, collOutbox, entry.Stored, tenantID, cause)
+}
+
+// rejectAsRead marks a document as rejected. In one that is too large for the mark, it renames tenant_id.
+func (s *Store) rejectAsRead(ctx context.Context, coll string, doc bson.Raw, tenantID, cause string) error {
 	mark := bson.D{{Key: fieldRejected, Value: tenantID}, {Key: fieldCause, Value: cause}}
-	_, err := s.updateOne(ctx, collOutbox, asRead(entry.Stored), bson.D{{Key: "$set", Value: mark}})
-	if entry.TenantID != "" && (hasCode(err, codeDocumentTooLarge) || hasCode(err, codeUpdateTooLarge)) {
-		_, err = s.updateOne(ctx, collOutbox, asRead(entry.Stored), bson.D{{Key: "$rename", Value: bson.D{{Key: "tenant_id", Value: fieldRejected}}}})
+	_, err := s.updateOne(ctx, coll, asRead(doc), bson.D{{Key: "$set", Value: mark}})
+	if outboxTenant(doc) != "" && (hasCode(err, codeDocumentTooLarge) || hasCode(err, codeUpdateTooLarge)) {
+		_, err = s.updateOne(ctx, coll, asRead(doc), bson.D{{Key: "$rename", Value: bson.D{{Key: "tenant_id", Value: fieldRejected}}}})
 	}
 	return err
 }
 
 // OutboxRejected implements trigger.EventOutbox. It reads at most one page of each tenant.
 func (s *Store) OutboxRejected(ctx context.Context, tenantIDs []string) (out []trigger.OutboxRejection, err error) {
+	rejected := outboxSample{coll: collOutbox, index: indexOutbox, tenantField: fieldRejected, fields: []string{fieldCause}}
+	err = s.sampleOutbox(ctx, rejected, tenantIDs, func(doc bson.Raw, more bool) {
+		r := trigger.OutboxRejection{
+			TenantID: shownText(textOf(doc, fieldRejected)), Cause: shownText(cmp.Or(textOf(doc, fieldCause), errOutboxTooLarge.Error())),
+			FirstID: shownText(shellID(doc.Lookup("_id"))), AtLeast: more,
+		}
+		i := slices.IndexFunc(out, func(o trigger.OutboxRejection) bool { return o.TenantID == r.TenantID && o.Cause == r.Cause })
+		if i < 0 {
+			i = len(out)
+			out = append(out, r)
+		}
+		out[i].Count++
+	})
+	return out, err
+}
+
+// outboxSample selects some fields of the documents that an index has in the order of their tenantField.
+type outboxSample struct {
+	coll, index, tenantField string
+	filter                   bson.D
+	fields                   []string
+}
+
+// sampleOutbox visits at most one page of each tenant, or with nil of all. more says that the tenant may have others.
+func (s *Store) sampleOutbox(ctx context.Context, q outboxSample, tenantIDs []string, visit func(doc bson.Raw, more bool)) error {
 	from := bson.E{Key: "$gte", Value: ""}
 	for {
 		tenants := bson.D{from}
 		if tenantIDs != nil {
 			tenants = append(tenants, in(tenantIDs)...)
 		}
-		page, err := findEach(ctx, s, collOutbox, bson.D{{Key: fieldRejected, Value: tenants}}, decodeRejection,
-			outboxFind().SetProjection(asc(fieldRejected, fieldCause)))
-		if err != nil {
-			return nil, err
+		page, err := findEach(ctx, s, q.coll, append(bson.D{{Key: q.tenantField, Value: tenants}}, q.filter...), rawOf,
+			outboxFind(q.index).SetProjection(append(asc(q.tenantField), asc(q.fields...)...)))
+		if err != nil || len(page) == 0 {
+			return err
 		}
 		full := len(page) == outboxPage
-		for _, r := range page {
-			i := slices.IndexFunc(out, func(o trigger.OutboxRejection) bool { return o.TenantID == r.TenantID && o.Cause == r.Cause })
-			if i < 0 {
-				i = len(out)
-				r.AtLeast = full && r.TenantID == page[len(page)-1].TenantID
-				out = append(out, r)
-			}
-			out[i].Count++
+		last := textOf(page[len(page)-1], q.tenantField)
+		for _, doc := range page {
+			visit(doc, full && textOf(doc, q.tenantField) == last)
 		}
 		if !full {
-			break
+			return nil
 		}
-		from = bson.E{Key: "$gt", Value: page[len(page)-1].TenantID}
+		from = bson.E{Key: "$gt", Value: last}
 	}
-	return out, nil
 }
 
-func decodeRejection(cur *mongo.Cursor) (trigger.OutboxRejection, error) {
-	const shown = 300 // the sender may have written any of these
-	return trigger.OutboxRejection{
-		TenantID: fmt.Sprintf("%.*s", shown, textOf(cur.Current, fieldRejected)),
-		Cause:    fmt.Sprintf("%.*s", shown, cmp.Or(textOf(cur.Current, fieldCause), errOutboxTooLarge.Error())),
-		FirstID:  fmt.Sprintf("%.*s", shown, shellID(cur.Current.Lookup("_id"))),
-	}, nil
-}
+// shownText cuts a text that the sender may have written.
+func shownText(text string) string { return fmt.Sprintf("%.300s", text) }
 
 // shellID returns an _id as one types it in mongosh, where a string finds no ObjectId or UUID.
 func shellID(id bson.RawValue) string {
@@ -193,14 +228,19 @@ type OutboxEvent struct {
 // and the card exist.
 func InsertEvent(ctx context.Context, db *mongo.Database, event OutboxEvent) error {
 	doc, err := event.document()
+	if err == nil {
+		err = insertInTransaction(ctx, db.Collection(collOutbox), doc)
+	}
 	if err != nil {
 		return fmt.Errorf("insert an event: %w", err)
 	}
-	if session := mongo.SessionFromContext(ctx); session == nil || !session.TransactionRunning() {
-		return errors.New("insert an event: the context has no transaction: pass the one that WithTransaction gives to its callback")
-	}
-	if _, err := db.Collection(collOutbox).InsertOne(ctx, doc); err != nil {
-		return fmt.Errorf("insert an event: %w", err)
-	}
 	return nil
+}
+
+func insertInTransaction(ctx context.Context, outbox *mongo.Collection, doc bson.Raw) error {
+	if session := mongo.SessionFromContext(ctx); session == nil || !session.TransactionRunning() {
+		return errors.New("the context has no transaction: pass the one that WithTransaction gives to its callback")
+	}
+	_, err := outbox.InsertOne(ctx, doc)
+	return err
 }

@@ -50,12 +50,24 @@ func (e *OutboxEvent) document() (bson.Raw, error) {
 
 // outboxEntry reads a document of the outbox, which may have any form.
 func outboxEntry(doc bson.Raw) trigger.OutboxEntry {
-	e := trigger.OutboxEntry{Stored: doc}
-	if tenantID := textOf(doc, "tenant_id"); len(tenantID) <= outboxTenantMax {
-		e.TenantID = tenantID
-	}
+	e := trigger.OutboxEntry{TenantID: outboxTenant(doc), Stored: doc}
 	e.Invalid = readOutboxEvent(&e, doc)
 	return e
+}
+
+// outboxTenant returns the tenant that a document names, or "".
+func outboxTenant(doc bson.Raw) string {
+	if tenantID := textOf(doc, "tenant_id"); len(tenantID) <= outboxTenantMax {
+		return tenantID
+	}
+	return ""
+}
+
+func checkOutboxTenant(tenantID string) error {
+	if !tracker.ValidName(tenantID) {
+		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches [a-z0-9][a-z0-9-]{0,62}")
+	}
+	return nil
 }
 
 func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
@@ -84,8 +96,8 @@ func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 			return tracker.Fieldf(name, "%v", err)
 		}
 	}
-	if !tracker.ValidName(e.TenantID) {
-		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches [a-z0-9][a-z0-9-]{0,62}")
+	if err := checkOutboxTenant(e.TenantID); err != nil {
+		return err
 	}
 	e.CreatedAt = createdAt(doc.Lookup("_id"), fields)
 	e.Event.Kind = tracker.Kind(textOf(doc, "kind"))

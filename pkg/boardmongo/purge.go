@@ -2,6 +2,7 @@ package boardmongo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -27,7 +28,7 @@ func (s *Store) TenantPurge(ctx context.Context, tenantID string, limit int) (to
 		total += n
 	}
 	// These are not counted, so that a program that keeps inserting can't keep its tenant from being removed.
-	return total, s.purgeOutbox(ctx, tenantID)
+	return total, errors.Join(s.purgeOutbox(ctx, tenantID), s.purgeCardOutbox(ctx, tenantID))
 }
 
 // purge finds documents by _id and deletes these, so that each command has a bounded

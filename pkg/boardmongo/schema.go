@@ -165,6 +165,8 @@ func indexes() []index {
 		{coll: collEffects, name: indexChanges, keys: asc("tenant_id", "subscription_id", "done_at"), partial: bson.D{changedCard}},
 		{coll: collEffects, name: indexAnnounce, keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
 		// Building it creates the collection, which a transaction across shards can't do.
+		{coll: collCardOutbox, name: indexChangesDue, keys: asc(fieldRejected, fieldWaiting, "tenant_id", fieldRetryAt, "_id")},
+		{coll: collCardOutbox, name: indexChangesOfCard, keys: asc("tenant_id", "key", "version")},
 		{coll: collOutbox, name: indexOutbox, keys: asc(fieldRejected, "tenant_id", "_id")},
 		{coll: collAudit, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},
 		{coll: collBulks, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 )
 
@@ -20,12 +21,17 @@ const statusesKindPrefix = "http+statuses "
 // rateKindPrefix replaces both for a bot with a rate, which a replica of 0.9.0 would exceed.
 const rateKindPrefix = "http+rate "
 
+// keyKindPrefix replaces all of these for a bot whose request reads card.key, which a replica of 0.9.0 can't evaluate.
+const keyKindPrefix = "http+key "
+
+var readsCardKey = lazyregexp.MustCompile(`\$\{(?:[^$]*[^.\w$])?(?:card|event\.before)\.key\b`)
+
 const methodDefault = "POST"
 
 // storedMethod returns the method in the stored kind of an HTTP bot.
 func (s *BotSpec) storedMethod() (method string, stored bool) {
 	kind := string(s.unmarkedKind())
-	for _, prefix := range []string{rateKindPrefix, statusesKindPrefix} {
+	for _, prefix := range []string{keyKindPrefix, rateKindPrefix, statusesKindPrefix} {
 		if method, stored = strings.CutPrefix(kind, prefix); stored {
 			return method, true
 		}
@@ -65,6 +71,8 @@ func (s *BotSpec) ToStored() {
 	defer s.SetOfMembers(s.OfMembers())
 	s.ToShown()
 	switch {
+	case s.KindOf() == BotHTTP && readsCardKey.MatchString(s.URL+" "+string(s.Body)):
+		s.Kind = BotKind(keyKindPrefix + s.MethodOf())
 	case s.KindOf() == BotHTTP && s.Rate != "":
 		s.Kind = BotKind(rateKindPrefix + s.MethodOf())
 	case s.KindOf() == BotHTTP && len(s.Answer.FurtherStatuses()) > 0:

@@ -64,7 +64,7 @@ func prefer(launches []api.Effect, f func(*api.Effect) bool) []api.Effect {
 
 func namesCard(text string) bool {
 	id, _, ok := tracker.ParseCard(text)
-	return ok && id == ""
+	return ok && id != text
 }
 
 // cardLaunchesMax is how many of a card's latest launches are searched.

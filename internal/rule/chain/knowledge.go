@@ -164,7 +164,7 @@ func (p pair) syncsLabel() bool {
 	bothRead := func(field exprtext.Path) bool {
 		return exprtext.ReadsAny(own, field) && exprtext.ReadsAny(p.target.When, field)
 	}
-	unchanging := paths{"card.title", "card.author", "card.number", "card.external", "card.open_pull_requests"}
+	unchanging := paths{"card.title", "card.author", "card.number", "card.key", "card.external", "card.open_pull_requests"}
 	unchanging = slices.Concat(unchanging, exprtext.PlanningPaths, exprtext.PullPaths)
 	return slices.ContainsFunc(unchanging, bothRead) && slices.ContainsFunc(p.action.RemoveLabels, tracker.InFold(p.target.If.LabelsNone))
 }

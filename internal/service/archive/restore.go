@@ -38,6 +38,8 @@ type Restore struct {
 	Unmatched int64
 	// Outbox is the number of documents in the event outbox.
 	Outbox int
+	// CardChanges is the number of documents in card_outbox.
+	CardChanges int
 	// Tenants has the ids of the tenants.
 	Tenants []string
 
@@ -62,6 +64,8 @@ func (r *Restore) Documents(put Put) (err error) {
 			r.Unmatched += int64(len(events))
 		case "event_outbox":
 			r.Outbox++
+		case "card_outbox":
+			r.CardChanges++
 		case "tenants":
 			r.Tenants = append(r.Tenants, text(doc, "id"))
 		}

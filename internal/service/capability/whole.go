@@ -3,6 +3,7 @@ package capability
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -14,6 +15,7 @@ type Whole struct {
 	Schedules trigger.Schedules
 	Keys      trigger.KeyResolver
 	Cards     CardCounter
+	CardLists CardLister
 
 	hooks hookStore
 }
@@ -21,6 +23,11 @@ type Whole struct {
 // CardCounter is the part of a trigger.Store that counts cards.
 type CardCounter interface {
 	CardCount(ctx context.Context, tenantID, boardID, columnID string) (int, error)
+}
+
+// CardLister is the part of a trigger.Store that lists cards.
+type CardLister interface {
+	CardList(ctx context.Context, p tracker.CardListParams) (tracker.CardPage, error)
 }
 
 type hookStore interface {
@@ -36,6 +43,7 @@ func Behind(ports ...any) Whole {
 		Schedules: first[trigger.Schedules](ports),
 		Keys:      first[trigger.KeyResolver](ports),
 		Cards:     first[CardCounter](ports),
+		CardLists: first[CardLister](ports),
 		hooks:     first[hookStore](ports),
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -165,6 +166,13 @@ type troubledOutbox struct {
 }
 
 func (s *troubledOutbox) Now() time.Time { return s.Store.Now().Add(time.Duration(s.ahead.Load())) }
+
+func (s *troubledOutbox) OutboxesDue(ctx context.Context) (cardoutbox.Due, error) {
+	if s.polls.Add(1); s.down.Load() {
+		return cardoutbox.Due{}, errors.New("unreachable")
+	}
+	return s.Store.OutboxesDue(ctx)
+}
 
 func (s *troubledOutbox) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
 	if s.polls.Add(1); s.down.Load() {

@@ -1,2 +1,2 @@
-// Package customevents tests custom events and the hooks that send them, on a running server.
+// Package customevents tests custom events, the hooks that send them, and the changes of keyed cards, on a running server.
 package customevents

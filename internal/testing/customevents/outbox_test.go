@@ -84,9 +84,17 @@ func (r *replica) outboxTroubles(token, path string) map[string]ops.Trouble {
 // attention signs in with a token, and returns the page Needs attention.
 func (r *replica) attention(token string) string {
 	r.Helper()
+	page := r.page(token, "attention")
+	require.Contains(r, page, "<h1>Needs attention</h1>")
+	return page
+}
+
+// page signs in with a token, and returns a page of the tenant.
+func (r *replica) page(token, path string) string {
+	r.Helper()
 	jar, err := cookiejar.New(nil)
 	require.NoError(r, err)
-	form := url.Values{"token": {token}, "to": {"/w/" + tenant + "/attention"}}
+	form := url.Values{"token": {token}, "to": {"/w/" + tenant + "/" + path}}
 	req, err := http.NewRequestWithContext(r.Context(), http.MethodPost, r.url+"/sign-in", strings.NewReader(form.Encode()))
 	require.NoError(r, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -96,7 +104,6 @@ func (r *replica) attention(token string) string {
 	defer func() { _ = resp.Body.Close() }()
 	page, err := io.ReadAll(resp.Body)
 	require.NoError(r, err)
-	require.Contains(r, string(page), "<h1>Needs attention</h1>")
 	return string(page)
 }
 

@@ -43,7 +43,7 @@ type replica struct {
 }
 
 // dependsOnTheStore matches the tests of unique keys, of the size of documents, and of two replicas.
-var dependsOnTheStore = regexp.MustCompile(`^Test(E3_|E7_|E8_TwoAlertmanagers)`)
+var dependsOnTheStore = regexp.MustCompile(`^Test(E3_|E7_|E9_|E8_TwoAlertmanagers)`)
 
 func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
 	t.Helper()

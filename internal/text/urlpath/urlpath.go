@@ -4,13 +4,15 @@ package urlpath
 import (
 	"net/url"
 	"strings"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // CommaHeader is set in the response to a path with a comma, by servers that read the comma as a slash.
 const CommaHeader = "Triggerd-Comma-Path"
 
 // Segment escapes a name as one segment of a path, with a comma for each slash: 12/ship is 12,ship.
-// nginx decodes %2F and Apache rejects it. No name or id contains a comma.
+// nginx decodes %2F and Apache rejects it. Only an application's key can contain a comma.
 func Segment(name string) string { return Commas(url.PathEscape(name)) }
 
 // Commas returns an escaped path with a comma in place of each %2F.
@@ -18,8 +20,21 @@ func Commas(escaped string) string { return strings.ReplaceAll(escaped, "%2F", "
 
 var commas = strings.NewReplacer(",", "%2F", "%2C", "%2F", "%2c", "%2F")
 
-// Slashes returns an escaped path with %2F in place of each comma.
-func Slashes(escaped string) string { return commas.Replace(escaped) }
+// Slashes returns an escaped path with %2F in place of each comma. In a card's key, an escaped comma stays.
+func Slashes(escaped string) string {
+	if !strings.ContainsAny(escaped, ",%") {
+		return escaped
+	}
+	segments := strings.Split(escaped, "/")
+	for i, segment := range segments {
+		if name, _ := url.PathUnescape(segment); strings.HasPrefix(name, tracker.KeyPrefix) {
+			segments[i] = strings.ReplaceAll(segment, ",", "%2F")
+		} else {
+			segments[i] = commas.Replace(segment)
+		}
+	}
+	return strings.Join(segments, "/")
+}
 
 // Public is the address at which people reach the server. It is zero if that is unknown.
 type Public struct {

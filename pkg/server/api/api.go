@@ -162,6 +162,7 @@ func (a *API) register(api *routeTable) {
 	a.registerPlan(api)
 	a.registerCards(api)
 	a.registerCardChanges(api)
+	a.registerKeyedCards(api)
 	a.registerPreview(api)
 	a.registerBoardView(api)
 	a.registerChanges(api)

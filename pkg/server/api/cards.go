@@ -80,7 +80,7 @@ const (
 // CardInput is the card in a path.
 type CardInput struct {
 	TenantInput
-	Card string `path:"card" maxLength:"255" doc:"an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash"`
+	Card string `path:"card" maxLength:"255" doc:"an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash"`
 }
 
 // CardDetail is a card with its latest effects.

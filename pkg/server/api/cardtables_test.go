@@ -46,6 +46,7 @@ func (b *bundle) boardWrites(t *testing.T) map[string]call {
 		"delete-board":     {http.MethodDelete, tenant + "/boards/delete-board", "", 200, "", "BoardDelete"},
 		"create-card":      {http.MethodPost, tenant + "/cards", `{"board":"issues","column":"todo","title":"T"}`, 201, "", "BoardGet"},
 		"run-subscription": {http.MethodPost, tenant + "/subscriptions/greet/run", `{"card":"run-subscription"}`, 201, "", "SubscriptionGet"},
+		"change-card":      {http.MethodPost, tenant + "/card-changes", `{"key":"` + uuid.NewString() + `","version":1,"delete":true}`, 200, "", "CardsGet"},
 		"send-event":       {http.MethodPost, tenant + "/events", `{"id":"` + uuid.NewString() + `","kind":"ci.failed","card":"send-event"}`, 202, "", "CardsGet"},
 		"bulk-move-cards":  {http.MethodPost, tenant + "/bulk/cards/move", `{"cards":["bulk-move-cards"],"board":"issues","column":"done"}`, 200, "", "CardsGet"},
 		"bulk-label-cards": {http.MethodPost, tenant + "/bulk/cards/label", `{"cards":["bulk-label-cards"],"add":["x"]}`, 200, "", "CardsGet"},
@@ -91,7 +92,7 @@ func boardBodyMax() map[string]int64 {
 	return map[string]int64{
 		"create-card": 2 << 20, "edit-card": 2 << 20, "label-card": 256 << 10, "preview-card": 256 << 10,
 		"assign-card": 256 << 10, "create-comment": 64 << 10, "answer-effect": 256 << 10, "bulk-move-cards": 512 << 10, "bulk-label-cards": 512 << 10,
-		"send-event": 512 << 10, "fetch-launches": 64 << 10,
+		"change-card": 8 << 20, "send-event": 512 << 10, "fetch-launches": 64 << 10,
 	}
 }
 

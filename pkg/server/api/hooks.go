@@ -22,7 +22,7 @@ type Hook struct {
 	trigger.HookSpec
 	SecretBody
 	Token      string `json:"token,omitempty" writeOnly:"true" maxLength:"4096" format:"multiline" doc:"a token for the tracker, the private key of the GitHub App app_id, or with auth slack an app-level token for Socket Mode. It is never shown; without it the stored one is kept"`
-	HookStatus `json:"status" readOnly:"true"`
+	HookStatus `json:"status" readOnly:"true" required:"false"`
 }
 
 // HookStatus is the status of a hook.
@@ -110,7 +110,7 @@ func newHook(refs *config.References, h *trigger.Hook) Hook {
 
 func hookResource(a *API) *resource[trigger.Hook, Hook] {
 	return &resource[trigger.Hook, Hook]{
-		API: a, kind: &config.Hooks, show: newHook,
+		API: a, kind: &config.Hooks, show: newHook, save: a.hookSave,
 		create: "Create a hook, which receives webhooks for a board.", replace: "Replace the hook's fields. Its secret and token are kept if none is given, but an edit that sends the token elsewhere requires it again.",
 		delete: "Delete the hook. Later webhooks get the status 404; the cards are kept.",
 		parts:  func(h *Hook) (string, any, *string) { return h.Name, &h.HookSpec, &h.Secret },
@@ -122,6 +122,14 @@ func hookResource(a *API) *resource[trigger.Hook, Hook] {
 			return a.followed(ctx, h, &body.HookStatus)
 		},
 	}
+}
+
+// hookSave saves a hook, unless its board can't be connected.
+func (a *API) hookSave(ctx context.Context, was, next *trigger.Hook) ([]Dangling, error) {
+	if err := (config.BoardWriter{Store: a.Store, Clock: a.Store}).CheckConnectable(ctx, was, next); err != nil {
+		return nil, err
+	}
+	return nil, a.Store.Hooks().Save(ctx, next)
 }
 
 func (a *API) registerDeliveries(api *routeTable) {

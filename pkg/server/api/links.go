@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -29,6 +30,9 @@ func (a *API) linking(tenantID string, f edit) edit {
 		event, err := f(ctx, card, now)
 		if err != nil {
 			return nil, err
+		}
+		if card.AppKey != "" && !slices.Equal(had, card.Links) { // the board allows it, because runs report pull requests
+			return nil, &trigger.RefusedError{Op: "change card", ID: card.ID, Why: "the card has a key, so only its application can change its links"}
 		}
 		return event, engine.ResolveLinks(ctx, a.Store, tenantID, card, had)
 	}

@@ -25,6 +25,8 @@ type Problem struct {
 	Detail string         `json:"detail,omitempty"`
 	Errors []ProblemField `json:"errors,omitempty"`
 	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks"`
+
+	ExpectedVersion int64 `json:"expected_version,omitempty" doc:"the next version of a keyed card, if a change had another"`
 }
 
 // ProblemField is one wrong field.

@@ -20,7 +20,7 @@ import (
 type Subscription struct {
 	config.Named
 	trigger.SubscriptionSpec
-	SubscriptionStatus `json:"status" readOnly:"true"`
+	SubscriptionStatus `json:"status" readOnly:"true" required:"false"`
 }
 
 // SubscriptionStatus is the status of a subscription.

@@ -343,6 +343,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		case *trigger.Hook:
 			t.refs.PlannedHooks = append(t.refs.PlannedHooks, *v)
 			t.hookChanges[v.ID] = c
+			if err := t.checkConnectable(ctx, path, any(was).(*trigger.Hook), v); err != nil {
+				return err
+			}
 		case *trigger.Projection:
 			t.refs.Projections = append(t.refs.Projections, *v)
 		}
@@ -357,6 +360,16 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		})
 	}
 	return nil
+}
+
+// checkConnectable reports a connection whose board has keyed cards as an error in the file.
+func (t *tenantPlan) checkConnectable(ctx context.Context, path string, was, next *trigger.Hook) error {
+	err := config.BoardWriter{Store: t.Store, Clock: t.Clock}.CheckConnectable(ctx, was, next)
+	if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
+		t.refuse(path, []tracker.FieldError{*fault})
+		return nil
+	}
+	return err
 }
 
 // enable lets a subscription or a projection look at events from now on (T7, new

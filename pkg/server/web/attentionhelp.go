@@ -20,6 +20,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
 	ops.TroubleHook:               "docs/trackers.md#when-the-tracker-fails",
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
+	ops.TroubleCardChanges:        "docs/reference/card-changes.md#stuck-changes",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
 	ops.TroublePayload:            "docs/reference/connections.md#omitted-payloads",
 	ops.TroubleReference:          "docs/ops/monitoring.md#problems",

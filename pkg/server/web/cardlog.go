@@ -140,6 +140,9 @@ func (d *cardPage) questions(log []api.TimelineEntry) map[string][]came {
 
 // source returns the name of the card's tracker.
 func (t *told) source() string {
+	if t.cardPage != nil && t.Key != "" {
+		return "the application"
+	}
 	if t.cardPage == nil || t.External == nil {
 		return tracker.ProviderTitle("")
 	}
@@ -235,7 +238,7 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return noticeWords(e.Kind, e.Notices)
 	case e.Kind == tracker.KindCreated && e.PullRequest:
 		return phrase{"opened the pull request"}
-	case e.Kind == tracker.KindCreated && e.Actor.Via != "":
+	case e.Kind == tracker.KindCreated && e.Actor.Via != "" && e.Actor.Via != tracker.ViaApplication:
 		return phrase{"opened the issue"}
 	case e.Kind == tracker.KindEdited && e.Due != "":
 		return rescheduled(e)

@@ -39,7 +39,7 @@ func (c *candidate) checkClosed(ctx context.Context) (*rows.Obstacle, error) {
 
 // movedOnTrackerSince reports whether a tracker has moved the card after the row's event. card may be nil.
 func movedOnTrackerSince(row *trigger.Effect, card *tracker.Card) bool {
-	return card != nil && slices.ContainsFunc(card.Moves, func(m tracker.Move) bool { return m.Rev > row.CardRev && m.Actor.Via != "" })
+	return card != nil && card.AppKey == "" && slices.ContainsFunc(card.Moves, func(m tracker.Move) bool { return m.Rev > row.CardRev && m.Actor.Via != "" })
 }
 
 // checkActivity ends the row of card.activity if `if` did not hold before the whole edit that its event is a piece of.

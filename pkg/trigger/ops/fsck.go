@@ -51,6 +51,7 @@ const (
 	ProblemRun           Problem = "run_not_ended"
 	ProblemNotTold       Problem = "not_announced"
 	ProblemSchedule      Problem = "schedule_overdue"
+	ProblemCardChange    Problem = "card_change_stuck"
 	ProblemSecret        Problem = "secret_in_clear"
 	ProblemSealKey       Problem = "secret_not_opened"
 )
@@ -68,6 +69,7 @@ var whatToDo = map[Problem]string{
 	ProblemLaneNotServed: "Look for warnings of the worker in the logs of the replicas. If there are none, restart them.",
 	ProblemHeld:          "Look for warnings of the lane sweeper in the logs of the replicas. If there are none, pause and resume the trigger.",
 	ProblemNotTold:       "Look for warnings of the announcer in the logs of the replicas. If there are none, restart them.",
+	ProblemCardChange:    stuckChangeAdvice,
 	ProblemSecret:        "Replace the secret: anyone who can read the database or a backup may know it.",
 	ProblemSpentLost:     "Add the label again. After a restore from a backup this can happen; otherwise please report it.",
 	ProblemLaneNotMarked: "Look for warnings of the lane sweeper in the logs of the replicas. If there are none, restart them.",
@@ -157,6 +159,9 @@ func (f *Fsck) look(ctx context.Context, earlier []Finding) (*FsckReport, error)
 	}
 	if err := l.cards(ctx); err != nil {
 		return nil, fmt.Errorf("check the cards: %w", err)
+	}
+	if err := l.cardChanges(ctx); err != nil {
+		return nil, fmt.Errorf("check card_outbox: %w", err)
 	}
 	if err := l.tokens(ctx); err != nil {
 		return nil, fmt.Errorf("check the tokens: %w", err)

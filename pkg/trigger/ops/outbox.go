@@ -8,8 +8,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// OutboxTroubles returns the rejected documents of the event outbox, by cause: a tenant's or, if tenantID is
-// empty, all. An admin also gets those that belong to no tenant.
+// OutboxTroubles returns the rejected documents of the event outbox, by cause, and the cards whose changes are stuck:
+// a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant.
 func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, admin bool) (out []Trouble, err error) {
 	outbox := capability.Of(store).Outbox
 	if outbox == nil {
@@ -32,5 +32,6 @@ func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, a
 			Next: "In MongoDB, fix each document and unset its field `_rejected`, or delete it.",
 		})
 	}
-	return out, nil
+	cards, err := stuckCardTroubles(ctx, store, tenants)
+	return append(out, cards...), err
 }

@@ -87,6 +87,8 @@ func (t *Trouble) Title() string {
 		return "the connection " + t.Hook + " can't sync with its tracker"
 	case TroubleWebhook:
 		return "the connection " + t.Hook + " rejected the latest webhook"
+	case TroubleCardChanges:
+		return t.stuckCardTitle(least)
 	case TroubleOutbox:
 		return of("document") + " in event_outbox rejected, such as _id " + t.Document
 	case TroublePayload:

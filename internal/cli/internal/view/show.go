@@ -19,6 +19,8 @@ import (
 func ShowCard(w io.Writer, card output.Item, wide bool) error {
 	rows := [][2]string{
 		{"card", CardName(card)},
+		{"key", card.Str("key")},
+		{"version", card.Str("version")},
 		{"title", card.Str("title")},
 		{"column", card.Str("column") + " of the board " + card.Str("board")},
 		{"labels", card.Str("labels")},

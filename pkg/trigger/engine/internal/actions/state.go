@@ -34,9 +34,12 @@ func isTestedAgain(row *trigger.Effect, sub *trigger.Subscription) bool {
 	return row.Job() == trigger.JobDo && !requested && !row.ConsumeMarked
 }
 
+// comesInPieces reports whether the event may be part of an edit on a tracker. An application sends whole edits.
+func comesInPieces(e *trigger.Event) bool { return e.Actor.Via != "" && !e.FromApplication() }
+
 // CheckPieces lets a state trigger's action wait after a change on a tracker.
 func (c *Checks) CheckPieces(context.Context) (*rows.Obstacle, error) {
-	if c.Foreseen || c.Row.Event.Actor.Via == "" || !NeedsState(c.Row, c.Sub) {
+	if c.Foreseen || !comesInPieces(&c.Row.Event) || !NeedsState(c.Row, c.Sub) {
 		return nil, nil
 	}
 	if wait := c.Row.Event.At.Add(window.Pieces).Sub(c.Board.Clock.Now()); wait > 0 {
@@ -94,7 +97,7 @@ func (x *Executor) StateEnded(ctx context.Context, row *trigger.Effect, sub *tri
 	if err != nil {
 		return false, err
 	}
-	mayBePiece := row.Event.Actor.Via != "" && len(row.Consume) == 0
+	mayBePiece := comesInPieces(&row.Event) && len(row.Consume) == 0
 	if mayBePiece && endedAndResumed(m, since) {
 		return true, nil
 	}

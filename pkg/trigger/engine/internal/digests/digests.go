@@ -85,7 +85,7 @@ func (r Reader) Read(ctx context.Context, row *trigger.Effect, b *trigger.Bot) (
 			return nil, rows.Lookup(fmt.Errorf("check the title of %s: %w", card.Name(), err))
 		}
 		digest.Cards = append(digest.Cards, trigger.DigestCard{
-			Name: card.Name(), Title: title, URL: card.URL(r.PagesURL), Due: card.Due, Assignees: new(append([]string{}, card.Assignees...)),
+			Name: card.Name(), Key: card.AppKey, Title: title, URL: card.URL(r.PagesURL), Due: card.Due, Assignees: new(append([]string{}, card.Assignees...)),
 		})
 	}
 	return digest, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // Events appends custom events to a tenant's log.
@@ -78,7 +79,7 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 	case card != nil:
 		setCard(&e, card)
 	case c.Card != "" && !p.CardOptional:
-		if expected, err := x.expectsCard(ctx, p.TenantID, c.Card); !expected {
+		if expected, err := x.expectsCard(ctx, &e); !expected {
 			return nil, cmp.Or(err, x.unknownCard(ctx, p))
 		}
 	}
@@ -179,8 +180,13 @@ const tailWaitMax = 2 * time.Second
 
 var errTailBehind = errors.New("look for the event's card: earlier events may create it, and are not matched yet; retry")
 
-// expectsCard reports whether a card with the link exists, or an earlier event's action has yet to create it.
-func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, error) {
+// expectsCard reports whether a card with the event's link exists, or the action of this or an earlier event has yet
+// to create it.
+func (x Events) expectsCard(ctx context.Context, e *trigger.Event) (bool, error) {
+	if creates, err := x.createsCard(ctx, e); creates || err != nil {
+		return creates, err
+	}
+	tenantID, link := e.TenantID, e.CardRef
 	if !Finder(x).HasLines() {
 		return false, nil
 	}
@@ -197,6 +203,19 @@ func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, e
 		return false, errTailBehind
 	}
 	return card != nil, err
+}
+
+// createsCard reports whether the event fires an enabled trigger that creates the card which the event names.
+func (x Events) createsCard(ctx context.Context, e *trigger.Event) (bool, error) {
+	subs, err := x.Store.Subscriptions().List(ctx, e.TenantID)
+	return slices.ContainsFunc(subs, func(s trigger.Subscription) bool {
+		if s.Disabled || s.Do == nil || !slices.Contains(s.On.Kinds, e.Kind) {
+			return false
+		}
+		m := match.Stored(&s)
+		fires, failed := m.Match(e) // the tail reports a failed evaluation
+		return (fires || failed != nil) && m.CreatesNamedCard(e)
+	}), err
 }
 
 // awaitTail waits until the events that the log has now are matched, for up to tailWaitMax.

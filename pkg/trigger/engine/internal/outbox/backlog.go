@@ -3,10 +3,6 @@ package outbox
 import (
 	"context"
 	"time"
-
-	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 )
 
 const (
@@ -26,23 +22,25 @@ type backlog struct {
 	left int
 }
 
-// measure counts the tenant's documents if an outage has ended at readAt.
-func (b *backlog) measure(ctx context.Context, outbox trigger.EventOutbox, tenantID string, readAt time.Time) (err error) {
-	if counter := capability.Of(outbox).OutboxCounter; counter != nil && readAt.Sub(b.servedAt) >= outageMin {
-		b.left, err = counter.OutboxCount(ctx, tenantID)
+// counter counts the documents that a tenant has yet to send.
+type counter func(ctx context.Context, tenantID string) (int, error)
+
+// measure counts the tenant's documents if an outage has ended at readAt. count may be nil.
+func (b *backlog) measure(ctx context.Context, count counter, tenantID string, readAt time.Time) (err error) {
+	if count != nil && readAt.Sub(b.servedAt) >= outageMin {
+		b.left, err = count(ctx, tenantID)
 	}
 	return err
 }
 
 // date says how the storm guard counts the event of the document at an index of its page. A new document's own
 // time is ignored: its _id may be that of an old order.
-func (b *backlog) date(event *links.SendParams, index int, createdAt, now time.Time) {
-	event.OccurredAt = now
+func (b *backlog) date(index int, createdAt, now time.Time) (occurredAt time.Time, bulk string) {
 	switch {
 	case index >= b.left:
+		return now, ""
 	case createdAt.Unix() > 0 && createdAt.Before(now.Add(time.Minute)):
-		event.OccurredAt = createdAt
-	default:
-		event.Bulk = backlogBulk
+		return createdAt, ""
 	}
+	return now, backlogBulk
 }

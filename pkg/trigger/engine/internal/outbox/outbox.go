@@ -1,17 +1,17 @@
-// Package outbox turns the documents that other programs insert in their transactions into custom events (ADR 39).
+// Package outbox turns the documents that other programs insert in their transactions into custom events (ADR 39)
+// and into changes of keyed cards (ADR 50).
 package outbox
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -22,38 +22,41 @@ import (
 const (
 	// pollEvery gives, with the loop's jitter, fewer than one poll a second, and at most 1.7 seconds between two.
 	pollEvery = 1350 * time.Millisecond
-	// slots is how many tenants' pages are sent at once.
+	// slots is how many tenants' pages a queue sends at once.
 	slots = 32
 )
 
-// Reader polls a store's trigger.EventOutbox. Each tenant's page is sent in the background, so that no tenant
+// Reader polls a store's outboxes. Each tenant's page is sent in the background, so that no tenant
 // waits for another. Every replica polls: a preferred one could be dead, or too old to know the outbox.
 type Reader struct {
 	*loop.Loop
 
-	outbox trigger.EventOutbox // nil if the store has none
-	events links.Events
-	logger zerolog.Logger
+	outbox  trigger.EventOutbox // nil if the store has none
+	changes cardoutbox.Store    // likewise
+	events  links.Events
+	logger  zerolog.Logger
 
-	slots   chan struct{}
-	senders sync.WaitGroup
-	mu      sync.Mutex
-	// busy has the tenants that polls leave out: their page is being sent, or they pause.
-	busy map[string]bool
-
-	// Only poll uses these.
-	polledAt time.Time           // when the latest complete pass ended
-	backlogs map[string]*backlog // by tenant
+	newEvents                  *queue[trigger.OutboxEntry]
+	newChanges, waitingChanges *queue[cardoutbox.Entry]
+	senders                    sync.WaitGroup
 }
 
 // New returns a reader for the store of events.
 func New(events links.Events, logger zerolog.Logger) *Reader {
-	r := &Reader{events: events, logger: logger, slots: make(chan struct{}, slots), busy: make(map[string]bool)}
-	r.backlogs = make(map[string]*backlog)
+	optional := capability.Of(events.Store)
+	r := &Reader{outbox: optional.Outbox, changes: optional.CardOutbox, events: events, logger: logger}
 	var rounds []func(context.Context) error
-	if outbox := capability.Of(events.Store).Outbox; outbox != nil {
-		r.outbox = outbox
+	if r.outbox != nil {
+		from := source[trigger.OutboxEntry]{read: r.outbox.OutboxWaiting, tenantOf: func(e *trigger.OutboxEntry) string { return e.TenantID }, send: r.send}
+		if optional.OutboxCounter != nil {
+			from.count = optional.OutboxCounter.OutboxCount
+		}
+		r.newEvents = newQueue(r, from)
 		rounds = append(rounds, r.poll)
+	}
+	if r.changes != nil {
+		r.newChanges = r.changeQueue(false)
+		r.waitingChanges = r.changeQueue(true)
 	}
 	r.Loop = loop.New(loop.Config{
 		Logger: logger, Interval: pollEvery, Failed: "outbox: a round failed; will retry",
@@ -62,81 +65,16 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	return r
 }
 
-// poll makes one pass, and forgets the backlogs of the tenants that have no more documents.
+// poll starts the pages of all queues.
 func (r *Reader) poll(ctx context.Context) error {
-	r.mu.Lock()
-	active := maps.Clone(r.busy)
-	r.mu.Unlock()
-	if err := r.pass(ctx, active); err != nil {
+	if r.changes == nil {
+		return r.newEvents.poll(ctx, true)
+	}
+	due, err := r.changes.OutboxesDue(ctx)
+	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(r.backlogs, func(tenantID string, _ *backlog) bool { return !active[tenantID] })
-	r.polledAt = r.events.Store.Now()
-	return nil
-}
-
-// pass starts to send a page of each tenant that has documents, and adds the tenant to active. It keeps no position
-// among a tenant's documents, because transactions commit in any order.
-func (r *Reader) pass(ctx context.Context, active map[string]bool) error {
-	for after := (*string)(nil); ; {
-		r.mu.Lock()
-		busy := slices.Collect(maps.Keys(r.busy))
-		r.mu.Unlock()
-		entries, err := r.outbox.OutboxWaiting(ctx, after, busy)
-		if err != nil || len(entries) == 0 {
-			return err
-		}
-		pages := make(map[string][]trigger.OutboxEntry)
-		for i := range entries {
-			pages[entries[i].TenantID] = append(pages[entries[i].TenantID], entries[i])
-		}
-		tenants := slices.Sorted(maps.Keys(pages))
-		for _, tenantID := range tenants {
-			if !slices.Contains(busy, tenantID) { // a query can't leave out the documents without a tenant
-				active[tenantID] = true
-				r.begin(ctx, tenantID, pages[tenantID])
-			}
-		}
-		last := tenants[len(tenants)-1]
-		if after != nil && last <= *after {
-			return nil
-		}
-		after = &last
-	}
-}
-
-// begin waits for a slot, and sends a page in the background.
-func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.OutboxEntry) {
-	readAt := r.events.Store.Now()
-	waited := cmp.Or(r.backlogs[tenantID], &backlog{servedAt: r.polledAt})
-	r.backlogs[tenantID] = waited
-	r.slots <- struct{}{}
-	r.mu.Lock()
-	r.busy[tenantID] = true
-	r.mu.Unlock()
-	r.senders.Go(func() {
-		var alone bool
-		err := loop.Safely(func() (err error) {
-			if err := waited.measure(ctx, r.outbox, tenantID, readAt); err != nil {
-				return err
-			}
-			if alone, err = r.send(ctx, tenantID, page, waited); err == nil {
-				waited.servedAt = r.events.Store.Now()
-			}
-			return err
-		})
-		<-r.slots
-		if err != nil && ctx.Err() == nil {
-			r.logger.Warn().Err(err).Str("tenant", tenantID).Msg("outbox: a tenant's events could not be sent; will retry")
-		}
-		if err != nil || !alone {
-			new(loop.Nudge).Wait(ctx, loop.Jitter(r.Interval))
-		}
-		r.mu.Lock()
-		delete(r.busy, tenantID)
-		r.mu.Unlock()
-		r.Wake()
-	})
+	return errors.Join(r.newChanges.poll(ctx, due.NewChanges), r.newEvents.poll(ctx, due.Events), r.waitingChanges.poll(ctx, due.WaitingChanges))
 }
 
 // send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if
@@ -185,7 +123,7 @@ func (r *Reader) sendValid(ctx context.Context, page []trigger.OutboxEntry, wait
 		if e := &page[i]; e.Invalid == nil {
 			entries = append(entries, e)
 			event := links.SendParams{TenantID: e.TenantID, Event: e.Event, Scope: e.Scope, Actor: actor}
-			waited.date(&event, i, e.CreatedAt, r.events.Store.Now())
+			event.OccurredAt, event.Bulk = waited.date(i, e.CreatedAt, r.events.Store.Now())
 			events = append(events, event)
 		}
 	}

@@ -59,7 +59,7 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 		row.Timer = s.Timer.ID
 		row.Idle = s.Idle
 		row.DueAt = slices.MaxFunc([]time.Time{row.Event.At, s.Timer.Since}, time.Time.Compare).Add(delay)
-		row.DueAt = row.DueAt.Add(-min(idleAtImport(row), delay))
+		row.DueAt = row.DueAt.Add(-min(IdleAtImport(row), delay))
 	}
 	fate := row.Fate(s)
 	row.State = fate.State
@@ -73,8 +73,8 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 	startWait(row, s)
 }
 
-// idleAtImport returns how long the card of an idle timer had been idle in its application, if an import created it.
-func idleAtImport(row *trigger.Effect) time.Duration {
+// IdleAtImport returns how long the card of an idle timer had been idle in its application, if an import created it.
+func IdleAtImport(row *trigger.Effect) time.Duration {
 	e := &row.Event
 	if row.Idle == "" || e.Before != nil || e.Change.ActiveAt.IsZero() {
 		return 0

@@ -4,6 +4,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -21,6 +22,9 @@ func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tra
 		return ended(trigger.OutcomeNoLongerMatches)
 	}
 	delay, _ := sub.Delay() // it was validated when it was saved
+	if sub.Idle != "" {
+		delay -= min(rows.IdleAtImport(row), delay)
+	}
 	result := trigger.WaitResult{
 		Fate:    notDue,
 		CheckAt: duration.Later(row.Event.At.Add(delay), sub.Timer.Since), Postponed: true, Timer: sub.Timer.ID, Idle: sub.Idle,

@@ -1,0 +1,162 @@
+package boardmongo
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/google/uuid"
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/text/changejson"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+var errChangeTooLarge = tracker.Fieldf("body", "a change can have at most %d bytes in all", changejson.MaxBytes)
+
+// InsertCardChange inserts a change into the collection card_outbox of triggerd's database db, within the transaction
+// of ctx. Once that has committed, a replica applies the change (docs/reference/card-changes.md).
+//
+// It returns a *tracker.FieldError for an invalid change. It reads nothing, so it does not check the version, or that
+// the tenant, the board and the column exist.
+func InsertCardChange(ctx context.Context, db *mongo.Database, tenantID string, change tracker.CardChange) error {
+	doc, err := changeDocument(tenantID, &change)
+	if err == nil {
+		err = insertInTransaction(ctx, db.Collection(collCardOutbox), doc)
+	}
+	if err != nil {
+		return fmt.Errorf("insert a card's change: %w", err)
+	}
+	return nil
+}
+
+// changeDocument returns a change as it is inserted, once it has passed the checks that a replica will make.
+func changeDocument(tenantID string, change *tracker.CardChange) (bson.Raw, error) {
+	if err := change.Validate(); err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(change)
+	if err != nil {
+		return nil, err
+	}
+	var fields bson.D
+	if err := bson.UnmarshalExtJSON(text, false, &fields); err != nil {
+		return nil, err
+	}
+	doc, err := bson.Marshal(append(bson.D{{Key: "_id", Value: bson.NewObjectID()}, {Key: "tenant_id", Value: tenantID}}, fields...))
+	if err != nil {
+		return nil, err
+	}
+	return doc, changeEntry(doc).Invalid
+}
+
+// changeEntry reads a document of card_outbox, which may have any form.
+func changeEntry(doc bson.Raw) cardoutbox.Entry {
+	e := cardoutbox.Entry{ID: doc.Lookup("_id").String(), TenantID: outboxTenant(doc), Stored: doc}
+	if textOf(doc, fieldWaiting) != "" {
+		e.Wait = cardoutbox.Wait{Since: timeOf(doc, fieldSince), RetryAt: timeOf(doc, fieldRetryAt), Cause: textOf(doc, fieldCause)}
+	}
+	if len(doc) > changejson.MaxBytes {
+		e.Invalid = errChangeTooLarge
+		return e
+	}
+	elements, damaged := doc.Elements()
+	e.CreatedAt = createdAt(doc.Lookup("_id"), elements)
+	fields, unreadable := changeFields("", elements)
+	e.Change, e.Invalid = changejson.Read(fields)
+	e.Invalid = cmp.Or(damaged, checkOutboxTenant(e.TenantID), unreadable, e.Invalid)
+	if e.Invalid == nil && keyText(doc.Lookup("key")) != e.Change.Key {
+		e.Invalid = tracker.Fieldf("key", "must be a string, an integer, an ObjectId or a standard UUID")
+	}
+	return e
+}
+
+func timeOf(doc bson.Raw, field string) time.Time {
+	at, _ := doc.Lookup(field).TimeOK()
+	return at.UTC()
+}
+
+// envelopeFields are the fields of a document that are no part of its change.
+var envelopeFields = []string{"_id", "tenant_id", fieldRejected, fieldCause, fieldWaiting, fieldSince, fieldRetryAt}
+
+// changeFields returns the fields of a change, or of its create or import, without what object mappers add.
+func changeFields(prefix string, elements []bson.RawElement) (_ changejson.Object, first error) {
+	fields := make(changejson.Object)
+	for _, element := range elements {
+		name, value := element.Key(), element.Value()
+		path := prefix + name
+		var err error
+		switch {
+		case slices.Contains(envelopeFields, name), isMapperField(name) && path != "version":
+		case name == "due" && value.Type == bson.TypeDateTime:
+			fields[name], err = appendText(nil, value.Time().UTC().Format(time.DateOnly))
+		case (path == "create" || path == "import") && value.Type == bson.TypeEmbeddedDocument:
+			fields[name], err = contentJSON(path, value.Document())
+		default:
+			if fields[name], err = appendJSON(nil, value); err != nil {
+				err = tracker.Fieldf(fmt.Sprintf("%.60s", path), "%v", err)
+			}
+		}
+		first = cmp.Or(first, err)
+	}
+	return fields, first
+}
+
+// contentJSON returns a create or an import. Mongoose stores an unset one with only its empty lists: that is null.
+func contentJSON(path string, doc bson.Raw) (json.RawMessage, error) {
+	elements, damaged := doc.Elements()
+	fields, err := changeFields(path+".", elements)
+	if err = cmp.Or(damaged, err); err != nil {
+		return nil, err
+	}
+	unset := len(fields) > 0
+	for _, value := range fields {
+		unset = unset && string(value) == "[]"
+	}
+	if unset {
+		fields = nil
+	}
+	return json.Marshal(fields)
+}
+
+// keyText returns a stored key as a string; "" unless it is among the keyForms of that string.
+func keyText(v bson.RawValue) string {
+	if text, ok := v.StringValueOK(); ok {
+		return text
+	}
+	if id, ok := v.ObjectIDOK(); ok {
+		return id.Hex()
+	}
+	if subtype, data, _ := v.BinaryOK(); subtype == bson.TypeBinaryUUID && len(data) == len(uuid.Nil) {
+		return uuid.UUID(data).String()
+	}
+	n, ok := v.AsInt64OK()
+	if fraction, isDouble := v.DoubleOK(); !ok || (isDouble && fraction != float64(n)) {
+		return ""
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+// keyForms matches each value that stands for one of the keys. MongoDB compares numbers of all types.
+func keyForms(keys ...string) bson.E {
+	forms := bson.A{}
+	for _, key := range keys {
+		forms = append(forms, key)
+		if n, err := strconv.ParseInt(key, 10, 64); err == nil && strconv.FormatInt(n, 10) == key {
+			forms = append(forms, n)
+		}
+		if id, err := bson.ObjectIDFromHex(key); err == nil && id.Hex() == key {
+			forms = append(forms, id)
+		}
+		if id, err := uuid.Parse(key); err == nil && id.String() == key {
+			forms = append(forms, bson.Binary{Subtype: bson.TypeBinaryUUID, Data: id[:]})
+		}
+	}
+	return bson.E{Key: "key", Value: bson.D{{Key: "$in", Value: forms}}}
+}

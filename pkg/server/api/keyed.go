@@ -1,0 +1,93 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"reflect"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/triggerd/triggerd/internal/text/changejson"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// cardChangeBody is a tracker.CardChange that is still to be read.
+type cardChangeBody map[string]json.RawMessage
+
+// Schema implements huma.SchemaProvider. An id may be a number. A text is never rejected, because that would block
+// the card's later changes.
+func (cardChangeBody) Schema(r huma.Registry) *huma.Schema {
+	ref := r.Schema(reflect.TypeFor[tracker.CardChange](), true, "")
+	change := resolve(r, ref).Properties
+	content := resolve(r, change["create"]).Properties
+	for _, text := range []*huma.Schema{change["title"], change["body"], change["comment"], content["title"], content["body"]} {
+		text.Format = verbatim
+		text.MaxLength = new(changejson.MaxBytes)
+		text.PrecomputeMessages()
+	}
+	ids := []*huma.Schema{change["key"], change["actor"], content["labels"].Items, content["assignees"].Items}
+	for _, list := range []string{"add_labels", "remove_labels", "assign", "unassign"} {
+		ids = append(ids, change[list].Items)
+	}
+	for _, id := range ids {
+		*id = huma.Schema{Description: id.Description, OneOf: []*huma.Schema{{Type: huma.TypeString}, {Type: huma.TypeInteger}}}
+	}
+	return ref
+}
+
+// cardChangeResult is the response to a change.
+type cardChangeResult struct {
+	Key       string `json:"key"`
+	Version   int64  `json:"version" doc:"the change's version"`
+	Duplicate bool   `json:"duplicate" doc:"the card already had this version or a higher one, so nothing has changed"`
+	Card      *Card  `json:"card,omitempty" doc:"the card after the change; absent if it is deleted"`
+}
+
+type cardChangeInput struct {
+	TenantInput
+	Body cardChangeBody
+}
+
+func (a *API) registerKeyedCards(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/card-changes", a.applyCardChange,
+		named("change-card", "Apply a change of your application's own card. A repeated version changes nothing; a gap, or other content under a used version, gets 409."),
+		func(o *huma.Operation) { o.MaxBodyBytes = changejson.MaxBytes })
+}
+
+func (a *API) applyCardChange(ctx context.Context, in *cardChangeInput) (*one[cardChangeResult], error) {
+	change, err := changejson.Read(changejson.Object(in.Body))
+	if err != nil {
+		return nil, a.fail(inBody(err))
+	}
+	wctx, cancel := writeContext(ctx)
+	defer cancel()
+	changed, err := engine.ApplyCardChange(wctx, a.Store, a.Board, in.Tenant, change)
+	if changed.Written {
+		noteChange(ctx, "card", changed.Card.ID, nil, auditedChange{change.Key, change.Version, change.Actor, changed.Event.Kind})
+	}
+	if version, ok := errors.AsType[*trigger.VersionError](err); ok {
+		problem := newProblem(http.StatusConflict, version.Error())
+		problem.ExpectedVersion = version.Expected
+		return nil, problem
+	}
+	if err != nil {
+		return nil, a.fail(inBody(err))
+	}
+	result := cardChangeResult{Key: change.Key, Version: change.Version, Duplicate: !changed.Written}
+	if changed.Card != nil && !changed.Card.Deleted {
+		result.Card = new(newCard(changed.Card))
+	}
+	return &one[cardChangeResult]{result}, nil
+}
+
+// auditedChange is what the audit log keeps of a change. Its event has the rest.
+type auditedChange struct {
+	Key     string       `json:"key"`
+	Version int64        `json:"version"`
+	Actor   string       `json:"actor,omitempty"`
+	Kind    tracker.Kind `json:"kind"`
+}

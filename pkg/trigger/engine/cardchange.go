@@ -1,0 +1,17 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
+)
+
+// ApplyCardChange applies an application's change of one of its cards (E9, card changes). For a repeat, Written is
+// false, and Card may be nil. A rejected change gets a *trigger.VersionError or a *tracker.FieldError. After any
+// other error, repeat the call.
+func ApplyCardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
+	return keyed.ApplyOne(ctx, store, b, tenantID, change)
+}

@@ -1,0 +1,223 @@
+package keyed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+)
+
+// itself is the actor of what is neither a person's nor a bot's activity.
+var itself = tracker.Actor{Kind: tracker.ActorSystem, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
+
+func (x *application) actor() tracker.Actor {
+	if x.change.Actor == "" {
+		return tracker.Actor{Kind: tracker.ActorBot, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
+	}
+	return tracker.Actor{Kind: tracker.ActorHuman, ID: x.change.Actor, Via: tracker.ViaApplication}
+}
+
+func (x *application) newCard() *tracker.Card {
+	return &tracker.Card{TenantID: x.tenantID, ID: x.cardID, AppKey: x.change.Key, Title: x.change.Key, OpenedBy: x.change.Actor}
+}
+
+// deleted deletes the card. An unknown key gets a tombstone too, so that a late creation counts as a repeat. Its
+// event shows no difference, and so fires nothing.
+func (x *application) deleted(card *tracker.Card) (*tracker.Card, *tracker.BoardEvent) {
+	if card == nil {
+		card = x.newCard()
+		card.Deleted = true
+		return card, &tracker.BoardEvent{Kind: tracker.KindTouched, Actor: itself, Before: card.Snapshot()}
+	}
+	card.Deleted = true
+	return card, &tracker.BoardEvent{Kind: tracker.KindDeleted, Actor: x.actor(), FromColumn: card.ColumnID}
+}
+
+// imported sets the whole card, which may be nil.
+func (x *application) imported(ctx context.Context, card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+	card = cmp.Or(card, x.newCard())
+	before := card.Clone()
+	if err := x.setContent(ctx, card, x.change.Import); err != nil {
+		return nil, nil, within("import", err)
+	}
+	event := tracker.EventOfChange(tracker.KindImported, before, card)
+	event.Contains = nil // they would fire triggers
+	event.Actor = itself
+	event.Change.ActiveAt = x.change.Import.ActiveAt
+	noteBoardMove(event, before, card)
+	return card, event, nil
+}
+
+// edited creates the card if it is nil, and applies the change's other fields.
+func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+	c := &x.change
+	if card == nil {
+		card = x.newCard()
+		if err := x.setContent(ctx, card, c.Create); err != nil {
+			return nil, nil, within("create", err)
+		}
+	}
+	before := card.Clone()
+	if c.Board != "" || c.Move != "" {
+		if err := x.place(card, cmp.Or(c.Board, tracker.NameOf(card.BoardID)), "move", cmp.Or(c.Move, card.ColumnID)); err != nil {
+			return nil, nil, err
+		}
+	}
+	x.setTexts(card, c.Title, c.Body)
+	_, err := tracker.Edit{AddLabels: c.AddLabels, RemoveLabels: c.RemoveLabels, Assign: c.Assign, Unassign: c.Unassign, Due: c.Due}.Apply(card)
+	switch {
+	case len(card.Labels) > tracker.LabelsMax:
+		return nil, nil, tracker.Fieldf("add_labels", "a card can have at most %d labels", tracker.LabelsMax)
+	case len(card.Assignees) > tracker.AssigneesMax:
+		return nil, nil, tracker.Fieldf("assign", "a card can have at most %d assignees", tracker.AssigneesMax)
+	case err != nil:
+		return nil, nil, err
+	}
+	return card, x.eventOfEdit(before, card), nil
+}
+
+// eventOfEdit adds the change's comment to the card, and returns the event with every kind that the change contains.
+func (x *application) eventOfEdit(before, card *tracker.Card) *tracker.BoardEvent {
+	c := &x.change
+	kinds := tracker.EventOfChange("", before, card).Contains
+	if only := tracker.KindOfChange(before, card); kinds == nil && only != "" {
+		kinds = []tracker.Kind{only}
+	}
+	kinds = slices.DeleteFunc(kinds, func(k tracker.Kind) bool { return k == tracker.KindMoved })
+	switch {
+	case c.Create != nil:
+		kinds = slices.Insert(kinds, 0, tracker.KindCreated)
+		before.ColumnID = ""
+	case before.BoardID != card.BoardID, before.ColumnID != card.ColumnID:
+		kinds = slices.Insert(kinds, 0, tracker.KindMoved)
+	}
+	commented := &tracker.BoardEvent{}
+	if strings.TrimSpace(c.Comment) != "" {
+		commented = card.TakeComment(tracker.Comment{ID: uuid.NewString(), Actor: x.actor(), Body: validText(c.Comment)})
+		kinds = append(kinds, tracker.KindCommented)
+	}
+	event := tracker.EventOfChange(cmp.Or(cmp.Or(kinds...), tracker.KindTouched), before, card)
+	event.Contains = nil
+	if len(kinds) > 1 {
+		event.Contains = kinds
+	}
+	event.Actor = x.actor()
+	event.Comment = commented.Comment
+	event.NewComment = commented.NewComment
+	noteBoardMove(event, before, card)
+	return event
+}
+
+// noteBoardMove names the columns of a move between boards, which may have the same id.
+func noteBoardMove(event *tracker.BoardEvent, before, after *tracker.Card) {
+	if before.BoardID != after.BoardID {
+		event.FromColumn = before.ColumnID
+		event.ToColumn = after.ColumnID
+	}
+}
+
+// setContent replaces all that a tracker.CardContent has.
+func (x *application) setContent(ctx context.Context, card *tracker.Card, content *tracker.CardContent) error {
+	blockers, err := x.blockerIDs(ctx, content.BlockedBy)
+	if err != nil {
+		return err
+	}
+	x.setTexts(card, &content.Title, &content.Body)
+	card.Labels = nil
+	card.Assignees = nil
+	had := slices.Clone(card.Links)
+	values := slices.Clone(content.Links)
+	for _, link := range had {
+		if link.Reported { // the application has never seen it
+			values = append(values, link.Value)
+		}
+	}
+	edit := tracker.Edit{AddLabels: content.Labels, Assign: content.Assignees, Due: &content.Due, BlockedBy: &blockers, Links: &values}
+	if _, err := edit.Apply(card); err != nil {
+		return err
+	}
+	if err := x.place(card, content.Board, "column", content.Column); err != nil {
+		return err
+	}
+	return links.Resolve(ctx, x.store, x.tenantID, card, had)
+}
+
+// blockerIDs returns the ids of the named cards. A keyed one need not exist yet, because cards arrive in any order.
+func (x *application) blockerIDs(ctx context.Context, names []string) ([]string, error) {
+	ids, err := tracker.CardIDs(ctx, x.store, x.tenantID, "blocked_by", names)
+	for i := 0; i < len(ids) && err == nil; i++ {
+		if strings.HasPrefix(names[i], tracker.KeyPrefix) {
+			continue
+		}
+		if _, err = x.board.CardGet(ctx, x.tenantID, ids[i]); errors.Is(err, tracker.ErrNotFound) {
+			return nil, tracker.Fieldf(fmt.Sprintf("blocked_by[%d]", i), "there is no such card; name a keyed card as in key:T-17")
+		}
+	}
+	return ids, err
+}
+
+// setTexts sets the texts that are not nil, and cuts them to the card's limits.
+func (x *application) setTexts(card *tracker.Card, title, body *string) {
+	if title != nil {
+		card.Title = tracker.ClipWithin(validText(*title), tracker.TitleMaxBytes)
+	}
+	if strings.TrimSpace(card.Title) == "" {
+		card.Title = x.change.Key
+	}
+	if body != nil {
+		card.Body = tracker.ClipWithin(validText(*body), tracker.BodyMaxBytes)
+	}
+}
+
+// validText replaces what no JSON text or environment variable can carry.
+func validText(text string) string {
+	return strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\x00", "\ufffd")
+}
+
+// place puts the card into a column of a board.
+func (x *application) place(card *tracker.Card, boardName, columnField, columnName string) error {
+	boards, err := x.boards()
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(boards, func(b tracker.Board) bool { return b.Name() == boardName })
+	if at < 0 {
+		return tracker.FieldNotFound("board", "board")
+	}
+	board := &boards[at]
+	if board.ID != card.BoardID {
+		hooks, err := x.hooks()
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.Provider != trigger.ProviderWebhook && h.BoardID == board.ID }) {
+			return tracker.Fieldf("board", "is connected to a tracker, so it can't have keyed cards")
+		}
+	}
+	column, err := board.FindColumn(columnField, columnName)
+	if err != nil {
+		if missing, ok := errors.AsType[*tracker.FieldError](err); ok {
+			missing.Code = tracker.CodeNotFound
+		}
+		return err
+	}
+	card.BoardID = board.ID
+	card.ColumnID = column.ID
+	return nil
+}
+
+// within makes the field of an error one of create or import.
+func within(parent string, err error) error {
+	if field, ok := errors.AsType[*tracker.FieldError](err); ok {
+		return &tracker.FieldError{Field: parent + "." + field.Field, Want: field.Want, Code: field.Code}
+	}
+	return err
+}

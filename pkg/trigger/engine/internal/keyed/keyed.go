@@ -1,0 +1,128 @@
+// Package keyed applies an application's changes to the copies of its cards (E9, card changes; ADR 50).
+package keyed
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// applyTimeout ends a change well before the tombstone of a card that was deleted meanwhile is removed.
+const applyTimeout = 15 * time.Second
+
+// Applier applies some changes of one tenant, also concurrently. It reads the boards and connections once, so use it
+// only briefly.
+type Applier struct {
+	store    trigger.Store
+	board    *board.Board
+	tenantID string
+	boards   func() ([]tracker.Board, error)
+	hooks    func() ([]trigger.Hook, error)
+}
+
+// NewApplier returns an Applier that reads the tenant's configuration under ctx.
+func NewApplier(ctx context.Context, store trigger.Store, b *board.Board, tenantID string) *Applier {
+	return &Applier{
+		store: store, board: b, tenantID: tenantID,
+		boards: sync.OnceValues(func() ([]tracker.Board, error) { return store.Boards().List(ctx, tenantID) }),
+		hooks:  sync.OnceValues(func() ([]trigger.Hook, error) { return store.Hooks().List(ctx, tenantID) }),
+	}
+}
+
+// Occurrence says how the storm guard counts a change. Its fields are those of tracker.BoardEvent.
+type Occurrence struct {
+	At   time.Time
+	Bulk string
+}
+
+// application is one call of Apply.
+type application struct {
+	*Applier
+	change     tracker.CardChange
+	occurrence Occurrence
+	cardID     string
+	digest     string
+}
+
+// Apply applies a change with one write, which also stores its version. A repeat writes nothing. A rejected change
+// gets a *trigger.VersionError or a *tracker.FieldError, whose code is not_found for a missing board or column.
+func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, occurrence Occurrence) (changed tracker.Changed, err error) {
+	if err := change.Validate(); err != nil {
+		return changed, err
+	}
+	x := &application{Applier: a, change: change, occurrence: occurrence, cardID: tracker.KeyedCardID(change.Key)}
+	if change.Import != nil { // as precise as in the outbox
+		x.change.Import = new(*change.Import)
+		x.change.Import.ActiveAt = change.Import.ActiveAt.UTC().Truncate(time.Millisecond)
+	}
+	content, err := json.Marshal(x.change)
+	if err != nil { // nothing else can fail
+		return changed, tracker.Fieldf("import.active_at", "must have a year from 0 to 9999")
+	}
+	sum := sha256.Sum256(content)
+	x.digest = hex.EncodeToString(sum[:12])
+
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	for range retry.Attempts(ctx) {
+		changed, err = a.board.Edit(ctx, a.tenantID, x.cardID, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			return x.next(ctx, card, now)
+		})
+		if !errors.Is(err, errCreatedMeanwhile) {
+			return changed, err
+		}
+	}
+	return changed, errors.Join(err, ctx.Err())
+}
+
+// ApplyOne applies a change that is not in the outbox. An import or a deletion also removes the card's earlier
+// changes from there.
+func ApplyOne(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
+	changed, err := NewApplier(ctx, store, b, tenantID).Apply(ctx, change, Occurrence{})
+	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && change.Supersedes() {
+		err = outbox.CardOutboxDeleteBelow(ctx, tenantID, change.Key, change.Version)
+	}
+	return changed, err
+}
+
+// next is the tracker.Changer of the change.
+func (x *application) next(ctx context.Context, card *tracker.Card, now time.Time) (_ *tracker.Card, event *tracker.BoardEvent, err error) {
+	c := &x.change
+	if applies, err := x.checkVersion(ctx, card); !applies {
+		return nil, nil, err
+	}
+	switch {
+	case c.Delete:
+		card, event = x.deleted(card)
+	case c.Import != nil:
+		card, event, err = x.imported(ctx, card)
+	default:
+		card, event, err = x.edited(ctx, card)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	card.Version = c.Version
+	event.Change.Version = c.Version
+	event.Change.Digest = x.digest
+	event.OccurredAt = x.occurrence.At
+	event.Bulk = x.occurrence.Bulk
+	if event.Actor.Kind == tracker.ActorBot && c.Create == nil { // it may be the reaction to a launch
+		if event.Cause, err = rows.InheritedCause(ctx, x.store, x.tenantID, card.BoardID, x.cardID, now); err != nil {
+			return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
+		}
+	}
+	return card, event, nil
+}

@@ -1,0 +1,88 @@
+package keyed
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The first page of a card's events is small, because most repeats are recent.
+const (
+	firstLogPage = 4
+	logPage      = 100
+)
+
+var errCreatedMeanwhile = errors.New("the card was created concurrently")
+
+// checkVersion reports whether the change is the next one of the card, which may be nil. For a repeat, it returns
+// false and no error.
+func (x *application) checkVersion(ctx context.Context, card *tracker.Card) (applies bool, err error) {
+	c := &x.change
+	stored := card
+	if card == nil {
+		if stored, err = x.tombstone(ctx); err != nil {
+			return false, err
+		}
+	}
+	unexpected := &trigger.VersionError{Version: c.Version, Expected: stored.Version + 1}
+	switch {
+	case c.Version <= stored.Version:
+		earlier, err := x.latestUpTo(ctx, stored.Pending, c.Version)
+		if err == nil && earlier.Version == c.Version && earlier.Digest != x.digest {
+			return false, unexpected
+		}
+		return false, err
+	case c.Supersedes():
+		return true, nil
+	case c.Version > unexpected.Expected:
+		return false, unexpected
+	case card == nil && stored.Version > 0:
+		return false, tracker.Fieldf("key", "the card was deleted: only import can revive it")
+	case card == nil && c.Create == nil:
+		return false, tracker.Fieldf("create", "is required in a card's first change, unless that is an import")
+	case card != nil && c.Create != nil:
+		return false, tracker.Fieldf("create", "the card exists: use import to replace it")
+	}
+	return true, nil
+}
+
+// tombstone returns what is known about a card that does not exist: its version, which is 0 for a new key, and its
+// pending events. A deleted card stays until its events are in the log, so the order of the reads matters.
+func (x *application) tombstone(ctx context.Context) (*tracker.Card, error) {
+	card, err := tracker.CardGet(ctx, x.board.Cards, x.tenantID, x.cardID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		latest, err := x.latestUpTo(ctx, nil, math.MaxInt64)
+		return &tracker.Card{Version: latest.Version}, err
+	case err == nil && !card.Deleted:
+		return nil, errCreatedMeanwhile
+	}
+	return card, err
+}
+
+// latestUpTo returns the card's latest applied change with at most this version; zero if the log has none.
+func (x *application) latestUpTo(ctx context.Context, pending []tracker.BoardEvent, version int64) (tracker.AppliedChange, error) {
+	wanted := func(c tracker.AppliedChange) bool { return c.Version > 0 && c.Version <= version }
+	for i := range slices.Backward(pending) {
+		if wanted(pending[i].Change) {
+			return pending[i].Change, nil
+		}
+	}
+	before := int64(math.MaxInt64)
+	for limit := firstLogPage; ; limit = logPage {
+		events, err := x.board.Log.EventListByCard(ctx, x.tenantID, x.cardID, before, limit)
+		for i := range events {
+			if wanted(events[i].Change) {
+				return events[i].Change, nil
+			}
+			before = events[i].Seq
+		}
+		if err != nil || len(events) < limit {
+			return tracker.AppliedChange{}, err
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// stuckCardsMax is how many of a tenant's cards are named. The last trouble counts the others too.
+	stuckCardsMax = 10
+
+	stuckChangeAdvice = "Fix the cause, or import the card with a higher version. To resubmit a rejected document, unset its field _rejected."
+)
+
+// stuckCards returns one document for each card whose changes are rejected, or have waited since before a time.
+func stuckCards(ctx context.Context, store trigger.Store, tenantIDs []string, before time.Time) (out []cardoutbox.Stuck, err error) {
+	outbox := capability.Of(store).CardOutbox
+	if outbox == nil {
+		return nil, nil
+	}
+	all, err := outbox.CardOutboxStuck(ctx, tenantIDs, before)
+	if err != nil {
+		return nil, fmt.Errorf("read the stuck changes of cards: %w", err)
+	}
+	seen := make(map[[2]string]bool)
+	for _, s := range all {
+		if card := [2]string{s.TenantID, s.Key}; !seen[card] {
+			seen[card] = true
+			out = append(out, s)
+		}
+	}
+	return out, nil
+}
+
+// stuckCardTroubles returns the cards of some tenants, or with nil of all, whose changes need a person.
+func stuckCardTroubles(ctx context.Context, store trigger.Store, tenantIDs []string) (out []Trouble, err error) {
+	cards, err := stuckCards(ctx, store, tenantIDs, store.Now().Add(-healthPatience))
+	named := make(map[string][]int) // the indexes of each tenant's troubles
+	for _, s := range cards {
+		if indexes := named[s.TenantID]; len(indexes) == stuckCardsMax {
+			last := &out[indexes[stuckCardsMax-1]]
+			last.Count++
+			last.AtLeast = last.AtLeast || s.More
+			continue
+		}
+		named[s.TenantID] = append(named[s.TenantID], len(out))
+		out = append(out, stuckCardTrouble(s))
+	}
+	return out, err
+}
+
+func stuckCardTrouble(s cardoutbox.Stuck) Trouble {
+	t := Trouble{Kind: TroubleCardChanges, Severity: SeverityWarning, Tenant: s.TenantID, Cause: s.Cause, Count: 1, Document: s.ID, Next: stuckChangeAdvice}
+	if s.Key != "" {
+		t.Card = tracker.KeyPrefix + s.Key
+	}
+	if !s.Since.IsZero() {
+		t.Since = &s.Since
+	}
+	return t
+}
+
+// stuckCardTitle is Title for TroubleCardChanges. least is empty, or "at least ".
+func (t *Trouble) stuckCardTitle(least string) string {
+	change := "a change"
+	if t.Card != "" {
+		change += " of the card " + t.Card
+	}
+	switch {
+	case t.Count > 1:
+		return "changes of " + least + wording.Plural(t.Count, "more card") + " are stuck in card_outbox, such as " + change
+	case t.Since != nil:
+		return change + " waits in card_outbox, with _id " + t.Document
+	}
+	return change + " was rejected in card_outbox, with _id " + t.Document
+}
+
+// cardChanges finds the changes in card_outbox that are rejected, or have waited for too long.
+func (l *fsckLook) cardChanges(ctx context.Context) error {
+	cards, err := stuckCards(ctx, l.Store, nil, l.now.Add(-l.patience))
+	for _, s := range cards {
+		if t := stuckCardTrouble(s); !l.deleting[s.TenantID] {
+			l.add(ProblemCardChange, s.TenantID, s.ID, s.Since, "%s: %s", t.Title(), s.Cause)
+		}
+	}
+	return err
+}
