@@ -209,7 +209,8 @@ func TestStuckChangesAreNamedAndRepaired(t *testing.T) {
 	report, err := (&ops.Fsck{Store: store, LookAgain: time.Millisecond}).Check(t.Context())
 	require.NoError(t, err)
 	assert.Len(t, report.Findings, len(want))
-	incidents, err := (&ops.Health{Store: store, Served: true}).Incidents(t.Context(), tenant, nil)
+	health := ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
+	incidents, err := health.Incidents(t.Context(), tenant, nil)
 	require.NoError(t, err)
 	assert.Contains(t, fmt.Sprint(incidents), "a change of the card key:gap waits")
 

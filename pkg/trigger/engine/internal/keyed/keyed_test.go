@@ -197,6 +197,17 @@ func TestE9_TheLogRemembersADeletedCard(t *testing.T) {
 	})
 }
 
+func TestAChangeRestoresTheKeyThatAnOlderReleaseDropped(t *testing.T) {
+	run(t, nil, func(t *testing.T, w *world) {
+		card := w.apply(tracker.CardChange{Key: "a", Version: 5, Import: in("todo")}).Card
+		time.Sleep(time.Minute)
+		card.AppKey = ""
+		card.Version = 0
+		require.NoError(t, w.Store.CardsWrite(t.Context(), tracker.CardWrite{PrevIncarnation: card.Incarnation, PrevRev: card.Rev, Next: card})[0])
+		assert.Equal(t, "a", w.apply(tracker.CardChange{Key: "a", Version: 6}).Card.AppKey)
+	})
+}
+
 // slowWriter calls meanwhile before each write.
 type slowWriter struct {
 	tracker.CardStore

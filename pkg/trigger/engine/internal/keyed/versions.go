@@ -24,9 +24,12 @@ func (x *application) checkVersion(ctx context.Context, card *tracker.Card) (app
 	c := &x.change
 	stored := card
 	if card == nil {
-		if stored, err = x.tombstone(ctx); err != nil {
-			return false, err
-		}
+		stored, err = x.tombstone(ctx)
+	} else if card.AppKey == "" {
+		err = x.restoreKey(ctx, card)
+	}
+	if err != nil {
+		return false, err
 	}
 	unexpected := &trigger.VersionError{Version: c.Version, Expected: stored.Version + 1}
 	switch {
@@ -48,6 +51,14 @@ func (x *application) checkVersion(ctx context.Context, card *tracker.Card) (app
 		return false, tracker.Fieldf("create", "the card exists: use import to replace it")
 	}
 	return true, nil
+}
+
+// restoreKey gives a card the key and the version that the embedded store of release 0.9.0 has dropped.
+func (x *application) restoreKey(ctx context.Context, card *tracker.Card) error {
+	latest, err := x.latestUpTo(ctx, card.Pending, math.MaxInt64)
+	card.AppKey = x.change.Key
+	card.Version = latest.Version
+	return err
 }
 
 // tombstone returns what is known about a card that does not exist: its version, which is 0 for a new key, and its
