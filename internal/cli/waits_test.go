@@ -359,3 +359,12 @@ func TestAStoredCauseEndsWithItsClaim(t *testing.T) {
 		require.Contains(t, s.cli.ok(t, "launches", "ls"), "waits for its turn", name)
 	}
 }
+
+func TestAPauseDoesNotHideTheBudget(t *testing.T) {
+	t.Parallel()
+	s := newWaitScene(t)
+	waitCases()[waitcause.Budget].arrange(s)
+	waitCases()[waitcause.OfPause("acme", "crm", time.Time{})].arrange(s)
+	s.start()
+	require.Contains(t, s.Get(t, s.token, "/v1/tenants/acme/effects?state=pending").Body, `"over_budget":true`)
+}

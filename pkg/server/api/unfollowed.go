@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -19,10 +20,40 @@ func (a *API) completeEffects(ctx context.Context, tenantID string, rows []*trig
 	for i, row := range rows {
 		effects[i] = newEffect(row)
 	}
+	if err := a.markOverBudget(ctx, rows, effects); err != nil {
+		return nil, err
+	}
 	if err := a.markCorrected(ctx, rows, effects); err != nil {
 		return nil, err
 	}
 	return effects, a.noteUnfollowed(ctx, tenantID, effects)
+}
+
+// markOverBudget sets OverBudget in the new launches whose WaitsFor names another cause, such as a pause.
+func (a *API) markOverBudget(ctx context.Context, rows []*trigger.Effect, effects []Effect) error {
+	reached := make(map[string]bool) // by bot
+	for i, row := range rows {
+		isNew := row.State == trigger.StatePending && row.Attempts == 0 && !row.Begun()
+		if !isNew || row.Job() != trigger.JobLaunch || effects[i].OverBudget {
+			continue
+		}
+		if _, known := reached[row.BotID]; !known {
+			bot, err := a.Store.Bots().Get(ctx, row.TenantID, row.BotID)
+			if errors.Is(err, tracker.ErrNotFound) {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			used, err := bot.BudgetUsed(ctx, a.Store, a.Store.Now())
+			if err != nil {
+				return err
+			}
+			reached[row.BotID] = bot.DailyBudget.ReachedBy(used)
+		}
+		effects[i].OverBudget = reached[row.BotID]
+	}
+	return nil
 }
 
 // noteUnfollowed adds a note to the work of each run whose pull request no connection follows. It is
