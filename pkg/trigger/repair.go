@@ -22,10 +22,9 @@ const (
 
 // Owed reports whether an edit holds the row instead of ending it: the row has consumed a label, or a person has
 // asked for a run that has not started.
-func (e *Effect) Owed() bool {
-	if e.ConsumeMarked {
-		return true
-	}
+func (e *Effect) Owed() bool { return e.ConsumeMarked || e.requested() }
+
+func (e *Effect) requested() bool {
 	if len(e.History) == 0 || e.Job() == JobThen || !e.LatestRun().StartedAt.IsZero() {
 		return false
 	}
@@ -50,7 +49,7 @@ func (e *Effect) Destination(s *Subscription, bot *Bot) (fate Fate, follows bool
 	switch {
 	case otherBot && e.clearlyUnsent(bot):
 		return Fate{State: StatePending}, true
-	case bot == nil && (otherBot || e.Owed()):
+	case bot == nil && (otherBot || e.requested()):
 		return Fate{State: StateHeld, Reason: ReasonBotDeleted}, false
 	case bot == nil:
 		return Fate{State: StateDone, Outcome: OutcomeBotGone}, false

@@ -183,6 +183,11 @@ func automatic(t *testing.T) []transition {
 		steps: stepsTo(func(from trigger.State) trigger.Step { return trigger.HandoverHoldStep(from, trigger.ReasonPaused, at) },
 			trigger.StatePending, trigger.StateClaimed, trigger.StateWaiting, trigger.StateDone),
 	}, {
+		name:        "edited",
+		meaning:     "A person has asked for the launch, but [an edit](../triggers.md#repair-a-trigger) of its trigger or bot holds the launch",
+		constructor: "Step.Held",
+		steps:       []trigger.Step{trigger.SetField("updated_at", at, trigger.StateDone, trigger.StateFailed, trigger.StateReconcile, trigger.StateWaiting).Held(trigger.ReasonDeleted)},
+	}, {
 		name:        "dropped",
 		meaning:     "`apply` has ended a held action of a dropped trigger, or has given its event to the renamed trigger",
 		constructor: "HandoverEndStep",
@@ -223,6 +228,9 @@ func decisions(t *testing.T) (list []transition) {
 // updates has the steps that keep a row's state, by constructor. statesDoc does not show them.
 var updates = map[string]trigger.Step{
 	"AddressStep":            trigger.AddressStep(trigger.URLValues{}, "{}"),
+	"Effect.RedirectStep":    (&trigger.Effect{State: trigger.StatePending}).RedirectStep(&trigger.Subscription{}, at),
+	"Effect.RepairStep":      (&trigger.Effect{}).RepairStep(trigger.DueStep(at), nil, nil),
+	"Step.WithDigests":       trigger.DueStep(at).WithDigests(&trigger.Effect{TemplateDigest: "d"}),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"KnownAnswerStep":        trigger.KnownAnswerStep(trigger.KnownAnswer{At: at}),

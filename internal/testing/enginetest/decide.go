@@ -26,6 +26,13 @@ func (b *Bundle) DeadLetters() *ops.DeadLetters {
 	}
 }
 
+// ConfigureRows stores the trigger and the bot of RowIn's rows. Without them, a retry holds its row.
+func (b *Bundle) ConfigureRows(t *testing.T) {
+	t.Helper()
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+}
+
 // RowIn creates a row in a state, with the fields that such a row has.
 func (b *Bundle) RowIn(t *testing.T, n int, state trigger.State, with ...func(*trigger.Effect)) trigger.Effect {
 	t.Helper()
@@ -73,6 +80,7 @@ func (b *Bundle) Decide(t *testing.T, row trigger.Effect, action trigger.Action)
 }
 
 func (b *Bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
+	b.ConfigureRows(t)
 	row := b.RowIn(t, 1, trigger.StateFailed)
 	b.SetCut(failMark(t))
 	var log bytes.Buffer

@@ -13,6 +13,7 @@ import (
 
 func TestW12_ReplayKeepsTheKeyRerunMakesAnother(t *testing.T) {
 	b := Embedded(t)
+	b.ConfigureRows(t)
 	failed := b.RowIn(t, 1, trigger.StateFailed)
 	got := b.Decide(t, failed, trigger.ActionReplay)
 	require.Equal(t, failed.ID, got.IdempotencyKey())

@@ -40,7 +40,7 @@ func (b *Bundle) TestW2_StalePromotionAfterTheRowClosed(t *testing.T) {
 func (b *Bundle) TestW2_LostFenceEndsTheAttemptWithoutASettle(t *testing.T) {
 	b.Bot(t, "bot1")
 	b.Subscribe(t, "s1", "ship-it", OneShot("ship-it"))
-	for n, at := range []string{"EffectUpdate args_digest plan", "EffectUpdate consume_marked"} {
+	for n, at := range []string{"EffectUpdate args_digest plan template_digest", "EffectUpdate consume_marked"} {
 		id := b.Fired(t, fmt.Sprint("c", n)).ID
 		// The worker is paused past its lease, and the row taken over.
 		lost := make(chan struct{})
@@ -88,7 +88,7 @@ func (b *Bundle) TestW2_StaleWorkerChangesNothing(t *testing.T) {
 	b.Subscribe(t, "s1", "ship-it", OneShot("ship-it"))
 	b.Subscribe(t, "s2", "promote-me", func(s *trigger.Subscription) { s.Mode, s.ToColumn = trigger.ModePromote, "doing" })
 	for n, c := range []struct{ label, at string }{
-		{"ship-it", "EffectUpdate args_digest plan"},
+		{"ship-it", "EffectUpdate args_digest plan template_digest"},
 		{"ship-it", "CardsWrite"},
 		{"ship-it", "EffectUpdate consume_marked"},
 		{"ship-it", "EffectSettleMany"},

@@ -28,6 +28,7 @@ func TestW8_RowStaysUnsafeThoughItsBotBecomesSafe(t *testing.T) {
 
 func TestW8_AForceNamesTheDeliveryThatWasSeen(t *testing.T) {
 	b := Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	row := b.RowIn(t, 1, trigger.StateReconcile)
 	stale := Decision(row, trigger.ActionForce, "cli:mona")

@@ -53,6 +53,7 @@ func TestLanes_OfBornRowsAreDueWhenTheirLeaseEnds(t *testing.T) {
 
 func TestLanes_AMarkThatFailsIsRepeated(t *testing.T) {
 	b := Embedded(t)
+	b.ConfigureRows(t)
 	row := b.RowIn(t, 1, trigger.StateFailed)
 	b.SetCut(FailOnce(t, "LaneMarkMany:before"))
 	b.Decide(t, row, trigger.ActionReplay)

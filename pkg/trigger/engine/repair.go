@@ -98,7 +98,7 @@ func (v *Evaluator) Fates(ctx context.Context, sub *trigger.Subscription, list [
 func (c *candidate) fateByConfiguration(ctx context.Context) (trigger.Fate, error) {
 	steps := []func(context.Context) (*rows.Obstacle, error){c.checkTrigger, c.checkBot}
 	needsTracker := c.Sub != nil && (rows.TrustDecides(c.Sub, &c.Row.Event) || c.Matcher.Undecided(&c.Row.Event))
-	if !needsTracker {
+	if hasEvent := c.Row.Event.Source != ""; hasEvent && !needsTracker {
 		steps = append(steps, c.checkCard, c.checkConditions)
 	}
 	for _, check := range steps {

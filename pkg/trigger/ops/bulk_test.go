@@ -31,6 +31,7 @@ func createFailures(t *testing.T, b *enginetest.Bundle, n int) (rows []trigger.E
 
 func TestBulk_PreparesAndTouchesNothing(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	rows := createFailures(t, b, 5)
 	b.RowIn(t, 20, trigger.StateHeld)
@@ -96,6 +97,7 @@ func TestBulk_PreparesAndTouchesNothing(t *testing.T) {
 
 func TestBulk_ActsOnJustThoseRows(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	rows := createFailures(t, b, 25)
 	bulk := b.PrepareBulk(t, trigger.ActionReplay, trigger.StateFailed)
@@ -177,6 +179,7 @@ func TestBulk_CanBeStopped(t *testing.T) {
 
 func TestBulk_TwoRunnersDecideEachRowOnce(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	rows := createFailures(t, b, 60)
 	bulk := b.PrepareBulk(t, trigger.ActionReplay, trigger.StateFailed)
 	var wg sync.WaitGroup

@@ -18,6 +18,7 @@ import (
 
 func TestDecide_EachActionFromEachState(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	to := map[trigger.Action]map[trigger.State]trigger.State{
 		trigger.ActionReplay:  {"failed": "pending"},
@@ -106,6 +107,7 @@ func TestDecide_OfTwoAdminsAtOnceOneWins(t *testing.T) {
 
 func TestDecide_SentAgainDecidesOnce(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	row := b.RowIn(t, 1, trigger.StateFailed)
 	d := enginetest.Decision(row, trigger.ActionReplay, "cli:mona")
@@ -191,6 +193,7 @@ func TestDecide_RefusedAtTheDoor(t *testing.T) {
 
 func TestDecide_ARowThatWasWrittenSinceIsLeft(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	row := b.RowIn(t, 1, trigger.StateFailed)
 	seen := row.UpdatedAt
 	b.Decide(t, row, trigger.ActionReplay)
@@ -209,6 +212,7 @@ func TestDecide_ARowThatWasWrittenSinceIsLeft(t *testing.T) {
 
 func TestDecide_HistoryTellsWhoDidWhat(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	ctx := t.Context()
 	row := b.RowIn(t, 1, trigger.StateReconcile)
 	d := enginetest.Decision(row, trigger.ActionConfirm, "token:ops")
@@ -246,6 +250,7 @@ func TestDecide_HistoryTellsWhoDidWhat(t *testing.T) {
 
 func TestDecide_MarksTheLane(t *testing.T) {
 	b := enginetest.Embedded(t)
+	b.ConfigureRows(t)
 	for i, c := range []struct {
 		state  trigger.State
 		action trigger.Action

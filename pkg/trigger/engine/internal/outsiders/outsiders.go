@@ -90,11 +90,12 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 	if c.Sub != nil {
 		policy = c.Matcher.OutsidersFor(&event, bot.KindOf())
 	}
+	retriesFailure := row.Owed() && len(row.Errors) > 0 // the trigger has allowed the event before an edit
 	if policy != trigger.OutsidersAllow && row.Approval() == nil {
 		switch outsider, err := s.IsOutsider(ctx, row.TenantID, event.Account); {
 		case err != nil:
 			return trigger.Fate{}, err
-		case outsider && policy == trigger.OutsidersIgnore && !row.Owed():
+		case outsider && policy == trigger.OutsidersIgnore && !row.ConsumeMarked && !retriesFailure:
 			return trigger.Fate{State: trigger.StateDone, Outcome: trigger.OutcomeOutsiderIgnored}, nil
 		case outsider:
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}, nil
