@@ -209,6 +209,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/majority
+            - github.com/triggerd/triggerd/internal/service/failures
             - github.com/triggerd/triggerd/internal/plan$
             - github.com/triggerd/triggerd/internal/repair$
             - github.com/triggerd/triggerd/internal/base
@@ -263,6 +264,7 @@ linters:
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/service/majority
+            - github.com/triggerd/triggerd/internal/service/failures
             - github.com/triggerd/triggerd/internal/service/bsondoc
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/service/storeformat

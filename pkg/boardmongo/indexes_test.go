@@ -98,6 +98,11 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 20)
 			return err
 		}},
+		{"FailuresOfFleet", "trigger_effects", []string{"open_tenant_state"}, func() error {
+			found, err := store.FailuresOfFleet(ctx, trigger.EffectFilter{State: trigger.StateFailed, Unresolved: true}, "", 100)
+			require.NotEmpty(t, found)
+			return err
+		}},
 		{"Page", "audit", []string{"_id_"}, func() error { _, err := store.Audit().Page(ctx, tenant, "", 100); return err }},
 		{"Page, of no tenant", "api_tokens", []string{"_id_"}, func() error { _, err := store.Tokens().Page(ctx, "", "", 100); return err }},
 		{"List", "trigger_subscriptions", []string{"_id_"}, func() error { _, err := store.Subscriptions().List(ctx, tenant); return err }},

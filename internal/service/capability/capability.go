@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -43,6 +44,7 @@ type Set struct {
 	Changes    trigger.ChangeIndex
 	Combined   trigger.CombinedReader
 	Commands   CommandObserver
+	Failures   failures.Counter
 	Histories  HistoryLister
 	Launches   trigger.LaunchCounter
 	Lines      trigger.LineReader
@@ -83,6 +85,7 @@ func Of(store any) (s Set) {
 	s.Changes, _ = store.(trigger.ChangeIndex)
 	s.Combined, _ = store.(trigger.CombinedReader)
 	s.Commands, _ = store.(CommandObserver)
+	s.Failures, _ = store.(failures.Counter)
 	s.Histories, _ = store.(HistoryLister)
 	s.Launches, _ = store.(trigger.LaunchCounter)
 	s.Lines, _ = store.(trigger.LineReader)

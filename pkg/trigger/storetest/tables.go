@@ -48,6 +48,7 @@ func (b *suite) TestTables(t *testing.T) {
 		return &trigger.Bulk{
 			TenantID: tenantID, ID: id, Revision: rev, Action: trigger.ActionReplay, By: "mona", Note: "why", Digest: digest, Count: 2,
 			Filter: trigger.EffectFilter{State: trigger.StateFailed, UpdatedBefore: now}, Next: 2, Applied: 1, Refused: 1, Stopped: true, CreatedAt: now,
+			Only: trigger.Selection{Corrected: true}, Tenants: 2, Corrected: 1, Held: 1, PartHeld: 1, PartRefused: 1,
 		}
 	})
 	checkTable(t, s.BulkRows(), func(tenantID, id string, rev int64) *trigger.BulkRows {
