@@ -43,6 +43,7 @@ runs logs work-7
 runs stop work-7
 runs ls --bot coder
 launches ls --state failed --newer-than 1d
+launches causes --all-tenants
 launches show 12/ship
 launches retry work-7
 launches retry --all --state failed --bot coder

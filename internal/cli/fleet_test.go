@@ -30,7 +30,7 @@ func TestStatusOfALargeFleet(t *testing.T) {
 	}
 	addTenantWithRow(t, o.store, "zoo", trigger.StateFailed, trigger.ReasonPermanent)
 	r := o.run(t, "status")
-	require.Regexp(t, `^✗ zoo: 1 launch of fixer failed`, r.out)
+	require.Regexp(t, `^✗ 1 failed launch in 1 tenant, with 1 cause\nCAUSE .*\n.* bot fixer failed\n✗ zoo: 1 launch of fixer failed`, r.out)
 	require.Contains(t, r.out, "launches release 1/ship --tenant held-0")
 	require.Contains(t, r.err, "6 more tenants with held or unfinished work omitted")
 }

@@ -32,7 +32,7 @@ func TestStatus(t *testing.T) {
 	require.Empty(t, r.err)
 	require.Regexp(t, `^✗ 3 launches of fixer failed \(first 1 h ago\)
     triggerd launches show 3/greet
-    triggerd launches retry --all --state failed --cause [0-9a-f]{16}
+    triggerd launches retry --all --state failed --cause [0-9a-f]{12}
 ! launches of fixer are paused \([^)]+\) by \S+: it floods
     triggerd resume --tenant acme --bot fixer
 A retry by cause skips finished cards, and failures that a later run has made good.
@@ -107,7 +107,7 @@ func TestStatusNamesATenantThatIsNotTheDefault(t *testing.T) {
 		t.Setenv("TRIGGERD_TENANT", ofShell)
 		out := o.run(t, "status", "--tenant", "acme").out
 		require.Contains(t, out, "triggerd launches show 3/greet"+flag+"\n", ofShell)
-		require.Regexp(t, "--cause [0-9a-f]{16}"+flag+"\n", out, ofShell)
+		require.Regexp(t, "--cause [0-9a-f]{12}"+flag+"\n", out, ofShell)
 	}
 }
 

@@ -64,7 +64,7 @@ func seedDeadLetters(t *testing.T, store *boardmongo.Store) {
 			rows = append(rows, e)
 		}
 		row(1, trigger.StateFailed, hour(10), func(e *trigger.Effect) {
-			e.Reason, e.Errors = trigger.ReasonExhausted, []trigger.AttemptError{{Message: "timeout"}, {At: hour(10), Attempt: 5, Status: 503, Message: "status 503"}}
+			e.Reason, e.Errors = trigger.ReasonExhausted, []trigger.AttemptError{{Message: "timeout"}, {At: hour(10), Attempt: 5, Status: 503, Message: "status 503", Host: "a.example"}}
 			e.History = []trigger.HistoryEntry{{ID: "d1", Action: trigger.ActionReplay, By: "cli:mona", At: hour(9), From: trigger.StateFailed}}
 		})
 		row(2, trigger.StateFailed, hour(8), func(e *trigger.Effect) {
@@ -73,7 +73,7 @@ func seedDeadLetters(t *testing.T, store *boardmongo.Store) {
 		})
 		row(3, trigger.StateFailed, hour(11), func(e *trigger.Effect) {
 			e.Reason, e.BotID, e.SubscriptionID = trigger.ReasonPermanent, "billing~xbgzxy", "s2"
-			e.Errors = []trigger.AttemptError{{Status: 422, Message: "status 422", Said: "no invoice"}}
+			e.Errors = []trigger.AttemptError{{Status: 422, Message: "bot at b.example:81 returned 422", Said: "no invoice"}}
 		})
 		row(16, trigger.StateFailed, hour(12), func(e *trigger.Effect) {
 			e.Reason = trigger.ReasonRunFailed
@@ -198,9 +198,14 @@ func TestQueriesOfTheOpsDocs(t *testing.T) {
 	wants := map[string]want{
 		"Failed rows":                {append(acme(16, 3, 1, 2), poison), true, []string{"event", "errors"}},
 		"Failed rows of all tenants": {slices.Concat(failedOf("acme"), failedOf("other")), true, []string{"tenant_id", "reason"}},
+		"Causes in all tenants": {
+			[]string{"a.example exhausted 503 2", "<nil> exhausted 503 2", "b.example:81 permanent 422 2", "<nil> run_failed 2", "<nil> poison 2"},
+			false,
+			[]string{"tenants", "first", "last"},
+		},
 		"Failed rows by reason":      {[]string{"exhausted 2", "permanent 1", "poison 1", "run_failed 1"}, false, []string{"oldest"}},
 		"Failed rows by bot":         {[]string{"b1 s1 2", "billing~xbgzxy s2 1", "billing-eu~k3m2aa s1 1", "  1"}, false, nil},
-		"Failed rows by error":       {[]string{"503 status 503 2", "422 status 422 1", "no disk space 1", "undecodable 1"}, false, []string{"said"}},
+		"Failed rows by error":       {[]string{"503 status 503 2", "422 bot at b.example:81 returned 422 1", "no disk space 1", "undecodable 1"}, false, []string{"said"}},
 		"One bot's failed rows":      {acme(3), false, nil},
 		"Recent failures":            {acme(1), false, []string{"errors"}},
 		"Poison events":              {[]string{poison}, false, nil},

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -31,6 +32,8 @@ type StatusCmd struct {
 
 	// notImplied is set if a command without --tenant would not concern Tenant.
 	notImplied bool
+	// failures are those of the report. An older server sends none.
+	failures ops.Failures
 }
 
 // tenantFlag returns what a printed command needs to concern a tenant.
@@ -95,6 +98,9 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
 	c.notImplied = c.Tenant != "" && !a.ImpliesTenant(ctx, c.Tenant)
+	if report.Failures != nil {
+		c.failures = *report.Failures
+	}
 	rest, err := c.sayUrgent(a, report.Troubles)
 	if err != nil {
 		return err
@@ -159,11 +165,11 @@ func (c *StatusCmd) sayUsage(ctx context.Context, a *call.APIClient) error {
 	return a.Say("Usage in 24 hours: %s", wording.UsageSum(overview.Usage, launches))
 }
 
-// trouble prints one trouble: what, how many, since when and why, then the commands. groups has the flags of each
-// bulk decision that is needed to select its launches.
-func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, groups ...string) error {
+// trouble prints one trouble: what, how many, since when and why, then the commands. selector is the flag that
+// selects its launches in a bulk decision.
+func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, selector string) error {
 	what := t.Title()
-	commands := advise(t, groups...)
+	commands := advise(t, selector)
 	var details []string
 	switch {
 	case t.Since != nil && t.Count > 1:
@@ -194,6 +200,9 @@ func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, groups ...string) error
 		}
 		commands[i] = "triggerd " + command
 	}
+	if cause := c.causeOf(t); cause != nil && cause.Corrected > 0 {
+		commands = slices.Insert(commands, 0, wording.SendCorrected+": triggerd "+view.SendCorrected(cause.ID)+c.tenantFlag(t.Tenant))
+	}
 	if t.Next != "" {
 		commands = append(commands, output.Plain(t.Next))
 	}
@@ -201,14 +210,8 @@ func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, groups ...string) error
 }
 
 // advise returns the commands that show or fix a trouble, and adapts its cause to the terminal.
-func advise(t *ops.Trouble, groups ...string) (commands []string) {
+func advise(t *ops.Trouble, selector string) (commands []string) {
 	show := "launches show " + trigger.ShortID(t.Effect)
-	forGroups := func(decision string) (all []string) {
-		for _, group := range groups {
-			all = append(all, decision+" "+group)
-		}
-		return all
-	}
 	switch t.Kind {
 	case ops.TroubleNoReplica:
 		return []string{"serve"}
@@ -227,20 +230,22 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 			return []string{show}
 		}
 		commands = []string{show}
-		replay := forGroups("launches retry --all --state failed")
+		replay := "launches retry --all --state failed " + selector
 		if t.Webhooks {
-			return append(commands, replay...)
+			return append(commands, replay)
 		}
 		if t.Hook != "" {
-			return append([]string{show, "connections check " + t.Hook}, replay...)
+			return []string{show, "connections check " + t.Hook, replay}
 		}
 		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
 			t.Cause += ". Give the bot's token that access on GitHub, then retry"
 		} else if t.Status == http.StatusUnauthorized || t.Status == http.StatusForbidden { // it refuses the signature
 			t.Cause += ". Give triggerd the bot's secret, then retry"
-			commands = append(commands, "bots rotate "+t.Bot+" --secret-file FILE")
+			for bot := range strings.SplitSeq(t.Bot, ", ") {
+				commands = append(commands, "bots rotate "+bot+" --secret-file FILE")
+			}
 		}
-		return append(commands, replay...)
+		return append(commands, replay)
 	case ops.TroubleReconcile, ops.TroubleRetrying, ops.TroubleRedBase:
 		return []string{show}
 	case ops.TroubleNeedsInput:
@@ -264,7 +269,7 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		}
 		return append(commands, "triggers log "+t.Subscription, resume, resume+" --discard")
 	case ops.TroubleHeld:
-		return append([]string{show}, forGroups("launches release --all --state held")...)
+		return []string{show, "launches release --all --state held " + selector}
 	case ops.TroubleUnconnected:
 		return []string{"launches ls --state waiting --reason unconnected", "connections ls"}
 	case ops.TroubleAnswered:

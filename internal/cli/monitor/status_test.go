@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,33 +33,30 @@ func TestStatusOfHooks(t *testing.T) {
 `, out.String())
 }
 
-func TestStatusFoldsFailuresThatDifferInTheirTexts(t *testing.T) {
+func TestStatusPrintsEachCauseOnce(t *testing.T) {
 	t.Parallel()
 	failures := func(bot string, status, n int) (list []ops.Trouble) {
 		for i := range n {
 			list = append(list, ops.Trouble{
 				Kind: ops.TroubleFailed, Tenant: "acme", Bot: bot, Reason: trigger.ReasonPermanent, Status: status, Count: 1,
-				Effect: "7/work", CauseID: fmt.Sprint(bot, status, "-", i), Cause: fmt.Sprint("no card ", i),
+				Effect: "7/work", CauseID: fmt.Sprint(bot, status, "-", i), Cause: fmt.Sprint("no card ", i), SharedCauseID: fmt.Sprint("c", status),
 			})
 		}
 		return list
 	}
 	var out strings.Builder
 	all := slices.Concat(failures("a", 422, 70), failures("b", 422, 4), failures("b", 400, 1))
-	require.NoError(t, (&StatusCmd{Tenant: "acme"}).troubles(&out, all))
-	require.Equal(t, `✗ 70 launches of a failed: 70 different errors, such as: no card 0
+	first := time.Date(2020, 1, 2, 0, 0, 0, 0, time.UTC)
+	causes := []ops.FailureCause{{ID: "c422", Count: 74, First: first}, {ID: "c400", Count: 1, Corrected: 1, First: first}}
+	require.NoError(t, (&StatusCmd{Tenant: "acme", failures: ops.Failures{Causes: causes}}).troubles(&out, all))
+	require.Equal(t, `✗ 74 launches of a, b failed (first 2020-01-02): 70 different errors, such as: no card 0
     triggerd launches show 7/work
-    triggerd launches retry --all --state failed --bot a --reason permanent --matching
-✗ 4 launches of b failed: 4 different errors, such as: no card 0
+    triggerd launches retry --all --state failed --cause c422
+✗ 1 launch of b failed (2020-01-02): no card 0
+    Send corrected: triggerd launches rerun --all --state failed --corrected --cause c400
     triggerd launches show 7/work
-    triggerd launches retry --all --state failed --cause b422-0,b422-1,b422-2,b422-3
-✗ 1 launch of b failed: no card 0
-    triggerd launches show 7/work
-    triggerd launches retry --all --state failed --cause b400-0
+    triggerd launches retry --all --state failed --cause c400
 `, out.String())
-
-	many := ops.FoldTroubles(slices.Concat(failures("b", 422, causesPerDecision+1), failures("b", 400, 1)))
-	require.Equal(t, "--cause b422-100", selectors(&many[0], many)[1])
 }
 
 func TestFlagFor(t *testing.T) {
@@ -73,9 +71,9 @@ func TestFlagFor(t *testing.T) {
 func TestStatusOffersToDiscardWhatAPauseHolds(t *testing.T) {
 	t.Parallel()
 	paused := &ops.Trouble{Kind: ops.TroubleSubscriptionPaused, Subscription: "sweep"}
-	require.Equal(t, []string{"triggers resume sweep"}, advise(paused))
+	require.Equal(t, []string{"triggers resume sweep"}, advise(paused, ""))
 	paused.Count = 65
-	require.Equal(t, []string{"triggers log sweep", "triggers resume sweep", "triggers resume sweep --discard"}, advise(paused))
+	require.Equal(t, []string{"triggers log sweep", "triggers resume sweep", "triggers resume sweep --discard"}, advise(paused, ""))
 	paused.Unprotected = true
-	require.Contains(t, advise(paused)[0], "triggers edit sweep --no-label")
+	require.Contains(t, advise(paused, "")[0], "triggers edit sweep --no-label")
 }

@@ -19,7 +19,7 @@ func (c *StatusCmd) reportNoMajority(std output.Streams, err error) error {
 	}
 	troubles := []ops.Trouble{ops.NoMajority()}
 	if c.ForPeople() {
-		return cmp.Or(c.trouble(std.Out, &troubles[0]), exit.ErrTroubles)
+		return cmp.Or(c.trouble(std.Out, &troubles[0], ""), exit.ErrTroubles)
 	}
 	return cmp.Or(c.Print(std.Out, ops.HealthReport{Troubles: troubles}), exit.ErrTroubles)
 }

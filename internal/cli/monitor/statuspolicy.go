@@ -10,9 +10,9 @@ import (
 )
 
 // pausedPolicy prints one entry for all triggers that are paused with the same policy as all[at], if that is the first.
-func (c *StatusCmd) pausedPolicy(w io.Writer, all []ops.FoldedTrouble, at int) error {
-	first := &all[at].Trouble
-	samePolicy := func(t ops.FoldedTrouble) bool { return t.Tenant == first.Tenant && t.Policy == first.Policy }
+func (c *StatusCmd) pausedPolicy(w io.Writer, all []ops.Trouble, at int) error {
+	first := &all[at]
+	samePolicy := func(t ops.Trouble) bool { return t.Tenant == first.Tenant && t.Policy == first.Policy }
 	if slices.ContainsFunc(all[:at], samePolicy) {
 		return nil
 	}

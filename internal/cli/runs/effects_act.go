@@ -23,11 +23,14 @@ import (
 type actFlags struct {
 	IDs []string `arg:"" optional:"" name:"launch" help:"Launches, such as 12/ship, or their cards, such as work-7."`
 
-	All bool `env:"-" help:"Select all launches that match --state and the other filters. Without --digest, only shows what would change."`
+	All bool `env:"-" help:"Select all launches that match --state and the other filters. Without --digest or --yes, only shows what would change."`
 	effectTenant
+	AllTenants bool `env:"-" help:"With --all or --bulk, for retry, rerun and discard: cover all tenants. It needs an admin."`
 	filterFlags
-	Cause     []string `env:"-" help:"With --all: only launches with this cause, as triggerd status prints it. Repeatable." placeholder:"ID"`
+	Cause     []string `env:"-" help:"With --all: only launches with this cause, as triggerd launches causes or status prints it. Repeatable." placeholder:"ID"`
 	Matching  bool     `env:"-" help:"With --all, for retry and rerun: skip launches whose card no longer matches the trigger or is finished, and failures that a later run has made good."`
+	Corrected bool     `env:"-" help:"With --all, for rerun: only rejected launches whose template or args have changed since."`
+	Yes       bool     `env:"-" help:"With --all: skip the preview. It first prints the command that resumes the same selection."`
 	PerMinute int      `env:"-" help:"With --all: start at most this many launches per minute." placeholder:"N"`
 	Digest    string   `env:"-" help:"With --all: the digest that the preview showed." placeholder:"HEX"`
 	Bulk      string   `env:"-" help:"Instead of --all: the bulk decision that the preview showed, with its --digest." placeholder:"ID"`
@@ -36,7 +39,12 @@ type actFlags struct {
 	call.APIFlags
 }
 
+func (c *actFlags) scope() tenantScope { return tenantScope{c.Tenant, c.AllTenants} }
+
 func (c *actFlags) UsualTenant() *string {
+	if c.AllTenants {
+		return nil
+	}
 	if c.All || c.Bulk != "" || slices.ContainsFunc(c.IDs, needsTenant) {
 		return &c.Tenant
 	}
@@ -56,16 +64,20 @@ func (c *actFlags) CheckAct() error {
 		return fmt.Errorf("%s requires --all", c.given()[0])
 	case !c.All && (len(c.Cause) > 0 || c.Matching || c.PerMinute != 0):
 		return errors.New("--cause, --matching and --per-minute require --all")
+	case !c.All && (c.Corrected || c.Yes):
+		return errors.New("--corrected and --yes require --all")
 	case c.Bulk != "" && c.Note != "":
 		return errors.New("--note requires --all: a bulk decision keeps the note that it was created with")
 	case c.All || c.Bulk != "":
-		if c.Tenant == "" {
+		if c.Tenant == "" && !c.AllTenants {
 			return tracker.Fieldf("--tenant", "is required with --all and --bulk")
 		}
 		if c.All && c.State == "any" {
 			return tracker.Fieldf("--state", "is required with --all")
 		}
-		return errors.Join(call.CheckTenant(c.Tenant), c.check())
+		return errors.Join(c.scope().check(), c.check())
+	case c.AllTenants:
+		return errors.New("--all-tenants requires --all or --bulk")
 	case c.Digest != "":
 		return errors.New("--digest requires --all or --bulk")
 	case len(c.IDs) == 0:
@@ -82,6 +94,9 @@ func (c *actFlags) CheckAct() error {
 func (c *actFlags) act(ctx context.Context, std output.Streams, action trigger.Action) error {
 	if err := c.CheckAct(); err != nil {
 		return err
+	}
+	if c.AllTenants && action == trigger.ActionRelease {
+		return tracker.Fieldf("--all-tenants", "is only allowed with retry, rerun and discard")
 	}
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		if len(c.IDs) == 0 {
@@ -129,16 +144,16 @@ const bulkStep = 1
 // the digest of that, it acts on just those.
 func (c *actFlags) bulk(ctx context.Context, a *call.APIClient, action trigger.Action) error {
 	path := func(segments ...string) string {
-		return call.TenantPath(c.Tenant, append([]string{"effects", "bulk"}, segments...)...)
+		return c.scope().path(append([]string{"effects", "bulk"}, segments...)...)
 	}
 	var b api.Bulk
 	var err error
 	if c.All {
-		body := api.BulkBody{Action: string(action), Filter: c.body(), Causes: c.Cause, Matching: c.Matching, PerMinute: c.PerMinute, Note: c.Note}
-		err = c.unknown(ctx, a, c.Tenant, a.Create(ctx, path(), body, &b))
+		body := api.BulkBody{Action: string(action), Filter: c.body(), Causes: c.Cause, Matching: c.Matching, Corrected: c.Corrected, PerMinute: c.PerMinute, Note: c.Note}
+		err = c.scope().explain(ctx, a, &c.filterFlags, a.Create(ctx, path(), body, &b))
 	} else {
 		_, err = a.Get(ctx, path(c.Bulk), nil, &b)
-		err = call.Missing(err, "--bulk: this bulk decision of %s no longer exists: start again with --all", c.Tenant)
+		err = call.Missing(err, "--bulk: this bulk decision of %s no longer exists: start again with --all", c.scope())
 	}
 	switch {
 	case err != nil:
@@ -146,19 +161,27 @@ func (c *actFlags) bulk(ctx context.Context, a *call.APIClient, action trigger.A
 	case b.Action != action:
 		return fmt.Errorf("--bulk: this bulk decision is to %s", verb(b.Action))
 	}
-	again := fmt.Sprintf("triggerd launches %s --tenant %s --bulk %s --digest %s", verb(action), c.Tenant, b.ID, b.Digest)
+	again := fmt.Sprintf("triggerd launches %s%s --bulk %s --digest %s", verb(action), c.scope().flag(), b.ID, b.Digest)
 	if c.All && b.Count == 0 {
 		if err := a.TenantThere(ctx, path()); err != nil {
 			return err
 		}
 	}
+	skipsPreview := c.Yes && c.Digest == "" && b.Count > 0
+	if skipsPreview {
+		a.Note("If this is interrupted, resume within a day with: %s", again)
+	}
+	if c.All && b.Corrected > 0 {
+		a.Note("%s", wording.BulkCorrected(b.Corrected))
+		a.Note("%s: %s", wording.SendCorrected, c.sendCorrected())
+	}
 	if b.ExceedsBudget > 0 {
 		a.Note("%s", wording.BulkExceedsBudget(b.ExceedsBudget))
 	}
-	if c.Digest == "" {
+	if c.Digest == "" && !skipsPreview {
 		return c.show(a, &b, again)
 	}
-	if c.Digest != b.Digest {
+	if c.Digest != b.Digest && !skipsPreview {
 		return fmt.Errorf("--digest: the matching launches have changed since the preview: now there are %d, digest %s; preview them again without --digest", b.Count, b.Digest)
 	}
 	if err := c.runBulk(ctx, a, &b, path); err != nil {
@@ -173,6 +196,12 @@ func (c *actFlags) bulk(ctx context.Context, a *call.APIClient, action trigger.A
 	if err := a.Say("%s: %d applied, %d rejected", verb(action), b.Applied, b.Refused); err != nil {
 		return err
 	}
+	if b.Held > 0 {
+		a.Note("%s `triggerd launches ls --state held%s` gives the reasons.", wording.BulkHeld(b.Held), c.scope().flag())
+	}
+	if skipsPreview && b.LeftOut > 0 {
+		a.Note("%s skipped: the same command without --yes says why.", wording.Plural(b.LeftOut, "launch"))
+	}
 	if b.Refused > 0 {
 		a.Note("Rejected launches had changed since the preview, and were skipped.")
 	}
@@ -180,6 +209,21 @@ func (c *actFlags) bulk(ctx context.Context, a *call.APIClient, action trigger.A
 		a.Note("More launches match: run the command again.")
 	}
 	return nil
+}
+
+// sendCorrected returns the command that reruns the corrected launches of the selection.
+func (c *actFlags) sendCorrected() string {
+	command := "triggerd launches rerun --all --state failed --corrected"
+	for _, id := range c.Cause {
+		command += " --cause " + output.ShellWord(id)
+	}
+	if c.Matching {
+		command += " --matching"
+	}
+	if c.PerMinute > 0 {
+		command += fmt.Sprint(" --per-minute ", c.PerMinute)
+	}
+	return command + c.flags() + c.scope().flag()
 }
 
 // runBulk goes on with a bulk decision until it is through, or ctx ends: then b
@@ -211,6 +255,9 @@ func (c *actFlags) runBulk(ctx context.Context, a *call.APIClient, b *api.Bulk, 
 func (c *actFlags) show(a *call.APIClient, b *api.Bulk, again string) error {
 	var text strings.Builder
 	list := func(id, card, title string) {
+		if tenant, _, _ := strings.Cut(id, "/"); c.AllTenants {
+			text.WriteString("  " + output.Plain(tenant))
+		}
 		fmt.Fprintln(&text, strings.TrimRight(output.Plain(fmt.Sprintf("  %s  %s  %s", trigger.ShortID(id), card, title)), " "))
 	}
 	more := func(n int) {
@@ -218,10 +265,14 @@ func (c *actFlags) show(a *call.APIClient, b *api.Bulk, again string) error {
 			fmt.Fprintf(&text, "  and %d more\n", n)
 		}
 	}
+	of := c.scope().String()
+	if b.Tenants > 0 {
+		of = wording.Plural(b.Tenants, "tenant")
+	}
 	if b.Count == 0 {
-		fmt.Fprintf(&text, "No launch of %s to %s matches.\n", c.Tenant, verb(b.Action))
+		fmt.Fprintf(&text, "No launch of %s to %s matches.\n", of, verb(b.Action))
 	} else {
-		fmt.Fprintf(&text, "%s of %s to %s. Nothing was changed yet.\n", wording.Plural(b.Count, "launch"), c.Tenant, verb(b.Action))
+		fmt.Fprintf(&text, "%s of %s to %s. Nothing was changed yet.\n", wording.Plural(b.Count, "launch"), of, verb(b.Action))
 	}
 	for i, card := range b.Cards {
 		list(b.Sample[i], card.Name, card.Title)
@@ -242,6 +293,10 @@ func (c *actFlags) show(a *call.APIClient, b *api.Bulk, again string) error {
 		fmt.Fprintf(&text, "  digest %s\nTo %s exactly these, within a day:\n  %s\n", b.Digest, verb(b.Action), again)
 	}
 	_, err := io.WriteString(a.Out, text.String())
+	if c.AllTenants && b.Count > 1 && b.Action != trigger.ActionDiscard {
+		tenant, _, _ := strings.Cut(b.Sample[0], "/")
+		a.Note("Try one first: triggerd launches %s %s --tenant %s", verb(b.Action), output.ShellWord(trigger.ShortID(b.Sample[0])), tenant)
+	}
 	return err
 }
 

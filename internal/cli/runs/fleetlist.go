@@ -3,7 +3,6 @@ package runs
 import (
 	"context"
 	"net/http"
-	"os"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -24,9 +23,10 @@ func (c *effectsLsCmd) RequiredTenant() *string {
 
 // listFleet is `launches ls --all-tenants`.
 func (c *effectsLsCmd) listFleet(ctx context.Context, std output.Streams) error {
+	if err := (tenantScope{c.Tenant, true}).check(); err != nil {
+		return err
+	}
 	switch state := trigger.State(c.State); {
-	case c.Tenant != "" && c.Tenant != os.Getenv("TRIGGERD_TENANT"):
-		return tracker.Fieldf("--all-tenants", "can't be combined with --tenant")
 	case c.Subscription != "", c.Bot != "", c.Card != "":
 		return tracker.Fieldf("--all-tenants", "can't be combined with --trigger, --bot or --card, which belong to one tenant")
 	case !state.Parked() && state != trigger.StateHeld:

@@ -152,6 +152,8 @@ type one[T any] struct{ Body T }
 func (a *API) register(api *routeTable) {
 	a.registerEffects(api)
 	a.registerBulk(api)
+	a.registerFleetBulk(api)
+	a.registerFailures(api)
 	a.registerInbox(api)
 	a.registerCauses(api)
 	a.registerPauses(api)

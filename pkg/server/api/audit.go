@@ -51,16 +51,18 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 		}
 		var changes []change
 		next(huma.WithValue(huma.WithValue(ctx, changesKey{}, &changes), entryKey{}, &e))
-		end := auditEnd(ctx.Status(), changes)
-		end.EndedAt, end.Truncated = a.Store.Now(), end.Truncated || e.Truncated
-		e.AuditEnd, e.Revision = end, e.Revision+1
-		// The outcome is saved even if the caller has disconnected. If that fails, the
-		// entry remains "begun".
-		ectx, cancel := context.WithTimeout(context.WithoutCancel(ctx.Context()), cleanupTimeout)
-		defer cancel()
-		if err := a.saveOutcome(ectx, &e, move); err != nil {
-			a.Logger.Warn().Err(err).Str("operation", e.Operation).Str("tenant", e.TenantID).Str("entry", e.ID).Msg("audit: the result of a call could not be recorded")
-		}
+		a.endAudit(ctx.Context(), &e, auditEnd(ctx.Status(), changes), move)
+	}
+}
+
+// endAudit saves the outcome of an entry, even if the caller has disconnected. If that fails, the entry remains "begun".
+func (a *API) endAudit(ctx context.Context, e *trigger.AuditEntry, end trigger.AuditEnd, move *chain.Move) {
+	end.EndedAt, end.Truncated = a.Store.Now(), end.Truncated || e.Truncated
+	e.AuditEnd, e.Revision = end, e.Revision+1
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	if err := a.saveOutcome(ctx, e, move); err != nil {
+		a.Logger.Warn().Err(err).Str("operation", e.Operation).Str("tenant", e.TenantID).Str("entry", e.ID).Msg("audit: the result of a call could not be recorded")
 	}
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,9 +37,12 @@ type Bulk struct {
 	LeftOutSample []trigger.BulkLeftOut `json:"left_out_sample,omitempty" doc:"the first of these"`
 	PerMinute     int                   `json:"per_minute,omitempty"`
 	ExceedsBudget int                   `json:"exceeds_budget,omitempty" doc:"how many launches start although their bot has reached its daily budget"`
+	Tenants       int                   `json:"tenants,omitempty" doc:"in a decision about all tenants: how many of them have these effects"`
+	Corrected     int                   `json:"corrected,omitempty" doc:"with replay: how many effects would send a rejected body again, although their template or args have changed"`
 	// Done is the sum of Applied and Refused.
 	Done      int       `json:"done"`
 	Applied   int       `json:"applied"`
+	Held      int       `json:"held,omitempty" doc:"how many of the applied effects were held instead of queued"`
 	Refused   int       `json:"refused" doc:"effects that had changed since the decision was prepared"`
 	Stopped   bool      `json:"stopped"`
 	Finished  bool      `json:"finished"`
@@ -49,9 +53,19 @@ type Bulk struct {
 func newBulk(b *trigger.Bulk) Bulk {
 	return Bulk{
 		ID: b.ID, Action: b.Action, Filter: b.Filter, Only: b.Only, By: b.By, Note: b.Note, Count: b.Count, More: b.More, Digest: b.Digest,
-		Sample: append([]string{}, b.Sample...), Cards: b.Cards, Last: b.Last, ExceedsBudget: b.ExceedsBudget,
+		Sample: append([]string{}, b.Sample...), Cards: b.Cards, Last: b.Last, ExceedsBudget: b.ExceedsBudget, Tenants: b.Tenants, Corrected: b.Corrected, Held: b.Held,
 		LeftOut: b.LeftOut, LeftOutSample: b.LeftOutSample, PerMinute: b.PerMinute, Done: b.Next, Applied: b.Applied, Refused: b.Refused, Stopped: b.Stopped, Finished: b.Finished(), CreatedAt: b.CreatedAt,
 	}
+}
+
+// auditedBulk is newBulk for the audit log. The fleet's log outlives a tenant, so it gets no titles of cards.
+func auditedBulk(b *trigger.Bulk) Bulk {
+	out := newBulk(b)
+	if b.TenantID == "" {
+		out.Cards = nil
+		out.LeftOutSample = nil
+	}
+	return out
 }
 
 // BulkBody describes a bulk decision to prepare.
@@ -60,11 +74,12 @@ type BulkBody struct {
 	Filter BulkFilter `json:"filter"`
 	// IDs, Causes and Text are a trigger.Selection.
 	IDs       []string `json:"ids,omitempty" maxItems:"200" maxLength:"256" doc:"only effects with one of these ids or idempotency keys, or one of the causes"`
-	Causes    []string `json:"causes,omitempty" maxItems:"100" maxLength:"16" doc:"only effects that wait for one of these causes (get-causes). A replay then excludes failures that a later run has made good, and finished cards"`
+	Causes    []string `json:"causes,omitempty" maxItems:"100" maxLength:"16" doc:"only effects that wait for one of these causes (get-causes, get-failures). A replay then excludes failures that a later run has made good, and finished cards"`
 	Text      string   `json:"text,omitempty" maxLength:"200" doc:"only effects with this text in the card's name or title, or in the error"`
 	Matching  bool     `json:"matching,omitempty" doc:"with replay and rerun: exclude effects that would not be launched if their event happened now, because their card or trigger has changed; also failures that a later run has made good, and finished cards"`
 	PerMinute int      `json:"per_minute,omitempty" minimum:"1" maximum:"1000" doc:"how many launches may start per minute; by default there is no limit except the bot's max_running"`
 	Note      string   `json:"note,omitempty"`
+	Corrected bool     `json:"corrected,omitempty" doc:"with rerun: only rejected launches whose template or args have changed since. Excludes failures that a later run has made good, and finished cards"`
 }
 
 // BulkFilter selects effects. Its fields are the parameters of list-effects.
@@ -90,25 +105,7 @@ func (a *API) registerBulk(api *routeTable) {
 		Body BulkBody
 	},
 	) (*made[Bulk], error) {
-		id, again := newID(ctx)
-		if again {
-			if b, err := a.Dead.BulkGet(ctx, in.Tenant, id); !errors.Is(err, tracker.ErrNotFound) {
-				return a.bulkMade(b, err)
-			}
-		}
-		p, err := a.bulkParams(ctx, in.Tenant, &in.Body)
-		if err != nil {
-			return nil, a.fail(err)
-		}
-		p.ID = id
-		b, err := a.Dead.BulkPrepare(ctx, p)
-		if errors.Is(err, tracker.ErrConflict) { // a call with the same key made it meanwhile
-			b, err = a.Dead.BulkGet(ctx, in.Tenant, id)
-		}
-		if err == nil {
-			noteChange(ctx, "bulk", b.ID, nil, newBulk(b))
-		}
-		return a.bulkMade(b, bulkError(err))
+		return a.prepareBulk(ctx, in.Tenant, &in.Body)
 	}, named("prepare-bulk", "Prepare a bulk decision: list the effects that match a filter. The effects don't change."), smallBody, creates, few.apply)
 
 	onPost(api, "/v1/tenants/{tenant}/effects/bulk/dry-run", func(ctx context.Context, in *struct {
@@ -116,12 +113,7 @@ func (a *API) registerBulk(api *routeTable) {
 		Body BulkBody
 	},
 	) (*one[Bulk], error) {
-		p, err := a.bulkParams(ctx, in.Tenant, &in.Body)
-		if err != nil {
-			return nil, a.fail(err)
-		}
-		b, err := a.Dead.BulkDryRun(ctx, p)
-		return a.bulk(b, bulkError(err))
+		return a.dryRunBulk(ctx, in.Tenant, &in.Body)
 	}, named("dry-run-bulk", "Show what prepare-bulk would list, and which effects it would exclude. Stores nothing."), smallBody, readsOnly, few.apply)
 
 	onGet(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}", func(ctx context.Context, in *struct{ BulkInput }) (*one[Bulk], error) {
@@ -130,18 +122,11 @@ func (a *API) registerBulk(api *routeTable) {
 
 	onPost(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}/run", func(ctx context.Context, in *struct {
 		BulkInput
-		Body struct {
-			Digest  string `json:"digest" maxLength:"64" doc:"the digest of the bulk decision"`
-			Seconds int    `json:"seconds,omitempty" minimum:"1" maximum:"10" doc:"how many seconds the call may run, by default 10; a lower value reports progress more often"`
-		}
+		Body bulkRunBody
 	},
 	) (*one[Bulk], error) {
-		budget := bulkBudget
-		if in.Body.Seconds > 0 {
-			budget = time.Duration(in.Body.Seconds) * time.Second
-		}
 		return a.bulkChanged(ctx, in.BulkInput, func() (*trigger.Bulk, error) {
-			return a.Dead.BulkRun(ctx, in.Tenant, in.Bulk, in.Body.Digest, budget)
+			return a.Dead.BulkRun(ctx, in.Tenant, in.Bulk, in.Body.Digest, bulkTime(in.Body.Seconds))
 		})
 	}, named("run-bulk", "Apply a bulk decision for up to 10 seconds. Repeat the call until the decision is finished or stopped."), smallBody)
 
@@ -150,6 +135,49 @@ func (a *API) registerBulk(api *routeTable) {
 	}, named("stop-bulk", "Stop a bulk decision permanently. Effects that it has changed stay changed."), smallBody)
 }
 
+// bulkRunBody is an alias, so that each operation names its schema.
+type bulkRunBody = struct {
+	Digest  string `json:"digest" maxLength:"64" doc:"the digest of the bulk decision"`
+	Seconds int    `json:"seconds,omitempty" minimum:"1" maximum:"10" doc:"how many seconds the call may run, by default 10; a lower value reports progress more often"`
+}
+
+// bulkTime returns how long a call may work on a bulk decision.
+func bulkTime(seconds int) time.Duration {
+	return cmp.Or(time.Duration(seconds)*time.Second, bulkBudget)
+}
+
+func (a *API) prepareBulk(ctx context.Context, tenantID string, body *BulkBody) (*made[Bulk], error) {
+	id, again := newID(ctx)
+	if again {
+		if b, err := a.Dead.BulkGet(ctx, tenantID, id); !errors.Is(err, tracker.ErrNotFound) {
+			return a.bulkMade(b, err)
+		}
+	}
+	p, err := a.bulkParams(ctx, tenantID, body)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	p.ID = id
+	b, err := a.Dead.BulkPrepare(ctx, p)
+	if errors.Is(err, tracker.ErrConflict) { // a call with the same key made it meanwhile
+		b, err = a.Dead.BulkGet(ctx, tenantID, id)
+	}
+	if err == nil {
+		noteChange(ctx, "bulk", b.ID, nil, auditedBulk(b))
+	}
+	return a.bulkMade(b, bulkError(err))
+}
+
+func (a *API) dryRunBulk(ctx context.Context, tenantID string, body *BulkBody) (*one[Bulk], error) {
+	p, err := a.bulkParams(ctx, tenantID, body)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	b, err := a.Dead.BulkDryRun(ctx, p)
+	return a.bulk(b, bulkError(err))
+}
+
+// bulkParams describes a decision about one tenant or, if tenantID is empty, about all.
 func (a *API) bulkParams(ctx context.Context, tenantID string, body *BulkBody) (p ops.BulkParams, err error) {
 	f := FilterInput(body.Filter)
 	filter, err := a.effectFilter(ctx, tenantID, &f, "body.filter")
@@ -158,13 +186,14 @@ func (a *API) bulkParams(ctx context.Context, tenantID string, body *BulkBody) (
 	}
 	filter.ByMember = isMember(ctx)
 	for i, id := range body.IDs {
-		if !effectKeyForm.MatchString(id) || !strings.HasPrefix(id, tenantID+"/") {
+		ofOther := tenantID != "" && !strings.HasPrefix(id, tenantID+"/")
+		if !effectKeyForm.MatchString(id) || ofOther {
 			return p, tracker.Fieldf(fmt.Sprintf("body.ids[%d]", i), "must be the id of one of the tenant's launches, as list-effects returns it")
 		}
 	}
 	return ops.BulkParams{
-		TenantID: tenantID, Action: trigger.Action(body.Action), Filter: filter, Only: trigger.Selection{IDs: body.IDs, Causes: body.Causes, Text: body.Text},
-		Matching: body.Matching, PerMinute: body.PerMinute, By: by(ctx), Note: body.Note,
+		TenantID: tenantID, Action: trigger.Action(body.Action), Filter: filter, Only: trigger.Selection{IDs: body.IDs, Causes: body.Causes, Text: body.Text, Corrected: body.Corrected},
+		Matching: body.Matching, PerMinute: body.PerMinute, By: by(ctx), Note: body.Note, AllTenants: tenantID == "",
 	}, nil
 }
 
@@ -187,7 +216,11 @@ func (a *API) bulkMade(b *trigger.Bulk, err error) (*made[Bulk], error) {
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	return &made[Bulk]{Status: http.StatusCreated, Location: "/v1/tenants/" + b.TenantID + "/effects/bulk/" + b.ID, Body: newBulk(b)}, nil
+	scope := "/v1"
+	if b.TenantID != "" {
+		scope += "/tenants/" + b.TenantID
+	}
+	return &made[Bulk]{Status: http.StatusCreated, Location: scope + "/effects/bulk/" + b.ID, Body: newBulk(b)}, nil
 }
 
 // bulkChanged runs a step of a bulk decision and records its progress in the audit log.
@@ -199,7 +232,7 @@ func (a *API) bulkChanged(ctx context.Context, in BulkInput, step func() (*trigg
 	}
 	b, err := step()
 	if err == nil {
-		noteChange(ctx, "bulk", b.ID, newBulk(before), newBulk(b))
+		noteChange(ctx, "bulk", b.ID, auditedBulk(before), auditedBulk(b))
 	}
 	return a.bulk(b, err)
 }

@@ -15,13 +15,14 @@ func (a *API) registerCauses(api *routeTable) {
 		NewerThan string `query:"newer_than" maxLength:"20" doc:"only effects that have been waiting for less than this time, such as 90m or 24h"`
 		Text      string `query:"text" maxLength:"200" doc:"only effects with this text in the card's name or title, or in the error"`
 		Effects   int    `query:"effects" minimum:"0" maximum:"100" default:"3" doc:"how many effects of each cause to list"`
+		Shared    bool   `query:"shared" doc:"group failed effects as get-failures does, and not by their texts. bot may then have several names, separated by commas"`
 	},
 	) (*one[ops.CauseList], error) {
 		filter, err := a.effectFilter(ctx, in.Tenant, &FilterInput{Bot: in.Bot, NewerThan: in.NewerThan}, "query")
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		p := ops.CausesParams{TenantID: in.Tenant, BotID: filter.BotID, From: filter.UpdatedFrom, Selection: trigger.Selection{Text: in.Text}, Effects: in.Effects}
+		p := ops.CausesParams{TenantID: in.Tenant, BotID: filter.BotID, From: filter.UpdatedFrom, Selection: trigger.Selection{Text: in.Text}, Effects: in.Effects, Shared: in.Shared}
 		if in.Cause != "" {
 			p.Causes = []string{in.Cause}
 		}

@@ -39,6 +39,9 @@ type ResourceInput struct {
 // what belongs to a resource that was deleted.
 func idOf[T any](ctx context.Context, table trigger.Table[T], tenantID, field, name string) (string, error) {
 	name = strings.ToLower(name) // no name has a capital letter
+	if tenantID == "" {          // a filter for all tenants keeps the name
+		return name, nil
+	}
 	if tracker.NameOf(name) != name || name == "" {
 		return name, nil
 	}

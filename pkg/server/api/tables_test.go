@@ -21,6 +21,7 @@ func calls() map[string]string {
 	out := configuredReads()
 	maps.Copy(out, map[string]string{
 		"list-effects":  "/v1/tenants/acme/effects",
+		"get-failures":  "/v1/tenants/acme/effects/failures",
 		"get-causes":    "/v1/tenants/acme/effects/causes?effects=100",
 		"count-causes":  "/v1/tenants/acme/effects/causes/count",
 		"get-inbox":     "/v1/tenants/acme/inbox?texts=true",
@@ -73,7 +74,7 @@ func adminCalls() map[string]string {
 	return map[string]string{
 		"list-tenants": "/v1/tenants", "list-all-pauses": "/v1/pauses", "list-fleet-audit": "/v1/audit", "list-audit": "/v1/tenants/acme/audit",
 		"list-tokens": "/v1/tokens", "get-token": "/v1/tokens/tok-1", "get-fleet-status": "/v1/status", "list-replicas": "/v1/replicas",
-		"list-people": "/v1/people", "list-fleet-effects": "/v1/effects",
+		"list-people": "/v1/people", "list-fleet-effects": "/v1/effects", "get-fleet-failures": "/v1/effects/failures",
 	}
 }
 
@@ -123,6 +124,7 @@ func TestTheTablesKnowEveryOperation(t *testing.T) {
 	maps.Copy(want, adminCalls())
 	maps.Copy(want, editorReads())
 	want["get-bulk"] = "" // with the writes, which make one
+	want["get-bulk-fleet"] = ""
 	want["get-comment"] = ""
 	require.ElementsMatch(t, slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(reads)))
 	have := make(map[string]bool)
@@ -215,6 +217,19 @@ func badParameters() []badParameter {
 		{"list-effects", "bot", "/v1/tenants/acme/effects?bot=" + in, "query.bot"},
 		{"list-effects", "reason", "/v1/tenants/acme/effects?reason=" + in, "query.reason"},
 		{"list-effects", "card", "/v1/tenants/acme/effects?card=" + in, "query.card"},
+		{"get-failures", "subscription", "/v1/tenants/acme/effects/failures?subscription=" + in, "query.subscription"},
+		{"get-failures", "bot", "/v1/tenants/acme/effects/failures?bot=" + in, "query.bot"},
+		{"get-failures", "reason", "/v1/tenants/acme/effects/failures?reason=" + in, "query.reason"},
+		{"get-failures", "older_than", "/v1/tenants/acme/effects/failures?older_than=" + in, "query.older_than"},
+		{"get-failures", "newer_than", "/v1/tenants/acme/effects/failures?newer_than=" + in, "query.newer_than"},
+		{"get-fleet-failures", "subscription", "/v1/effects/failures?subscription=" + in, "query.subscription"},
+		{"get-fleet-failures", "bot", "/v1/effects/failures?bot=" + in, "query.bot"},
+		{"get-fleet-failures", "reason", "/v1/effects/failures?reason=" + in, "query.reason"},
+		{"get-fleet-failures", "older_than", "/v1/effects/failures?older_than=" + in, "query.older_than"},
+		{"get-fleet-failures", "newer_than", "/v1/effects/failures?newer_than=" + in, "query.newer_than"},
+		{"get-failures", "tenant", "/v1/tenants/" + at + "/effects/failures", "path.tenant"},
+		{"get-bulk-fleet", "bulk", "/v1/effects/bulk/" + at, "path.bulk"},
+		{"get-causes", "shared", "/v1/tenants/acme/effects/causes?shared=" + in, "query.shared"},
 		{"get-causes", "tenant", "/v1/tenants/" + at + "/effects/causes", "path.tenant"},
 		{"get-causes", "cause", "/v1/tenants/acme/effects/causes?cause=" + in, "query.cause"},
 		{"get-causes", "bot", "/v1/tenants/acme/effects/causes?bot=" + in, "query.bot"},

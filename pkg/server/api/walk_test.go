@@ -51,6 +51,7 @@ func (b *bundle) goodCalls(t *testing.T) map[string]call {
 	}
 	// Reads of objects that a write created.
 	out["get-bulk"] = call{method: http.MethodGet, path: strings.TrimSuffix(out["stop-bulk"].path, "/stop"), status: http.StatusOK}
+	out["get-bulk-fleet"] = call{method: http.MethodGet, path: strings.TrimSuffix(out["stop-bulk-fleet"].path, "/stop"), status: http.StatusOK}
 	b.newCard(t, "get-comment")
 	_, err := b.engine.Board.Comment(t.Context(), "acme", "get-comment", tracker.Comment{ID: "comment-1", Body: "text"},
 		func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {

@@ -73,9 +73,9 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 	greet.On.BoardID = "issues" // a bot for all boards would prevent the example
 	greet.Revision++
 	require.NoError(t, b.Mem.Subscriptions().Save(t.Context(), greet))
-	bulk := func() *trigger.Bulk {
+	bulk := func(tenantID string) *trigger.Bulk {
 		got, err := b.api.Dead.BulkPrepare(t.Context(), ops.BulkParams{
-			TenantID: "acme", Action: trigger.ActionDiscard, Filter: trigger.EffectFilter{State: trigger.StateHeld, BotID: "nobody"}, By: "test",
+			TenantID: tenantID, AllTenants: tenantID == "", Action: trigger.ActionDiscard, Filter: trigger.EffectFilter{State: trigger.StateHeld, BotID: "nobody"}, By: "test",
 		})
 		require.NoError(t, err)
 		return got
@@ -154,7 +154,12 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 	out["create-tenant"] = call{http.MethodPost, "/v1/tenants", `{"id":"made-` + unique + `","name":"n"}`, 201, "", "TenantSave"}
 	out["replace-tenant"] = call{http.MethodPut, "/v1/tenants/named-" + unique, `{"name":"n"}`, 200, "", "TenantSave"}
 	out["delete-tenant"] = call{http.MethodDelete, "/v1/tenants/gone-" + unique, "", 202, "", "TenantSave"}
-	run, stop := bulk(), bulk()
+	run, stop := bulk(""), bulk("")
+	out["prepare-bulk-fleet"] = call{http.MethodPost, "/v1/effects/bulk", out["prepare-bulk"].body, 201, "", "BulkSave"}
+	out["dry-run-bulk-fleet"] = call{http.MethodPost, "/v1/effects/bulk/dry-run", out["dry-run-bulk"].body, 200, "", "TenantList"}
+	out["run-bulk-fleet"] = call{http.MethodPost, "/v1/effects/bulk/" + run.ID + "/run", `{"digest":"` + run.Digest + `"}`, 200, "", "BulkGet"}
+	out["stop-bulk-fleet"] = call{http.MethodPost, "/v1/effects/bulk/" + stop.ID + "/stop", "", 200, "", "BulkSave"}
+	run, stop = bulk("acme"), bulk("acme")
 	out["run-bulk"] = call{http.MethodPost, "/v1/tenants/acme/effects/bulk/" + run.ID + "/run", `{"digest":"` + run.Digest + `"}`, 200, "", "BulkGet"}
 	out["stop-bulk"] = call{http.MethodPost, "/v1/tenants/acme/effects/bulk/" + stop.ID + "/stop", "", 200, "", "BulkSave"}
 	return out
@@ -252,7 +257,7 @@ func TestRolesOfWrites(t *testing.T) {
 		for name, token := range map[string]string{"viewer": viewer, "a role of a newer version": TokenPrefix + "odd"} {
 			a := b.write(t, token, c)
 			switch {
-			case tries(op):
+			case tries(op) && !fleet:
 				require.Equal(t, 200, a.Status, "%s, %s: it writes nothing", op, name)
 			case fleet:
 				require.Equal(t, 404, a.Status, "%s, %s", op, name)

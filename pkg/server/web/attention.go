@@ -75,6 +75,18 @@ type waitCause struct {
 	Rest int
 	// Open says that the list of effects is open.
 	Open bool
+	// Failure has more about failed effects.
+	Failure ops.FailureCause
+}
+
+// failureOf returns what a list knows about a cause of failed effects.
+func failureOf(list *ops.CauseList, cause *ops.EffectCause) ops.FailureCause {
+	if list.Failures != nil {
+		if i := slices.IndexFunc(list.Failures.Causes, func(f ops.FailureCause) bool { return f.ID == cause.ID }); i >= 0 {
+			return list.Failures.Causes[i]
+		}
+	}
+	return ops.FailureCause{First: cause.Oldest}
 }
 
 // otherProblem is a trouble with its heading.
@@ -119,7 +131,7 @@ func (p *Pages) attention(c *call) (*page, error) {
 	q := c.URL.Query()
 	data := &waiting{Filter: c.waitFilter(), Sinces: sinces, Chosen: make(map[string]bool), Login: c.login()}
 	data.Mine = c.mine(data.Login)
-	for _, action := range []string{"replay", "discard", "release"} {
+	for _, action := range []string{"replay", "rerun", "discard", "release"} {
 		ids := q[action]
 		if slices.Contains(ids, "chosen") {
 			ids = slices.Concat(q["cause"], q["launch"])
@@ -133,7 +145,7 @@ func (p *Pages) attention(c *call) (*page, error) {
 		effects = "100"
 	}
 	var list ops.CauseList
-	params := url.Values{"bot": {data.Filter["bot"]}, "newer_than": {data.Filter["since"]}, "text": {data.Filter["text"]}, "cause": {data.Filter["only"]}, "effects": {effects}}
+	params := url.Values{"bot": {data.Filter["bot"]}, "newer_than": {data.Filter["since"]}, "text": {data.Filter["text"]}, "cause": {data.Filter["only"]}, "effects": {effects}, "shared": {"true"}}
 	if _, err := c.api.Get(c.Context(), c.path("effects", "causes"), params, &list); err != nil {
 		return nil, err
 	}
@@ -182,12 +194,8 @@ func (p *Pages) attention(c *call) (*page, error) {
 	if data.Ask, err = c.ask(data, list.Causes); err != nil {
 		return nil, err
 	}
-	if id := q.Get("bulk"); id != "" {
-		data.Bulk = &api.Bulk{}
-		if _, err := c.api.Get(c.Context(), c.path("effects", "bulk", id), nil, data.Bulk); err != nil {
-			return nil, err
-		}
-		data.OwnBulk = data.Bulk.By == "token:"+c.Me.Name && c.canEdit()
+	if data.Bulk, data.OwnBulk, err = c.runningBulk(); err != nil {
+		return nil, err
 	}
 	return &page{Template: "attention", Title: "Needs attention", Tab: "attention", Scripts: []string{"attention.js"}, Data: data}, nil
 }
@@ -257,6 +265,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 		}
 		w.Causes = append(w.Causes, waitCause{
 			EffectCause: *cause, Thing: thing, Class: kind.Class, Word: kind.Number() + " " + kind.Word, Title: w.causeTitle(cause), Rest: cause.Count - len(cause.Effects), Open: open,
+			Failure: failureOf(list, cause),
 		})
 	}
 }

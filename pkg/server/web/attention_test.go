@@ -62,7 +62,7 @@ func (s *site) state(t *testing.T, id string) trigger.State {
 
 var (
 	digestField = regexp.MustCompile(`name="digest" value="([0-9a-f]+)"`)
-	replayOf    = regexp.MustCompile(`name="replay" value="([0-9a-f]{16})"`)
+	replayOf    = regexp.MustCompile(`name="replay" value="([0-9a-f]{12})"`)
 )
 
 // The bot's worker does not run, so that nothing starts.

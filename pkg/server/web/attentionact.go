@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -28,6 +29,10 @@ type ask struct {
 	First *api.Effect
 	// Back is the address of the page without the panel.
 	Back string
+	// Corrected is the address of the panel that sends corrected launches instead of this retry, if there are any.
+	Corrected string
+	// Example is an error of the cause, unless Of has one.
+	Example string
 }
 
 // Count is how many launches there are, also those that are left out.
@@ -35,7 +40,29 @@ func (a *ask) Count() int { return a.Bulk.Count + a.Bulk.LeftOut }
 
 // OneFirst reports whether to suggest that one launch is tried before the others: until one has started.
 func (a *ask) OneFirst() bool {
-	return a.Action == trigger.ActionReplay && (a.First == nil || a.First.State == trigger.StateFailed)
+	return a.Resends() && (a.First == nil || a.First.State == trigger.StateFailed)
+}
+
+// Resends reports whether the decision sends failed launches again.
+func (a *ask) Resends() bool {
+	return a.Action == trigger.ActionReplay || a.Action == trigger.ActionRerun
+}
+
+// Label is the text of the main button.
+func (a *ask) Label() string {
+	if a.Action == trigger.ActionRerun {
+		return wording.SendCorrected
+	}
+	return wording.Actions[a.Action].Label
+}
+
+// CorrectedWarning says how many launches a retry would send without their correction.
+func (a *ask) CorrectedWarning() string { return wording.BulkCorrected(a.Bulk.Corrected) }
+
+// RunPage returns the address of a launch's page, in whichever tenant it is.
+func (*ask) RunPage(id string) string {
+	tenant, _, _ := strings.Cut(id, "/")
+	return pageURL(tenant, "runs", trigger.ShortID(id))
 }
 
 // Waits reports whether the launch that was tried first has no result yet.
@@ -62,23 +89,40 @@ func (a *ask) Title() string {
 		return "Nothing to do"
 	}
 	title := wording.Actions[a.Action].Label + " " + wording.Plural(a.Bulk.Count, thingOf(&a.Bulk))
+	if a.Action == trigger.ActionRerun {
+		title = "Send " + wording.Plural(a.Bulk.Count, "corrected launch")
+	}
+	if a.Bulk.Tenants > 0 {
+		title += " in " + wording.Plural(a.Bulk.Tenants, "tenant")
+	}
 	if a.Bot != "" {
 		title += " of " + a.Bot
 	}
 	return title
 }
 
+// bulkOfFailures begins a decision about failed launches. The pages offer a bulk rerun only for corrected ones.
+func bulkOfFailures(action trigger.Action) *api.BulkBody {
+	corrected := action == trigger.ActionRerun
+	return &api.BulkBody{
+		Action: string(action), Filter: api.BulkFilter{State: string(trigger.StateFailed)},
+		Matching: corrected || action == trigger.ActionReplay, Corrected: corrected,
+	}
+}
+
 // wanted returns what the visitor wants to do, and with what: all failed launches if nothing is
 // chosen. body is nil if the address asks for nothing.
 func (c *call) wanted(list []ops.EffectCause) (body *api.BulkBody, of []ops.EffectCause) {
 	q, f := c.URL.Query(), c.waitFilter()
-	for _, action := range []trigger.Action{trigger.ActionReplay, trigger.ActionDiscard, trigger.ActionRelease} {
+	for _, action := range []trigger.Action{trigger.ActionReplay, trigger.ActionRerun, trigger.ActionDiscard, trigger.ActionRelease} {
 		what := q.Get(string(action))
 		if what == "" {
 			continue
 		}
-		body = &api.BulkBody{Action: string(action), Text: f["text"], Matching: action == trigger.ActionReplay}
-		body.Filter = api.BulkFilter{State: string(trigger.StateFailed), Bot: f["bot"], NewerThan: f["since"]}
+		body = bulkOfFailures(action)
+		body.Text = f["text"]
+		body.Filter.Bot = f["bot"]
+		body.Filter.NewerThan = f["since"]
 		causes := []string{what}
 		if what == "chosen" {
 			causes, body.IDs = q["cause"], q["launch"]
@@ -118,45 +162,88 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	if len(body.IDs) > 0 {
 		a.Bot = ""
 	}
-	if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPost, Path: c.path("effects", "bulk", "dry-run"), Body: body, Reads: true}, &a.Bulk); err != nil {
-		return nil, err
+	return a, c.previewBulk(a, body)
+}
+
+// bulkPath returns a path of the API's bulk decisions. On a page without a tenant, they cover all tenants.
+func (c *call) bulkPath(segments ...string) string {
+	segments = append([]string{"effects", "bulk"}, segments...)
+	if c.Tenant == "" {
+		return client.Path(segments...)
 	}
-	if first := c.URL.Query().Get("first"); first != "" {
-		a.First = &api.Effect{}
-		if _, err := c.api.Get(c.Context(), c.path("effects", first), nil, a.First); err != nil {
-			return nil, err
-		}
+	return c.path(segments...)
+}
+
+// previewBulk fills the panel with what a decision would do, and with the launch that was tried first.
+func (c *call) previewBulk(a *ask, body *api.BulkBody) error {
+	if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPost, Path: c.bulkPath("dry-run"), Body: body, Reads: true}, &a.Bulk); err != nil {
+		return err
 	}
-	return a, nil
+	q := c.URL.Query()
+	first := q.Get("first")
+	if a.Bulk.Corrected > 0 {
+		q.Set("rerun", q.Get("replay"))
+		q.Del("replay")
+		q.Del("first")
+		a.Corrected = "?" + q.Encode()
+	}
+	if first == "" {
+		return nil
+	}
+	a.First = &api.Effect{}
+	tenant, _, _ := strings.Cut(first, "/")
+	_, err := c.api.Get(c.Context(), client.Path("tenants", cmp.Or(c.Tenant, tenant), "effects", first), nil, a.First)
+	return err
+}
+
+// runningBulk returns the bulk decision that the address names, if any. own says that the visitor has made it.
+func (c *call) runningBulk() (b *api.Bulk, own bool, err error) {
+	id := c.URL.Query().Get("bulk")
+	if id == "" {
+		return nil, false, nil
+	}
+	b = &api.Bulk{}
+	_, err = c.api.Get(c.Context(), c.bulkPath(id), nil, b)
+	return b, b.By == "token:"+c.Me.Name && c.canEdit(), err
 }
 
 // attentionAct executes the panel's decision, or continues a bulk decision.
 func (p *Pages) attentionAct(c *call) (string, error) {
-	q, form := c.URL.Query(), c.PostForm
 	back := c.to("attention") + c.waitFilter().With("", "")
-	if id := q.Get("bulk"); id != "" {
-		var b api.Bulk
-		if form.Has("stop") {
-			if err := c.api.Post(c.Context(), c.path("effects", "bulk", id, "stop"), nil, &b); err != nil {
-				return "", err
-			}
-			c.say(fmt.Sprintf("Stopped after %d of %d.", b.Done, b.Count))
-			return back, nil
-		}
-		if _, err := c.api.Get(c.Context(), c.path("effects", "bulk", id), nil, &b); err != nil {
-			return "", err
-		}
-		return c.runBulk(&b, back)
+	if id := c.URL.Query().Get("bulk"); id != "" {
+		return c.continueBulk(id, back)
 	}
 	var list ops.CauseList
 	f := c.waitFilter()
-	if _, err := c.api.Get(c.Context(), c.path("effects", "causes"), url.Values{"cause": {f["only"]}, "bot": {f["bot"]}, "newer_than": {f["since"]}, "text": {f["text"]}, "effects": {"0"}}, &list); err != nil {
+	if _, err := c.api.Get(c.Context(), c.path("effects", "causes"), url.Values{"cause": {f["only"]}, "bot": {f["bot"]}, "newer_than": {f["since"]}, "text": {f["text"]}, "effects": {"0"}, "shared": {"true"}}, &list); err != nil {
 		return "", err
 	}
 	body, _ := c.wanted(list.Causes)
 	if body == nil {
 		return back, nil
 	}
+	return c.decideBulk(body, back)
+}
+
+// continueBulk continues or stops a bulk decision.
+func (c *call) continueBulk(id, back string) (string, error) {
+	var b api.Bulk
+	if c.PostForm.Has("stop") {
+		if err := c.api.Post(c.Context(), c.bulkPath(id, "stop"), nil, &b); err != nil {
+			return "", err
+		}
+		c.say(fmt.Sprintf("Stopped after %d of %d.", b.Done, b.Count))
+		return back, nil
+	}
+	if _, err := c.api.Get(c.Context(), c.bulkPath(id), nil, &b); err != nil {
+		return "", err
+	}
+	return c.runBulk(&b, back)
+}
+
+// decideBulk executes the panel's decision, unless its launches have changed since the preview.
+func (c *call) decideBulk(body *api.BulkBody, back string) (string, error) {
+	q, form := c.URL.Query(), c.PostForm
 	body.Note = form.Get("note")
 	first := form.Get("rate") == "one"
 	if first {
@@ -164,7 +251,7 @@ func (p *Pages) attentionAct(c *call) (string, error) {
 	}
 	body.PerMinute, _ = strconv.Atoi(form.Get("rate"))
 	var b api.Bulk
-	if err := c.api.Create(c.Context(), c.path("effects", "bulk"), body, &b); err != nil {
+	if err := c.api.Create(c.Context(), c.bulkPath(), body, &b); err != nil {
 		return "", err
 	}
 	if !first && b.Digest != form.Get("digest") {
@@ -174,7 +261,7 @@ func (p *Pages) attentionAct(c *call) (string, error) {
 	next, err := c.runBulk(&b, back)
 	if first && err == nil && b.Applied == 1 {
 		c.said = said{}
-		q.Set("first", trigger.ShortID(b.Sample[0]))
+		q.Set("first", b.Sample[0])
 		next = c.URL.Path + "?" + q.Encode()
 	}
 	return next, err
@@ -192,7 +279,7 @@ func thingOf(b *api.Bulk) string {
 func (c *call) runBulk(b *api.Bulk, back string) (string, error) {
 	run := map[string]any{"digest": b.Digest, "seconds": 2}
 	if !b.Finished && !b.Stopped {
-		if err := c.api.Post(c.Context(), c.path("effects", "bulk", b.ID, "run"), run, b); err != nil {
+		if err := c.api.Post(c.Context(), c.bulkPath(b.ID, "run"), run, b); err != nil {
 			return "", err
 		}
 	}
@@ -204,7 +291,10 @@ func (c *call) runBulk(b *api.Bulk, back string) (string, error) {
 	if b.Action == trigger.ActionDiscard {
 		done = "discarded"
 	}
-	text := wording.Plural(b.Applied, thingOf(b)) + " " + done + "."
+	text := wording.Plural(b.Applied-b.Held, thingOf(b)) + " " + done + "."
+	if b.Held > 0 {
+		text += " " + wording.BulkHeld(b.Held)
+	}
 	if b.Refused > 0 {
 		text += fmt.Sprintf(" Skipped %d that changed in the meantime.", b.Refused)
 	}

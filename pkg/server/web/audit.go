@@ -69,7 +69,7 @@ type changeRow struct {
 }
 
 var pageWords = strings.NewReplacer(
-	"prepare-bulk", "prepare", "run-bulk", "bulk", "stop-bulk", "stop",
+	"run-bulk-fleet", "fleet-wide", "prepare-bulk", "prepare", "run-bulk", "bulk", "stop-bulk", "stop",
 	"-", " ", "subscription", "trigger", "effect", "launch", "hook", "connection")
 
 func changeOf(e *api.AuditEntry) changeRow {

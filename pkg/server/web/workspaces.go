@@ -15,7 +15,7 @@ import (
 func (p *Pages) workspaceRoutes() {
 	p.get("/{$}", p.home)
 	p.get("/w/{tenant}", func(c *call) (*page, error) { return redirect(c.to("boards")), nil })
-	p.form("/workspaces", p.workspaces, p.workspaceCreate)
+	p.form("/workspaces", p.workspaces, p.workspacesAct)
 }
 
 // home leads to the visitor's workspace. An admin who has several chooses one.
@@ -41,10 +41,10 @@ func (c *call) workspaces() (list api.Page[ops.TenantStatus], err error) {
 	return list, err
 }
 
-// workspacesData has a page of the tenants, and one of the failed launches of all tenants.
+// workspacesData has a page of the tenants, and the causes of the failures in all tenants.
 type workspacesData struct {
 	api.Page[ops.TenantStatus]
-	Failed api.Page[api.FleetEffect]
+	Failed *fleetCauses
 }
 
 // workspaces shows an admin the workspaces and their failed launches, and makes a new one.
@@ -57,9 +57,8 @@ func (p *Pages) workspaces(c *call) (*page, error) {
 	if data.Page, err = c.workspaces(); err != nil {
 		return nil, err
 	}
-	query := url.Values{"limit": {"20"}, "after": {c.URL.Query().Get("failed")}}
-	_, err = c.api.Get(c.Context(), client.Path("effects"), query, &data.Failed)
-	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Data: &data}, err
+	data.Failed, err = c.fleetCauses()
+	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Scripts: []string{"attention.js"}, Data: &data}, err
 }
 
 func (p *Pages) workspaceCreate(c *call) (string, error) {

@@ -6,26 +6,62 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/outage"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func TestWorkspacesListTheFailedLaunchesOfAll(t *testing.T) {
+// confirmPanel submits the panel at an address, and continues the decision until it has ended.
+func (v *visitor) confirmPanel(t *testing.T, path, query string, values ...string) seen {
+	t.Helper()
+	got := v.post(t, path+query, append(values, "digest", digestField.FindStringSubmatch(v.get(t, path+query).Body)[1])...)
+	running := regexp.MustCompile(`\?bulk=[\w-]+`)
+	for running.MatchString(got.Body) {
+		got = v.post(t, path+running.FindString(got.Body), "go-on", "")
+	}
+	return got
+}
+
+func TestWorkspacesLeadWithTheCauses(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	admin := s.as(t, trigger.RoleAdmin)
-	require.NotContains(t, admin.get(t, "/workspaces").Body, "Failed launches")
-	for tenant, rows := range map[string]int64{"acme": 20, "other": 1} {
-		for seq := range rows {
-			_, err := s.Mem.EffectMaterialize(t.Context(), tenant, []trigger.Effect{{
-				ID: trigger.EffectID(trigger.EventID(tenant, seq+1), "ship"), TenantID: tenant, State: trigger.StateFailed, Reason: trigger.ReasonPermanent,
-				Errors: []trigger.AttemptError{{Message: "An outage at " + tenant}},
-			}})
-			require.NoError(t, err)
-		}
-	}
-	first := admin.get(t, "/workspaces").Body
-	require.Contains(t, first, "An outage at acme")
-	second := admin.get(t, "/workspaces"+regexp.MustCompile(`\?failed=[^#]+`).FindString(first)).Body
-	require.Contains(t, second, `href="/w/other/runs/1`)
-	require.NotContains(t, second, "An outage at acme")
+	require.NotContains(t, admin.get(t, "/workspaces").Body, "failed launch")
+	fleet := outage.Seed(t, s.Mem, 3)
+	fleet[1].Correct(t, s.Mem)
+	first := admin.get(t, "/workspaces")
+	first.shows(t, "40 failed launches in 3 tenants, with 3 causes", "deploy.example returned 401", "Send corrected…")
+	cause := regexp.MustCompile(`\?rerun=(\w+)`).FindStringSubmatch(first.Body)[1]
+	retry := "?replay=" + cause
+	admin.get(t, "/workspaces"+retry).shows(t, "Retry 24 launches in 3 tenants", "after the rejection of 8 launches")
+	admin.post(t, "/workspaces"+retry, "digest", "0").shows(t, "The selection changed")
+	s.as(t, trigger.RoleEditor).post(t, "/workspaces"+retry, "digest", digestField.FindStringSubmatch(admin.get(t, "/workspaces"+retry).Body)[1])
+	require.Empty(t, fleet.Changed(t, s.Mem))
+
+	admin.confirmPanel(t, "/workspaces", "?rerun="+cause).shows(t, "8 launches queued.")
+	tried := admin.confirmPanel(t, "/workspaces", retry, "rate", "one", "first", trigger.EffectID(trigger.EventID("t000", 1), fleet[0].Sub.ID))
+	tried.shows(t, "Retry 15 launches in 2 tenants")
+	require.Contains(t, tried.Body, `href="/w/t000/runs/1,ship"`)
+	require.NoError(t, s.Mem.Subscriptions().Delete(t.Context(), "t002", fleet[2].Sub.ID, 1))
+	admin.confirmPanel(t, "/workspaces", retry).shows(t, "7 launches queued. 8 launches held instead of queued")
+	require.Equal(t, map[string]int{"401 pending": 16, "401 held": 8}, fleet.Changed(t, s.Mem))
+}
+
+func TestAttention_SendsCorrectedLaunches(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	v := s.as(t, trigger.RoleAdmin)
+	fleet := outage.Seed(t, s.Mem, 1)
+	const path = "/w/t000/attention"
+	got := v.get(t, path)
+	got.shows(t, "3 causes block 20 launches.", "the latest of 10 different errors", "ship abj")
+	require.NotContains(t, got.Body, "Send corrected")
+
+	fleet[0].Correct(t, s.Mem)
+	fleet[0].Add(t, s.Mem, fleet[0].Row("crm.example", 422)) // it had the new body
+	cause := replayOf.FindStringSubmatch(got.Body)[1]
+	require.Contains(t, v.get(t, path).Body, `name="rerun" value="`+cause+`">Send corrected…</button><button class="btn" name="replay"`)
+	require.Contains(t, v.get(t, path+"?replay="+cause).Body, `href="?rerun=`+cause)
+	v.get(t, path+"?rerun="+cause).shows(t, "Send 10 corrected launches of deploy", "Try one first")
+	v.confirmPanel(t, path, "?rerun="+cause).shows(t, "10 launches queued.")
+	require.Equal(t, map[string]int{"422 pending": 10}, fleet.Changed(t, s.Mem))
 }

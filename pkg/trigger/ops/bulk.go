@@ -15,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // bulkRateDefault is the default of DeadLetters.BulkRate.
@@ -59,12 +58,19 @@ type BulkParams struct {
 	Note      string
 	// ID is the id of the bulk decision; a new one if empty.
 	ID string
+	// AllTenants is set instead of TenantID. Filter then has the names of a bot and a subscription. See BulkRunFleet.
+	AllTenants bool
 }
 
 // skips reports whether the decision leaves out failures that were made good, and finished cards.
 // Retrying a cause always does: it means the launches that still need attention.
 func (p *BulkParams) skips() bool {
-	return p.Matching || p.Action == trigger.ActionReplay && len(p.Only.Causes) > 0
+	return p.Matching || p.Only.Corrected || (p.Action == trigger.ActionReplay && len(p.Only.Causes) > 0)
+}
+
+// bySharedCauses reports whether the decision names causes, and each by the id of a FailureCause.
+func (p *BulkParams) bySharedCauses() bool {
+	return len(p.Only.Causes) > 0 && !slices.ContainsFunc(p.Only.Causes, func(id string) bool { return !isSharedID(id) })
 }
 
 func (p *BulkParams) check() error {
@@ -79,6 +85,15 @@ func (p *BulkParams) check() error {
 	}
 	if p.Matching && p.Action != trigger.ActionReplay && p.Action != trigger.ActionRerun {
 		return tracker.Fieldf("matching", "is only allowed with replay and rerun")
+	}
+	if p.Only.Corrected && p.Action != trigger.ActionRerun {
+		return tracker.Fieldf("corrected", "is only allowed with rerun")
+	}
+	if p.AllTenants && p.TenantID != "" {
+		return tracker.Fieldf("tenant", "must be empty in a decision about all tenants")
+	}
+	if p.AllTenants && p.Action == trigger.ActionRelease { // a release approves what a tenant's people have to read
+		return tracker.Fieldf("action", "must be replay, rerun or discard in a decision about all tenants")
 	}
 	return p.Action.CheckState(p.Filter.State)
 }
@@ -108,72 +123,6 @@ func (dl *DeadLetters) BulkDryRun(ctx context.Context, p BulkParams) (*trigger.B
 	return b, err
 }
 
-func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (*trigger.Bulk, *trigger.BulkRows, error) {
-	if err := p.check(); err != nil {
-		return nil, nil, err
-	}
-	if err := dl.resolveKeys(ctx, p); err != nil {
-		return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
-	}
-	b := &trigger.Bulk{
-		TenantID: p.TenantID, ID: cmp.Or(p.ID, newID()), Revision: 1, Action: p.Action, Filter: p.Filter, Only: p.Only, PerMinute: p.PerMinute,
-		By: p.By, Note: p.Note, CreatedAt: dl.Clock.Now(),
-	}
-	list := &trigger.BulkRows{TenantID: b.TenantID, ID: newID(), Revision: 1, Items: []trigger.BulkItem{}, CreatedAt: b.CreatedAt}
-	boards, err := readBoards(ctx, dl.Tables, p.TenantID)
-	if err != nil {
-		return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
-	}
-	check := launchCheck{dl: dl, tenantID: p.TenantID, matching: p.Matching, boards: boards, matchers: make(map[string]*match.Matcher)}
-	budgets := newBudgetCheck(dl.Tables, dl.Outbox, b.CreatedAt)
-	began := time.Now()
-	for after, pages := "", 0; !b.More; pages++ {
-		if err := ctx.Err(); err != nil { // the caller has left
-			return nil, nil, err
-		}
-		rows, last, err := dl.bulkCandidates(ctx, p, after)
-		if err != nil {
-			return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
-		}
-		var leftOut map[string]trigger.BulkLeftOut
-		if p.skips() {
-			if leftOut, err = check.leftOut(ctx, rows); err != nil {
-				return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
-			}
-		} else if p.Action == trigger.ActionReplay && len(p.Only.IDs) == 0 {
-			leftOut = check.madeGood(rows)
-		}
-		for i := range rows {
-			if why, out := leftOut[rows[i].ID]; out {
-				if b.LeftOut++; len(b.LeftOutSample) < bulkSample {
-					b.LeftOutSample = append(b.LeftOutSample, why)
-				}
-				continue
-			}
-			if b.More = len(list.Items) == trigger.BulkMax; b.More {
-				break
-			}
-			if err := budgets.count(ctx, b, &rows[i]); err != nil {
-				return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
-			}
-			list.Items = append(list.Items, trigger.BulkItem{ID: rows[i].ID, UpdatedAt: rows[i].UpdatedAt})
-			if len(b.Sample) < bulkSample {
-				b.Sample = append(b.Sample, rows[i].ID)
-				b.Cards = append(b.Cards, trigger.BulkCard{Name: rows[i].Event.Card, Title: rows[i].Title()})
-			}
-		}
-		if after = last; after == "" {
-			break
-		}
-		b.More = b.More || pages == bulkPagesMax || (p.Matching || p.Only.Text != "" || len(p.Only.Causes) > 0) && time.Since(began) > bulkMatchTime
-	}
-	b.RowsID, b.Count, b.Digest = list.ID, len(list.Items), trigger.BulkDigest(b.Action, list.Items)
-	if b.Count > 0 {
-		b.Last = list.Items[b.Count-1].ID
-	}
-	return b, list, nil
-}
-
 // resolveKeys replaces the idempotency keys among the selected ids by their rows' ids. An unknown
 // key stays, and selects nothing.
 func (dl *DeadLetters) resolveKeys(ctx context.Context, p *BulkParams) error {
@@ -183,7 +132,7 @@ func (dl *DeadLetters) resolveKeys(ctx context.Context, p *BulkParams) error {
 	}
 	p.Only.IDs = slices.Clone(p.Only.IDs)
 	for i, key := range p.Only.IDs {
-		id, err := trigger.ResolveEffectID(ctx, store, p.TenantID, key)
+		id, err := trigger.ResolveEffectID(ctx, store, cmp.Or(p.TenantID, tenantOf(key)), key)
 		if ignoreNotFound(err) != nil {
 			return err
 		}
@@ -265,6 +214,28 @@ func (dl *DeadLetters) BulkStop(ctx context.Context, tenantID, id string) (*trig
 // decision about each row has a fixed id, which the row remembers, so it is applied
 // once.
 func (dl *DeadLetters) BulkRun(ctx context.Context, tenantID, id, digest string, budget time.Duration) (*trigger.Bulk, error) {
+	r, err := dl.newBulkRun(ctx, tenantID, id, digest, budget)
+	if err != nil {
+		return nil, err
+	}
+	defer r.tick.Stop()
+	err = r.until(ctx, len(r.items), nil)
+	return r.bulk, err
+}
+
+// bulkRun is the state of one call that continues a bulk decision.
+type bulkRun struct {
+	dl    *DeadLetters
+	bulk  *trigger.Bulk
+	items []trigger.BulkItem
+	tick  *time.Ticker
+	// over is set once a page has ended after the budget.
+	began  time.Time
+	budget time.Duration
+	over   bool
+}
+
+func (dl *DeadLetters) newBulkRun(ctx context.Context, tenantID, id, digest string, budget time.Duration) (*bulkRun, error) {
 	b, err := dl.BulkGet(ctx, tenantID, id)
 	if err != nil {
 		return nil, err
@@ -276,35 +247,59 @@ func (dl *DeadLetters) BulkRun(ctx context.Context, tenantID, id, digest string,
 	if err != nil {
 		return nil, err
 	}
-	deadline := time.Now().Add(budget)
 	tick := time.NewTicker(time.Second / time.Duration(cmp.Or(dl.BulkRate, bulkRateDefault)))
-	defer tick.Stop()
-	for over := false; !over && !b.Finished() && !b.Stopped && ctx.Err() == nil; over = budget > 0 && time.Now().After(deadline) {
-		page, perr := dl.bulkPage(ctx, b, list.Items, tick.C)
+	return &bulkRun{dl: dl, bulk: b, items: list.Items, tick: tick, began: time.Now(), budget: budget}, nil
+}
+
+func (r *bulkRun) continues(ctx context.Context) bool {
+	ended := r.bulk.Finished() || r.bulk.Stopped
+	return !ended && !r.over && ctx.Err() == nil
+}
+
+// until decides about the items before the index end. part is their tenant's, in a decision about all tenants.
+func (r *bulkRun) until(ctx context.Context, end int, part *trigger.Bulk) (err error) {
+	for r.bulk.Next < end && r.continues(ctx) {
+		page, perr := r.dl.bulkPage(ctx, r.bulk, r.items[:end], r.tick.C)
+		if part != nil {
+			r.loadPart(part, end)
+			page.addTo(part)
+		}
 		if page.done > 0 {
 			// Count what was decided also if the caller is gone, or the bulk decision was
 			// stopped meanwhile. If a concurrent call was faster, take its progress.
-			from := b.Next
-			b, err = dl.bulkChange(context.WithoutCancel(ctx), tenantID, id, func(b *trigger.Bulk) bool {
+			from := r.bulk.Next
+			r.bulk, err = r.dl.bulkChange(context.WithoutCancel(ctx), r.bulk.TenantID, r.bulk.ID, func(b *trigger.Bulk) bool {
 				if b.Next != from {
 					return false
 				}
-				b.Next, b.Applied, b.Refused = from+page.done, b.Applied+page.applied, b.Refused+page.refused
+				page.addTo(b)
+				if part != nil {
+					b.PartHeld = part.Held
+					b.PartRefused = part.Refused
+				}
 				return true
 			})
 			if err != nil {
-				return b, errors.Join(perr, err)
+				return errors.Join(perr, err)
 			}
 		}
 		if perr != nil && ctx.Err() == nil {
-			return b, perr
+			return perr
 		}
+		r.over = r.budget > 0 && time.Since(r.began) > r.budget
 	}
-	return b, nil
+	return nil
 }
 
 // paged counts the results of a page.
-type paged struct{ done, applied, refused int }
+type paged struct{ done, applied, held, refused int }
+
+func (p paged) addTo(b *trigger.Bulk) {
+	b.Next += p.done
+	b.Applied += p.applied
+	b.Held += p.held
+	b.Refused += p.refused
+}
 
 // bulkPage decides about the next items, one per tick. The counts are valid also if it
 // returns an error.
@@ -319,13 +314,16 @@ func (dl *DeadLetters) bulkPage(ctx context.Context, b *trigger.Bulk, items []tr
 		}
 		item := items[i]
 		row, err := dl.decide(ctx, trigger.Decision{
-			TenantID: b.TenantID, EffectID: item.ID, ID: b.ID + "/" + strconv.Itoa(i), Action: b.Action, By: b.By, Note: b.Note, SeenAt: item.UpdatedAt, NotBefore: b.DueAt(i),
+			TenantID: cmp.Or(b.TenantID, tenantOf(item.ID)), EffectID: item.ID, ID: b.ID + "/" + strconv.Itoa(i), Action: b.Action, By: b.By, Note: b.Note, SeenAt: item.UpdatedAt, NotBefore: b.DueAt(i),
 			ByMember: b.Filter.ByMember,
 		})
 		switch {
 		case err == nil:
 			marks.Add(row)
 			p.applied++
+			if row.State == trigger.StateHeld {
+				p.held++
+			}
 		case errors.Is(err, tracker.ErrConflict), errors.Is(err, tracker.ErrNotFound), member.IsDenied(err):
 			p.refused++
 		default:

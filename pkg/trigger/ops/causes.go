@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -64,6 +65,9 @@ type EffectCause struct {
 	NextTry      *time.Time `json:"next_try,omitempty" doc:"the bot gets no launches until then, because it keeps failing or is busy"`
 
 	Effects []WaitingEffect `json:"effects,omitempty" doc:"the latest effects"`
+
+	SharedID string `json:"shared_id,omitempty" doc:"of failed effects: the id of their cause in get-failures, which is the same in every tenant"`
+	Texts    int    `json:"texts,omitempty" doc:"with shared: how many different errors the failed effects have"`
 }
 
 // WaitingEffect is one effect of an EffectCause.
@@ -80,6 +84,7 @@ type WaitingEffect struct {
 	// StartedAt is needed to send a launch with an unknown result again.
 	StartedAt *time.Time `json:"delivery_started_at,omitempty"`
 	Runs      int        `json:"runs,omitempty" doc:"after a failed run: how often it has run"`
+	Error     string     `json:"error,omitempty" doc:"with shared: the latest error of a failed effect"`
 }
 
 // CauseList has the causes for which effects wait, the most urgent first.
@@ -91,6 +96,7 @@ type CauseList struct {
 	Stranded []Trouble     `json:"stranded,omitempty" doc:"worktrees of finished cards with work that exists nowhere else; none if a filter is set"`
 	Outbox   []Trouble     `json:"outbox,omitempty" doc:"rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set"`
 	Other    []Trouble     `json:"other,omitempty" doc:"the other problems that cause an alert, such as a paused bot; none if a filter is set"`
+	Failures *Failures     `json:"failures,omitempty" doc:"with shared: more about the causes of the failed effects"`
 }
 
 // CausesParams selects effects that wait. An empty field accepts all.
@@ -102,8 +108,12 @@ type CausesParams struct {
 	trigger.Selection
 	// Effects is how many effects of each cause are listed.
 	Effects int
+	// Shared groups failed effects as Failures does. Such a cause has its SharedID as its ID, and may name several bots.
+	Shared bool
 
 	evidence *evidence
+	// tally, if set, gets the failed effects.
+	tally *failureTally
 }
 
 // waitingStates lists the states in which effects can wait for a person, the most urgent first.
@@ -112,12 +122,18 @@ var waitingStates = []trigger.State{trigger.StateRunning, trigger.StateFailed, t
 // Causes groups the effects that wait for a person by why they wait. It looks at the latest 1000
 // of each state.
 func Causes(ctx context.Context, store trigger.Store, p CausesParams) (*CauseList, error) {
+	if p.Shared {
+		p.tally = newFailureTally(store)
+	}
 	list, err := causes(ctx, store, &p, causeRows)
 	if err != nil {
 		return nil, fmt.Errorf("list causes of %s: %w", p.TenantID, err)
 	}
 	out := &CauseList{Causes: list, More: len(list) > causesMax}
 	out.Causes = append([]EffectCause{}, list[:min(len(list), causesMax)]...)
+	if p.Shared {
+		out.Failures = p.tally.result()
+	}
 	if err := explainHeld(ctx, store, p.TenantID, out.Causes); err != nil {
 		return nil, fmt.Errorf("list causes of %s: %w", p.TenantID, err)
 	}
@@ -161,6 +177,7 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 			return nil, err
 		}
 		at := make(map[string]int)
+		texts := make(map[[2]string]bool)
 		for i := range rows {
 			row := &rows[i]
 			if p.BotID != "" && row.BotID != p.BotID || waitsSince(row).Before(p.From) || !selects(&p.Selection, row) {
@@ -170,6 +187,10 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 			if !ok {
 				continue
 			}
+			shared := p.Shared && state == trigger.StateFailed
+			if shared {
+				c.ID = c.SharedID
+			}
 			n, seen := at[c.ID]
 			if !seen {
 				n, at[c.ID] = len(list), len(list)
@@ -178,6 +199,15 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 			}
 			list[n].add(row, p.Effects)
 			p.evidence.addFailure(&c, row)
+			if shared {
+				list[n].addShared(row, texts)
+			}
+			if p.tally != nil && state == trigger.StateFailed {
+				p.tally.cut = len(rows) == limit
+				if err := p.tally.add(ctx, new(failures.Of(row))); err != nil {
+					return nil, err
+				}
+			}
 		}
 	}
 	slices.SortStableFunc(list, func(a, b EffectCause) int {
@@ -209,6 +239,20 @@ func (c *EffectCause) add(row *trigger.Effect, most int) {
 		e.StartedAt = &row.DeliveryStartedAt
 	}
 	c.Effects = append(c.Effects, e)
+}
+
+// addShared follows add for a shared cause, whose effects may differ in their bots and errors. texts has the errors
+// that were seen, with their causes.
+func (c *EffectCause) addShared(row *trigger.Effect, texts map[[2]string]bool) {
+	c.Bot = mergeNames(c.Bot, tracker.NameOf(row.BotID))
+	text := failureText(row)
+	if key := [2]string{c.ID, alike(text)}; !texts[key] {
+		texts[key] = true
+		c.Texts++
+	}
+	if c.Count == len(c.Effects) {
+		c.Effects[c.Count-1].Error = text
+	}
 }
 
 // waitsSince returns since when an effect waits for a person. A run that asks one is written whenever
@@ -243,6 +287,7 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 		}
 		c.Error, what = run.Text, run.Text
 	case trigger.StateFailed:
+		c.SharedID = sharedCauseOf(row).id()
 		c.Reason, c.Error, c.Said, c.Status = row.Reason, failed.Message, failed.Said, failed.Status
 		if row.RunFailed() {
 			c.Error, c.Said, c.Status = row.LatestRun().Text, "", 0
@@ -279,7 +324,8 @@ func alike(text string) string { return withDigits.ReplaceAllString(text, "#") }
 func selects(s *trigger.Selection, row *trigger.Effect) bool {
 	if len(s.IDs)+len(s.Causes) > 0 && !slices.Contains(s.IDs, row.ID) {
 		c, ok := causeOf(row)
-		if !ok || !slices.Contains(s.Causes, c.ID) {
+		shared := c.SharedID != "" && slices.Contains(s.Causes, c.SharedID)
+		if named := shared || slices.Contains(s.Causes, c.ID); !ok || !named {
 			return false
 		}
 	}

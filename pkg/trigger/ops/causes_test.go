@@ -188,7 +188,15 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		card := func(id string, labels ...string) {
 			require.NoError(t, w.CardsWrite(ctx, tracker.CardWrite{Next: &tracker.Card{TenantID: "acme", ID: id, Incarnation: "i", Rev: 1, LastWrite: id, Labels: labels}})[0])
 		}
-		fail := failedWith("connection refused", 0)
+		require.NoError(t, w.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "fixer~aaaaaa", Revision: 1}))
+		fail := func(e *trigger.Effect) {
+			failedWith("connection refused", 0)(e)
+			e.Event.Source = trigger.SourceBoard
+			e.Event.Kind = tracker.KindCreated
+			e.Event.CardID = e.CardID
+			e.Event.After.Incarnation = "i"
+			e.Event.After.Labels = []string{"docs"}
+		}
 		meets := w.row(t, trigger.StateFailed, time.Hour, fail)
 		card("card-1", "Docs")
 		lacks := w.row(t, trigger.StateFailed, time.Hour, fail)
@@ -199,7 +207,6 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		spent := w.row(t, trigger.StateFailed, time.Hour, func(e *trigger.Effect) {
 			fail(e)
 			e.Consume, e.ConsumeMarked = []string{"docs"}, true
-			e.Event.After.Labels = []string{"docs"}
 		})
 		card("card-5")
 
@@ -208,8 +215,8 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		require.NoError(t, err)
 		_, err = dead.BulkGet(ctx, "acme", dry.ID)
 		require.ErrorIs(t, err, tracker.ErrNotFound, "nothing is stored")
-		require.Equal(t, []string{meets, spent}, dry.Sample)
-		require.Equal(t, 3, dry.LeftOut)
+		require.Equal(t, []string{meets, deleted, spent}, dry.Sample)
+		require.Equal(t, 2, dry.LeftOut)
 		why := make(map[string]trigger.BulkLeftOut)
 		for _, l := range dry.LeftOutSample {
 			why[l.ID] = l
@@ -217,7 +224,6 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		require.Equal(t, trigger.OutcomeNoLongerMatches, why[lacks].Outcome)
 		require.Contains(t, why[lacks].Why, "docs")
 		require.Equal(t, trigger.OutcomeCardGone, why[gone].Outcome)
-		require.Equal(t, trigger.OutcomeSubscriptionGone, why[deleted].Outcome)
 
 		t.Log("launches begin as fast as was asked for")
 		bulk, err := dead.BulkPrepare(ctx, p)
@@ -225,8 +231,9 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		require.Equal(t, dry.Digest, bulk.Digest)
 		done, err := dead.BulkRun(ctx, "acme", bulk.ID, bulk.Digest, 0)
 		require.NoError(t, err)
-		require.Equal(t, 2, done.Applied)
-		for i, id := range []string{meets, spent} {
+		require.Equal(t, 3, done.Applied)
+		require.Equal(t, 1, done.Held, "its trigger was deleted")
+		for i, id := range map[int]string{0: meets, 2: spent} {
 			row, err := w.EffectGet(ctx, "acme", id)
 			require.NoError(t, err)
 			require.Equal(t, trigger.StatePending, row.State)
@@ -240,7 +247,7 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 			require.NoError(t, err)
 			want := []string{lacks}
 			if only.Causes != nil && only.IDs == nil {
-				want = []string{lacks, gone, deleted}
+				want = []string{lacks, gone}
 			}
 			require.Equal(t, want, got.Sample, "%+v", only)
 		}

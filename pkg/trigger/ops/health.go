@@ -93,6 +93,8 @@ type Trouble struct {
 	// Cause is the latest error, or who paused it and why.
 	Cause   string `json:"cause,omitempty"`
 	CauseID string `json:"cause_id,omitempty" doc:"selects exactly these effects in the field causes of a bulk decision"`
+	// SharedCauseID is that of the latest effect.
+	SharedCauseID string `json:"shared_cause_id,omitempty" doc:"failed: the id of the cause in failures, which is the same in every tenant"`
 	// Status is the HTTP status of the bot's latest answer, if that was the cause.
 	Status int `json:"status,omitempty"`
 	// Count is the number of effects, or of events that were not read.
@@ -115,6 +117,7 @@ type Trouble struct {
 // HealthReport says what is not all right.
 type HealthReport struct {
 	Troubles []Trouble  `json:"troubles" doc:"the worst first; empty if there are no problems"`
+	Failures *Failures  `json:"failures,omitempty" doc:"the causes of the failed effects, also of omitted tenants"`
 	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
 	Backlogs []Backlog  `json:"backlogs,omitempty" doc:"the queues of bots that are long or late"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
@@ -126,6 +129,7 @@ type HealthReport struct {
 
 // Health looks for what is not all right. Its cost has a limit: it reads at most the latest
 // 1000 effects of each state and tenant, and looks at the worst 50 to 60 tenants. It counts up to 10,000 queued effects.
+// The fleet's Failures have the limits of ReadFailures.
 type Health struct {
 	Store trigger.Store
 	// Served is set if a replica asks, so that one runs.
@@ -141,9 +145,13 @@ type Health struct {
 // Check looks at one tenant or, if tenantID is empty, at all.
 func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, error) {
 	h := c.newHealth()
+	if tenantID != "" {
+		h.tally = newFailureTally(c.Store)
+	}
 	if err := h.run(ctx, tenantID); err != nil {
 		return nil, err
 	}
+	h.addFailures(ctx)
 	sortTroubles(h.out.Troubles)
 	if tenantID == "" {
 		sortBySeverity(h.out.Troubles)
@@ -210,6 +218,8 @@ type health struct {
 	withQueue []string
 	// evidence is set for Incidents.
 	evidence *evidence
+	// tally is set for the Check of one tenant.
+	tally *failureTally
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
 	besideInbox bool
 	// backlogIndex is set if the check may use the rows of an earlier one.
@@ -395,7 +405,7 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 	if h.besideInbox {
 		return h.late(ctx, tenantID)
 	}
-	list, err := causes(ctx, h.Store, &CausesParams{TenantID: tenantID, Effects: 1, evidence: h.evidence}, causeRows)
+	list, err := causes(ctx, h.Store, &CausesParams{TenantID: tenantID, Effects: 1, evidence: h.evidence, tally: h.tally}, causeRows)
 	if err != nil {
 		return nil, err
 	}
@@ -424,7 +434,7 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 func troubleOf(tenantID string, c *EffectCause) Trouble {
 	t := Trouble{
 		Tenant: tenantID, Bot: c.Bot, Subscription: c.Subscription, Action: c.Action, Projection: c.Projection, Hook: c.Hook, Webhooks: c.Webhooks, Reason: c.Reason, Cause: c.Error, CauseID: c.ID, Status: c.Status,
-		Count: c.Count, AtLeast: c.AtLeast, Since: &c.Oldest, Effect: c.Effects[0].ID, Card: c.Effects[0].Card,
+		Count: c.Count, AtLeast: c.AtLeast, Since: &c.Oldest, Effect: c.Effects[0].ID, Card: c.Effects[0].Card, SharedCauseID: c.SharedID,
 	}
 	if c.Hook != "" {
 		t.Triggers = c.Triggers

@@ -34,6 +34,8 @@ func TestHealth(t *testing.T) {
 				require.NotEmpty(t, report.Troubles[i].CauseID)
 			}
 			report.Troubles[i].CauseID = ""
+			require.Equal(t, report.Troubles[i].Kind == ops.TroubleFailed, report.Troubles[i].SharedCauseID != "")
+			report.Troubles[i].SharedCauseID = ""
 			require.NotEmpty(t, report.Troubles[i].Severity)
 			report.Troubles[i].Severity = ""
 		}

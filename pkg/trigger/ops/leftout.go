@@ -155,7 +155,9 @@ func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *track
 	if m != nil {
 		sub = m.Subscription()
 	}
-	if fate := row.Fate(sub); fate.State == trigger.StateDone || fate.State == trigger.StateHeld {
+	// Without its trigger, a failed launch is held by the decision, so that a release can send it (W37).
+	becomesHeld := row.State == trigger.StateFailed && (sub == nil || sub.Disabled)
+	if fate := row.Fate(sub); !becomesHeld && (fate.State == trigger.StateDone || fate.State == trigger.StateHeld) {
 		why.Outcome, why.Reason = fate.Outcome, fate.Reason
 		return true
 	}

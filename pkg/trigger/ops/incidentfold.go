@@ -10,7 +10,7 @@ type FoldedTrouble struct {
 	CauseIDs []string
 }
 
-// FoldTroubles folds failures as alerts do, and keeps the order.
+// FoldTroubles folds failures as alerts do, and keeps the order. An alert is about one owner, so the views use Failures instead.
 func FoldTroubles(troubles []Trouble) (list []FoldedTrouble) {
 	for i := range troubles {
 		t := &troubles[i]

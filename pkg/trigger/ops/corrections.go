@@ -1,0 +1,45 @@
+package ops
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// corrections evaluates Effect.Corrected for many rows. It keeps the bots and subscriptions of the latest row's tenant.
+type corrections struct {
+	tables   trigger.Tables
+	tenantID string
+	bots     map[string]*trigger.Bot
+	subs     map[string]*trigger.Subscription
+}
+
+func newCorrections(tables trigger.Tables) *corrections { return &corrections{tables: tables} }
+
+func (c *corrections) has(ctx context.Context, row *trigger.Effect) (bool, error) {
+	if row.Job() != trigger.JobLaunch || wording.LastError(row.Errors).Status == 0 { // it saves the reads
+		return false, nil
+	}
+	if row.TenantID != c.tenantID {
+		bots, err := listByID(ctx, c.tables.Bots(), row.TenantID)
+		if err != nil {
+			return false, err
+		}
+		subs, err := listByID(ctx, c.tables.Subscriptions(), row.TenantID)
+		if err != nil {
+			return false, err
+		}
+		*c = corrections{tables: c.tables, tenantID: row.TenantID, bots: bots, subs: subs}
+	}
+	return row.Corrected(c.subs[row.SubscriptionID], c.bots[row.BotID]), nil
+}
+
+func listByID[T any](ctx context.Context, table trigger.Table[T], tenantID string) (map[string]*T, error) {
+	list, err := table.List(ctx, tenantID)
+	byID := make(map[string]*T, len(list))
+	for i := range list {
+		byID[trigger.KeyOf(&list[i]).ID] = &list[i]
+	}
+	return byID, err
+}

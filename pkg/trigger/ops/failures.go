@@ -1,0 +1,137 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// failureTenantsNamed is the length of FailureCause.Worst.
+const failureTenantsNamed = 10
+
+// FailureCause counts the failed effects that have the same host, reason and status, in one tenant or in all.
+type FailureCause struct {
+	ID     string         `json:"id" doc:"the same in every tenant. It selects these effects in the field causes of a bulk decision"`
+	What   string         `json:"what" doc:"the cause in a few words"`
+	Host   string         `json:"host,omitempty" doc:"where the requests went. Without a host, the cause has the name of the bot, trigger, projection or connection"`
+	Reason trigger.Reason `json:"reason,omitempty"`
+	Status int            `json:"status,omitempty" doc:"the HTTP status of each effect's latest response"`
+
+	Count     int       `json:"count"`
+	Corrected int       `json:"corrected,omitempty" doc:"how many were rejected before their template or args changed. A bulk rerun with corrected sends those"`
+	Tenants   int       `json:"tenants"`
+	Worst     []string  `json:"worst_tenants" doc:"the ten tenants with the most of these effects"`
+	First     time.Time `json:"first" doc:"the first error that is still stored"`
+	Last      time.Time `json:"last" doc:"the latest error"`
+
+	Effect string `json:"effect" doc:"one of the effects"`
+	Error  string `json:"error,omitempty" doc:"the latest error of that effect"`
+}
+
+// Failures has the causes of the failed effects that no later run has made good, and their totals.
+type Failures struct {
+	Causes     []FailureCause `json:"causes" doc:"up to 100, the largest first"`
+	MoreCauses int            `json:"more_causes,omitempty" doc:"how many further causes the totals include"`
+	Count      int            `json:"count" doc:"how many effects have failed"`
+	Tenants    int            `json:"tenants" doc:"how many tenants have such effects"`
+	AtLeast    bool           `json:"at_least,omitempty" doc:"not all effects were read, so each count may be higher"`
+}
+
+// String gives the totals, such as "400 failed launches in 30 tenants, with 3 causes".
+func (f *Failures) String() string {
+	text := wording.Plural(f.Count, "failed launch") + " in " + wording.Plural(f.Tenants, "tenant") + ", with " + wording.Plural(len(f.Causes)+f.MoreCauses, "cause")
+	if f.AtLeast {
+		return "At least " + text
+	}
+	return text
+}
+
+// failureTally groups failed rows by their shared cause, for all views.
+type failureTally struct {
+	corrections *corrections
+	causes      map[sharedCause]*talliedCause
+	// cut is set if not all rows were added.
+	cut bool
+}
+
+type talliedCause struct {
+	FailureCause
+	byTenant map[string]int
+}
+
+func newFailureTally(tables trigger.Tables) *failureTally {
+	return &failureTally{corrections: newCorrections(tables), causes: make(map[sharedCause]*talliedCause)}
+}
+
+func (t *failureTally) add(ctx context.Context, batch *failures.Batch) error {
+	row := &batch.Row
+	first := cmp.Or(batch.FirstError.UTC(), batch.Oldest)
+	last := cmp.Or(batch.LastError.UTC(), batch.Newest)
+	if row.RunFailed() || row.Reason == trigger.ReasonLeaseExhausted {
+		last = batch.Newest
+	}
+	key := sharedCauseOf(row)
+	c := t.causes[key]
+	if c == nil {
+		c = &talliedCause{byTenant: make(map[string]int)}
+		c.FailureCause = FailureCause{ID: key.id(), What: key.String(), Host: key.host, Reason: key.reason, Status: key.status, First: first}
+		t.causes[key] = c
+	}
+	c.Count += batch.Count
+	c.byTenant[row.TenantID] += batch.Count
+	if first.Before(c.First) {
+		c.First = first
+	}
+	if last.After(c.Last) {
+		c.Last = last
+	}
+	if row.ID > c.Effect {
+		c.Effect = row.ID
+		c.Error = failureText(row)
+	}
+	corrected, err := t.corrections.has(ctx, row)
+	if corrected {
+		c.Corrected += batch.Count
+	}
+	return err
+}
+
+func (t *failureTally) result() *Failures {
+	out := &Failures{Causes: []FailureCause{}, AtLeast: t.cut}
+	tenants := make(map[string]int)
+	for _, c := range t.causes {
+		maps.Copy(tenants, c.byTenant)
+		worst := slices.SortedFunc(maps.Keys(c.byTenant), func(a, b string) int {
+			return cmp.Or(c.byTenant[b]-c.byTenant[a], cmp.Compare(a, b))
+		})
+		c.Tenants = len(worst)
+		c.Worst = firstTenants(worst, failureTenantsNamed)
+		out.Count += c.Count
+		out.Causes = append(out.Causes, c.FailureCause)
+	}
+	slices.SortFunc(out.Causes, func(a, b FailureCause) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.ID, b.ID)) })
+	out.Tenants = len(tenants)
+	out.MoreCauses = max(0, len(out.Causes)-causesMax)
+	out.Causes = out.Causes[:len(out.Causes)-out.MoreCauses]
+	return out
+}
+
+// addFailures adds the causes to a report that has failed effects.
+func (h *health) addFailures(ctx context.Context) {
+	switch failed := slices.ContainsFunc(h.out.Troubles, func(t Trouble) bool { return t.Kind == TroubleFailed }); {
+	case !failed && h.out.OmittedFailing == 0:
+	case h.tally != nil:
+		h.out.Failures = h.tally.result()
+	default:
+		var err error
+		if h.out.Failures, err = ReadFailures(ctx, h.Store, "", trigger.EffectFilter{}); err != nil { // it must not hide the troubles
+			h.out.Failures = &Failures{Causes: []FailureCause{}, AtLeast: true}
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Limits of a failureScan, in rows.
+const (
+	failuresPerList   = 500
+	failuresPerCount  = 5000
+	failuresPerTenant = 20_000
+	failuresPerFleet  = 500_000
+)
+
+// ReadFailures groups the failed effects of a tenant by their causes. If tenantID is empty, it covers all tenants, and
+// the filter has the names of its bot and subscription. It reads up to 20,000 effects of a tenant, and 500,000 in all.
+func ReadFailures(ctx context.Context, store trigger.Store, tenantID string, filter trigger.EffectFilter) (_ *Failures, err error) {
+	filter.State = trigger.StateFailed
+	filter.Unresolved = true
+	tally := newFailureTally(store)
+	scan := failureScan{outbox: store, tables: store, filter: filter, visit: tally.add}
+	if tenantID == "" {
+		err = scan.fleet(ctx)
+	} else {
+		err = scan.tenant(ctx, tenantID)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the causes of failures: %w", err)
+	}
+	tally.cut = scan.stoppedAfter != "" || len(scan.cutTenants) > 0
+	return tally.result(), nil
+}
+
+// fleetNames selects rows by the names of their bot and subscription, whose ids differ in each tenant.
+type fleetNames struct{ bot, subscription string }
+
+// takeNames moves the names out of a filter for all tenants.
+func takeNames(filter *trigger.EffectFilter) fleetNames {
+	names := fleetNames{filter.BotID, filter.SubscriptionID}
+	filter.BotID = ""
+	filter.SubscriptionID = ""
+	return names
+}
+
+func (n fleetNames) accept(row *trigger.Effect) bool {
+	is := func(id, name string) bool { return name == "" || name == id || name == tracker.NameOf(id) }
+	return is(row.BotID, n.bot) && is(row.SubscriptionID, n.subscription)
+}
+
+// failureScan visits failed rows, one tenant after the other, and keeps only one page in memory.
+type failureScan struct {
+	outbox trigger.EffectOutbox
+	tables trigger.Tables
+	filter trigger.EffectFilter
+	visit  func(context.Context, *failures.Batch) error
+
+	names fleetNames
+	rows  int
+	// cutTenants have more rows than were visited. No tenant after stoppedAfter was visited, if that is set.
+	cutTenants   []string
+	stoppedAfter string
+}
+
+func (s *failureScan) fleet(ctx context.Context) (err error) {
+	s.names = takeNames(&s.filter)
+	tenantID := ""
+	for s.rows < failuresPerFleet {
+		if tenantID, err = s.advance(ctx, tenantID); err != nil || tenantID == "" {
+			return err
+		}
+		if err := s.tenant(ctx, tenantID); err != nil {
+			return err
+		}
+	}
+	s.stoppedAfter = tenantID
+	return nil
+}
+
+// advance returns the next tenant whose rows have to be listed; "" if there is none.
+func (s *failureScan) advance(ctx context.Context, after string) (string, error) {
+	store := capability.Of(s.outbox)
+	if store.Failures != nil {
+		return s.countPage(ctx, store.Failures, after)
+	}
+	if store.Fleet != nil {
+		rows, err := store.Fleet.EffectsOfFleet(ctx, s.filter, after, 1)
+		if len(rows) == 0 {
+			return "", err
+		}
+		return rows[0].TenantID, err
+	}
+	tenants, err := s.tables.Tenants().Page(ctx, "", after, 1)
+	if len(tenants) == 0 {
+		return "", err
+	}
+	return tenants[0].ID, err
+}
+
+// countPage visits the tenants that one command counts completely. It returns the tenant in which a full page ends.
+func (s *failureScan) countPage(ctx context.Context, counter failures.Counter, after string) (incomplete string, _ error) {
+	batches, err := counter.FailuresOfFleet(ctx, s.filter, after, failuresPerCount)
+	if err != nil {
+		return "", err
+	}
+	rows := 0
+	for i := range batches {
+		rows += batches[i].Count
+	}
+	if rows == failuresPerCount {
+		incomplete = batches[len(batches)-1].Row.TenantID
+	}
+	for i := range batches {
+		if batches[i].Row.TenantID == incomplete {
+			break
+		}
+		if err := s.add(ctx, &batches[i]); err != nil {
+			return "", err
+		}
+	}
+	return incomplete, nil
+}
+
+func (s *failureScan) tenant(ctx context.Context, id string) error {
+	q := trigger.EffectQuery{TenantID: id, EffectFilter: s.filter, Newest: true, Limit: failuresPerList}.Select(trigger.ViewSummary)
+	var batch failures.Batch
+	for range failuresPerTenant / failuresPerList {
+		rows, err := s.outbox.EffectList(ctx, q)
+		if err != nil {
+			return err
+		}
+		for i := range rows {
+			batch = failures.Of(&rows[i])
+			if err := s.add(ctx, &batch); err != nil {
+				return err
+			}
+		}
+		if len(rows) < q.Limit {
+			return ctx.Err()
+		}
+		q.AfterID = rows[len(rows)-1].ID
+	}
+	s.cutTenants = append(s.cutTenants, id)
+	return nil
+}
+
+func (s *failureScan) add(ctx context.Context, batch *failures.Batch) error {
+	s.rows += batch.Count
+	if !s.names.accept(&batch.Row) {
+		return nil
+	}
+	return s.visit(ctx, batch)
+}
