@@ -1,0 +1,82 @@
+package pages_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
+	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/server/api"
+)
+
+func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
+	t.Parallel()
+	s := startAt(t, freeport.Address(t), "--in-memory", "--member-networks", "127.0.0.0/8")
+	crm := chaos.NewBot(t, func(r *http.Request, _ string, _ int) int {
+		if r.URL.Path != "/tickets" {
+			return http.StatusNotFound
+		}
+		return http.StatusOK
+	})
+	provide := func(path, body string) (made api.MadeToken) {
+		var response json.RawMessage
+		require.NoError(t, s.api(t).Post(t.Context(), "/v1/"+path, json.RawMessage(body), &response))
+		_ = json.Unmarshal(response, &made) // only an invitation is one
+		return made
+	}
+	provide("tenants", `{"id":"acme"}`)
+	provide("tenants/acme/boards", `{"name":"work","columns":[{"id":"todo","name":"To do"},{"id":"ready","name":"Ready"}]}`)
+	provide("tenants/acme/bots", `{"name":"app","url":"`+crm.URL+`/tickets"}`)
+	provide("tenants/acme/subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
+	invitation := provide("tokens", `{"name":"Ada","role":"member","tenant":"acme","invitation":true,"session_ttl":"1h"}`)
+
+	p := browser.Open(t, invitation.Link)
+	p.Click("button", "Accept")
+	p.At("/w/acme/triggers")
+	p.Gone("nav a", "Overview")
+	p.Click("tbody a", "sync")
+	p.See(".lead-in", "Only an editor")
+	p.CheckAccessible()
+
+	p.Click("nav a", "Bots")
+	p.Click("a", "New bot")
+	p.Fill("Name", "crm")
+	p.Fill("Address", crm.URL+"/tikets")
+	p.CheckAccessible()
+	p.Click("button", "Create bot")
+	p.Click("a", "Create one")
+	p.Fill("Label", "urgent")
+	p.See("#says", "would have fired")
+	p.CheckAccessible()
+	p.Click("button.main", "Save")
+	p.See("tbody tr", "urgent")
+	p.CheckAccessible()
+
+	provide("tenants/acme/card-changes", `{"key":"T-1","version":1,"actor":"u1","create":{"board":"work","column":"todo","title":"Fix the login","labels":["urgent"]}}`)
+	p.Click("nav a", "attention")
+	p.See(".cause h2", "404")
+	p.CheckAccessible()
+	p.Click(".cause summary", "")
+	p.Click(".cause .some a", "")
+	p.See("a", "Edit the bot")
+	p.CheckAccessible()
+	p.Click("a", "Edit the bot")
+	p.Fill("Address", crm.URL+"/tickets")
+	p.Click("button.main", "Save")
+	p.At("/w/acme/bots/crm")
+	p.Click("nav a", "attention")
+	p.Click(".cause button", "Retry 1")
+	p.Click(".ask button", "Retry")
+	p.See("h2", "Nothing needs attention")
+	wait.Until(t, "the feed's launch and the customer's", func() bool { return len(crm.Accepted()) == 2 })
+	p.Click("nav a", "Board")
+	p.Click(".card .title", "Fix the login")
+	p.See("#panel", "crm")
+	p.Gone("#panel button", "Comment")
+	p.CheckAccessible()
+}
