@@ -33,7 +33,7 @@ func peopleQuery(tenant string) url.Values {
 	if tenant == "" {
 		return nil
 	}
-	return url.Values{"tenant": {tenant}}
+	return url.Values{"tenant": {tenant}, "role": {string(trigger.RoleMember)}}
 }
 
 // revokeMember revokes a member's token by its id, or all by their name. An editor can't list tokens.

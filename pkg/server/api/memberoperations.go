@@ -99,6 +99,7 @@ var memberOperations = map[string]memberOperation{
 	"get-effect":   {},
 	"get-causes":   {source: fromTheirs},
 	"count-causes": {source: fromTheirs},
+	"get-failures": {source: fromTheirs},
 	"get-inbox":    {source: fromTheirs},
 
 	// member.CheckDecision checks each row, also of a bulk decision.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +33,7 @@ func TestT13_TheRoleMatrix(t *testing.T) {
 		create-card edit-card move-card reorder-card label-card assign-card delete-card bulk-label-cards bulk-move-cards
 		list-subscriptions list-subscription-stats get-subscription get-subscription-cards get-subscription-progress log-subscription log-subscriptions
 		list-bots get-bot get-bot-health get-bots-health create-bot
-		list-effects get-effect get-causes count-causes get-inbox prepare-bulk dry-run-bulk`)
+		list-effects get-effect get-causes get-failures count-causes get-inbox prepare-bulk dry-run-bulk`)
 	namesClosedBot := []string{"create-subscription", "dry-run-draft"}
 	check := func(b *bundle, table map[string]call) {
 		token := b.role(t, trigger.RoleMember, "acme", "m")
@@ -140,10 +141,10 @@ func TestT13_TheStreamShowsNothingPrivate(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { _ = resp.Body.Close() }()
 	s.withPrivateWork()
-	awaited := []string{`"kind":"billing.paid"`, `"kind":"effect.failed"`, "only editors see"}
+	awaited := []string{`"kind":"billing.paid"`, `"kind":"effect.failed"`, `"state":"failed".*"subscription":"ask"`}
 	for lines := bufio.NewScanner(resp.Body); len(awaited) > 0 && !t.Failed() && lines.Scan(); {
 		s.checkPrivate("the stream", lines.Text())
-		awaited = slices.DeleteFunc(awaited, func(text string) bool { return strings.Contains(lines.Text(), text) })
+		awaited = slices.DeleteFunc(awaited, func(pattern string) bool { return regexp.MustCompile(pattern).Match(lines.Bytes()) })
 	}
 	assert.Empty(t, awaited)
 }
@@ -169,8 +170,8 @@ func TestT13_AnEditorManagesOnlyTheirMembers(t *testing.T) {
 
 	stranger := b.role(t, trigger.RoleEditor, "other", "o")
 	assert.Equal(t, http.StatusNotFound, b.post(t, stranger, "/v1/tokens/"+accepted.ID+"/revoke", "").Status)
-	assert.Equal(t, http.StatusNotFound, b.get(t, stranger, "/v1/people?tenant=acme").Status)
-	people := body[Page[Person]](t, b.get(t, editor, "/v1/people?tenant=acme"), http.StatusOK)
+	assert.Equal(t, http.StatusNotFound, b.get(t, stranger, "/v1/people?tenant=acme&role=member").Status)
+	people := body[Page[Person]](t, b.get(t, editor, "/v1/people?tenant=acme&role=member"), http.StatusOK)
 	assert.Equal(t, []Person{{Name: "ada", Tokens: []Token{accepted.Token}}}, people.Items)
 	body[Person](t, b.post(t, editor, "/v1/people/revoke", `{"name":"ada","tenant":"acme"}`), http.StatusOK)
 	assert.Equal(t, http.StatusUnauthorized, b.get(t, accepted.Text, "/v1/me").Status)

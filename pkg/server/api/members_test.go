@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 func TestT13_WhatCanBeSaved(t *testing.T) {
@@ -23,7 +24,9 @@ func TestT13_WhatCanBeSaved(t *testing.T) {
 	bot := func(rest string) string {
 		return `{"name":"b","for_members":true,"url":"` + s.customer.URL + rest + `}`
 	}
-	s.byEditor("POST subscriptions", `{"name":"sync","feed":true,"bot":"closed"}`)
+	s.byEditor("POST bots", `{"name":"app","url":"`+s.provider.URL+`"}`)
+	s.byEditor("PUT bots/shared", `{"name":"shared","for_members":true,"url":"`+s.provider.URL+`"}`)
+	s.byEditor("POST subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
 	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))
 	for _, c := range []struct{ token, request, body, field string }{
 		{s.member, "POST subscriptions", onNewCards("a", `"bot":"closed"`), "bot"},
@@ -39,7 +42,7 @@ func TestT13_WhatCanBeSaved(t *testing.T) {
 		{s.editor, "POST subscriptions", onNewCards("i", `"bot":"own"`), "bot"},
 		{s.editor, "PUT subscriptions/mine", onNewCards("mine", `"bot":"closed"`), "bot"},
 		{s.editor, "PUT subscriptions/sync", `{"name":"sync","feed":true,"bot":"shared"}`, "bot"},
-		{s.editor, "PUT bots/closed", s.providerBot("closed", true), "for_members"},
+		{s.editor, "PUT bots/app", `{"name":"app","for_members":true,"url":"` + s.provider.URL + `"}`, "for_members"},
 		{s.editor, "POST bots", bot(`/${args.path}"`), "for_members"},
 		{s.editor, "POST bots", bot(`","body":"task=${args['task']}"`), "for_members"},
 		{s.editor, "POST bots", bot(`","body":"say ${message}"`), "for_members"},
@@ -76,7 +79,8 @@ func TestT13_MembersManageWhatIsTheirs(t *testing.T) {
 		s.ok("POST subscriptions/mine/"+verb, "")
 	}
 	for _, request := range []string{
-		"POST bots/own/test", "PUT bots/own/pause", "DELETE bots/own/pause", "POST bots/own/secret", "DELETE bots/own/secret/previous",
+		"POST bots/own/test", "PUT bots/own/pause", "DELETE bots/own/pause",
+		"POST bots/own/secret", "POST bots/own/secret", "DELETE bots/own/secret/previous", // the first call adds a secret
 		"DELETE subscriptions/mine", "DELETE bots/own",
 	} {
 		s.ok(request, "")
@@ -150,6 +154,11 @@ func TestT13_ForMembersIsCheckedBeforeEachAttempt(t *testing.T) {
 	assert.NotContains(t, s.ok("GET "+row, ""), `"corrected"`)
 	s.ok("PUT subscriptions/ask", onNewCards("ask", `"bot":"shared","args":{"task":"right"}`))
 	assert.Contains(t, s.ok("GET "+row, ""), `"corrected":true`)
+	causes := body[ops.Failures](t, s.try("GET effects/failures", ""), http.StatusOK).Causes
+	require.Len(t, causes, 1)
+	assert.Equal(t, 1, causes[0].Corrected)
+	sendCorrected := `{"action":"rerun","filter":{"state":"failed"},"corrected":true,"causes":["` + causes[0].ID + `"]}`
+	assert.Contains(t, s.ok("POST effects/bulk/dry-run", sendCorrected), `"count":1`)
 
 	s.byEditor("PUT bots/shared", s.providerBot("shared", false))
 	s.ok("POST "+row+"/replay", "")
@@ -192,6 +201,7 @@ func TestT13_AFileTakesOverWithoutSecretsOrBodies(t *testing.T) {
 	s.addCard()
 	row := s.await("mine", trigger.StateFailed)
 	exported := body[struct{ File string }](t, s.as(s.editor, "GET export", ""), http.StatusOK)
+	assert.Contains(t, exported.File, "# by a member: bot own")
 	same := s.applyFile(exported.File)
 	require.Equal(t, http.StatusOK, same.Status, same.Body)
 	assert.NotContains(t, same.Body, "taken over")

@@ -24,6 +24,7 @@ type PersonBody struct {
 
 type peopleInput struct {
 	Tenant string `query:"tenant" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"only the tokens that give access to this tenant, including an admin's"`
+	Role   string `query:"role" enum:"member" doc:"only members. An editor has to give this and the tenant"`
 	After  string `query:"after" maxLength:"600" pattern:"^[A-Za-z0-9_-]*$" doc:"the field next of the previous page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 }
@@ -47,6 +48,9 @@ func (a *API) tokensOf(ctx context.Context, tenantID string) ([]trigger.Token, e
 }
 
 func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person]], error) {
+	if err := checkManages(ctx, trigger.Role(in.Role), in.Tenant); err != nil {
+		return nil, a.fail(err)
+	}
 	after, err := readCursor("people", in.After)
 	if err != nil {
 		return nil, a.fail(err)
@@ -61,7 +65,8 @@ func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person
 	for i := range tokens {
 		t := &tokens[i]
 		name := tracker.Fold(t.Name)
-		if name <= after || !t.Active(now) {
+		otherRole := in.Role != "" && string(t.Role) != in.Role
+		if name <= after || otherRole || !t.Active(now) {
 			continue
 		}
 		if len(people) == 0 || tracker.Fold(people[len(people)-1].Name) != name {

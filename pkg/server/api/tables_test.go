@@ -192,6 +192,7 @@ func badParameters() []badParameter {
 		{"list-assignees", "after", "/v1/tenants/acme/assignees?after=" + in, "query.after"},
 		{"list-assignees", "limit", "/v1/tenants/acme/assignees?limit=" + in, "query.limit"},
 		{"list-people", "tenant", "/v1/people?tenant=" + in, "query.tenant"},
+		{"list-people", "role", "/v1/people?role=" + in, "query.role"},
 		{"list-people", "after", "/v1/people?after=" + in, "query.after"},
 		{"list-people", "limit", "/v1/people?limit=" + in, "query.limit"},
 		{"list-fleet-audit", "person", "/v1/audit?person=" + in + strings.Repeat("x", 400), "query.person"},

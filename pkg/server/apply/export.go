@@ -11,8 +11,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/projecturl"
 	"github.com/triggerd/triggerd/internal/text/yamltext"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -28,6 +30,9 @@ type Exported struct {
 	Secrets []string `json:"secrets" doc:"the environment variables from which the secrets of new bots and hooks are read"`
 	// LeftOut has what can't be applied.
 	LeftOut []LeftOut `json:"left_out" doc:"what can't be applied and is omitted"`
+
+	// byMembers has the kinds and names of what members have created.
+	byMembers []string
 }
 
 // LeftOut is a resource that can't be applied.
@@ -120,6 +125,9 @@ func export[T any](ctx context.Context, store Store, refs *config.References, ou
 			out.LeftOut = append(out.LeftOut, LeftOut{k.Name, named.Name, why})
 			continue
 		}
+		if member.Owns(v) {
+			out.byMembers = append(out.byMembers, wording.Kind(k.Name)+" "+named.Name)
+		}
 		add(named, v)
 	}
 	return err
@@ -136,6 +144,9 @@ func (x *Exported) write(t *Tenant, hidden bool, schema string) error {
 	b.WriteString("\n")
 	if hidden {
 		b.WriteString("# /*** is the rest of a bot's URL, which may contain a token: write it in full if the bot does not exist yet.\n")
+	}
+	for _, name := range x.byMembers {
+		fmt.Fprintf(&b, "# by a member: %s. Review it: if this file creates or changes it, the limits of members no longer apply.\n", name)
 	}
 	for _, l := range x.LeftOut {
 		fmt.Fprintf(&b, "# omitted: %s %s: %s\n", l.Kind, l.Name, l.Why)

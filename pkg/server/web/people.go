@@ -23,9 +23,13 @@ type personRow struct {
 	IsVisitor bool
 }
 
-// people returns who has access to the tenant.
+// people returns who has access to the tenant. An editor sees only members.
 func (c *call) people() (rows []personRow, err error) {
-	people, err := allAt[api.Person](c, client.Path("people"), url.Values{"limit": {"100"}, "tenant": {c.Tenant}})
+	query := url.Values{"limit": {"100"}, "tenant": {c.Tenant}}
+	if c.Me.Role != trigger.RoleAdmin {
+		query.Set("role", string(trigger.RoleMember))
+	}
+	people, err := allAt[api.Person](c, client.Path("people"), query)
 	for _, person := range people {
 		row := personRow{Name: person.Name}
 		for i := range person.Tokens {

@@ -79,4 +79,7 @@ func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	p.See("#panel", "crm")
 	p.Gone("#panel button", "Comment")
 	p.CheckAccessible()
+	p = s.open(t, "/w/acme/members")
+	p.See("tbody", "Ada")
+	p.CheckAccessible()
 }
