@@ -36,6 +36,10 @@ start: build ## Serve on this machine, and print a link to sign in
 demo: build ## Watch two launches, a plan, a wrong sweep and its undo (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
+.PHONY: ownboard
+ownboard: bin/testdb ## Run the example of an application with its own cards, on a temporary MongoDB
+	$(FAST) TRIGGERD_TEST_MONGO_URI= bin/testdb sh -c 'MONGO_URI=$$TRIGGERD_TEST_MONGO_URI go run ./docs/examples/ownboard'
+
 # These suites play whole stories, and their tests are slow or need more than Go and git.
 NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/.*|githubtest|manycards|models/.*|outsiders|providertest|rules|slacktest)$$
 

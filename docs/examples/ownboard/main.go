@@ -1,15 +1,18 @@
-// Ownboard is an application that keeps its cards in its own collection, and embeds triggerd to launch Go code
-// when one becomes ready. MONGO_URI names a replica set. It uses the databases ownboard and ownboard_triggers.
+// Ownboard is an application that keeps its cards in its own collection, and embeds triggerd to run rules on them.
+// board.go sends the changes and receives the feed. `make ownboard` runs it on a temporary MongoDB.
+//
+// MONGO_URI names a replica set. The program uses the databases ownboard and ownboard_triggers.
 package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -45,97 +48,64 @@ func run(ctx context.Context, uri, appDatabase, triggersDatabase string, out io.
 	if err != nil {
 		return err
 	}
-	launched := make(shipper, 1)
-	triggers, err := start(ctx, store, launched, os.Stderr)
+	app := newBoard(client.Database(appDatabase), store.Database())
+	triggers, err := start(ctx, store, app, os.Stderr)
 	if err != nil {
 		return err
 	}
 	defer triggers.Stop()
-
-	app := board{cards: client.Database(appDatabase).Collection("cards"), triggers: store.Database()}
-	if err := app.move(ctx, card{ID: "T-1", Column: "ready"}); !errors.Is(err, errNoOwner) {
-		return err
-	}
-	fmt.Fprintln(out, "T-1 was rolled back")
-	if err := app.move(ctx, card{ID: "T-2", Column: "ready", Owner: "mona"}); err != nil {
-		return err
-	}
-	select {
-	case c := <-launched:
-		_, err = fmt.Fprintln(out, "launched for", c.ID)
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return play(ctx, app, out)
 }
 
-// card is the application's own type. triggerd sees it only as the data of an event.
-type card struct {
-	ID     string `bson:"_id" json:"_id"`
-	Column string `bson:"column" json:"column"`
-	Owner  string `bson:"owner" json:"owner"`
-}
-
-type board struct {
-	cards    *mongo.Collection
-	triggers *mongo.Database
-}
-
-var errNoOwner = errors.New("a card needs an owner")
-
-// move saves the card and its event in one transaction.
-func (b board) move(ctx context.Context, c card) error {
-	session, err := b.cards.Database().Client().StartSession()
-	if err != nil {
+// play acts as a user, and prints what the rules do to the application's own card.
+func play(ctx context.Context, app board, out io.Writer) error {
+	id := cardID{Tenant: "home", Key: bson.NewObjectID().Hex()}
+	if err := app.create(ctx, id, "mona", "Fix the login"); err != nil {
 		return err
 	}
-	defer session.EndSession(ctx)
-	_, err = session.WithTransaction(ctx, func(ctx context.Context) (any, error) {
-		if _, err := b.cards.ReplaceOne(ctx, bson.M{"_id": c.ID}, c, options.Replace().SetUpsert(true)); err != nil {
-			return nil, err
+	fmt.Fprintln(out, "mona creates a card")
+	if err := app.move(ctx, id, "mona", "done"); !errors.Is(err, errNoOwner) {
+		return err
+	}
+	fmt.Fprintln(out, "her move to done is rolled back:", errNoOwner)
+	if err := app.move(ctx, id, "mona", "ready"); err != nil {
+		return err
+	}
+	fmt.Fprintln(out, "she moves the card to ready")
+
+	var c card
+	var comments []string
+	for !slices.Contains(c.Labels, "stale") || len(comments) == 0 {
+		time.Sleep(100 * time.Millisecond)
+		if err := app.cards.FindOne(ctx, bson.M{"_id": id}).Decode(&c); err != nil {
+			return err
 		}
-		if err := boardmongo.InsertEvent(ctx, b.triggers, boardmongo.OutboxEvent{TenantID: "home", Kind: "ticket.moved", Data: c}); err != nil {
-			return nil, err
+		if err := app.comments.Distinct(ctx, "text", bson.M{"card": id}).Decode(&comments); err != nil {
+			return err
 		}
-		if c.Owner == "" {
-			return nil, errNoOwner // any error rolls back both writes
-		}
-		return nil, nil
-	})
+	}
+	_, err := fmt.Fprintf(out, "the feed returns the results: assignees %q, labels %q, comments %q\n", c.Assignees, c.Labels, comments)
 	return err
-}
-
-// shipper is the Go code that the trigger launches. It passes each card to a channel.
-type shipper chan card
-
-// Launch implements trigger.Launcher. After a crash it may be called again with the same r.Key.
-func (s shipper) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-	var body struct {
-		Event struct {
-			Data card `json:"data"`
-		} `json:"event"`
-	}
-	if err := json.Unmarshal([]byte(r.Body), &body); err != nil {
-		return trigger.Launched{}, err
-	}
-	select {
-	case s <- body.Event.Data:
-		return trigger.Launched{}, nil
-	case <-ctx.Done():
-		return trigger.Launched{}, ctx.Err()
-	}
 }
 
 // rules is a triggers.yaml. Its bot has no URL, because the launcher is Go code.
 const rules = `
+boards:
+  - {name: work, columns: [{id: todo}, {id: ready}, {id: done, terminal: true}]}
 bots:
-  - name: shipper
+  - name: app
 triggers:
-  - name: ship
-    on: {kinds: [ticket.moved]}
-    when: event.data.column == "ready"
-    bot: shipper
+  - {name: sync, feed: true, bot: app}
+  - name: claim
+    on: {board: work, to: ready}
+    do: {assign: ["${actor.login}"], add_labels: [claimed]}
     max_per_minute: 0 # by default, more than 100 matches in a minute pause the trigger
+  - name: remind
+    on: {board: work}
+    if: {labels_all: [claimed]}
+    idle: 2s
+    do: {add_labels: [stale], comment: "Is anyone working on this?"}
+    max_per_minute: 0
 `
 
 // start creates triggerd's collections, applies the rules to the tenant home, and starts the engine.

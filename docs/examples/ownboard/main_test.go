@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"strconv"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -14,7 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func TestACommitLaunchesAndARollbackDoesNot(t *testing.T) {
+func TestTheRulesChangeTheApplicationsCard(t *testing.T) {
 	t.Parallel()
 	app := testdb.Name(t)
 	store := testdb.Store(t)
@@ -22,46 +22,52 @@ func TestACommitLaunchesAndARollbackDoesNot(t *testing.T) {
 	defer cancel()
 	var out strings.Builder
 	require.NoError(t, run(ctx, testdb.URI(t), app, store.Database().Name(), &out))
-	require.Equal(t, "T-1 was rolled back\nlaunched for T-2\n", out.String())
+	require.Equal(t, `mona creates a card
+her move to done is rolled back: a finished card needs an assignee
+she moves the card to ready
+the feed returns the results: assignees ["mona"], labels ["claimed" "stale"], comments ["Is anyone working on this?"]
+`, out.String())
 
-	var cards []string
-	require.NoError(t, store.Database().Client().Database(app).Collection("cards").Distinct(ctx, "_id", bson.D{}).Decode(&cards))
-	require.Equal(t, []string{"T-2"}, cards)
-	launches, err := store.Database().Collection("trigger_effects").CountDocuments(ctx, bson.D{})
-	require.NoError(t, err)
-	require.EqualValues(t, 1, launches)
+	var columns []string
+	require.NoError(t, store.Database().Collection("board_events").Distinct(ctx, "after.column_id", bson.D{}).Decode(&columns))
+	require.ElementsMatch(t, []string{"todo", "ready"}, columns, "the rolled-back move never arrives")
 }
 
-// sendMoves starts the example's engine, and moves cards to ready.
-func sendMoves(t *testing.T, cards int, launcher trigger.Launcher, warnings logLines) {
-	t.Helper()
-	store := testdb.Store(t)
-	triggers, err := start(t.Context(), store, launcher, warnings)
-	require.NoError(t, err)
-	t.Cleanup(triggers.Stop)
-	app := board{cards: store.Database().Client().Database(testdb.Name(t)).Collection("cards"), triggers: store.Database()}
-	for i := range cards {
-		require.NoError(t, app.move(t.Context(), card{ID: strconv.Itoa(i), Column: "ready", Owner: "mona"}))
-	}
-}
-
-func TestMoreEventsThanTheDefaultStormLimitLaunch(t *testing.T) {
+func TestALateLaunchChangesNothing(t *testing.T) {
 	t.Parallel()
-	const cards = 230
-	launched := make(shipper, cards)
-	sendMoves(t, cards, launched, nil)
-	seen := make(map[string]bool)
-	for len(seen) < cards {
-		seen[wait.Receive(t, "a launch", launched).ID] = true
+	triggers := testdb.Store(t).Database()
+	app := newBoard(triggers.Client().Database(testdb.Name(t)), triggers)
+	id := cardID{Tenant: "home", Key: "T-1"}
+	columnAfter := func(version, rev int, column string) string {
+		body := fmt.Sprintf(`{"state": {"key": "T-1", "version": %d, "rev": %d, "column": %q}}`, version, rev, column)
+		_, err := app.Launch(t.Context(), trigger.LaunchRequest{TenantID: id.Tenant, Body: body})
+		require.NoError(t, err)
+		var c card
+		require.NoError(t, app.cards.FindOne(t.Context(), bson.M{"_id": id}).Decode(&c))
+		return c.Column
 	}
+	require.NoError(t, app.create(t.Context(), id, "mona", "A card"))
+	require.Equal(t, "done", columnAfter(1, 2, "done"))
+	require.Equal(t, "done", columnAfter(1, 1, "todo"))
+	require.NoError(t, app.move(t.Context(), id, "mona", "ready"))
+	require.Equal(t, "ready", columnAfter(1, 3, "done"))
+}
+
+type brokenLauncher struct{}
+
+func (brokenLauncher) Launch(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	panic("broken")
 }
 
 func TestALaunchersPanicIsLogged(t *testing.T) {
 	t.Parallel()
-	closed := make(shipper)
-	close(closed)
+	store := testdb.Store(t)
 	warnings := make(logLines, 100)
-	sendMoves(t, 1, closed, warnings)
+	triggers, err := start(t.Context(), store, brokenLauncher{}, warnings)
+	require.NoError(t, err)
+	t.Cleanup(triggers.Stop)
+	app := newBoard(store.Database().Client().Database(testdb.Name(t)), store.Database())
+	require.NoError(t, app.create(t.Context(), cardID{Tenant: "home", Key: "T-1"}, "mona", "A card"))
 	for line := ""; !strings.Contains(line, "panic"); {
 		line = wait.Receive(t, "the warning about the panic", warnings)
 	}
