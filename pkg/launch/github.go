@@ -104,6 +104,8 @@ func payload(r *trigger.LaunchRequest) json.RawMessage {
 	body.ID = r.Key
 	body.Vars = nil // it would be the eleventh field
 	body.LaunchDigest = nil
+	body.State = nil
+	body.Comment = nil
 	body.SlackText = "" // the bot may have had another kind when the body was stored
 	out, _ := json.Marshal(body)
 	if len(out) > payloadMaxBytes && body.Event.Webhook != nil && body.Event.Data != nil {
