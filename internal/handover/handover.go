@@ -86,7 +86,7 @@ func (h *Handover) successors(old *trigger.Subscription) []*match.Matcher {
 
 func sameWork(a, b *trigger.Subscription) bool {
 	sameLaunch := a.BotID == b.BotID && a.Launches() == b.Launches() && maps.Equal(a.Args, b.Args)
-	return sameLaunch && reflect.DeepEqual(a.Do, b.Do)
+	return sameLaunch && a.Feed == b.Feed && reflect.DeepEqual(a.Do, b.Do)
 }
 
 func sameConditions(a, b *trigger.Subscription) bool {

@@ -24,7 +24,8 @@ const (
 )
 
 // Settle decides about the rows that Collect has held. An action passes to its trigger's successors, or else ends. A
-// bot's launch is held for a person, unless a successor has fired for the same event.
+// bot's launch is held for a person, unless a successor has fired for the same event. A feed's launch passes to its
+// successor (W39, the feed).
 func (h *Handover) Settle(ctx context.Context) error {
 	heirs := make(map[*trigger.Subscription]bool)
 	for _, s := range h.leaving {
@@ -80,7 +81,7 @@ func (h *Handover) decide(ctx context.Context, old *trigger.Subscription, row *t
 		}
 	}
 	begun := row.Plan != nil || row.ConsumeMarked || row.Generation > 0 || !row.Unsent()
-	if mayPass && !begun {
+	if mayPass && (!begun || row.Feed) { // a feed's launch may repeat
 		if covered, err := h.cover(ctx, old, row, successors); covered || err != nil {
 			return end, err
 		}
@@ -134,7 +135,7 @@ func (h *Handover) pass(ctx context.Context, row *trigger.Effect, m *match.Match
 		return true, h.update(ctx, []trigger.Effect{*theirs}, trigger.HandoverHoldStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now()))
 	case theirs != nil:
 		return true, nil
-	case row.Job().ForBot() && row.EventSeq <= s.ActiveFromSeq:
+	case row.Job().ForBot() && !row.Feed && row.EventSeq <= s.ActiveFromSeq:
 		return false, nil
 	case !m.LacksFiles(&row.Event) && !mayFire(m, &row.Event):
 		return false, nil
