@@ -1,0 +1,172 @@
+package application
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+)
+
+// This file is the application. It knows triggerd only by the JSON of changes and launches.
+
+// values are what both copies of a card have.
+type values struct {
+	Column    string   `json:"column"`
+	Labels    []string `json:"labels,omitempty"`
+	Assignees []string `json:"assignees,omitempty"`
+	Due       string   `json:"due,omitempty"`
+}
+
+type wholeCard struct {
+	Board string `json:"board"`
+	Title string `json:"title"`
+	values
+}
+
+type change struct {
+	Key          string     `json:"key"`
+	Version      int64      `json:"version"`
+	Actor        string     `json:"actor,omitempty"`
+	Create       *wholeCard `json:"create,omitempty"`
+	Import       *wholeCard `json:"import,omitempty"`
+	Delete       bool       `json:"delete,omitempty"`
+	Move         string     `json:"move,omitempty"`
+	AddLabels    []string   `json:"add_labels,omitempty"`
+	RemoveLabels []string   `json:"remove_labels,omitempty"`
+	Assign       []string   `json:"assign,omitempty"`
+	Unassign     []string   `json:"unassign,omitempty"`
+	Title        string     `json:"title,omitempty"`
+	Comment      string     `json:"comment,omitempty"`
+}
+
+// passesGaps reports whether the change applies at any higher version.
+func (c *change) passesGaps() bool { return c.Import != nil || c.Delete }
+
+type state struct {
+	Key          string
+	Version, Rev int64
+	Locked       bool
+	values
+}
+
+type card struct {
+	state
+	title  string
+	exists bool
+}
+
+type feedLaunch struct {
+	State   *state
+	Comment *struct{ ID, By, Text string }
+}
+
+type app struct {
+	mu sync.Mutex
+	// cards also has the versions of deleted cards.
+	cards map[string]card
+	// comments has the texts that the feed has sent, by id.
+	comments map[string]string
+}
+
+func newApp() *app { return &app{cards: make(map[string]card), comments: make(map[string]string)} }
+
+func (a *app) card(key string) card {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.cards[key]
+}
+
+// receive stores a launch of the feed.
+func (a *app) receive(body string) error {
+	var launch feedLaunch
+	if err := json.Unmarshal([]byte(body), &launch); err != nil || launch.State == nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if launch.Comment != nil {
+		a.comments[launch.Comment.ID] = launch.Comment.Text
+	}
+	if have := a.cards[launch.State.Key]; have.Version == launch.State.Version && have.Rev < launch.State.Rev {
+		have.state = *launch.State
+		a.cards[have.Key] = have
+	}
+	return nil
+}
+
+// commit applies a change to the application's card, and gives the change its version. An import gets the card's values.
+func (a *app) commit(c change) change {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	next := a.cards[c.Key]
+	c.Version = max(c.Version, next.Version+1)
+	switch {
+	case c.Create != nil:
+		next = card{state: state{values: c.Create.values}, title: c.Create.Title}
+	case c.Import != nil && next.Column == "":
+		next = card{state: state{values: c.Import.values}, title: c.Import.Title}
+	case c.Import != nil:
+		c.Import = &wholeCard{Board: "work", Title: next.title, values: next.values}
+	}
+	if c.Move != "" {
+		next.Column = c.Move
+	}
+	if c.Title != "" {
+		next.title = c.Title
+	}
+	next.Labels = edited(next.Labels, c.AddLabels, c.RemoveLabels)
+	next.Assignees = edited(next.Assignees, c.Assign, c.Unassign)
+	next.Key = c.Key
+	next.Version = c.Version
+	next.Rev = 0
+	next.exists = !c.Delete
+	a.cards[c.Key] = next
+	return c
+}
+
+// edited returns a new sorted set, which is nil if it is empty.
+func edited(names, added, removed []string) []string {
+	kept := slices.DeleteFunc(slices.Concat(names, added), func(name string) bool { return slices.Contains(removed, name) })
+	return slices.Compact(slices.Sorted(slices.Values(kept)))
+}
+
+func newCard(column string, labels ...string) *wholeCard {
+	return &wholeCard{Board: "work", Title: "Fix the login", values: values{Column: column, Labels: labels}}
+}
+
+func pick(r *rand.Rand, choices ...string) string { return choices[r.IntN(len(choices))] }
+
+// work commits something that a person or a job does to a card.
+func (a *app) work(r *rand.Rand, key string) change {
+	c := change{Key: key, Actor: pick(r, "u1", "u2", "u2", "")}
+	have := a.card(key)
+	column := pick(r, "todo", "ready", "review", "done")
+	switch n := r.IntN(20); {
+	case have.Version == 0 && n < 14:
+		c.Create = newCard(column)
+	case !have.exists, n == 0:
+		c.Import = newCard(column, "bug")
+	case n == 1:
+		c.Delete = true
+	case n == 2: // an empty change
+	case n == 3:
+		c.Title = fmt.Sprint("Title ", have.Version)
+	case n == 4:
+		c.Assign = []string{pick(r, "u1", "u2")}
+	case n == 5:
+		c.Unassign = []string{pick(r, "u1", "u2")}
+	case n < 8:
+		c.RemoveLabels = []string{pick(r, "ai", "bug", "stale")}
+	case n < 11:
+		c.Comment = fmt.Sprint(pick(r, "/go ", "Comment "), have.Version)
+	case n < 14:
+		c.AddLabels = []string{pick(r, "ai", "bug")}
+	case n < 15:
+		c.Move = column
+		c.AddLabels = []string{"ai"}
+	default:
+		c.Move = column
+	}
+	return a.commit(c)
+}

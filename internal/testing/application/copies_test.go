@@ -1,0 +1,190 @@
+package application
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// history is a random run of people, rules and undos. The network between the copies delays, reorders and repeats.
+type history struct {
+	*world
+	random *rand.Rand
+	// changes and launches are on their way.
+	changes  []change
+	launches []string
+	// versions has the version that triggerd must have of each key, and applied the changes that led there.
+	versions map[string]int64
+	applied  []change
+	// happened has the kinds of things that the histories have covered.
+	happened *sync.Map
+}
+
+func TestW39_TheCopiesAgree(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	happened := &sync.Map{}
+	t.Cleanup(func() {
+		for _, what := range []string{"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported"} {
+			_, ok := happened.Load(what)
+			assert.True(t, ok, "no history has: %s", what)
+		}
+	})
+	first := random.Seed(t)
+	for seed := first; seed < first+random.Longer[uint64](8); seed++ {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+			virtual(t, feed+rules, func(_ *testing.T, w *world) {
+				h := &history{world: w, random: rand.New(rand.NewPCG(seed, 1)), versions: make(map[string]int64), happened: happened}
+				h.play(rand.New(rand.NewPCG(seed, 2)))
+			})
+		})
+	}
+}
+
+func (h *history) play(faults *rand.Rand) {
+	const rounds, steps = 3, 120
+	for range rounds {
+		h.failWith(func() error {
+			if faults.IntN(12) == 0 {
+				return notFound()
+			}
+			return nil
+		})
+		for range steps {
+			h.step()
+		}
+		h.comeToRest()
+		events := h.changesOfCards()
+		h.checkCopies(h.app)
+		h.checkApplied(h.applied, events)
+		h.checkComments(h.app, events)
+		for _, e := range events {
+			h.happened.Store(string(e.Kind), true)
+			h.happened.Store(e.Actor.Name, true)
+			if e.IsUndo() {
+				h.happened.Store("undo", true)
+			}
+		}
+	}
+}
+
+func (h *history) step() {
+	key := pick(h.random, "T-1", "17", "a/b c", "課題")
+	switch n := h.random.IntN(100); {
+	case n < 22:
+		h.changes = append(h.changes, h.app.work(h.random, key))
+	case n < 55:
+		h.deliverChange()
+	case n < 80:
+		h.deliverLaunch()
+	case n < 82:
+		h.undo(pick(h.random, "claim", "stale", "finish"))
+	case n < 86:
+		h.editInTriggerd(h.keyedCards()[key])
+	default:
+		time.Sleep(time.Duration(h.random.IntN(4000)) * time.Millisecond)
+	}
+}
+
+// editInTriggerd is an operator's change of the copy.
+func (h *history) editInTriggerd(c *tracker.Card) {
+	comments := h.random.IntN(2) == 0
+	column := pick(h.random, "todo", "ready", "review")
+	switch {
+	case c == nil:
+	case comments:
+		h.call("POST cards/"+c.ID+"/comments", `{"body": "From the operator."}`)
+	default:
+		h.call("POST cards/"+c.ID+"/move", fmt.Sprintf(`{"column": %q}`, column))
+	}
+}
+
+// deliverChange sends any change that is on its way. After a gap, and sometimes otherwise, the change is sent again.
+func (h *history) deliverChange() {
+	if len(h.changes) == 0 {
+		return
+	}
+	i := h.random.IntN(len(h.changes))
+	c := h.changes[i]
+	body := asJSON(h.t, c)
+	status, text := h.request("POST card-changes", body)
+	about := fmt.Sprintf("%s at version %d: %s", body, h.versions[c.Key], text)
+	switch next := h.versions[c.Key] + 1; {
+	case c.Version < next:
+		h.happened.Store("repeat", true)
+		require.Equal(h.t, http.StatusOK, status, about)
+	case c.Version > next && !c.passesGaps():
+		h.happened.Store("gap", true)
+		require.Equal(h.t, http.StatusConflict, status, about)
+		return
+	default:
+		if c.Version > next {
+			h.happened.Store("overtaking", true)
+		}
+		require.Less(h.t, status, 300, about)
+		h.versions[c.Key] = c.Version
+		h.applied = append(h.applied, c)
+	}
+	if h.random.IntN(4) > 0 {
+		h.changes = slices.Delete(h.changes, i, i+1)
+	}
+}
+
+func (h *history) deliverLaunch() {
+	// Both numbers are always drawn, so that the server's timing does not change what the seed does next.
+	position := h.random.Float64()
+	repeats := h.random.IntN(4) == 0
+	h.storeLaunch(position, repeats)
+}
+
+func (h *history) storeLaunch(position float64, repeats bool) {
+	if h.launches = append(h.launches, h.takeInbox()...); len(h.launches) == 0 {
+		return
+	}
+	i := int(position * float64(len(h.launches)))
+	require.NoError(h.t, h.app.receive(h.launches[i]))
+	if !repeats {
+		h.launches = slices.Delete(h.launches, i, i+1)
+	}
+}
+
+func (h *history) comeToRest() {
+	h.failWith(nil)
+	for len(h.changes) > 0 {
+		h.deliverChange()
+	}
+	h.until("the server is at rest", h.atRest)
+	order := rand.New(rand.NewPCG(h.random.Uint64(), 3))
+	for h.launches = append(h.launches, h.takeInbox()...); len(h.launches) > 0; {
+		h.storeLaunch(order.Float64(), order.IntN(4) == 0)
+	}
+}
+
+// atRest reports whether each change is matched, and no row has work left.
+func (s *site) atRest() bool {
+	s.t.Helper()
+	ctx := s.t.Context()
+	before, err := s.store.HeadGet(ctx, tenant)
+	require.NoError(s.t, err)
+	rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 100_000}.Select(trigger.ViewStatus))
+	require.NoError(s.t, err)
+	pending, err := s.store.CardsPending(ctx, s.store.Now().Add(time.Hour), 1)
+	require.NoError(s.t, err)
+	after, err := s.store.HeadGet(ctx, tenant)
+	require.NoError(s.t, err)
+	hasWork := func(row trigger.Effect) bool { return row.State.Live() || !row.AnnounceAt.IsZero() }
+	return before.Cursor == after.Seq && len(pending) == 0 && !slices.ContainsFunc(rows, hasWork)
+}
