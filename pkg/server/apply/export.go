@@ -177,7 +177,7 @@ func writeYAML(w io.Writer, v any) error {
 var inline = []string{"on", "if", "secret", "token", "columns", "columns[]", "consume"}
 
 // keepsFalse are the fields for which false differs from leaving them out.
-var keepsFalse = []string{"lock", "attribution"}
+var keepsFalse = []string{"record", "lock", "attribution"}
 
 // shorten puts the inline fields on one line, and removes what is false, which is the default of
 // all other fields. It leaves the body of a bot's requests alone. key is the node's field.

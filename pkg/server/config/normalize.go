@@ -29,9 +29,6 @@ func Normalize(spec any) []tracker.FieldError {
 		if len(s.Answer.FurtherStatuses()) == 0 {
 			s.Answer.Statuses = nil
 		}
-		if s.Records() {
-			s.Record = nil
-		}
 		if r, err := rate.Parse(s.Rate); err == nil { // launch.Check reports the error
 			s.Rate = r.String()
 		}
