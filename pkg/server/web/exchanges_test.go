@@ -47,21 +47,21 @@ func TestAColumnsTriggerCanGoBackToItsFirstVersion(t *testing.T) {
 	viewer := s.as(t, trigger.RoleViewer)
 	assert.Contains(t, v.get(t, "/w/acme/boards/issues").Body, `/w/acme/triggers/new?board=issues&amp;column=done"`)
 	assert.NotContains(t, viewer.get(t, "/w/acme/boards/issues").Body, "Add a trigger")
-	require.True(t, v.edit(t, "/w/acme/triggers/new?board=issues&column=done").set("name", "ship", "bot", servertest.BotID).save())
+	require.True(t, v.edit(t, "new?board=issues&column=done").set("name", "ship", "bot", servertest.BotID).save())
 	const page = "/w/acme/triggers/ship"
-	first := v.edit(t, page).yaml()
+	first := v.edit(t, "ship").yaml()
 	assert.Contains(t, first, "done")
 
-	require.True(t, v.edit(t, page).set("title", "Second").save())
+	require.True(t, v.edit(t, "ship").set("title", "Second").save())
 	assert.Contains(t, v.get(t, page).Body, page+"?version=1")
 	assert.NotContains(t, viewer.get(t, page).Body, "Earlier versions")
 	assert.Equal(t, http.StatusForbidden, viewer.get(t, page+"?version=1").Status)
 	assert.Equal(t, http.StatusNotFound, v.get(t, page+"?version=9").Status)
 
-	loaded := v.edit(t, page+"?version=1")
-	assert.NotEqual(t, first, v.edit(t, page).yaml(), "loading saves nothing")
+	loaded := v.edit(t, "ship?version=1")
+	assert.NotEqual(t, first, v.edit(t, "ship").yaml(), "loading saves nothing")
 	require.True(t, loaded.save())
-	assert.Equal(t, first, v.edit(t, page).yaml())
+	assert.Equal(t, first, v.edit(t, "ship").yaml())
 }
 
 func TestAPausedLaunchLeadsToResume(t *testing.T) {

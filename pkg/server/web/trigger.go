@@ -180,9 +180,6 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		d.Follows = original.Name
 	case query.Has("event"):
 		return query, nil
-	case query.Has("column"):
-		d.Draft.Chosen.BoardID = board.Name
-		d.Draft.Columns = []string{query.Get("column")}
 	case d.Template != nil:
 		filled, err := c.fillTemplate(d.Template.Name)
 		if err != nil {
@@ -196,6 +193,9 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		if d.Draft.Outsiders == d.Draft.SuggestedOutsiders(trigger.BotSlack) {
 			d.Draft.Outsiders = ""
 		}
+	case query.Has("column"):
+		d.Draft.Chosen.BoardID = board.Name
+		d.Draft.Columns = []string{query.Get("column")}
 	default:
 		if d.Draft.Bot = query.Get("bot"); d.Draft.Bot == "" {
 			d.Templates = c.templateMenu(d.Vocabulary)
