@@ -22,6 +22,7 @@ func (a answer) bulk(t *testing.T) (out Bulk) {
 func TestBulkByAPI(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
+	b.Subscribe(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "night shift")
 	var ids []string
 	for i := range 12 {

@@ -195,6 +195,7 @@ func TestDecisionsByAPI(t *testing.T) {
 func TestSendingAgainIsSaidTwice(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
+	b.Subscribe(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	path := "/v1/tenants/acme/effects/" + url.PathEscape(b.rowIn(t, 1, trigger.StateReconcile))
 	shown := b.get(t, editor, path).effect(t)
