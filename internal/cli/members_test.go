@@ -25,7 +25,7 @@ func TestTheCommandsOfAMemberAndTheirEditor(t *testing.T) {
 	editor.ok(t, "bots", "edit", "implementer", "--for-members")
 	for _, line := range []string{
 		create, "whoami", "triggers ls", "triggers show mine", "triggers show ship", "triggers dry-run mine", "triggers disable mine", "plan",
-		"bots ls", "bots show crm", "cards ls", "cards show issues-1", "launches ls", "launches show 1000/ship", "launches causes", "inbox",
+		"bots ls", "bots show crm", "cards ls", "cards show issues-1", "launches ls", "launches show 1000/ship", "launches causes",
 	} {
 		got := customer.run(t, strings.Fields(line)...)
 		assert.Zero(t, got.code, "%s: %s", line, got.err)

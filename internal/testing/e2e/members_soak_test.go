@@ -5,7 +5,9 @@ package e2e_test
 import (
 	"encoding/json"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,13 +45,15 @@ func membersBeside(t *testing.T, previous string) {
 		err = c.Post(t.Context(), path, nil, &response)
 		return response, err
 	}
-	bot := chaos.NewBot(t, func(*http.Request, string, int) int { return http.StatusOK })
+	var received atomic.Int32
+	bot := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received.Add(1) }))
+	t.Cleanup(bot.Close)
 	run(env, "boards create work --column todo,done")
 	editor := run(env, "tokens create app --role editor")
 	current := chaos.Serve(t, env, "new")
 	customer := run(at(current, editor), "tokens create ada --role member")
 	_, invitation, _ := strings.Cut(run(at(current, editor), "tokens invite bo --role member --session-ttl 1h"), "code=")
-	run(at(current, editor), "pause")
+	run(at(current, editor), "pause --tenant home")
 	kinds := []string{"http", "slack"}
 	for _, kind := range kinds {
 		run(at(current, customer), "bots create "+kind+" --kind "+kind+" --url "+bot.URL)
@@ -70,13 +74,13 @@ func membersBeside(t *testing.T, previous string) {
 		require.NoError(t, err)
 		require.Contains(t, string(tested), "this version can't launch")
 	}
-	run(at(old, editor), "resume")
+	run(at(old, editor), "resume --tenant home")
 	wait.Until(t, "both attempts", func() bool { return strings.Count(launches(), `"errors"`) == len(kinds) })
 	old.Stop(t)
-	require.Empty(t, bot.Accepted())
+	require.Zero(t, received.Load())
 
 	current = chaos.Serve(t, env, "new", "--member-networks", "127.0.0.0/8")
-	wait.Until(t, "both launches", func() bool { return len(bot.Accepted()) == len(kinds) })
+	wait.Until(t, "both launches", func() bool { return int(received.Load()) == len(kinds) })
 	_, err = post(current, invitation, "/v1/invitation/accept")
 	require.NoError(t, err)
 }

@@ -34,14 +34,16 @@ func takesArgs(source string) bool {
 	return slices.ContainsFunc(exprtext.Scan(source), func(t exprtext.Token) bool { return t.Text == "args" || t.Text == "message" })
 }
 
-// checkMemberData rejects event.data in a members' trigger. Its rows have no data, so only `when` could reveal any.
-func (f *faults) checkMemberData(s *trigger.Subscription, when *expression) {
+// checkMemberData rejects event.data in a members' trigger, whose rows have no data.
+func (f *faults) checkMemberData(s *trigger.Subscription) {
 	if !s.ByMember {
 		return
 	}
 	field := s.PayloadField()
-	if when != nil && when.data { // also through a variable of a macro
-		field = "when"
+	if field == "" && s.When != "" { // `when` sees the log's event, and could reach its data through a macro's variable
+		if when, _ := compileWhen(s.When, s.On.Zone, FiresOnEvent(s)); when != nil && when.data {
+			field = "when"
+		}
 	}
 	if field != "" {
 		f.add(field, "a member's trigger can't read event.data")

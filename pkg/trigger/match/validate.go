@@ -193,10 +193,10 @@ func (f *faults) checkArgs(field string, args map[string]string) {
 }
 
 func (f *faults) checkExpressions(s *trigger.Subscription) {
+	f.checkMemberData(s)
 	if s.When != "" {
 		when, err := compileWhen(s.When, s.On.Zone, FiresOnEvent(s))
 		f.checkBody(s, when)
-		f.checkMemberData(s, when)
 		f.checkFiles(s, when)
 		if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 			*f = append(*f, *fault)

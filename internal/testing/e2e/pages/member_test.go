@@ -3,12 +3,13 @@ package pages_test
 import (
 	"encoding/json"
 	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
-	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -17,19 +18,18 @@ import (
 func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	t.Parallel()
 	s := startAt(t, freeport.Address(t), "--in-memory", "--member-networks", "127.0.0.0/8")
-	crm := chaos.NewBot(t, func(r *http.Request, _ string, _ int) int {
-		if r.URL.Path != "/tickets" {
-			return http.StatusNotFound
-		}
-		return http.StatusOK
-	})
+	var accepted atomic.Int32
+	routes := http.NewServeMux()
+	routes.HandleFunc("/tickets", func(http.ResponseWriter, *http.Request) { accepted.Add(1) })
+	crm := httptest.NewServer(routes)
+	t.Cleanup(crm.Close)
 	provide := func(path, body string) (made api.MadeToken) {
 		var response json.RawMessage
 		require.NoError(t, s.api(t).Post(t.Context(), "/v1/"+path, json.RawMessage(body), &response))
 		_ = json.Unmarshal(response, &made) // only an invitation is one
 		return made
 	}
-	provide("tenants", `{"id":"acme"}`)
+	provide("tenants", `{"id":"acme","name":"Acme"}`)
 	provide("tenants/acme/boards", `{"name":"work","columns":[{"id":"todo","name":"To do"},{"id":"ready","name":"Ready"}]}`)
 	provide("tenants/acme/bots", `{"name":"app","url":"`+crm.URL+`/tickets"}`)
 	provide("tenants/acme/subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
@@ -61,8 +61,8 @@ func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	p.Click("nav a", "attention")
 	p.See(".cause h2", "404")
 	p.CheckAccessible()
-	p.Click(".cause summary", "")
-	p.Click(".cause .some a", "")
+	p.Click("nav a", "Runs")
+	p.Click("tr:has(.failed) .lead a", "Fix the login")
 	p.See("a", "Edit the bot")
 	p.CheckAccessible()
 	p.Click("a", "Edit the bot")
@@ -73,7 +73,7 @@ func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	p.Click(".cause button", "Retry 1")
 	p.Click(".ask button", "Retry")
 	p.See("h2", "Nothing needs attention")
-	wait.Until(t, "the feed's launch and the customer's", func() bool { return len(crm.Accepted()) == 2 })
+	wait.Until(t, "the feed's launch and the customer's", func() bool { return accepted.Load() == 2 })
 	p.Click("nav a", "Board")
 	p.Click(".card .title", "Fix the login")
 	p.See("#panel", "crm")
