@@ -120,4 +120,5 @@ func TestOutline(t *testing.T) {
 	require.Equal(t, "to ready, with one of a, b, by mona, source board, on plan, when card.number > 1", r.Outline())
 	r = wordsOf(t, `"on":{"board":"plan","schedule":"0 9 * * *","zone":"Asia/Tokyo"},"idle":"5d","digest":true`)
 	require.Equal(t, "0 9 * * *, Asia/Tokyo, on plan, idle for 5d, as a digest", r.Outline())
+	require.Equal(t, "a keyed card changes", wordsOf(t, `"feed":true`).Outline())
 }

@@ -39,6 +39,9 @@ func Of(s *trigger.SubscriptionSpec, names Names) *Rule {
 
 // Outline lists the clauses with their values as they were written, for the command line: "to ready, with ship-it".
 func (r *Rule) Outline() string {
+	if r.Type == ruletype.Feed {
+		return "a keyed card changes"
+	}
 	parts := each(r.Clauses, func(c rule.Clause) Phrase {
 		return say(clauses[c.Field].outline, plain(strings.Join(c.Values, ", ")))
 	})

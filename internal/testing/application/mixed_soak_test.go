@@ -21,9 +21,9 @@ func TestSoakKeyedCardsBesideRelease09(t *testing.T) {
 	previous := chaos.BuildRelease(t, "a062bd36")
 	f := newFleet(t)
 	current := f.start(chaos.Binary)
-	f.apply(fmt.Sprintf(baseConfig, f.appURL))
+	f.apply(fmt.Sprintf(baseConfig, f.appURL) + "  []")
 	f.run("triggers create sync --feed --bot app")
-	assert.Contains(t, f.run("triggers ls"), "When a keyed card changes")
+	assert.Contains(t, f.run("triggers ls"), "a keyed card changes")
 	f.run("pause --bot app")
 	current.Stop(t) // a new replica knows the pause at once
 	current = f.start(chaos.Binary)
