@@ -265,8 +265,7 @@ type Effect struct {
 	// Postponed is why a check last handed the row back. WaitsFor is not stored: see ops.NameWaits.
 	Postponed *Postponement `json:"postponed,omitempty"`
 	WaitsFor  *Wait         `json:"-"`
-	// Members is set on the rows of members' triggers.
-	Members MemberUse `json:"members,omitempty"`
+	Members   MemberUse     `json:"members,omitempty"` // set on the rows of members' triggers
 	// Person is the tracker.PersonKey of who caused the row or last ran it again; "" if no person did.
 	Person string `json:"person,omitempty"`
 	// Repository is the RepositoryOf a launch when it was last determined; "" if it is unknown.
