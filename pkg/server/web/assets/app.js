@@ -66,7 +66,7 @@ const saysSignedOut = () => document.getElementById('say').textContent.startsWit
 
 // Sends a form as the browser would, and returns the server's outcome: text, bad, link, label,
 // next, fields. It says the text in the toast.
-async function send(action, values) {
+async function send(action, values, { quiet = false } = {}) {
   let out
   try {
     const answer = await fetch(action, { method: 'POST', body: new URLSearchParams(values), headers: { Accept: 'application/json' } })
@@ -78,7 +78,7 @@ async function send(action, values) {
   } catch {
     out = { text: 'The server did not respond. If the change was saved, it will appear shortly.', bad: true }
   }
-  if (out.text) say(out.text, out)
+  if (out.text && !quiet) say(out.text, out)
   return out
 }
 

@@ -7,9 +7,10 @@ addEventListener('click', async e => {
   const values = new FormData(button.form)
   values.set(button.name, button.value)
   button.disabled = true
-  const out = await send(button.form.getAttribute('action'), values)
+  const out = await send(button.form.getAttribute('action'), values, { quiet: true }) // a toast would cover Save
   button.disabled = false
   const box = document.getElementById('tested')
   box.hidden = false
   box.firstElementChild.textContent = out.text ?? ''
+  box.focus()
 })
