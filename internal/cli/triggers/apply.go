@@ -28,6 +28,7 @@ type ApplyCmd struct {
 	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
 	DryRun   bool   `help:"Show what would change, without changing anything."`
 	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
+	Adopt    bool   `env:"-" help:"Take the triggers that the file lists from other policies. Their timers and pauses stay. The file must have a policy."`
 	Prune    bool   `env:"-" help:"Delete the triggers that the file has dropped, instead of disabling them. The file must have a policy."`
 	Tenant   string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one. If there is no tenant yet, it is created." placeholder:"ID"`
 	call.OutputFlag
@@ -48,7 +49,7 @@ func (c *ApplyCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := c.resolveTenant(ctx, file.Parsed); err != nil {
 		return err
 	}
-	body := api.ApplyBody{File: file.Text, DryRun: c.DryRun || c.Check, Prune: c.Prune}
+	body := api.ApplyBody{File: file.Text, DryRun: c.DryRun || c.Check, Prune: c.Prune, Adopt: c.Adopt}
 	for ref, text := range secrets {
 		body.Secrets = append(body.Secrets, api.ApplySecret{Env: ref.Env, File: ref.File, Text: text})
 	}

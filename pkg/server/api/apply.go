@@ -26,6 +26,7 @@ type ApplyBody struct {
 	// Unmanaged is set by the practice board and by the web UI's workflow.
 	Unmanaged bool `json:"unmanaged,omitempty" doc:"nobody keeps the text as a file, so don't record that a file manages its triggers"`
 	Prune     bool `json:"prune,omitempty" doc:"delete the triggers that the file has dropped, instead of disabling them. The file must have a policy"`
+	Adopt     bool `json:"adopt,omitempty" doc:"take the triggers that the file lists from other policies. The file must have a policy"`
 }
 
 // ApplySecret is one secret of an ApplyBody.
@@ -83,7 +84,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 	}
 	p := apply.Params{
 		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: scope.Tenant, FirstTenant: scope.FirstTenant, DryRun: body.DryRun, By: caller(ctx).Name,
-		Secrets: make(map[apply.SecretRef]string, len(body.Secrets)), Unmanaged: body.Unmanaged, Prune: body.Prune,
+		Secrets: make(map[apply.SecretRef]string, len(body.Secrets)), Unmanaged: body.Unmanaged, Prune: body.Prune, Adopt: body.Adopt,
 	}
 	for _, s := range body.Secrets {
 		p.Secrets[apply.SecretRef{Env: s.Env, File: s.File}] = s.Text

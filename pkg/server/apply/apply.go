@@ -53,6 +53,8 @@ type Params struct {
 	Unmanaged bool
 	// Prune deletes the triggers that a policy's file has dropped, instead of disabling them.
 	Prune bool
+	// Adopt lets the file's policy take the triggers that it lists from other policies.
+	Adopt bool
 }
 
 // Tries limits how often one Apply starts again after concurrent writes.

@@ -61,8 +61,12 @@ func showPause(s *trigger.Subscription) string {
 func (t *tenantPlan) planAdoption(path string, c *Change, was *trigger.Subscription) {
 	switch policy := t.file.policy; {
 	case policy == "" || policy == was.Policy:
+	case t.Adopt && !was.DroppingSince.IsZero():
+		t.errorf(path+".name", "an apply of the policy %s has begun to drop the trigger %s: first apply that policy's file again", was.Policy, was.Name())
+	case t.Adopt && was.Policy != "":
+		c.notef("moves from the policy %s to %s", was.Policy, policy)
 	case was.Policy != "" && !was.Disabled:
-		t.errorf(path+".name", "the trigger %s belongs to the policy %s: choose another name. To move it, first remove it from that policy's file, or disable it", was.Name(), was.Policy)
+		t.errorf(path+".name", "the trigger %s belongs to the policy %s: choose another name. To move it to this policy, use --adopt", was.Name(), was.Policy)
 	default:
 		c.notef("joins the policy %s", policy)
 	}

@@ -117,6 +117,8 @@ func (pl *plan) checkPolicy() {
 	switch {
 	case pl.Prune && pl.file.policy == "":
 		pl.errorf("policy", "is required with --prune: only a policy's file owns its triggers")
+	case pl.Adopt && pl.file.policy == "":
+		pl.errorf("policy", "is required with --adopt: only a policy's file owns its triggers")
 	case !pl.Prune && !pl.keepsEnabled && pl.dropsEnabled > 1:
 		pl.errorf("policy", "the file keeps none of the %s of the policy %s. If it is another file, give it another policy. To replace them all, apply it with --prune",
 			wording.Plural(pl.dropsEnabled, "enabled trigger"), pl.file.policy)
