@@ -32,6 +32,10 @@ type Labeling struct {
 	// is when a retry posted that comment.
 	CommentMissing bool      `json:"comment_missing,omitempty"`
 	CommentAt      time.Time `json:"comment_at,omitempty,omitzero"`
+	// CausedAt is when the event occurred whose action has added the label to an issue, without a comment. CausedBy is
+	// that event's actor, unless it was another action. TrackLabels sets Rev and At of such a labeling.
+	CausedAt time.Time `json:"caused_at,omitempty,omitzero"`
+	CausedBy string    `json:"caused_by,omitempty"`
 }
 
 func (s Labeling) over() bool { return s.UsedBy != "" || s.TakenOff }
@@ -84,6 +88,10 @@ func (c *Card) TrackLabels(now time.Time) {
 	over := -LabelingsKept
 	kept := c.Labelings[:0]
 	for _, s := range c.Labelings {
+		if s.At.IsZero() && !s.CausedAt.IsZero() {
+			s.Rev = c.Rev
+			s.At = now
+		}
 		if !s.over() && !on[s.Label] {
 			s.TakenOff = now.Sub(s.At) > cancelAfter
 			if !s.TakenOff {
