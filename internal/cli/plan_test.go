@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/testing/clitest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	await "github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const (
@@ -72,4 +73,32 @@ func TestDryRun_TakesAWholeFileOrACopiedEntry(t *testing.T) {
 	require.Regexp(t, `(?s)trigger warn\n.*1 of 1 events fire it.*trigger finish\n.*It would fire for 1 card`, s.ok(t, "triggers", "dry-run", "-f", whole))
 	require.Contains(t, s.run(t, "triggers", "dry-run", "absent", "-f", whole).err, "warn, finish")
 	require.Contains(t, s.run(t, "triggers", "dry-run", "-f", fileWith(t, "- name: a\n  nope: 1\n")).err, ":2")
+}
+
+// The test is not parallel, because a comparison is cut after three seconds.
+func TestPlan_SaysWhatAFileChanges(t *testing.T) {
+	s := newPullServer(t)
+	s.ok(t, "cards", "create", "--board", "work", "--title", "Crash on start")
+	s.ok(t, "cards", "create", "--board", "work", "--title", "Dark mode", "--label", "pinned")
+	const policy = plannedPolicy + plannedClosing
+	s.ok(t, "apply", clitest.WriteTriggers(t, policy))
+	await.Until(t, "the timers", func() bool { return strings.Count(s.ok(t, "launches", "ls", "--all"), "warn") >= 2 })
+
+	renamed := clitest.WriteTriggers(t, strings.ReplaceAll(policy, "name: ", "name: new-"))
+	require.Contains(t, s.run(t, "plan", renamed).err, "--prune")
+	pruned := parsed[plan.Plan](t, s.ok(t, "plan", renamed, "--prune", "-o", "json"))
+	require.Len(t, pruned.Cards[0].Steps, 1)
+	require.Equal(t, "new-warn", pruned.Cards[0].Steps[0].Trigger)
+	adopting := clitest.WriteTriggers(t, strings.Replace(policy, "tidy", "other", 1))
+	require.Contains(t, s.run(t, "plan", adopting).err, "--adopt")
+	require.Contains(t, s.ok(t, "plan", adopting, "--adopt", "--diff"), "0 cards differ")
+	require.Contains(t, s.run(t, "plan", "--diff").err, "need a file")
+
+	shorter := clitest.WriteTriggers(t, strings.Replace(policy, "}, idle: 40d", ", labels_none: [pinned]}, idle: 4d", 1))
+	const sentence = "With this change, in 30 days: 0 → 1 are locked. The steps of 1 card differ.\n"
+	require.Regexp(t, `^`+sentence+`\nCARD +TITLE +BEFORE +AFTER\nwork-1 .* comment +\w+ \d+ \+Stale, comment · \w+ \d+ locks\n$`, s.ok(t, "plan", shorter, "--diff"))
+	require.Len(t, parsed[plan.Plan](t, s.ok(t, "plan", shorter, "--diff", "-o", "json")).Cards, 1)
+	for _, command := range [][]string{{"plan"}, {"triggers", "dry-run", "finish", "-f"}, {"apply", "--dry-run"}, {"apply"}} {
+		require.Contains(t, s.run(t, append(command, shorter)...).err, sentence, command)
+	}
 }

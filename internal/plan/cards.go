@@ -92,8 +92,7 @@ func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[stri
 	var ids []string
 	for i := range listed {
 		card := &listed[i]
-		mayStart := func(r *rule) bool { return r.startsByItself() && t.mayHold(r, card) }
-		if s := seeds[card.ID]; len(s.rows)+len(s.unmatched) > 0 || slices.ContainsFunc(t.rules, mayStart) {
+		if s := seeds[card.ID]; len(s.rows)+len(s.unmatched) > 0 || t.mayStart(card) || t.baseline.mayStart(card) {
 			ids = append(ids, card.ID)
 		}
 	}
@@ -102,6 +101,25 @@ func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[stri
 		seeds[card.ID].card = card
 	}
 	return seeds, err
+}
+
+// mayStart reports whether a timer or a sweep may act on a card. t may be nil.
+func (t *tenant) mayStart(card *tracker.Card) bool {
+	return t != nil && slices.ContainsFunc(t.rules, func(r *rule) bool { return r.startsByItself() && t.mayHold(r, card) })
+}
+
+// hasTrigger reports whether a row's trigger is enabled or leaving. t may be nil.
+func (t *tenant) hasTrigger(row *trigger.Effect) bool {
+	return t != nil && (t.byID[row.SubscriptionID] != nil || t.handover.Leaves(row.SubscriptionID))
+}
+
+// ownCopy returns a seed that a play may change, with the rows of this configuration's triggers.
+func (t *tenant) ownCopy(shared *seed) *seed {
+	s := *shared
+	s.card = s.card.Clone()
+	s.unmatched = slices.Clone(s.unmatched)
+	s.rows = slices.DeleteFunc(slices.Clone(s.rows), func(row trigger.Effect) bool { return !t.hasTrigger(&row) })
+	return &s
 }
 
 func (t *tenant) readUnmatched(ctx context.Context, seeds map[string]*seed) error {
@@ -140,7 +158,7 @@ func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
 		for i := range page {
 			row := &page[i]
 			isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
-			hasTrigger := t.byID[row.SubscriptionID] != nil || t.handover.Leaves(row.SubscriptionID)
+			hasTrigger := t.hasTrigger(row) || t.baseline.hasTrigger(row)
 			if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
 				seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
 			}

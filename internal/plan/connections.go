@@ -81,9 +81,9 @@ func isImported(cursors []trigger.HookCursor, repo string) bool {
 	return slices.ContainsFunc(cursors, func(at trigger.HookCursor) bool { return at.Imported && strings.EqualFold(at.Repository, repo) })
 }
 
-// Replaced returns the removals that a card's tracker adds to an evaluated action. An issue keeps only one label of a
+// replaced returns the removals that a card's tracker adds to an evaluated action. An issue keeps only one label of a
 // group, and on Linear only one assignee. hook is the card's, or nil.
-func (all Connections) Replaced(hook *trigger.Hook, card *tracker.Card, action *trigger.CardAction) *trigger.CardAction {
+func (all Connections) replaced(hook *trigger.Hook, card *tracker.Card, action *trigger.CardAction) *trigger.CardAction {
 	lost := &trigger.CardAction{}
 	at := slices.IndexFunc(all, func(c Connection) bool { return hook != nil && c.ID == hook.ID })
 	if at < 0 || len(action.AddLabels)+len(action.Assign) == 0 {

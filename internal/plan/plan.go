@@ -8,7 +8,8 @@
 //   - sandbox.go is the store, play.go its clock, and sweeps.go its scheduler.
 //   - handover.go passes on the work of the triggers that a file drops.
 //   - record.go turns the engine's results into steps, and stands in for write-back.
-//   - gaps.go and timers.go also serve the forecast of a single trigger.
+//   - difference.go compares a plan with that of the saved triggers.
+//   - gaps.go and firings.go serve the forecast of a single trigger.
 //   - result.go has the response, and words.go its sentences.
 package plan
 
@@ -18,7 +19,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -45,6 +45,8 @@ type Request struct {
 	Days  int    `json:"days,omitempty" minimum:"1" maximum:"400" doc:"how many days to plan; 30 by default"`
 	Board string `json:"board,omitempty" maxLength:"63" doc:"only the cards of this board"`
 	Card  string `json:"card,omitempty" maxLength:"2048" doc:"only this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"`
+	Prune bool   `json:"prune,omitempty" doc:"plan the file as an apply with prune leaves it"`
+	Adopt bool   `json:"adopt,omitempty" doc:"plan the file as an apply with adopt leaves it"`
 }
 
 // Place says where a plan continues. It is zero for the first page.
@@ -58,6 +60,8 @@ type Params struct {
 	// Store is only read. It and TenantID are required.
 	Store    trigger.Store
 	TenantID string
+	// Baseline, if set, is Store with the saved configuration. The plan then has a Difference.
+	Baseline trigger.Store
 	// Days is DaysDefault if it is 0.
 	Days int
 	// BoardID and CardID, if set, narrow the plan.
@@ -72,11 +76,7 @@ type Params struct {
 // Page plans the next cards. next is nil after the last page.
 func Page(ctx context.Context, p Params) (out *Plan, next *Place, _ error) {
 	wrap := func(err error) error { return fmt.Errorf("plan for tenant %s: %w", p.TenantID, err) }
-	subs, err := p.Store.Subscriptions().List(ctx, p.TenantID)
-	if err != nil {
-		return nil, nil, wrap(err)
-	}
-	t, err := readTenant(ctx, p, subs)
+	t, err := readTenants(ctx, p)
 	if err != nil {
 		return nil, nil, wrap(err)
 	}
@@ -85,17 +85,19 @@ func Page(ctx context.Context, p Params) (out *Plan, next *Place, _ error) {
 	if err := t.describe(ctx, out); err != nil {
 		return nil, nil, wrap(err)
 	}
+	if t.baseline != nil {
+		out.Difference = &Difference{}
+	}
 	began := time.Now()
 	steps := 0
 	after, err := t.eachCard(ctx, func(s *seed) (more bool, _ error) {
 		out.Scanned++
 		if s.card != nil {
-			played := t.newPlay(s, out.Until)
-			if err := loop.Safely(func() error { return played.run(ctx) }); err != nil {
+			added, err := t.addCard(ctx, s, out)
+			if err != nil {
 				return false, fmt.Errorf("card %s: %w", s.card.Name(), err)
 			}
-			played.addTo(out)
-			steps += len(played.steps)
+			steps += added
 		}
 		return steps < pageStepsMax && time.Since(began) < p.Time, nil
 	})
@@ -110,4 +112,27 @@ func Page(ctx context.Context, p Params) (out *Plan, next *Place, _ error) {
 	}
 	out.Finish()
 	return out, next, nil
+}
+
+// addCard plays a card, and returns how many steps that adds to the page.
+func (t *tenant) addCard(ctx context.Context, s *seed, out *Plan) (steps int, _ error) {
+	played, err := t.playCard(ctx, s, out.Until)
+	if err != nil {
+		return 0, err
+	}
+	played.addGaps(&out.Incomplete)
+	out.Load = append(out.Load, played.load...)
+	card := played.result()
+	if t.baseline != nil {
+		if err := t.compare(ctx, s, &card, out.Until); err != nil {
+			return 0, err
+		}
+	}
+	switch {
+	case len(card.Steps) > 0 || card.Cut != "":
+		out.Cards = append(out.Cards, card)
+	case card.Before != nil:
+		out.Difference.Spared = append(out.Difference.Spared, card)
+	}
+	return max(len(card.Steps), len(card.Saved().Steps)), nil
 }

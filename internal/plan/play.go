@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,6 +28,8 @@ type play struct {
 	// changes is how many changes of the card wakeAfterChange has seen.
 	changes     int
 	evaluations int
+	// deadline is the real time at which the card is cut.
+	deadline time.Time
 
 	steps []CardStep
 	load  []Load
@@ -35,8 +39,19 @@ type play struct {
 	cut, loopEnd string
 }
 
+// playCard plays a card until a time.
+func (t *tenant) playCard(ctx context.Context, s *seed, until time.Time) (*play, error) {
+	p := t.newPlay(s, until)
+	err := loop.Safely(func() error { return p.run(ctx) })
+	if p.cut == "" && p.loopEnd != "" {
+		p.cut = "the loop guard stops " + p.loopEnd
+	}
+	return p, cmp.Or(err, ctx.Err())
+}
+
 // newPlay puts a card into the sandbox, and starts the timers that the scheduler has yet to start.
 func (t *tenant) newPlay(s *seed, until time.Time) *play {
+	s = t.ownCopy(s)
 	s.card.Pending = nil
 	if move := s.unwritten; move != nil {
 		t.planner.MirrorMove(s.card, move.Pull != nil && move.Pull.Meant)
@@ -68,11 +83,11 @@ func (t *tenant) resume(row *trigger.Effect) {
 
 // run plays the card until the end of the plan, or until it reaches a limit.
 func (p *play) run(ctx context.Context) error {
-	began := time.Now()
+	p.deadline = time.Now().Add(cardTimeMax)
 	if err := p.handOver(ctx); err != nil {
 		return err
 	}
-	p.startSweeps()
+	p.startSweeps(ctx)
 	for {
 		if err := cmp.Or(p.match(ctx), p.box.sourceErr); err != nil {
 			return err
@@ -82,13 +97,9 @@ func (p *play) run(ctx context.Context) error {
 			p.cut = fmt.Sprintf("more than %d steps", stepsMax)
 			return nil
 		}
-		p.wakeAfterChange()
+		p.wakeAfterChange(ctx)
 		next := p.nextTime()
-		if next.After(p.until) {
-			return nil
-		}
-		if p.evaluations > evaluationsMax || time.Since(began) > cardTimeMax {
-			p.cut = "too many evaluations by " + p.box.now.UTC().Format(time.DateOnly)
+		if next.After(p.until) || p.exhausted(ctx) {
 			return nil
 		}
 		p.box.now = duration.Later(p.box.now, next)
@@ -98,14 +109,22 @@ func (p *play) run(ctx context.Context) error {
 	}
 }
 
+// exhausted cuts the card if it has used its evaluations or its time, or if the caller has left.
+func (p *play) exhausted(ctx context.Context) bool {
+	if p.evaluations > evaluationsMax || time.Now().After(p.deadline) || ctx.Err() != nil {
+		p.cut = "too many evaluations by " + p.box.now.UTC().Format(time.DateOnly)
+	}
+	return p.cut != ""
+}
+
 // wakeAfterChange lets the sweeps and rows that wait for a change of the card look at it again, once
 // all reactions are done.
-func (p *play) wakeAfterChange() {
+func (p *play) wakeAfterChange(ctx context.Context) {
 	if p.changes == len(p.box.log) || p.nextPending() != nil {
 		return
 	}
 	p.changes = len(p.box.log)
-	p.scheduleSweeps(p.box.now)
+	p.scheduleSweeps(ctx, p.box.now)
 	for _, row := range p.box.rows {
 		if row.State == trigger.StateWaiting && row.AnnounceAt.IsZero() {
 			row.AnnounceAt = p.box.now
@@ -118,7 +137,7 @@ func (p *play) work(ctx context.Context) error {
 	if row := p.nextPending(); row != nil {
 		return p.attempt(ctx, row)
 	}
-	p.fireSweeps()
+	p.fireSweeps(ctx)
 	return p.decide(ctx)
 }
 
@@ -219,7 +238,7 @@ func (p *play) attempt(ctx context.Context, row *trigger.Effect) error {
 	case result.Wait > 0:
 		row.State = trigger.StatePending
 		row.NotBefore = p.box.now.Add(result.Wait)
-		return nil
+		return p.recordCleared(ctx, r, before, p.box.log[changes:])
 	case result.To != "":
 		row.State = result.To
 		row.Reason = result.Reason
@@ -248,5 +267,12 @@ func (p *play) dependsOnPast(r *rule, row *trigger.Effect) bool {
 	queued := p.isStored(row) && !row.DueAt.After(p.now)
 	needsApproval := row.Job().ForBot() && !p.card.TextAuthor().IsZero()
 	countsEarlier := r.saved.PerCard() > 0 && row.CreatedAt.Sub(p.now) < duration.Day
-	return queued || needsApproval || countsEarlier
+	return queued || needsApproval || countsEarlier || p.mayBeAnswered(r)
+}
+
+// mayBeAnswered reports whether a trigger may close the card's issue on a warning that a stored event answers.
+func (p *play) mayBeAnswered(r *rule) bool {
+	mayClose := r.startsByItself() && r.saved.Do != nil && closing.IsOpen(p.box.card)
+	hasLoggedActivity := !p.card.LastActive().Before(p.card.CreatedAt)
+	return mayClose && hasLoggedActivity && len(p.box.card.Labels) > 0
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 func (p *play) record(step CardStep) {
@@ -63,6 +64,10 @@ func (p *play) recordDone(ctx context.Context, r *rule, row *trigger.Effect, bef
 		p.box.card.BotID = row.BotID
 	case s.Do != nil && s.Do.Create != nil:
 		step.Creates = row.Outcome.Applied() || row.Outcome == trigger.OutcomeUnchanged
+		if err := p.tryCreate(r, row, before); err != nil && step.Creates {
+			step.Creates = false
+			step.Error = err.Error()
+		}
 	}
 	if len(events) > 0 {
 		step.Comment = slices.ContainsFunc(events, func(e *trigger.Event) bool { return e.CommentID != "" })
@@ -78,6 +83,35 @@ func (p *play) recordDone(ctx context.Context, r *rule, row *trigger.Effect, bef
 	return nil
 }
 
+// tryCreate evaluates the expressions of a new card, which the sandbox does not create.
+func (p *play) tryCreate(r *rule, row *trigger.Effect, card *tracker.Card) error {
+	if r.whole == nil {
+		r.whole = match.Stored(r.saved).WithBoards(p.box.boards.byID)
+	}
+	event := row.Event
+	event.CurrentBoard = p.box.boards.byID[card.BoardID]
+	_, err := r.whole.Action(r.saved.Do, &event, card, nil)
+	return err
+}
+
+// recordCleared records that the check before a closing has removed an answered warning, in the name of the trigger
+// that clears it. events are the changes of the postponed attempt.
+func (p *play) recordCleared(ctx context.Context, closer *rule, before *tracker.Card, events []*trigger.Event) error {
+	if len(events) == 0 {
+		return nil
+	}
+	step := CardStep{Trigger: events[0].Actor.Name}
+	p.addChanges(&step, before)
+	err := p.writeBack(ctx, closer, before, &step)
+	p.record(step)
+	return err
+}
+
+func (p *play) isFinished(card *tracker.Card) bool {
+	board := p.planner.Boards[card.BoardID]
+	return board != nil && slices.ContainsFunc(board.Columns, func(c tracker.Column) bool { return c.ID == card.ColumnID && c.Terminal })
+}
+
 // addChanges adds how the card differs from an earlier state.
 func (p *play) addChanges(step *CardStep, before *tracker.Card) {
 	after := p.box.card
@@ -89,6 +123,7 @@ func (p *play) addChanges(step *CardStep, before *tracker.Card) {
 	step.Unlocks = before.Locked && !after.Locked
 	if after.ColumnID != before.ColumnID {
 		step.Move = p.planner.Boards[after.BoardID].ColumnTitle(after.ColumnID)
+		step.Finishes = after.External == nil && p.isFinished(after) && !p.isFinished(before)
 	}
 	if after.Due != before.Due {
 		step.Due = cmp.Or(after.Due, noDue)
@@ -131,7 +166,7 @@ func (p *play) writeBack(ctx context.Context, r *rule, before *tracker.Card, ste
 	if takes := pace.Estimate(pace.Work{Hook: hook, Action: done, Cards: 1, Begun: true}); takes > 0 {
 		p.load = append(p.load, Load{Connection: hook.Name(), At: p.box.now.UTC().Truncate(time.Hour), Seconds: takes.Seconds()})
 	}
-	return p.dropReplaced(ctx, hook, p.connections.Replaced(hook, before, done), step)
+	return p.dropReplaced(ctx, hook, p.connections.replaced(hook, before, done), step)
 }
 
 // dropReplaced removes the labels and assignees that the tracker replaces, as its report would.
@@ -164,8 +199,8 @@ func hasOldWarning(r *rule, row *trigger.Effect, card *tracker.Card) bool {
 	})
 }
 
-// addTo adds the card's steps, and the fields that it lacks, to a page.
-func (p *play) addTo(out *Plan) {
+// addGaps adds the fields that the card lacks.
+func (p *play) addGaps(gaps *Gaps) {
 	var lacks []GapReason
 	for _, r := range p.rules {
 		reason := r.needs.Lacking(p.card)
@@ -175,19 +210,15 @@ func (p *play) addTo(out *Plan) {
 		}
 		if p.mayHold(r, p.card) || p.mayHold(r, p.box.card) {
 			lacks = append(lacks, reason)
-			out.Incomplete.Add(reason, "", 1)
+			gaps.Add(reason, "", 1)
 		}
 	}
-	if p.cut == "" && p.loopEnd != "" {
-		p.cut = "the loop guard stops " + p.loopEnd
-	}
-	if len(p.steps) == 0 && p.cut == "" {
-		return
-	}
+}
+
+func (p *play) result() CardPlan {
 	card := p.card
-	out.Load = append(out.Load, p.load...)
-	out.Cards = append(out.Cards, CardPlan{
+	return CardPlan{
 		ID: card.ID, Name: card.Name(), Title: card.Title, Board: tracker.NameOf(card.BoardID), PullRequest: card.External.IsPullRequest(),
 		Steps: append([]CardStep{}, p.steps...), Cut: p.cut,
-	})
+	}
 }

@@ -27,6 +27,8 @@ type Plan struct {
 	Load    []Load     `json:"load,omitempty" doc:"how long the trackers need for the steps of this page"`
 	Notes   []string   `json:"notes,omitempty" doc:"caveats about the steps of this page"`
 	Next    string     `json:"next,omitempty" doc:"set if more cards follow: repeat the request with this as continue"`
+
+	Difference *Difference `json:"difference,omitempty" doc:"with compare: how this page differs from the plan of the saved triggers"`
 }
 
 // CardPlan is what happens to one card.
@@ -38,6 +40,8 @@ type CardPlan struct {
 	PullRequest bool       `json:"pull_request,omitempty"`
 	Steps       []CardStep `json:"steps"`
 	Cut         string     `json:"cut,omitempty" doc:"why further steps are missing: a limit of the plan, or the engine's loop guard"`
+
+	Before *SavedSteps `json:"before,omitempty" doc:"with compare: the steps under the saved triggers, if they differ"`
 }
 
 // noDue is the Due of a step that removes the date.
@@ -53,6 +57,7 @@ type CardStep struct {
 	Locks         bool `json:"locks" doc:"it locks the conversation"`
 	MayClose      bool `json:"may_close,omitempty" doc:"a project's workflow, or a status that is not known yet, may close the issue"`
 	OldWarning    bool `json:"old_warning,omitempty" doc:"the closing's warning predates the connection, so the check of the history may spare the issue"`
+	Finishes      bool `json:"finishes,omitempty" doc:"it moves a local card into a terminal column"`
 	Reopens       bool `json:"reopens,omitempty"`
 	Unlocks       bool `json:"unlocks,omitempty"`
 	LocksCardOnly bool `json:"locks_card_only,omitempty" doc:"it locks the card, but the connection can't lock the issue"`
@@ -79,6 +84,7 @@ type Totals struct {
 	Changed      int `json:"changed"`
 	ClosedIssues int `json:"closed_issues"`
 	ClosedPulls  int `json:"closed_pull_requests"`
+	Finished     int `json:"finished" doc:"local cards that move into a terminal column"`
 	MayClose     int `json:"may_close"`
 	Locked       int `json:"locked"`
 	Launches     int `json:"launches"`
@@ -104,6 +110,11 @@ func (p *Plan) Add(page *Plan) {
 	p.Load = append(p.Load, page.Load...)
 	p.Scanned += page.Scanned
 	p.Next = page.Next
+	if p.Difference != nil && page.Difference != nil {
+		p.Difference.Spared = append(p.Difference.Spared, page.Difference.Spared...)
+	} else {
+		p.Difference = nil // an older replica does not compare
+	}
 	for _, gap := range page.Incomplete {
 		p.Incomplete.Add(gap.Reason, gap.Connection, gap.Cards)
 	}
@@ -111,19 +122,28 @@ func (p *Plan) Add(page *Plan) {
 
 // Finish sorts the cards, and sets what is derived from them.
 func (p *Plan) Finish() {
-	seen := make(map[string]bool, len(p.Cards)) // a card that moves meanwhile is on two pages
-	p.Cards = slices.DeleteFunc(p.Cards, func(c CardPlan) bool {
-		repeated := seen[c.ID]
-		seen[c.ID] = true
-		return repeated
-	})
-	slices.SortFunc(p.Cards, func(a, b CardPlan) int { return cmp.Or(a.start().Compare(b.start()), CompareNames(a.Name, b.Name)) })
+	p.Cards = sortedCards(p.Cards)
 	p.Totals = Totals{}
 	for i := range p.Cards {
 		p.Totals.add(&p.Cards[i])
 	}
 	p.mergeLoad()
 	p.Notes = p.notes()
+	if p.Difference != nil {
+		p.finishDifference()
+	}
+}
+
+// sortedCards sorts cards by their first step, and keeps each once: a card that moves meanwhile is on two pages.
+func sortedCards(cards []CardPlan) []CardPlan {
+	seen := make(map[string]bool, len(cards))
+	cards = slices.DeleteFunc(cards, func(c CardPlan) bool {
+		repeated := seen[c.ID]
+		seen[c.ID] = true
+		return repeated
+	})
+	slices.SortFunc(cards, func(a, b CardPlan) int { return cmp.Or(a.start().Compare(b.start()), CompareNames(a.Name, b.Name)) })
+	return cards
 }
 
 // start returns the minute of the card's first step.
@@ -149,6 +169,7 @@ func (t *Totals) add(c *CardPlan) {
 	count(&t.Changed, func(s CardStep) bool { return len(s.changes()) > 0 })
 	count(&t.ClosedIssues, func(s CardStep) bool { return s.Closes && !c.PullRequest })
 	count(&t.ClosedPulls, func(s CardStep) bool { return s.Closes && c.PullRequest })
+	count(&t.Finished, func(s CardStep) bool { return s.Finishes })
 	count(&t.MayClose, func(s CardStep) bool { return s.MayClose })
 	count(&t.Locked, func(s CardStep) bool { return s.Locks })
 	count(&t.Held, func(s CardStep) bool { return s.Hold != "" })

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -66,8 +67,11 @@ type sweep struct {
 }
 
 // startSweeps fires the sweeps that are under way or overdue, and schedules all.
-func (p *play) startSweeps() {
+func (p *play) startSweeps(ctx context.Context) {
 	for _, r := range p.rules {
+		if p.exhausted(ctx) {
+			return
+		}
 		if active := &r.saved.Schedule.Sweep; active.Active() && p.awaits(r, active) {
 			p.fire(r, active)
 		} else if r.schedule != nil && !r.schedule.missed.IsZero() {
@@ -77,7 +81,7 @@ func (p *play) startSweeps() {
 			p.sweeps = append(p.sweeps, sweep{rule: r})
 		}
 	}
-	p.scheduleSweeps(time.Time{})
+	p.scheduleSweeps(ctx, time.Time{})
 }
 
 // awaits reports whether a sweep that is under way has yet to reach the card.
@@ -90,7 +94,7 @@ func (p *play) awaits(r *rule, active *trigger.Sweep) bool {
 }
 
 // scheduleSweeps sets each sweep's first time after another at which it may select the card as it is now.
-func (p *play) scheduleSweeps(after time.Time) {
+func (p *play) scheduleSweeps(ctx context.Context, after time.Time) {
 	card := p.box.card
 	timeless := &trigger.Event{BoardEvent: tracker.BoardEvent{After: card.Snapshot(), Body: card.BodyForEvent()}}
 	for i := range p.sweeps {
@@ -102,6 +106,9 @@ func (p *play) scheduleSweeps(after time.Time) {
 		s.next = time.Time{}
 		if s.m.Finished(timeless.After) {
 			continue
+		}
+		if p.exhausted(ctx) {
+			return
 		}
 		mayMatch := s.schedule.timedConditions || p.mayMatch(s.rule, timeless)
 		if mayMatch && s.m.MayHold(card) {
@@ -125,12 +132,15 @@ func (p *play) mayMatchAt(s *sweep, at time.Time) bool {
 	return p.mayMatch(s.rule, s.probe)
 }
 
-func (p *play) fireSweeps() {
+func (p *play) fireSweeps(ctx context.Context) {
 	for i := range p.sweeps {
 		s := &p.sweeps[i]
 		at := s.next
 		if at.IsZero() || at.After(p.box.now) {
 			continue
+		}
+		if p.exhausted(ctx) {
+			return
 		}
 		if s.schedule.timedConditions && !p.mayMatchAt(s, at) {
 			p.evaluations++

@@ -30,6 +30,8 @@ type tenant struct {
 	engine      *engine.Stepper
 	// handover is nil unless the store shows a policy's file.
 	handover *handover.Handover
+	// baseline has the saved configuration, if the plan is compared with that.
+	baseline *tenant
 	// tailFarBehind is set if the log has more unmatched events than the plan reads.
 	tailFarBehind bool
 }
@@ -40,14 +42,34 @@ type rule struct {
 	saved, played *trigger.Subscription
 	m             *match.Matcher
 	needs         Needs
+	// whole is the matcher of saved, once tryCreate has needed it.
+	whole *match.Matcher
 	// hadTimer is set while the scheduler has yet to start the timers of existing cards.
 	hadTimer func(*tracker.Card) bool
 	// schedule is nil unless the trigger is a sweep.
 	schedule *schedule
 }
 
-func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*tenant, error) {
-	t := &tenant{Params: p, now: p.Store.Now(), byID: make(map[string]*rule), box: &sandbox{source: p.Store}}
+// readTenants reads the configuration of p.Store, and that of p.Baseline if it is set.
+func readTenants(ctx context.Context, p Params) (*tenant, error) {
+	subs, err := p.Store.Subscriptions().List(ctx, p.TenantID)
+	if err != nil {
+		return nil, err
+	}
+	t, err := readTenant(ctx, p, subs, p.Store.Now())
+	if err != nil || p.Baseline == nil {
+		return t, err
+	}
+	p.Store = p.Baseline
+	if subs, err = p.Store.Subscriptions().List(ctx, p.TenantID); err != nil {
+		return nil, err
+	}
+	t.baseline, err = readTenant(ctx, p, subs, t.now)
+	return t, err
+}
+
+func readTenant(ctx context.Context, p Params, subs []trigger.Subscription, now time.Time) (*tenant, error) {
+	t := &tenant{Params: p, now: now, byID: make(map[string]*rule), box: &sandbox{source: p.Store}}
 	if t.Matchers == nil {
 		t.Matchers = &engine.Matchers{}
 	}

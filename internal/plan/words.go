@@ -129,7 +129,9 @@ func (p *Plan) Summary() string {
 	} else {
 		closed += verb(t.ClosedIssues, " closes", " close")
 	}
-	parts := phrases{wording.Many(t.Changed, "card") + verb(t.Changed, " changes", " change"), closed}
+	parts := phrases{wording.Many(t.Changed, "card") + verb(t.Changed, " changes", " change")}
+	parts.addIf(t.ClosedIssues+t.ClosedPulls > 0 || t.Finished == 0, closed)
+	parts.addIf(t.Finished > 0, wording.Many(t.Finished, "local card")+verb(t.Finished, " closes", " close"))
 	parts.addIf(t.MayClose > 0, wording.Grouped(t.MayClose)+" may close")
 	parts = append(parts, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked", wording.Many(t.Launches, "launch"))
 	parts.addIf(t.Held > 0, wording.Many(t.Held, "card")+" with a hold")

@@ -36,7 +36,7 @@ func (d *demo) showPolicy(ctx context.Context, a *call.APIClient) error {
 		return err
 	}
 	d.say("\nOn a second board, a policy warns quiet cards, and later moves them to Closed.")
-	d.say("It spares the pinned Roadmap. The board has no tracker, so no issue closes.")
+	d.say("It spares the pinned Roadmap.")
 	d.say("\n$ triggerd plan")
 	if err := d.commands.Plan(ctx, a, d.tenant); err != nil {
 		return err

@@ -64,6 +64,9 @@ func (c *subsDryRunCmd) Run(ctx context.Context, std output.Streams) error {
 	if c.Since != "" {
 		request.Query.Set("since", c.Since)
 	}
+	if c.File != "" && c.Card == "" && len(drafts) == 1 {
+		request.Query.Set("compare", "true")
+	}
 	if c.All {
 		request.Query.Set("all", "true")
 	}
@@ -122,6 +125,9 @@ func (c *subsDryRunCmd) try(ctx context.Context, a *call.APIClient, request clie
 		a.Note("warning: %s", w)
 	}
 	call.NoteAll(a, dry.IfSaved)
+	if dry.Difference != "" {
+		a.Note("%s", dry.Difference)
+	}
 	if dry.Matching != nil {
 		slices.SortStableFunc(dry.Matching.Cards, func(a, b ops.MatchingCard) int {
 			return cmp.Or(a.DueAt.Compare(b.DueAt), plan.CompareNames(a.Name, b.Name))

@@ -27,6 +27,9 @@ type PlanCmd struct {
 	Days     int    `env:"-" help:"How many days to plan: 1 to 400." default:"30"`
 	Board    string `env:"-" help:"Only the cards of this board." placeholder:"NAME"`
 	Card     string `env:"-" help:"Only this card, such as octo/hello#12 or work-7, with a line for each step." placeholder:"CARD"`
+	Diff     bool   `env:"-" help:"List only the cards whose steps the file changes, each before and after."`
+	Prune    bool   `env:"-" help:"Plan the file as apply --prune leaves it."`
+	Adopt    bool   `env:"-" help:"Plan the file as apply --adopt leaves it."`
 	Tenant   string `help:"The tenant; by default that of the file, the login or the token, or the only one." placeholder:"ID"`
 	call.OutputFlag
 	call.APIFlags
@@ -37,7 +40,7 @@ func (c *PlanCmd) Run(ctx context.Context, std output.Streams) (err error) {
 	if err := c.checkFlags(); err != nil {
 		return err
 	}
-	body := plan.Request{Days: c.Days, Board: c.Board, Card: c.Card}
+	body := plan.Request{Days: c.Days, Board: c.Board, Card: c.Card, Prune: c.Prune, Adopt: c.Adopt}
 	var file *triggersfile.File
 	var listed []string
 	if path := cmp.Or(c.File, c.FileFlag); path != "" {
@@ -57,19 +60,42 @@ func (c *PlanCmd) Run(ctx context.Context, std output.Streams) (err error) {
 			return file.Place(err)
 		case err != nil:
 			return err
-		case !c.ForPeople():
-			return c.Print(a.Out, sum)
 		}
-		for _, warning := range sum.Shared {
-			a.Note("warning: %s", warning)
-		}
-		return printPlan(a.Streams, sum, c.Card != "" || c.Output == "wide")
+		return c.show(a, sum)
 	})
+}
+
+func (c *PlanCmd) show(a *call.APIClient, p *plan.Plan) error {
+	if c.Diff {
+		if p.Difference == nil {
+			return errors.New("--diff needs a server of version 0.10.0 or later")
+		}
+		p.Cards = p.Differing()
+		p.Difference.Spared = nil
+	}
+	if !c.ForPeople() {
+		return c.Print(a.Out, p)
+	}
+	for _, warning := range p.Shared {
+		a.Note("warning: %s", warning)
+	}
+	byStep := c.Card != "" || c.Output == "wide"
+	if c.Diff {
+		return printDifference(a.Streams, p, byStep)
+	}
+	err := printPlan(a.Streams, p, byStep)
+	if p.Difference != nil {
+		a.Note("%s", p.Difference.Text)
+	}
+	return err
 }
 
 func (c *PlanCmd) checkFlags() error {
 	if c.File != "" && c.FileFlag != "" {
 		return errors.New("pass the file either as the argument, or with --file")
+	}
+	if c.File == "" && c.FileFlag == "" && (c.Diff || c.Prune || c.Adopt) {
+		return errors.New("--diff, --prune and --adopt need a file: triggerd plan FILE")
 	}
 	if c.Card != "" {
 		if err := call.CheckCards(c.Card); err != nil {
@@ -96,7 +122,10 @@ func (c *PlanCmd) resolveTenant(ctx context.Context, listed []string) (err error
 
 // pages requests all pages, and reports its progress between them.
 func (c *PlanCmd) pages(ctx context.Context, a *call.APIClient, body plan.Request) (*plan.Plan, error) {
-	request := client.Request{Method: http.MethodPost, Path: call.TenantPath(c.Tenant, "plan"), Body: body, Reads: true}
+	request := client.Request{Method: http.MethodPost, Path: call.TenantPath(c.Tenant, "plan"), Body: body, Reads: true, Query: url.Values{}}
+	if body.File != "" {
+		request.Query.Set("compare", "true")
+	}
 	var sum plan.Plan
 	for {
 		var page plan.Plan
@@ -112,7 +141,7 @@ func (c *PlanCmd) pages(ctx context.Context, a *call.APIClient, body plan.Reques
 			return &sum, nil
 		}
 		a.Note("planned %s so far, %s with steps", wording.Many(sum.Scanned, "card"), wording.Grouped(len(sum.Cards)))
-		request.Query = url.Values{"continue": {sum.Next}}
+		request.Query.Set("continue", sum.Next)
 	}
 }
 
@@ -140,18 +169,24 @@ func printPlan(std output.Streams, p *plan.Plan, byStep bool) error {
 // titleMax keeps one long title from pushing all steps off the screen.
 const titleMax = 48
 
+func shortTitle(card *plan.CardPlan) string {
+	title := []rune(card.Title)
+	if len(title) > titleMax {
+		title = append(title[:titleMax-1], '…')
+	}
+	return string(title)
+}
+
 func cardsTable(p *plan.Plan) *output.Table {
 	t := &output.Table{Rows: [][]string{{"CARD", "TITLE", "IF NOBODY ACTS"}}, Cut: []bool{false, true, false}}
 	for i := range p.Cards {
 		card := &p.Cards[i]
-		title := []rune(card.Title)
-		if len(title) > titleMax {
-			title = append(title[:titleMax-1], '…')
-		}
-		t.Rows = append(t.Rows, []string{card.Name, string(title), card.Line(p.From.Local())})
+		t.Rows = append(t.Rows, []string{card.Name, shortTitle(card), card.Line(p.From.Local())})
 	}
 	return t
 }
+
+const stepTimeFormat = "Mon 2006-01-02 15:04 MST"
 
 func stepsTable(p *plan.Plan) *output.Table {
 	t := &output.Table{Rows: [][]string{{"CARD", "DUE", "TRIGGER", "IF NOBODY ACTS", "TITLE"}}, Cut: []bool{4: true}}
@@ -159,11 +194,49 @@ func stepsTable(p *plan.Plan) *output.Table {
 		card := &p.Cards[i]
 		for j := range card.Steps {
 			step := &card.Steps[j]
-			t.Rows = append(t.Rows, []string{card.Name, step.At.Local().Format("Mon 2006-01-02 15:04 MST"), step.Trigger, step.Text, card.Title})
+			t.Rows = append(t.Rows, []string{card.Name, step.At.Local().Format(stepTimeFormat), step.Trigger, step.Text, card.Title})
 		}
 		if card.Cut != "" {
 			t.Rows = append(t.Rows, []string{card.Name, "", "", "cut: " + card.Cut, card.Title})
 		}
 	}
 	return t
+}
+
+// printDifference prints the difference of the totals, and each card's steps before and after.
+func printDifference(std output.Streams, p *plan.Plan, byStep bool) error {
+	lead := append(p.Warnings(), p.Difference.Text)
+	if len(p.Cards) == 0 {
+		return std.SayAll(lead)
+	}
+	if err := std.SayAll(append(lead, "")); err != nil {
+		return err
+	}
+	t := &output.Table{Rows: [][]string{{"CARD", "TITLE", "BEFORE", "AFTER"}}, Cut: []bool{false, true, false, false}}
+	for i := range p.Cards {
+		card := &p.Cards[i]
+		before := card.Saved().Line(p.From.Local())
+		after := card.Line(p.From.Local())
+		if byStep || before == after { // the days alone don't show the difference
+			before = timedLine(card.Saved())
+			after = timedLine(card)
+		}
+		t.Rows = append(t.Rows, []string{card.Name, shortTitle(card), cmp.Or(before, "nothing"), cmp.Or(after, "nothing")})
+	}
+	if err := t.Print(std.Out); err != nil || len(p.Notes) == 0 {
+		return err
+	}
+	return std.SayAll(append([]string{""}, p.Notes...))
+}
+
+// timedLine words a card's steps with their times and triggers.
+func timedLine(card *plan.CardPlan) string {
+	var parts []string
+	for _, step := range card.Steps {
+		parts = append(parts, step.At.Local().Format(stepTimeFormat)+" "+cmp.Or(step.Trigger, step.Projection)+": "+step.Text)
+	}
+	if card.Cut != "" {
+		parts = append(parts, "cut: "+card.Cut)
+	}
+	return strings.Join(parts, " · ")
 }

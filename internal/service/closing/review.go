@@ -22,6 +22,8 @@ type Review struct {
 	Trust trigger.TrustChecker
 	// Excused is the time up to which no entry is an answer.
 	Excused time.Time
+	// Known is an answer that an earlier review has found. Set it only if the history may lack that answer.
+	Known trigger.KnownAnswer
 
 	// clearers has the triggers that may remove each of the required labels.
 	clearers map[string][]*match.Matcher
@@ -181,6 +183,9 @@ func (r *Review) answersAmong(ctx context.Context, card *tracker.Card, entries [
 		if treatment == trigger.OutsidersHold && len(found) == 0 {
 			found = append(found, answer)
 		}
+	}
+	if len(found) == 0 {
+		return r.knownAnswer(answer), nil
 	}
 	return found, nil
 }

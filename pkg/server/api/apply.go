@@ -89,6 +89,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 	for _, s := range body.Secrets {
 		p.Secrets[apply.SecretRef{Env: s.Env, File: s.File}] = s.Text
 	}
+	differences := a.differencesOfFile(ctx, file, p)
 	result, err := apply.Apply(ctx, file, p)
 	if !body.DryRun { // after an error too: what was written before it stays
 		for _, c := range result.Changes {
@@ -101,6 +102,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 		return nil, a.refusedFile(err)
 	}
 	a.warnOfAddresses(ctx, result.Changes)
+	result.Differences = differences
 	a.addForecasts(ctx, file.Policy(), &result)
 	if result.Changes == nil {
 		result.Changes = []apply.Change{}

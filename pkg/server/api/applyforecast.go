@@ -18,7 +18,7 @@ const (
 	forecastTime = 10 * time.Second
 	forecastsMax = 100
 	// dryRunTime only keeps the response of a dry run within the server's write timeout.
-	dryRunTime = 170 * time.Second
+	dryRunTime = 170*time.Second - dryRunDifferenceTime
 	// forecastPeriod is how far back the forecast of an event trigger looks.
 	forecastPeriod = 7 * 24 * time.Hour
 )
@@ -72,7 +72,7 @@ func (a *API) addForecasts(ctx context.Context, policy string, result *apply.Res
 			store.Handover, err = readHandover(ctx, store, c.change.Tenant, policy, result.Changes)
 		}
 		if err == nil {
-			dry, err = forecastOf(ctx, explainer, c.trigger)
+			dry, err = forecastOf(ctx, explainer, c.trigger, limit/time.Duration(len(overCards)+1))
 		}
 		if err != nil && ctx.Err() == nil {
 			a.Logger.Warn().Err(err).Str("tenant", c.change.Tenant).Str("subscription", c.trigger.Name()).Msg("API: a forecast failed")
@@ -109,7 +109,7 @@ func dropRepeatedCaveats(changes []apply.Change, caveats map[*apply.Change][]str
 
 // planChange adds a changed resource to a store. It returns the resource if that is a trigger.
 func planChange(store *planned.Store, c *apply.Change) *trigger.Subscription {
-	switch v := c.After.(type) {
+	switch v := resourceAfter(c, store.Now()).(type) {
 	case *tracker.Board:
 		store.NewBoards = append(store.NewBoards, *v)
 	case *trigger.Bot:
@@ -125,9 +125,9 @@ func planChange(store *planned.Store, c *apply.Change) *trigger.Subscription {
 	return nil
 }
 
-func forecastOf(ctx context.Context, explainer *ops.Explainer, s *trigger.Subscription) (*ops.DryRun, error) {
+func forecastOf(ctx context.Context, explainer *ops.Explainer, s *trigger.Subscription, countTime time.Duration) (*ops.DryRun, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{Since: forecastPeriod, Last: 1})
+	return explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{Since: forecastPeriod, Last: 1, CountTime: countTime})
 }

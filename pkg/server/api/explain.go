@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -26,6 +27,8 @@ type DryRunInput struct {
 	Sample bool   `query:"sample" doc:"also evaluate the trigger's expressions for one card"`
 
 	IfDeleted bool `query:"if_deleted" doc:"for a draft: also say what deleting the stored trigger of its name does to unfinished launches"`
+	Compare   bool `query:"compare" doc:"for a draft: also say what saving it changes in the plan"`
+	Quick     bool `query:"quick" doc:"cut the forecast's counts and the comparison after about a second each. Both say if they were cut"`
 }
 
 func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
@@ -33,7 +36,11 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since, All: in.All})
+	params := ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since, All: in.All}
+	if in.Quick {
+		params.CountTime = time.Second
+	}
+	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, params)
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
@@ -83,6 +90,11 @@ func (a *API) registerExplain(api *routeTable) {
 		}
 		if err := a.foreseeDraft(ctx, draft, &in.DryRunInput, &dry.Body); err != nil {
 			return nil, a.fail(err)
+		}
+		if in.Compare {
+			if dry.Body.Difference, err = a.differenceOfDraft(ctx, draft, in.Quick); err != nil {
+				dry.Body.Difference = a.failedDifference(ctx, in.Tenant, err)
+			}
 		}
 		for i := range dry.Body.Verdicts {
 			dry.Body.Verdicts[i].SubscriptionID = in.Body.Name // a draft has no id

@@ -31,6 +31,7 @@ type planBody plan.Request
 type planInput struct {
 	TenantInput
 	Continue string `query:"continue" maxLength:"4000" doc:"the next of the previous response. Send the same body again"`
+	Compare  bool   `query:"compare" doc:"with a file: also plan the saved triggers, and say what differs"`
 	Body     planBody
 }
 
@@ -57,10 +58,16 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	if p.Place, err = a.readPlanPlace(in); err != nil {
 		return nil, err
 	}
+	if in.Body.File == "" && (in.Compare || in.Body.Prune || in.Body.Adopt) {
+		return nil, tracker.Fieldf("body.file", "is required with compare, prune or adopt")
+	}
+	if in.Compare {
+		p.Baseline = a.Store
+	}
 	var ofFile plan.Plan
 	if in.Body.File != "" {
 		p.Matchers = nil
-		if err := a.planWithFile(ctx, &p, in.Body.File, &ofFile); err != nil {
+		if err := a.planWithFile(ctx, &p, &in.Body, &ofFile); err != nil {
 			return nil, err
 		}
 	}
@@ -73,6 +80,7 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	}
 	out.Incomplete = slices.Concat(ofFile.Incomplete, out.Incomplete)
 	out.Shared = ofFile.Shared
+	out.Finish()
 	if next != nil {
 		out.Next = newCursor(in.list(), asJSON(next))
 	}
@@ -96,45 +104,62 @@ func (a *API) readPlanPlace(in *planInput) (place plan.Place, _ error) {
 
 // planWithFile gives p the store as applying a file would leave it, and adds the file's gaps and warnings to out. The
 // details of the changes stay here, because they would tell a viewer whether a guessed URL is the stored one.
-func (a *API) planWithFile(ctx context.Context, p *plan.Params, text string, out *plan.Plan) error {
-	file, err := apply.Parse("file", []byte(text))
+func (a *API) planWithFile(ctx context.Context, p *plan.Params, body *planBody, out *plan.Plan) error {
+	file, err := apply.Parse("file", []byte(body.File))
 	if err != nil {
 		return err
 	}
-	result, err := apply.Preview(ctx, file.Only(p.TenantID), apply.Params{Store: a.Store, Clock: a.Store, Tenant: p.TenantID})
+	result, err := apply.Preview(ctx, file.Only(p.TenantID), apply.Params{Store: a.Store, Clock: a.Store, Tenant: p.TenantID, Prune: body.Prune, Adopt: body.Adopt})
 	if err != nil {
 		return err
 	}
 	if out.Shared, err = a.sharedWithPolicies(ctx, p.TenantID, file.Policy(), result.Changes); err != nil {
 		return err
 	}
+	for _, c := range result.Changes {
+		hook, isHook := c.After.(*trigger.Hook)
+		if isHook && c.Action == apply.Created && (len(hook.Repositories) > 0 || hook.Project != "") {
+			out.Incomplete.Add(plan.GapIssues, c.Name, 0)
+		}
+	}
+	p.Store, err = a.plannedStore(ctx, p.TenantID, file.Policy(), result.Changes)
+	return err
+}
+
+// plannedStore returns the store as one tenant's unsaved changes would leave it.
+func (a *API) plannedStore(ctx context.Context, tenantID, policy string, changes []apply.Change) (_ *planned.Store, err error) {
 	var logEnd int64
-	if head, err := a.Store.HeadGet(ctx, p.TenantID); err == nil {
+	if head, err := a.Store.HeadGet(ctx, tenantID); err == nil {
 		logEnd = head.Seq
 	} else if !errors.Is(err, tracker.ErrNotFound) {
-		return err
+		return nil, err
 	}
 	store := &planned.Store{Store: a.Store}
-	for i := range result.Changes {
-		c := &result.Changes[i]
+	for i := range changes {
+		c := &changes[i]
 		if c.Action == apply.Unchanged {
 			continue
 		}
-		switch v := c.After.(type) {
-		case *trigger.Subscription:
-			if was, _ := c.Before.(*trigger.Subscription); was == nil || was.Disabled {
-				v.ActiveFromSeq = logEnd // as saving it would (T7, new triggers)
-			}
-		case *trigger.Hook:
-			if c.Action == apply.Created && (len(v.Repositories) > 0 || v.Project != "") {
-				out.Incomplete.Add(plan.GapIssues, c.Name, 0)
-			}
+		was, _ := c.Before.(*trigger.Subscription)
+		if next, ok := c.After.(*trigger.Subscription); ok && (was == nil || was.Disabled) {
+			next.ActiveFromSeq = logEnd // as saving it would (T7, new triggers)
 		}
 		planChange(store, c)
 	}
-	p.Store = store
-	store.Handover, err = readHandover(ctx, store, p.TenantID, file.Policy(), result.Changes)
-	return err
+	store.Handover, err = readHandover(ctx, store, tenantID, policy, changes)
+	return store, err
+}
+
+// resourceAfter returns what a change leaves. A pruned trigger is returned as disabled, which it is during its handover.
+func resourceAfter(c *apply.Change, now time.Time) any {
+	was, isTrigger := c.Before.(*trigger.Subscription)
+	if !isTrigger || c.Action != apply.Deleted {
+		return c.After
+	}
+	pruned := *was
+	pruned.Disabled = true
+	pruned.ChangedAt = now
+	return &pruned
 }
 
 // readHandover returns the handover that an apply reads after it has saved the listed triggers; nil without a policy.
@@ -143,10 +168,16 @@ func readHandover(ctx context.Context, store *planned.Store, tenantID, policy st
 		return nil, nil
 	}
 	midway := &planned.Store{Store: store}
+	now := store.Now()
+	for i := range changes { // all changes of one apply have the same time
+		if s, ok := changes[i].After.(*trigger.Subscription); ok && changes[i].Action != apply.Unchanged {
+			now = s.ChangedAt
+		}
+	}
 	listed := make(map[string]bool)
 	for i := range changes {
 		c := &changes[i]
-		next, isTrigger := c.After.(*trigger.Subscription)
+		next, isTrigger := resourceAfter(c, now).(*trigger.Subscription)
 		if !isTrigger || c.Tenant != tenantID {
 			continue
 		}

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -45,6 +46,13 @@ func (r Result) Notices() (lines []string) {
 		for some := range slices.Chunk(names[text], namesPerLine) {
 			lines = append(lines, "note: "+strings.Join(some, ", ")+": "+redact.OneLine(text))
 		}
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(r.Differences)) {
+		sentence := r.Differences[tenant]
+		if severalTenants {
+			sentence = tenant + ": " + sentence
+		}
+		lines = append(lines, sentence)
 	}
 	if len(r.Leftovers) > 0 {
 		lines = append(lines, "If no other file has such a trigger, run `triggerd triggers delete NAME`. With `policy: NAME` in the file, apply disables the triggers that you remove from then on.")

@@ -124,6 +124,8 @@ type Result struct {
 	Changes []Change `json:"changes"`
 	// Leftovers are listed only for a file without a policy. They are no changes.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
+	// Differences has a sentence for each tenant whose plan of the next 30 days the file changes. The API sets it.
+	Differences map[string]string `json:"differences,omitempty"`
 }
 
 // Changed reports whether anything was, or would be, written.

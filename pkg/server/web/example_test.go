@@ -20,7 +20,7 @@ func TestOnlyEditorsAddAndRemoveTheExample(t *testing.T) {
 	require.NotContains(t, editor.get(t, path+"?board=issues").Body, add)
 	for range 2 {
 		editor.get(t, path).shows(t, add)
-		editor.post(t, path, "zone", "Asia/Tokyo").shows(t, "4 cards change", "days in Asia/Tokyo", remove)
+		editor.post(t, path, "zone", "Asia/Tokyo").shows(t, "4 cards change, 4 local cards close", "Closes 4", "days in Asia/Tokyo", remove)
 		require.NotContains(t, viewer.get(t, path).Body, remove)
 		require.NotContains(t, editor.get(t, path+"?days=1").Body, add)
 		require.NotContains(t, editor.get(t, "/w/acme/triggers").Body, "managed by a file")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,8 @@ type would struct {
 	Forecast  []string
 	// IfSaved and IfDeleted say what becomes of the unfinished launches.
 	IfSaved, IfDeleted string
+	// Difference says what saving changes in the plan.
+	Difference string
 	// CanFire is set if the heading says most of the forecast. Forecast then has only what is missing.
 	CanFire []string
 	// Since is set if the answer is not about the whole seven days.
@@ -104,6 +107,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}, "all": {strconv.FormatBool(w.All)}}
 	query.Set("if_deleted", strconv.FormatBool(d.Stored != nil && c.Method == http.MethodGet))
+	isEdited := d.Stored == nil || c.Method != http.MethodGet || !reflect.DeepEqual(d.Stored.SubscriptionSpec, s)
+	query.Set("compare", strconv.FormatBool(isEdited))
+	query.Set("quick", strconv.FormatBool(!w.All))
 	if d.ByClock() {
 		query.Set("since", "1m") // past events don't matter
 	}
@@ -119,6 +125,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Warnings = d.Advise(dry.Warnings)
 	w.StartedBy = startedByWords(d.Mentions(d.StartedBy(d.Name, &s)))
 	w.Sample = dry.Sample
+	w.Difference = dry.Difference
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
 		w.IfSaved = asSentences(dry.IfSaved)
 		w.IfDeleted = asSentences(dry.IfDeleted)

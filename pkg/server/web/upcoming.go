@@ -75,7 +75,7 @@ func stepKinds() []stepKind {
 	}
 }
 
-func closes(s *plan.CardStep) bool { return s.Closes || s.MayClose }
+func closes(s *plan.CardStep) bool { return s.Closes || s.MayClose || s.Finishes }
 
 // period is some days of the plan.
 type period struct {

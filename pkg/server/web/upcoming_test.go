@@ -65,3 +65,17 @@ func TestMoreCardsLeadToTheFullList(t *testing.T) {
 	e.preview("all", "1")
 	require.Equal(t, cards, strings.Count(e.page.Body, ">One of many</a>"))
 }
+
+func TestTheEditorSaysWhatAnEditChangesInThePlan(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := setupVirtual(t)
+		s.work(t)
+		s.newCard(t, "backlog", "Quiet")
+		s.weekly(t)
+		e := s.as(t, trigger.RoleEditor).edit(t, "weekly")
+		e.preview()
+		require.NotContains(t, e.page.Body, "With this change")
+		e.set("do.add_labels", "other").page.shows(t, "With this change, in 30 days: the same totals. The steps of 1 card differ.")
+	})
+}

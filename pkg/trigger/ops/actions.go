@@ -76,7 +76,7 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Due = after.Due
 	card.Locked = after.Locked
 	action := &trigger.CardAction{}
-	if tried, err := tryDo(f.planner, r.Matcher, r.row, card, nil); err != nil {
+	if tried, err := tryDo(f.planner, r.Matcher, r.row, card); err != nil {
 		action = r.sub.Do
 		r.fail(err)
 	} else if len(tried.changes) > 0 {

@@ -36,6 +36,8 @@ type DryRunParams struct {
 	Since time.Duration
 	// All lifts the limits on the lists of Matching, and with Since of Verdicts, to 10,000 cards.
 	All bool
+	// CountTime is how long the forecast counts the changes of matching cards: five seconds if 0. It says if it was cut.
+	CountTime time.Duration
 }
 
 // DryRun is what a subscription would make of past events.
@@ -68,6 +70,8 @@ type DryRun struct {
 	// IfSaved and IfDeleted are set by the API, for a draft with the name of a stored trigger.
 	IfSaved   []string `json:"if_saved,omitempty" doc:"what saving the draft does to the trigger's unfinished launches"`
 	IfDeleted []string `json:"if_deleted,omitempty" doc:"on request: what deleting the trigger does to them"`
+	// Difference is set by the API, on request.
+	Difference string `json:"difference,omitempty" doc:"with compare: what saving the draft changes in the plan of the next 30 days, if anything"`
 	// Sample is set by the API, on request.
 	Sample *Sample `json:"sample,omitempty"`
 }
@@ -147,6 +151,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if err != nil {
 		return nil, wrap(err)
 	}
+	count.until = time.Now().Add(cmp.Or(p.CountTime, countTime))
 	if p.All {
 		count.listMax = allCardsMax
 	}

@@ -114,6 +114,9 @@ func withChanges(lead string, t *changeCount) string {
 	if t.undecided > 0 {
 		parts = append(parts, fmt.Sprintf("%d of these may not match, because their milestone, type, priority and age are not read yet", t.undecided))
 	}
+	if t.unplayed > 0 {
+		parts = append(parts, "the count was cut, and lacks the changes of "+wording.Many(t.unplayed, "card"))
+	}
 	if takes := t.pacedTime(); takes >= time.Minute {
 		parts = append(parts, wording.Roughly(takes))
 	}

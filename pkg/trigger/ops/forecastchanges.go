@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/plan"
@@ -16,7 +17,6 @@ import (
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -40,15 +40,17 @@ const (
 // changesOfRankMax limits the listed changes of one rank, because an expression may give each card another label.
 const changesOfRankMax = 6
 
+// countTime is the default of DryRunParams.CountTime.
+const countTime = 5 * time.Second
+
 var leavesAlone = cardChange{rankNothing, "changes nothing on", ""}
 
-// changeCount counts what a trigger would do to its matching cards.
+// changeCount counts the first steps that the plan gives to a trigger's matching cards.
 type changeCount struct {
 	m       *match.Matcher
 	bot     *trigger.Bot // or nil
 	boards  map[string]*tracker.Board
 	planner *editplan.Planner
-	checker *engine.Checker
 	hooks   plan.Connections
 	counts  map[cardChange]int
 	// acting is how many cards would get a change or a launch, and issues how many of those each hook serves, by its id.
@@ -59,6 +61,9 @@ type changeCount struct {
 	states   map[stateChange]int
 	// undecided is how many of the cards match only if the tracker confirms that (engine.Selected.Undecided).
 	undecided int
+	// until is the time after which cards are no longer played, and unplayed the number of those cards.
+	until    time.Time
+	unplayed int
 	// listMax is how many of the cards Matching lists.
 	listMax int
 	// err is the first error of add.
@@ -77,43 +82,33 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 	}
 	hooks, err := plan.ReadConnections(ctx, store, planner.Hooks, s.On.BoardID)
 	return &changeCount{
-		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, checker: engine.NewChecker(store), listMax: matchingMax,
+		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, until: time.Now().Add(countTime), listMax: matchingMax,
 		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err
 }
 
 // add counts a card, and reports whether the trigger's action would leave it as it is.
 func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
-	outsiders, err := t.checker.Outsiders(ctx, t.m, &c.Event, c.Card)
-	t.err = cmp.Or(t.err, err)
-	c.outsiders = outsiders
 	if c.Undecided {
 		t.undecided++
 	}
-	hook := editplan.HookOf(t.planner.Hooks, c.Card.Snapshot())
 	var changes []cardChange
 	switch s := t.m.Subscription(); {
 	case c.Err != nil:
 		changes = []cardChange{{rankNothing, "can't be evaluated for", " more"}}
-	case outsiders == trigger.OutsidersIgnore:
-		changes = []cardChange{{rankNothing, "ignores", " because of an outsider"}}
-	case outsiders == trigger.OutsidersHold:
-		changes = []cardChange{{rankNothing, "holds", " because of an outsider"}}
 	case s.Type() == ruletype.Digest:
 		changes = []cardChange{{rankOther, "lists", " in one launch of " + tracker.NameOf(s.BotID)}}
-	case s.Mode == trigger.ModePromote:
-		changes = []cardChange{{rankOther, "promotes", " to " + tracker.NameOf(s.BotID)}}
-	case s.Do == nil:
+	case s.Feed:
 		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
+	case t.err != nil || time.Now().After(t.until):
+		t.unplayed++
+		return false
 	default:
-		if tried, err := tryDo(t.planner, t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, s.Consume); err != nil {
-			changes = []cardChange{{rankNothing, "fails for", ""}}
-		} else if len(tried.changes) == 0 {
-			changes = []cardChange{leavesAlone}
-		} else {
-			t.countState(c.Card, tried.move)
-			changes = slices.Concat(tried.changes, removalsBy(t.hooks.Replaced(hook, c.Card, tried.action)))
+		var step *plan.FirstStep
+		if step, t.err = c.Play(ctx); t.err != nil {
+			return false
 		}
+		changes = t.changesOf(c, step)
 	}
 	for _, d := range changes {
 		t.counts[d]++
@@ -123,23 +118,57 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 		if t.m.WithBoards(t.boards).Finished(c.Card.Snapshot()) {
 			t.finished++
 		}
-		if hook != nil {
+		if hook := editplan.HookOf(t.planner.Hooks, c.Card.Snapshot()); hook != nil {
 			t.issues[hook.ID]++
 		}
 	}
 	return changes[0] == leavesAlone
 }
 
+// changesOf words a card's first step. It returns at least one change.
+func (t *changeCount) changesOf(c *dueCard, step *plan.FirstStep) []cardChange {
+	switch hold := trigger.Reason(step.Hold); {
+	case step.Outcome == trigger.OutcomeOutsiderIgnored:
+		c.outsiders = trigger.OutsidersIgnore
+		return []cardChange{{rankNothing, "ignores", " because of an outsider"}}
+	case hold == trigger.ReasonOutsider || hold == trigger.ReasonOutsiderEdit:
+		c.outsiders = trigger.OutsidersHold
+		return []cardChange{{rankNothing, "holds", " because of an outsider"}}
+	case hold != "":
+		return []cardChange{{rankNothing, "holds", " (" + strings.ReplaceAll(step.Hold, "_", " ") + ")"}}
+	case step.Answered:
+		return []cardChange{{rankNothing, "spares", " because of an answer"}}
+	case step.Error != "":
+		return []cardChange{{rankNothing, "fails for", ""}}
+	case step.Promote != "":
+		return []cardChange{{rankOther, "promotes", " to " + step.Promote}}
+	case step.Launch != "":
+		return []cardChange{{rankOther, "launches " + step.Launch + " for", ""}}
+	case step.Text == "" && c.Undecided:
+		return []cardChange{{rankOther, "may act on", ""}}
+	case step.Text == "" || t.m.Subscription().Do == nil:
+		return []cardChange{leavesAlone}
+	}
+	t.countState(c.Card, &step.CardStep)
+	done := *t.m.Subscription().Do
+	if !step.Comment {
+		done.Comment = ""
+	}
+	if changes := changesBy(&done, c.Card, step.After, t.boards[c.Card.BoardID]); len(changes) > 0 {
+		return changes
+	}
+	return []cardChange{leavesAlone}
+}
+
 // triedDo is what a trigger's `do` would do to one card.
 type triedDo struct {
 	// action is evaluated, and has a move in place of status labels.
 	action  *trigger.CardAction
-	move    editplan.MovePlan
 	changes []cardChange
 }
 
-// tryDo plans the trigger's `do` for the card without the consumed labels.
-func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, card *tracker.Card, consumed []string) (*triedDo, error) {
+// tryDo plans the trigger's `do` for the card, in the preview of an event.
+func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, card *tracker.Card) (*triedDo, error) {
 	s := m.Subscription()
 	board := planner.Boards[card.BoardID]
 	row.Event.CurrentBoard = board
@@ -150,9 +179,7 @@ func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, car
 	if err != nil {
 		return nil, err
 	}
-	before := card.Clone()
-	before.RemoveLabels(consumed)
-	result, err := planner.Plan(before, action, s.On.Cards)
+	result, err := planner.Plan(card.Clone(), action, s.On.Cards)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +187,7 @@ func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, car
 	effective.Move = result.Edit.Column
 	effective.AddLabels = result.Edit.AddLabels
 	effective.RemoveLabels = result.Edit.RemoveLabels
-	return &triedDo{&effective, result.Move, changesBy(&effective, card, result.After, board)}, nil
+	return &triedDo{&effective, changesBy(&effective, card, result.After, board)}, nil
 }
 
 // changesBy words the changes that an action has made to a card. board may be nil.
@@ -178,16 +205,6 @@ func changesBy(action *trigger.CardAction, card, after *tracker.Card, board *tra
 	}
 	if action.Create != nil {
 		changes = append(changes, cardChange{rankOther, "creates a card for", ""})
-	}
-	return changes
-}
-
-// removalsBy words an action that only removes values which its card has.
-func removalsBy(action *trigger.CardAction) (changes []cardChange) {
-	for _, field := range actionfield.Of(action) {
-		for _, value := range field.Values() {
-			changes = append(changes, changeBy(field, value, nil))
-		}
 	}
 	return changes
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -14,7 +15,7 @@ import (
 type stateChange struct{ verb, noun string }
 
 // countState counts a planned move if it closes or reopens the card's issue.
-func (t *changeCount) countState(card *tracker.Card, move editplan.MovePlan) {
+func (t *changeCount) countState(card *tracker.Card, move *plan.CardStep) {
 	noun := editplan.PullOf(card.Snapshot(), false).Noun()
 	switch {
 	case move.Closes:

@@ -97,14 +97,14 @@ func (x *Explainer) matching(ctx context.Context, tenantID, subscriptionID strin
 func matchingCards(ctx context.Context, store trigger.Store, t *changeCount, sweep *trigger.Sweep, cardID string) (*Matching, error) {
 	out := &Matching{At: sweep.At}
 	byUnchanged := make(map[bool][]MatchingCard)
-	err := engine.SelectCards(ctx, store, t.m, sweep, func(s *engine.Selected) {
+	err := plan.Swept(ctx, store, t.m, sweep, func(s *plan.Firing) {
 		switch {
 		case cardID != "" && cardID != s.Card.ID:
 		case s.Busy(t.m.Subscription()):
 			out.Busy++
 		default:
-			out.count(s)
-			card := dueCard{Selected: *s, at: sweep.At}
+			out.count(&s.Selected)
+			card := dueCard{Firing: s}
 			if card.unchanged = t.add(ctx, &card); len(byUnchanged[card.unchanged]) < t.listMax {
 				byUnchanged[card.unchanged] = append(byUnchanged[card.unchanged], t.listed(&card))
 			}
@@ -132,14 +132,14 @@ func countMatching(ctx context.Context, store trigger.Store, m *match.Matcher, s
 // enabled now, and adds them to t. Those that are due first come first.
 func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID string) (*Matching, error) {
 	out := &Matching{At: store.Now(), Cards: []MatchingCard{}}
-	err := plan.Timers(ctx, store, t.m.Subscription(), cardID, func(timer *plan.Timer) {
-		card := dueCard{Selected: timer.Selected, at: timer.DueAt}
+	err := plan.Timers(ctx, store, t.m.Subscription(), cardID, func(timer *plan.Firing) {
+		card := dueCard{Firing: timer}
 		out.count(&card.Selected)
-		if card.Err == nil && !card.at.After(store.Now()) {
+		if card.Err == nil && !card.DueAt.After(store.Now()) {
 			out.DueNow++
 		}
 		card.unchanged = t.add(ctx, &card)
-		if at := sort.Search(len(out.Cards), func(i int) bool { return out.Cards[i].DueAt.After(card.at) }); at < t.listMax {
+		if at := sort.Search(len(out.Cards), func(i int) bool { return out.Cards[i].DueAt.After(card.DueAt) }); at < t.listMax {
 			out.Cards = slices.Insert(out.Cards[:min(len(out.Cards), t.listMax-1)], at, t.listed(&card))
 		}
 	})
@@ -151,8 +151,7 @@ func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID
 
 // dueCard is a matching card, and when the subscription would fire for it.
 type dueCard struct {
-	engine.Selected
-	at        time.Time
+	*plan.Firing
 	unchanged bool
 	// outsiders is set by changeCount.add.
 	outsiders trigger.Outsiders
@@ -168,7 +167,7 @@ func (out *Matching) count(s *engine.Selected) {
 
 // listed returns a counted card as Matching lists it.
 func (t *changeCount) listed(c *dueCard) MatchingCard {
-	card := MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at, Outsider: c.outsiders, Unchanged: c.unchanged, Undecided: c.Undecided}
+	card := MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.DueAt, Outsider: c.outsiders, Unchanged: c.unchanged, Undecided: c.Undecided}
 	if c.Err != nil {
 		card.Error = c.Err.Error()
 	} else if err := urlFault(t.m, t.bot, &trigger.Effect{Event: c.Event}, c.Card); err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // forecastTime is the longest that a forecast delays a command.
-const forecastTime = 10 * time.Second
+const forecastTime = 15 * time.Second
 
 // forecast says what a trigger will do. A command reads it before it saves the trigger, which may act at once.
 type forecast []string
@@ -30,10 +30,14 @@ func (r *Resource) forecast(ctx context.Context, a *call.APIClient, path string,
 	request := client.Request{Method: http.MethodPost, Path: path + "/dry-run", Reads: true, Query: url.Values{"since": {"7d"}, "last": {"1"}}}
 	if draft != nil {
 		request.Body = draft
+		request.Query.Set("compare", "true")
 	}
 	var dry ops.DryRun
 	if _, err := a.Do(ctx, request, &dry); err != nil {
 		return forecast{"no forecast: see `triggerd triggers dry-run`"}
+	}
+	if dry.Difference != "" {
+		return append(dry.Forecast, dry.Difference)
 	}
 	return dry.Forecast
 }

@@ -67,7 +67,7 @@ func (c *Checks) CheckClosing(ctx context.Context) (*rows.Obstacle, error) {
 		return nil, err
 	}
 	if !c.readsIssue() { // a preview or a plan
-		return action.checkClosed(ctx)
+		return action.checkStored(ctx)
 	}
 	for _, check := range closingChecks {
 		if obstacle, err := check(action, ctx); obstacle != nil || err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
@@ -47,12 +46,9 @@ func (c *closer) paceRereading(ctx context.Context) (*rows.Obstacle, error) {
 // readHistory reads the issue, and then the card. The row waits for as long as the issue can't be read.
 func (c *closer) readHistory(ctx context.Context) (*rows.Obstacle, error) {
 	if c.closes {
-		subs, err := c.Store.Subscriptions().List(ctx, c.Row.TenantID)
-		if err != nil {
-			return nil, rows.Lookup(err)
+		if err := c.findWarnings(ctx); err != nil {
+			return nil, err
 		}
-		compile := func(sub *trigger.Subscription) *match.Matcher { return c.Evaluator.Matcher(sub).WithBoards(c.boards) }
-		c.review.FindWarnings(c.Row.Event, c.Card, subs, compile)
 	}
 	err := c.request(ctx)
 	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Busy {
