@@ -282,7 +282,7 @@ type exchange struct {
 func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	e.host = r.URL.Host
 	if p := e.client.pacer; p != nil {
-		if e.err = p.Wait(r.Context(), useOf(r)); e.err != nil {
+		if e.err = p.Wait(e.client.pacing(r.Context()), useOf(r)); e.err != nil {
 			return nil, e.err
 		}
 	}

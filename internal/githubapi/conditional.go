@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-github/v88/github"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/service/pace"
 )
 
 // These limit the cached responses of a process to 32 MiB. They are compressed, because lists of checks are long
@@ -36,6 +37,14 @@ func (c *Client) conditional() *Client {
 	repeated := *c
 	repeated.transport = revalidator{c.transport}
 	return &repeated
+}
+
+// pacing returns the context in which a request waits for the Pacer. Bulk work pays for no conditional request.
+func (c *Client) pacing(ctx context.Context) context.Context {
+	if _, conditional := c.transport.(revalidator); conditional {
+		return pace.WithoutBulk(ctx)
+	}
+	return ctx
 }
 
 // revalidator sends If-None-Match, and replaces the status 304 with the cached response.

@@ -163,7 +163,8 @@ func (p *play) writeBack(ctx context.Context, r *rule, before *tracker.Card, ste
 			p.planner.MirrorMove(p.box.card, r.saved.On.Cards.NamesPulls())
 		}
 	}
-	if takes := pace.Estimate(pace.Work{Hook: hook, Action: done, Cards: 1, Begun: true}); takes > 0 {
+	work := pace.Work{Hook: hook, Action: done, Cards: 1, Pulls: p.box.card.External.IsPullRequest(), Begun: true}
+	if takes := pace.Estimate(work); takes > 0 {
 		p.load = append(p.load, Load{Connection: hook.Name(), At: p.box.now.UTC().Truncate(time.Hour), Seconds: takes.Seconds()})
 	}
 	return p.dropReplaced(ctx, hook, p.connections.replaced(hook, before, done), step)

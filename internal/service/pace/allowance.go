@@ -39,14 +39,14 @@ type allowance struct {
 	cost [Create + 1]time.Duration
 	// usual has the requests for one value of an action, by the name of its field. It is for estimates.
 	usual map[string]requests
-	// look is how many requests read an issue before it is closed or locked.
-	look int
+	// look is how many requests read an issue before it is closed or locked. reviews is how many more read a pull request.
+	look, reviews int
 }
 
 var (
 	// Bulk work gets 3,600 of GitHub's 5,000 requests an hour, and 300 of its 500 creations.
 	gitHub = allowance{
-		look: 3,
+		look: 3, reviews: 2,
 		cost: [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
 		usual: map[string]requests{
 			"add_labels": {Create: 1}, "remove_labels": {Change: 1}, "assign": {Create: 1}, "unassign": {Change: 1}, "move": {Read: 2, Change: 1}, "comment": {Create: 1},
@@ -77,6 +77,8 @@ type Work struct {
 	// Bot is set instead for launches.
 	Bot   *trigger.Bot
 	Cards int
+	// Pulls is set if the cards may be pull requests.
+	Pulls bool
 	// Begun is set if the work has had its quick start.
 	Begun bool
 }
@@ -91,6 +93,9 @@ func Estimate(w Work) time.Duration {
 		return 0
 	}
 	pause, quickest := actionCost(w.Hook, w.Action)
+	if a := allowanceOf(w.Hook); w.Pulls && endsIssue(w.Hook, w.Action) {
+		pause += time.Duration(a.reviews) * a.cost[Read]
+	}
 	switch {
 	case pause == 0:
 		return 0
@@ -115,10 +120,15 @@ func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest
 		}
 		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
 	}
-	closes := editplan.IsClosingColumn(hook, action.Move) && hook.Writes.Moves != trigger.Off
-	locks := actionfield.Locks(action) && trackercap.Of(hook.Provider).Locks
-	if closes || locks {
+	if endsIssue(hook, action) {
 		pause += time.Duration(a.look) * a.cost[Read]
 	}
 	return pause, quickest
+}
+
+// endsIssue reports whether an action closes or locks its issue.
+func endsIssue(hook *trigger.Hook, action *trigger.CardAction) bool {
+	closes := editplan.IsClosingColumn(hook, action.Move) && hook.Writes.Moves != trigger.Off
+	locks := actionfield.Locks(action) && trackercap.Of(hook.Provider).Locks
+	return closes || locks
 }

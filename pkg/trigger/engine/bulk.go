@@ -52,10 +52,13 @@ func (w *EffectWorker) admitBulk(ctx context.Context, key rows.Lane, most int) (
 	lane := bulkwork.ParseLane(key.Name)
 	if lane.Kind == bulkwork.Actions {
 		room, wait, err := backlog.Room(ctx, store, key.TenantID, lane)
-		if room > 0 || err != nil {
-			return min(room, most), time.Time{}, err
+		switch {
+		case err != nil:
+			return 0, time.Time{}, err
+		case room <= 0:
+			return 0, w.Clock.Now().Add(wait/2 + jitter(wait)), nil
 		}
-		return 0, w.Clock.Now().Add(wait/2 + jitter(wait)), nil
+		most = min(room, most)
 	}
 	hook, err := store.Hooks().Get(ctx, key.TenantID, lane.HookID)
 	if errors.Is(err, tracker.ErrNotFound) { // the rows end without a request
@@ -64,10 +67,26 @@ func (w *EffectWorker) admitBulk(ctx context.Context, key rows.Lane, most int) (
 	if err != nil {
 		return 0, time.Time{}, err
 	}
-	if n, again, err = pace.AdmitWrites(ctx, store, hook, most); n == 0 {
+	if n, again, err = admitAtPace(ctx, store, hook, lane, most); n == 0 {
 		again = again.Add(jitter(PollDefault / 4))
 	}
 	return n, again, err
+}
+
+// admitAtPace is the part of admitBulk that depends on the tracker's allowance.
+func admitAtPace(ctx context.Context, store trigger.Store, hook *trigger.Hook, lane bulkwork.Lane, most int) (n int, again time.Time, err error) {
+	if lane.Kind != bulkwork.Actions {
+		return pace.AdmitWrites(ctx, store, hook, most)
+	}
+	sub, err := store.Subscriptions().Get(ctx, hook.TenantID, lane.SubscriptionID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+	case err != nil:
+		return 0, time.Time{}, err
+	case !sub.Disabled && !sub.Paused:
+		return pace.AdmitActions(ctx, store, hook, sub, most)
+	}
+	return most, time.Time{}, nil // the rows are held or ended
 }
 
 // jitter gives the lanes that wait for one connection equal chances.

@@ -133,7 +133,7 @@ func (t *changeCount) pacedTime() (longest time.Duration) {
 		return pace.Estimate(pace.Work{Bot: t.bot, Cards: t.acting})
 	}
 	for _, n := range t.planner.Connections(s.On.BoardID) {
-		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID]}))
+		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID], Pulls: s.On.Cards.NamesPulls()}))
 	}
 	return longest
 }

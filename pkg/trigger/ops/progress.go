@@ -209,7 +209,7 @@ func (j *bulkJob) add(row *trigger.Effect) {
 
 // readWork reads what paces the job.
 func (j *bulkJob) readWork(ctx context.Context, store trigger.Store, tenantID string) (err error) {
-	j.work = pace.Work{Action: j.sub.Do, Begun: true}
+	j.work = pace.Work{Action: j.sub.Do, Pulls: j.sub.On.Cards.NamesPulls(), Begun: true}
 	if hookID := bulkwork.ParseLane(j.lane).HookID; hookID != "" {
 		j.work.Hook, err = store.Hooks().Get(ctx, tenantID, hookID)
 	} else if botID, ok := trigger.BotOf(j.lane); ok {
