@@ -38,7 +38,7 @@ const (
 	Words Kind = "words"
 	// Patterns are likewise those of the phrase about changed paths.
 	Patterns Kind = "patterns"
-	// Idle is a number of days without activity.
+	// Idle is the number of days of `idle` or `for`.
 	Idle Kind = "idle"
 	// Ahead is the number of days of the phrase in `when`.
 	Ahead Kind = "ahead"
@@ -76,18 +76,15 @@ func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string) {
 	days, _ := phrasebook.ParseDays(answer) // Check has accepted it
 	switch a.Kind {
 	case Column:
-		replaceIfSet(&s.On.To, answer)
-		if len(s.If.Columns) > 0 {
-			s.If.Columns = []string{answer}
-		}
-		if s.Do != nil {
-			replaceIfSet(&s.Do.Move, answer)
-		}
+		a.fillColumn(s, example, answer)
 	case Text:
 		replaceText(s, a.Example, literal(answer))
 	case Idle:
 		if example.Idle == a.Example {
 			s.Idle = strconv.Itoa(days) + "d"
+		}
+		if example.For == a.Example {
+			s.For = strconv.Itoa(days) + "d"
 		}
 		replaceText(s, a.Says, wording.Plural(days, "day"))
 	case Ahead:
@@ -108,6 +105,21 @@ func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string) {
 		editPhrase(s, func(t *phrasebook.Term) { t.Values = phrasebook.SplitPatterns(answer) })
 	case Label:
 		a.fillLabels(s, answer)
+	}
+}
+
+func (a Ask) fillColumn(s, example *trigger.SubscriptionSpec, answer string) {
+	if example.On.To == a.Example {
+		s.On.To = answer
+	}
+	if example.On.From == a.Example {
+		s.On.From = answer
+	}
+	if slices.Contains(example.If.Columns, a.Example) {
+		s.If.Columns = []string{answer}
+	}
+	if example.Do != nil && example.Do.Move == a.Example {
+		s.Do.Move = answer
 	}
 }
 

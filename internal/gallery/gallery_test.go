@@ -37,7 +37,7 @@ func TestTheManualPrintsTheTemplates(t *testing.T) {
 func TestFillLeavesNoExample(t *testing.T) {
 	t.Parallel()
 	values := &Values{Board: "b", Bot: "x", Zone: "Asia/Tokyo", Schedule: "5 7 1 * *", Answers: map[string]string{
-		"column": "c", "text": "Pay ${5}", "person": "mona", "people": `@eve, o"neil,, li`, "label": "A, ${b}", "words": `Invoice, "x"`,
+		"column": "c", "reopen": "r", "text": "Pay ${5}", "person": "mona", "people": `@eve, o"neil,, li`, "label": "A, ${b}", "words": `Invoice, "x"`,
 		"patterns": "web/**, *.{css,js}", "idle": "9", "warn": "7", "close": "2 weeks", "ahead": "3",
 	}}
 	for _, template := range All() {
@@ -62,6 +62,7 @@ func TestFillLeavesNoExample(t *testing.T) {
 	require.Equal(t, trigger.Conditions{LabelsAny: []string{"A", "${b}"}}, filled("urgent", 0).If)
 	require.Equal(t, []string{"7d", "14d"}, []string{filled("stale", 0).Idle, filled("stale", 2).Idle})
 	require.Equal(t, "Inactive for 7 days. Reply within 14 days to keep it open.", filled("stale", 0).Do.Comment)
+	require.Equal(t, []string{"9d", "c", "r"}, []string{filled("needs-info", 2).For, filled("needs-info", 2).Do.Move, filled("needs-info", 3).Do.Move})
 	require.Contains(t, filled("due-tomorrow", 0).When, `duration("72h")`)
 	require.Equal(t, "This is due in 3 days.", filled("due-tomorrow", 0).Do.Comment)
 }

@@ -69,16 +69,42 @@
         outsiders: allow
         do: {assign: [octocat], comment: "Does ${card.name} have tests and docs?"}
 - name: needs-info
-  title: Clear “needs info”
-  about: Remove that label when the card’s author replies.
+  title: Close unanswered cards
+  about: Close an unassigned card 14 days after it gets `needs info`, unless its author replies, or someone edits or reopens it. A late reply reopens the card.
   asks:
     - {kind: label, label: Label, example: needs info}
+    - {kind: idle, label: Days to wait for an answer, example: 14d, says: 14 days}
+    - {kind: column, label: Column for unanswered cards, example: dropped}
+    - {kind: column, name: reopen, label: Column for reopened cards, example: todo}
   file: |
     triggers:
       - name: needs-info
         on: {board: team, cards: issues, kinds: [card.commented]}
-        if: {labels_all: [needs info]}
         when: actor.kind == "human" && actor.login == card.author
+        outsiders: allow
+        do: {remove_labels: [needs info]}
+      - name: needs-info-edited
+        on: {board: team, cards: issues, kinds: [card.edited]}
+        when: "!card.finished"
+        outsiders: allow
+        do: {remove_labels: [needs info]}
+      - name: needs-info-close
+        on: {board: team, cards: issues}
+        if: {labels_all: [needs info]}
+        when: "!card.finished && !has(card.assignees)"
+        for: 14d
+        outsiders: allow
+        do: {move: dropped}
+      - name: needs-info-late
+        on: {board: team, cards: issues, kinds: [card.commented]}
+        if: {labels_all: [needs info], columns: [dropped]}
+        when: actor.kind == "human" && actor.login == card.author
+        outsiders: allow
+        do: {move: todo, remove_labels: [needs info]}
+      - name: needs-info-reopened
+        on: {board: team, cards: issues, from: dropped}
+        if: {labels_all: [needs info]}
+        when: "!card.finished"
         outsiders: allow
         do: {remove_labels: [needs info]}
 - name: stale

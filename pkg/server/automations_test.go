@@ -45,7 +45,7 @@ func TestAutomations(t *testing.T) {
 		"Label by a word":             (*automation).addsLabel,
 		"Spread among":                (*automation).takesTurns,
 		"Ask for a review":            (*automation).asksForReview,
-		"Clear “needs info”":          (*automation).clearsNeedsInfo,
+		"Close unanswered cards":      (*automation).clearsNeedsInfo,
 		"Close stale cards":           (*automation).closesStale,
 		"Remind of due dates":         (*automation).remindsOfDueDates,
 		"Send a digest":               (*automation).sendsDigest,

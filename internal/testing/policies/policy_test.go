@@ -90,7 +90,8 @@ var templates = &policy{
 	},
 	rare: []story{{{after: 3 * later, by: writer, does: opens}, {after: later, by: mona, does: "-@writer, +review"}}},
 	replies: map[string]func(*moment, facts) bool{
-		"needs-info": func(c *moment, f facts) bool { return c.byAuthor && f["needs info"] },
+		"needs-info":      func(c *moment, _ facts) bool { return c.byAuthor },
+		"needs-info-late": func(c *moment, f facts) bool { return c.byAuthor && f["needs info"] && f[dropped] },
 	},
 	greetings: map[string]condition{"crashes": is(), "take-turns": unassigned},
 	changes:   map[string]condition{"urgent": is("urgent"), "review": is(review), "deploy": is(closed, "no dropped")},
@@ -110,6 +111,10 @@ var templates = &policy{
 		"stale-clear": {remove: []string{"stale"}},
 		"stale-close": {move: "dropped"},
 		"deploy":      {bot: "deploy"},
+
+		"needs-info-edited":   {remove: []string{"needs info"}},
+		"needs-info-late":     {remove: []string{"needs info"}, move: "todo"},
+		"needs-info-reopened": {remove: []string{"needs info"}},
 	},
 }
 

@@ -99,7 +99,7 @@ triggers:
 	}},
 
 	{95, "the guide closes an issue without a response", onlyIssues, "", func(w *world) {
-		w.save(manual.Example(w.t, "docs/time.md", "name: no-response"))
+		w.saveTemplate("needs-info")
 		other := w.open("Hang")
 		c := w.open("Crash").label(mona, "needs info").is("todo +needs info")
 		w.shorten(time.Second)
@@ -116,7 +116,7 @@ triggers:
 // saveTemplate saves a template of the gallery for the board work.
 func (w *world) saveTemplate(name string) {
 	w.t.Helper()
-	w.save(strings.NewReplacer("board: team", "board: work", "move: dropped", "move: done").Replace(gallery.Named(name).File))
+	w.save(strings.NewReplacer("board: team", "board: work", "dropped", "done").Replace(gallery.Named(name).File))
 }
 
 func labelFollowsPaths(w *world) {
