@@ -36,7 +36,7 @@ func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) 
 	for _, t := range p.traces {
 		t.count(out)
 	}
-	return true, errors.Join(p.countReleased(ctx, out), p.restartMessages(ctx), p.correct(ctx, out))
+	return true, errors.Join(p.countReleased(ctx, out), p.answerWarnings(ctx, out), p.restartMessages(ctx), p.correct(ctx, out))
 }
 
 // changeEach applies a change to each card of the page, unless this is a dry run. It returns the traces that the changes

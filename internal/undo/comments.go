@@ -20,16 +20,18 @@ func (t *trace) isPosted(e *trigger.Event) bool {
 	})
 }
 
-// needsCorrection reports whether the undo leaves no value, and no correction follows the trigger's latest posted comment.
+// needsCorrection reports whether the undo reopens the issue, or leaves no value of a trigger that has posted a
+// comment, and no correction has followed.
 func (t *trace) needsCorrection() bool {
-	if t.edit.result.CardsLeft > 0 {
+	reopens := t.reopensIssue()
+	if t.edit.result.CardsLeft > 0 && !reopens {
 		return false
 	}
 	for i := range slices.Backward(t.events) {
 		switch e := &t.events[i]; {
 		case t.isByUndo(e) && e.CommentID != "":
 			return false
-		case t.isOwn(e) && t.isPosted(e):
+		case t.isOwn(e) && (reopens || t.isPosted(e)):
 			return true
 		}
 	}

@@ -41,6 +41,12 @@ func (s *Summary) Consequences(done bool) (lines []string) {
 	say(verb("end", "Ended")+" what the changes caused: ", ended, ".")
 	say(verb("hold ", "Held "), some(e.Held, "launch"), " that consumed a label, for you to release or discard.")
 	say(verb("add", "Added")+" the correction to ", some(s.Corrections, "card"), ".")
+	say(verb("remove", "Removed")+" the warning's label from ", some(s.Answered, "reopened card"), ".")
+	again := "at its next sweep"
+	if s.CloseAgainAfter != "" {
+		again = s.CloseAgainAfter + " after the undo"
+	}
+	say("If you resume the trigger unchanged, it closes ", some(s.CloseAgain, "reopened issue"), " again "+again+".")
 	say("Other triggers posted ", some(all.Comments, "comment"), " in reaction, which undo can't remove.")
 	say("By finishing blockers, the changes released ", some(len(s.Released), "launch"), ", which undo can't take back: "+strings.Join(s.Released, ", ")+".")
 	say("No server has processed the changes of ", some(s.Unmatched, "card"), " yet, so triggers can still react. Repeat the undo when one has.")

@@ -33,6 +33,10 @@ type Summary struct {
 	Titles      map[string]string `json:"titles,omitempty" doc:"the titles of the cards in restored and left"`
 	Corrections int               `json:"corrections,omitempty" doc:"the cards that get the comment"`
 
+	Answered        int    `json:"answered,omitempty" doc:"the reopened cards that lose their warning's label, as after a person's reopening"`
+	CloseAgain      int    `json:"close_again,omitempty" doc:"the reopened issues that still match the trigger"`
+	CloseAgainAfter string `json:"close_again_after,omitempty" doc:"how long the trigger waits before it closes those again. Absent for a sweep"`
+
 	Comments  int        `json:"comments" doc:"the trigger's posted comments, which stay"`
 	Created   int        `json:"created" doc:"the cards that the trigger created, which stay"`
 	Launches  int        `json:"launches" doc:"the launches that its changes caused, which stay"`
@@ -111,6 +115,9 @@ func (s *Summary) Add(step *Summary) {
 	s.LatestChange = step.LatestChange
 	s.Unmatched += step.Unmatched
 	s.Corrections += step.Corrections
+	s.Answered += step.Answered
+	s.CloseAgain += step.CloseAgain
+	s.CloseAgainAfter = cmp.Or(s.CloseAgainAfter, step.CloseAgainAfter)
 	s.Canceled = append(s.Canceled, step.Canceled...)
 	s.Ended.add(step.Ended)
 	s.addCards(step)

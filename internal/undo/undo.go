@@ -34,7 +34,7 @@ type Undo struct {
 // Options are the choices of an undo, apart from its period.
 type Options struct {
 	Reactions bool   `json:"reactions,omitempty" doc:"also revert what the do of other triggers has changed in reaction"`
-	Comment   string `json:"comment,omitempty" maxLength:"2000" format:"multiline" doc:"a correction to post once wherever the trigger's comment was posted, and the undo leaves no value"`
+	Comment   string `json:"comment,omitempty" maxLength:"2000" format:"multiline" doc:"a correction to post once on each reopened issue, and wherever the trigger's comment was posted and the undo leaves no value"`
 	// Cards has names in a request, and ids in an Undo.
 	Cards  []string `json:"cards,omitempty" minItems:"1" maxItems:"100" doc:"undo only the changes of these cards, such as octo/hello#12. The trigger's work on other cards stays held"`
 	Labels []string `json:"labels,omitempty" minItems:"1" maxItems:"20" doc:"undo only the changes of cards that have one of these labels now, or had it after the change. With cards, both must hold"`

@@ -78,10 +78,7 @@ func (d *delayedClosing) read(ctx context.Context) (*tracker.Card, *closing.Hist
 	if err != nil {
 		return nil, nil, retryable(err)
 	}
-	activity, err := d.review.Activity(ctx, card, found, q.Since)
-	if err != nil {
-		return nil, nil, retryable(err)
-	}
+	activity := d.review.Activity(card, found, q.Since)
 	changed, err := d.board.Change(ctx, row.TenantID, row.CardID, activity)
 	if err != nil || endingHook(d.hooks, &row.Event, changed.Card, d.on) == nil {
 		return nil, nil, err
@@ -115,6 +112,9 @@ func (d *delayedClosing) check(ctx context.Context, card *tracker.Card, found *c
 		return nil, false, retryable(err)
 	}
 	due = due && len(answers) == 0
+	if len(d.review.MissingWarnings(event, without, found)) > 0 {
+		return nil, false, nil
+	}
 	return slices.DeleteFunc(answers, func(answer closing.Answer) bool {
 		return answer.Held || slices.ContainsFunc(applied.Later, func(e trigger.Event) bool { return answer.FiresClearer(&e) })
 	}), due, nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -20,10 +21,15 @@ const loggedFor = 24 * time.Hour
 
 // minorActivity returns the report's entries that may be minor activity. card and deleted are as in a plan.
 func (a *applier) minorActivity(card *tracker.Card, deleted time.Time) []entry {
-	if a.report.Partial {
-		return nil
+	report := *a.report
+	report.Others = slices.Concat(report.Others, a.remarks)
+	if report.Partial { // such as the webhook of a comment, which does not name the issue's author
+		if card == nil || len(report.Comments) == 0 || report.Comments[0].By.Login != card.OpenedBy {
+			return nil
+		}
+		report = provider.Report{Issue: provider.Issue{Author: report.Comments[0].By}, Comments: report.Comments}
 	}
-	found := mirror.MinorEntries(a.m, card, a.report, duration.Later(deleted, a.activitySince(card)))
+	found := mirror.MinorEntries(a.m, card, &report, duration.Later(deleted, a.activitySince(card)))
 	return a.activityEntries(slices.DeleteFunc(found, func(action provider.Action) bool { return action.At.Before(a.idleFrom) }))
 }
 
@@ -60,7 +66,7 @@ func (a *applier) editsOfComments(ctx context.Context, card *tracker.Card) ([]en
 	}
 	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
 	reviser := mirror.Reviser{Hook: a.Hook, Report: a.report}
-	edits := slices.DeleteFunc(reviser.EditEntries(card.Comments(stored), a.activitySince(card)), func(edit provider.Action) bool {
+	edits := slices.DeleteFunc(reviser.EditEntries(card.Comments(stored), card.OpenedBy, a.activitySince(card)), func(edit provider.Action) bool {
 		return edit.At.Before(a.oldUntil)
 	})
 	return a.activityEntries(edits), err
@@ -90,13 +96,16 @@ func (a *applier) placeOfMinor(action *provider.Action) tracker.Entry {
 
 // noteActivity gives the card an event of minor activity, unless another event has reported or superseded the entry.
 func (a *applier) noteActivity(ctx context.Context, card *tracker.Card, action *provider.Action) (*tracker.Card, error) {
-	account, counts, err := a.activeAccount(ctx, card, action.By)
-	if !counts {
+	account, err := a.activeAccount(ctx, card, action.By)
+	if err != nil {
 		return card, err
 	}
 	moment := a.momentAfter(tracker.Entry{At: action.At, Seq: action.Seq})
 	if action.Kind == provider.Labeled { // adding a warning is no answer to it
 		moment.Entry = tracker.Entry{At: action.At}
+	}
+	if action.By.Bot && action.Kind != provider.Reopened && action.Kind != provider.Moved { // nor is the rest of that edit
+		moment.Entry = tracker.Entry{At: action.At.Add(-window.Skew)}
 	}
 	what := string(action.Kind)
 	if action.Kind == provider.Touched {
@@ -121,27 +130,30 @@ func (a *applier) noteActivity(ctx context.Context, card *tracker.Card, action *
 	return changed.Card, err // it is not counted as a missed change, because few such entries have a webhook
 }
 
-// activeAccount returns a person's account, and whether that is the card's author or a trusted person (W15, outsiders).
-func (a *applier) activeAccount(ctx context.Context, card *tracker.Card, by provider.Person) (_ tracker.Account, counts bool, _ error) {
+// activeAccount returns a person's account, with its verified trust (W15, outsiders).
+func (a *applier) activeAccount(ctx context.Context, card *tracker.Card, by provider.Person) (tracker.Account, error) {
 	account := by.Account(a.Hook.ID, a.report.Issue.Repo)
 	switch {
 	case by.Login == card.Author.Login:
-		return card.Author, true, nil
+		return card.Author, nil
 	case account.Presumed != tracker.Outsider:
-		return account, true, nil
+		return account, nil
 	}
 	outsider, err := a.isOutsider(ctx, account)
 	if errors.Is(err, ErrLookUp) {
-		return account, false, err
+		return account, err
 	}
-	unknown := err != nil // the entry then counts as an outsider's, rather than holding up the issue's changes
-	if !unknown && !outsider {
+	if err == nil && !outsider { // after an error, the entry is an outsider's, rather than holding up the issue's changes
 		account.Presumed = tracker.Trusted
 	}
-	return account, unknown || !outsider, nil //nolint:nilerr // see unknown
+	return account, nil
 }
 
-// isReopenedByBot reports whether a webhook with one change is also minor activity.
-func isReopenedByBot(r *provider.Report) bool {
-	return r.Actions[0].Kind == provider.Reopened && r.Actions[0].By.Bot
+// isBotsActivity reports whether a webhook with one change is also minor activity.
+func isBotsActivity(r *provider.Report) bool {
+	change := &r.Actions[0]
+	if mirror.IsBotAuthor(&r.Issue, change.By) {
+		return change.Kind != provider.Opened && change.Kind != provider.Deleted
+	}
+	return change.Kind == provider.Reopened && change.By.Bot
 }

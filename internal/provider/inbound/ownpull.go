@@ -157,6 +157,7 @@ func (o *ownPull) request(ctx context.Context, call func(context.Context) error)
 func (o *ownPull) clean(ctx context.Context) error {
 	from := PullSource{Hook: o.Hook, Trust: o.Trust}
 	pull, f := *o.change.OwnPull, *o.change.Feedback
+	all := f.Reviews
 	reviews, err := from.trustedReviews(ctx, f.Reviews)
 	slices.SortStableFunc(reviews, func(a, b tracker.Review) int { return a.At.Compare(b.At) })
 	o.change.Reply = latestReply(f.Reviews, reviews, from.actor(o.change.Author))
@@ -166,6 +167,7 @@ func (o *ownPull) clean(ctx context.Context) error {
 	pull.Title = oneLine(pull.Title)
 	pull.MergedBy = from.actor(pull.MergedBy)
 	o.change.OwnPull = &pull
+	o.remarks = o.change.OtherRemarks(o.Hook, all)
 	return err
 }
 

@@ -86,6 +86,8 @@ type applier struct {
 	history []provider.Action
 	// pullEntries are the parts of the pull request that the card is, if the tracker was asked.
 	pullEntries []entry
+	// remarks are its reviews and inline comments that can only be minor activity.
+	remarks []provider.Action
 	// entries are still to be applied. amidChanges is set while changes are to follow, and unrelayed if an entry has
 	// then left its event on the card.
 	entries                []entry
@@ -181,7 +183,7 @@ func (a *applier) applyIssue(ctx context.Context, changes plan) error {
 	if err != nil {
 		return err
 	}
-	if r.Single && ChangesIssue(r) && !isReopenedByBot(r) {
+	if r.Single && ChangesIssue(r) && !isBotsActivity(r) {
 		if err := a.applyUnlessInDoubt(ctx, now); !errors.Is(err, errDoubt) {
 			return err
 		}

@@ -22,7 +22,7 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 	form := opening{author: r.Issue.Author.Login, at: r.Issue.CreatedAt}
 	var news []provider.Action
 	changes := make(map[string]int)
-	for _, a := range slices.Concat(r.Actions, r.Others) {
+	for _, a := range slices.Concat(r.Actions, r.Others, botAuthorsComments(r)) {
 		a.At = cmp.Or(a.At, r.Issue.UpdatedAt)
 		if !a.At.Before(since) && !followsSnapshot(&a, &r.Issue) {
 			news = append(news, a)
@@ -30,7 +30,7 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 		}
 	}
 	counts := func(a *provider.Action) bool {
-		if a.By.Bot {
+		if a.By.Bot && !IsBotAuthor(&r.Issue, a.By) {
 			return m.isReopening(card, r, a) && !mayBeOwn(card, a)
 		}
 		switch a.Kind {
@@ -38,9 +38,12 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 			return true
 		case provider.Unnamed:
 			return !mayBeOwn(card, a)
+		case provider.Edited:
+			return a.By.Bot
 		default: // a poll has an event only for the last change of a value, and none if that restores the value
 			subject := subjectOf(a)
-			return subject != "" && changes[subject] > 1 && !mayBeOwn(card, a)
+			lacksActivity := changes[subject] > 1 || a.By.Bot
+			return subject != "" && lacksActivity && !mayBeOwn(card, a)
 		}
 	}
 	slices.SortStableFunc(news, func(a, b provider.Action) int { return CompareEntries(placeOf(a), placeOf(b)) })
@@ -52,6 +55,40 @@ func MinorEntries(m Mapping, card *tracker.Card, r *provider.Report, since time.
 		}
 	}
 	return latest
+}
+
+// IsBotAuthor reports whether an account is the bot that has opened an issue.
+func IsBotAuthor(i *provider.Issue, by provider.Person) bool {
+	return i.Author.Bot && by.Login == i.Author.Login
+}
+
+// botAuthorsComments returns the comments of such a bot as entries, because their own events are no activity.
+func botAuthorsComments(r *provider.Report) (entries []provider.Action) {
+	for i := range r.Comments {
+		if c := &r.Comments[i]; IsBotAuthor(&r.Issue, c.By) && !isOwnComment(c) {
+			entries = append(entries, provider.Action{Kind: provider.Touched, Value: provider.Named{Name: "comment"}, By: c.By, At: c.At, Seq: c.Seq})
+		}
+	}
+	return entries
+}
+
+// OtherRemarks returns, as entries, the reviews and inline comments for which the change has no event. all are anybody's reviews.
+func (p *PullChange) OtherRemarks(hook *trigger.Hook, all []tracker.Review) (entries []provider.Action) {
+	hasEvents := map[string]bool{p.Author.ID: p.Author.Kind == tracker.ActorHuman}
+	for i := range p.Feedback.Reviews {
+		for _, remark := range remarksOf(&p.Feedback.Reviews[i]) {
+			hasEvents[remark.Actor.ID] = true
+		}
+	}
+	for i := range all {
+		for _, remark := range remarksOf(&all[i]) {
+			isNews := !remark.At.Before(p.Since.Truncate(time.Second))
+			if isNews && !hasEvents[remark.Actor.ID] && !provider.IsOwnComment(remark.Text) {
+				entries = append(entries, provider.Action{Kind: provider.Touched, Value: provider.Named{Name: "review"}, By: writerOf(hook, &remark), At: remark.At})
+			}
+		}
+	}
+	return entries
 }
 
 // followsSnapshot reports whether an entry changed a value after the issue was read. A later report has that change.
@@ -115,9 +152,9 @@ func mayBeOwn(card *tracker.Card, a *provider.Action) bool {
 	})
 }
 
-// EditEntries returns the edits of people's comments that a report has, and a card's comments lack. The card may
+// EditEntries returns the edits by people and by the author that a report has, and a card's comments lack. The card may
 // lack the comment itself, if that predates the import. Its edit is then news since a time.
-func (r Reviser) EditEntries(comments []tracker.Comment, since time.Time) (edits []provider.Action) {
+func (r Reviser) EditEntries(comments []tracker.Comment, author string, since time.Time) (edits []provider.Action) {
 	for i := range r.Report.Revisions.Texts {
 		revision := &r.Report.Revisions.Texts[i]
 		text := r.onCard(revision.Comment)
@@ -134,7 +171,8 @@ func (r Reviser) EditEntries(comments []tracker.Comment, since time.Time) (edits
 		if by.Login == "" || by.Login == have.Actor.ID { // whose access was looked up when the comment arrived
 			by = provider.Person{Login: have.Actor.ID, Bot: have.Actor.Kind != tracker.ActorHuman, Presumed: have.Account.Presumed}
 		}
-		if !by.Bot && !tracker.ContainsFold(r.Hook.BotAccounts, by.Login) {
+		by.Bot = by.Bot || tracker.ContainsFold(r.Hook.BotAccounts, by.Login)
+		if !by.Bot || (by.Login == author && !isOwnComment(&revision.Comment)) {
 			edits = append(edits, provider.Action{Kind: provider.Touched, Value: provider.Named{Name: "edited comment"}, By: by, At: text.EditedAt})
 		}
 	}

@@ -38,7 +38,10 @@ func (p *Past) History() *closing.History {
 	writers := p.ownLogins()
 	for _, a := range slices.Concat(r.Actions, r.Others) {
 		a.Value.Name = Clean(r.NameOf(&a))
-		counts := !a.By.Bot || p.isReopening(p.Card, r, &a)
+		counts := p.isActive(a.By) || p.isReopening(p.Card, r, &a)
+		if a.Kind == provider.Reviewed && provider.IsReviewBot(p.Hook, a.By.Login) {
+			continue
+		}
 		if counts && !form.includes(a.By, a.At) && !p.isOwnWrite(&a, writers) {
 			h.Entries = append(h.Entries, p.entryOf(&a))
 		}
@@ -84,7 +87,7 @@ func (p *Past) times() []time.Time {
 // if there is none. Where pushes have no entries, that update counts as one.
 func (p *Past) doubtfulPush(h *closing.History) time.Time {
 	card, issue := p.Card, &p.Report.Issue
-	if !p.OmitsPushes || !issue.PullRequest || issue.Author.Bot {
+	if !p.OmitsPushes || !issue.PullRequest {
 		return time.Time{}
 	}
 	at := issue.UpdatedAt
@@ -149,7 +152,8 @@ func (p *Past) newEntry(place tracker.Entry, by provider.Person) closing.Entry {
 	return e
 }
 
-func (p *Past) isAuthor(login string) bool { return login == p.Report.Issue.Author.Login }
+// isActive reports whether an account's entries are activity.
+func (p *Past) isActive(by provider.Person) bool { return !by.Bot || IsBotAuthor(&p.Report.Issue, by) }
 
 // activityEvent fires only the triggers on card.activity.
 func activityEvent(result string) tracker.BoardEvent {
@@ -185,21 +189,25 @@ func (p *Past) entryOf(a *provider.Action) closing.Entry {
 		event = activityEvent(tracker.PullUpdated)
 	case provider.Touched, provider.Unnamed, provider.Reviewed:
 		event = activityEvent(tracker.MinorActivity)
-		entry.NeedsTrust = !p.isAuthor(a.By.Login)
 	default:
 	}
-	entry.Events = []tracker.BoardEvent{event}
-	if a.By.Bot { // a reopening
-		entry.Events = append(entry.Events, activityEvent(tracker.MinorActivity))
-	}
+	entry.Events = eventsBy(a.By, event)
 	return entry
 }
 
-// comments returns people's comments, and the latest edit of each.
+// eventsBy returns the events of an entry that is activity. A bot's own event is none.
+func eventsBy(by provider.Person, event tracker.BoardEvent) []tracker.BoardEvent {
+	if by.Bot {
+		return []tracker.BoardEvent{event, activityEvent(tracker.MinorActivity)}
+	}
+	return []tracker.BoardEvent{event}
+}
+
+// comments returns the comments of people and of the author, and the latest edit of each.
 func (p *Past) comments() (entries []closing.Entry) {
 	for i := range p.Report.Comments {
 		c := &p.Report.Comments[i]
-		if c.By.Bot || isOwnComment(c) {
+		if !p.isActive(c.By) || isOwnComment(c) {
 			continue
 		}
 		event := tracker.BoardEvent{Kind: tracker.KindCommented, Comment: &tracker.CommentText{Text: storedText(c.Body), URL: c.URL}}
@@ -207,7 +215,7 @@ func (p *Past) comments() (entries []closing.Entry) {
 			event = tracker.BoardEvent{Kind: tracker.KindCommand}
 		}
 		written := p.newEntry(tracker.Entry{At: c.At, Seq: c.Seq}, c.By)
-		written.Events = []tracker.BoardEvent{event}
+		written.Events = eventsBy(c.By, event)
 		entries = append(entries, written)
 		if c.Edited {
 			entries = append(entries, p.entryOf(&provider.Action{Kind: provider.Touched, By: c.By, At: c.EditedAt}))
@@ -225,23 +233,28 @@ func remarksOf(r *tracker.Review) []tracker.Remark {
 	return all
 }
 
-// reviews returns people's reviews and inline comments.
+// writerOf returns who has written a remark.
+func writerOf(hook *trigger.Hook, remark *tracker.Remark) provider.Person {
+	login := remark.Actor.ID
+	listedBot := tracker.ContainsFold(hook.BotAccounts, login) || provider.IsReviewBot(hook, login)
+	return provider.Person{Login: login, Bot: listedBot || remark.Actor.Kind != tracker.ActorHuman, Presumed: remark.Account.Presumed}
+}
+
+// reviews returns the reviews and inline comments of people and of the author.
 func (p *Past) reviews() (entries []closing.Entry) {
 	ordered := PullChange{History: p.Report.Others}
 	for _, review := range p.Reviews {
 		review.ByAuthor = false // as in emitReviews
 		for n, remark := range remarksOf(&review) {
-			login := remark.Actor.ID
-			listedBot := tracker.ContainsFold(p.Hook.BotAccounts, login) || provider.IsReviewBot(p.Hook, login)
-			if remark.Actor.Kind != tracker.ActorHuman || listedBot || provider.IsOwnComment(remark.Text) {
+			by := writerOf(p.Hook, &remark)
+			if !p.isActive(by) || provider.IsOwnComment(remark.Text) {
 				continue
 			}
 			place := tracker.Entry{At: remark.At}
 			if remark.At.Equal(review.At) {
 				place = ordered.placeOfReview(&review)
 			}
-			entry := p.newEntry(place, provider.Person{Login: login, Presumed: remark.Account.Presumed})
-			entry.NeedsTrust = !p.isAuthor(login)
+			entry := p.newEntry(place, by)
 			entry.Events = []tracker.BoardEvent{activityEvent(tracker.PullUpdated)}
 			if kind := review.Kind(); n == 0 && kind != "" {
 				_, result, _ := strings.Cut(string(kind), ".")

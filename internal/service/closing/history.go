@@ -1,7 +1,6 @@
 package closing
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -24,7 +23,7 @@ type Query struct {
 
 // History is the response to a Query. All its times are the tracker's.
 type History struct {
-	// Entries are those of people, and reopenings, in any order. They lack triggerd's own writes and comments.
+	// Entries are those of people and of the author, and reopenings, in any order. They lack triggerd's own writes and comments.
 	Entries []Entry
 	// Additions has each label of the issue, under tracker.Fold. The value is zero if no entry has added the label.
 	Additions map[string]Addition
@@ -38,8 +37,6 @@ type Entry struct {
 	tracker.Entry
 	Actor   tracker.Actor
 	Account tracker.Account
-	// NeedsTrust is set if the entry does not count as an outsider's.
-	NeedsTrust bool
 	// GuessedPush is set for an update of a pull request that no entry explains.
 	GuessedPush bool
 	// Events are those that the card would have got, without their actor and their card.
@@ -62,11 +59,9 @@ type Addition struct {
 	Comment tracker.Entry
 }
 
-// Explains reports whether anything is known to have updated the issue at a time. An entry can be dated late.
+// Explains reports whether anything is known to have updated the issue at a time. Either can be dated late.
 func (h *History) Explains(update time.Time) bool {
-	return slices.ContainsFunc(h.Times, func(at time.Time) bool {
-		return !at.Before(update.Add(-window.Skew)) && !at.After(update.Add(window.Late))
-	})
+	return slices.ContainsFunc(h.Times, func(at time.Time) bool { return at.Sub(update).Abs() <= window.Late })
 }
 
 // PushEvents returns Entry.Events for a push, with a result such as tracker.PushNewHead.
@@ -87,7 +82,7 @@ func loggedEntries(changes history.Changes) (entries []Entry) {
 			continue
 		}
 		entry := Entry{Entry: e.Entry, Actor: e.Actor, Account: e.Account, Events: []tracker.BoardEvent{e.BoardEvent}}
-		entry.At = cmp.Or(e.Entry.At, e.OccurredAt, e.At)
+		entry.At = occurredAt(e)
 		if reportsNewHead(e) {
 			entry.Events = PushEvents(tracker.PushNewHead)
 		}
@@ -119,6 +114,8 @@ type warning struct {
 	from tracker.Entry
 	// knownUntil, if set, is the card's last activity, after which triggerd has added the label.
 	knownUntil time.Time
+	// beforeLabel is set if the warning is the event whose action has added the label.
+	beforeLabel bool
 }
 
 // warningOf finds the warning of one of a card's labels. The card itself knows of an addition that the tracker has
@@ -126,6 +123,9 @@ type warning struct {
 func (h *History) warningOf(card *tracker.Card, label string, changes history.Changes) warning {
 	issue := Issue{Card: card}
 	labeling := issue.labeling(label)
+	if !labeling.CausedAt.IsZero() {
+		return h.warningAtCause(labeling)
+	}
 	writtenAt, onIssue := issue.labelWrittenAt(label)
 	addedHere := !onIssue || writtenAt.After(labeling.At.Add(-window.Skew))
 	w := warning{Addition: h.Additions[tracker.Fold(label)]}
@@ -171,6 +171,8 @@ func lastActiveBefore(card *tracker.Card, labeling tracker.Labeling, changes his
 func (w *warning) precedes(e *Entry) bool {
 	switch {
 	case e.Actor.ID == w.By && e.At.Sub(w.At).Abs() <= e.editTime():
+		return false
+	case e.Actor.ID == w.By && e.Entry == w.Comment: // the warning bot is also the author
 		return false
 	case !e.At.Equal(w.from.At):
 		return e.At.After(w.from.At)

@@ -63,32 +63,28 @@ func (r *Review) FindWarnings(e trigger.Event, card *tracker.Card, subs []trigge
 // Query returns what has to be read for the review.
 func (r *Review) Query(hook *trigger.Hook, card *tracker.Card, now time.Time) Query {
 	q := Query{Hook: hook, Card: card, Since: now, Labels: r.labels}
-	idle := r.Closer.Subscription().Idle
-	if idle == "" {
-		return q
+	if idle := r.Closer.Subscription().Idle; idle != "" {
+		q.Since = card.LastActive().Add(time.Second)
+		if len(r.labels) == 0 { // otherwise an older entry may answer the warning, or show that it came too early
+			period, _ := duration.Parse(idle) // it was validated when it was saved
+			q.IdleFrom = now.Add(-period)
+		}
 	}
-	q.Since = card.LastActive().Add(time.Second)
-	if len(r.labels) == 0 { // otherwise an older entry may answer the warning, or show that it came too early
-		period, _ := duration.Parse(idle) // it was validated when it was saved
-		q.IdleFrom = now.Add(-period)
+	for _, label := range r.labels {
+		if at := (Issue{Card: card}).labeling(label).CausedAt; !at.IsZero() && at.Before(q.Since) {
+			q.Since = at
+		}
 	}
 	return q
 }
 
 // Activity returns the change that gives a card the activity that it has missed, up to now. That fires nothing. Updates
 // before since were not read, and so are not unexplained.
-func (r *Review) Activity(ctx context.Context, card *tracker.Card, h *History, since time.Time) (tracker.Changer, error) {
+func (r *Review) Activity(card *tracker.Card, h *History, since time.Time) tracker.Changer {
 	known := card.LastActive().Add(window.Skew)
 	var activeAt time.Time
 	for _, e := range h.Entries {
-		if !e.At.After(duration.Later(known, activeAt)) {
-			continue
-		}
-		counts, err := r.counts(ctx, card, &e)
-		if err != nil {
-			return nil, err
-		}
-		if counts {
+		if e.At.After(duration.Later(known, activeAt)) {
 			activeAt = e.At
 		}
 	}
@@ -107,16 +103,7 @@ func (r *Review) Activity(ctx context.Context, card *tracker.Card, h *History, s
 			card.Upstream.UnexplainedAt = at
 		}
 		return card, nil, nil
-	}, nil
-}
-
-// counts reports whether an entry is activity at all.
-func (r *Review) counts(ctx context.Context, card *tracker.Card, e *Entry) (bool, error) {
-	if !e.NeedsTrust {
-		return true, nil
 	}
-	outsider, err := r.verify(ctx, card, e)
-	return !outsider, err
 }
 
 // verify reports whether an entry is an outsider's, and corrects its presumed trust.
@@ -151,6 +138,9 @@ func (r *Review) Answers(ctx context.Context, card *tracker.Card, h *History, ch
 		rev := card.Snapshot().LabelRev(label)
 		w := h.warningOf(card, label, changes)
 		_, later := changes.Split(rev)
+		if w.beforeLabel {
+			later = changes
+		}
 		entries := slices.DeleteFunc(slices.Concat(h.Entries, loggedEntries(later)), func(e Entry) bool {
 			refuted := e.GuessedPush && rulesOutPush(card, changes, rev, e.At)
 			return refuted || !w.precedes(&e) || !e.At.After(r.Excused)
@@ -203,9 +193,6 @@ func (r *Review) treatment(ctx context.Context, card *tracker.Card, e *Entry, an
 		if seen == nil {
 			continue
 		}
-		if counts, err := r.counts(ctx, card, e); !counts || err != nil {
-			return trigger.OutsidersIgnore, err
-		}
 		if policy := m.OutsidersFor(seen, ""); policy != trigger.OutsidersAllow {
 			if outsider, err := r.verify(ctx, card, e); outsider || err != nil {
 				return policy, err
@@ -214,6 +201,24 @@ func (r *Review) treatment(ctx context.Context, card *tracker.Card, e *Entry, an
 		return trigger.OutsidersAllow, nil
 	}
 	return trigger.OutsidersIgnore, nil
+}
+
+// AnswersOfReopening returns one answer for each label that a trigger would remove if a trusted person had just moved
+// the card out of a column.
+func (r *Review) AnswersOfReopening(card *tracker.Card, by tracker.Actor, fromColumn string, now time.Time) (answers []Answer) {
+	by.Kind = tracker.ActorHuman
+	move := tracker.BoardEvent{Kind: tracker.KindMoved, FromColumn: fromColumn, ToColumn: card.ColumnID}
+	reopening := Entry{Entry: tracker.Entry{At: now}, Actor: by, Events: []tracker.BoardEvent{move}}
+	events := reopening.eventsOn(card)
+	for _, label := range r.labels {
+		for _, m := range r.clearers[label] {
+			if slices.ContainsFunc(events, func(e trigger.Event) bool { return clears(m.WithFiles(card), &e, card, label) != nil }) {
+				answers = append(answers, Answer{At: now, Label: label, LabelRev: card.Snapshot().LabelRev(label), Clearer: m})
+				break
+			}
+		}
+	}
+	return answers
 }
 
 // LostWarning reports whether a card no longer has one of the labels that FindWarnings has found.

@@ -116,3 +116,12 @@ func TestTheClosingConnectionServesTheRepository(t *testing.T) {
 	require.Equal(t, "octo/b", Hook([]trigger.Hook{hookFor("octo/a", "x"), hookFor("octo/b", "x")}, card).ID)
 	require.Nil(t, Hook([]trigger.Hook{hookFor("octo/a", "x"), hookFor("octo/b", "")}, card))
 }
+
+func TestW33_AnEntryExplainsALateUpdate(t *testing.T) {
+	t.Parallel()
+	labeledAt := newScene().addition.At
+	h := History{Times: []time.Time{labeledAt}}
+	for lag, want := range map[int]bool{-61: false, -28: true, 3: true, 28: true, 61: false} {
+		require.Equal(t, want, h.Explains(labeledAt.Add(time.Duration(lag)*time.Second)), "%d seconds", lag)
+	}
+}

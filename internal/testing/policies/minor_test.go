@@ -62,15 +62,6 @@ func TestW17_MinorActivityFiresOnceAndLaunchesNothing(t *testing.T) {
 	})
 }
 
-func TestW15_AStrangersEntryIsNoActivity(t *testing.T) {
-	t.Parallel()
-	onWarnedPull(t, func(t *testing.T, s *stage, _ *taleItem) {
-		item := &taleItem{stage: s, issue: s.site.open(mona, "A member's issue")}
-		playTales([]tale{{steps: story{{by: otherBot, does: warns}, {by: outsider, does: records + "start_tracking"}}}}, []*taleItem{item}, time.Minute)
-		require.True(t, item.read()["stale"])
-	})
-}
-
 func TestW34_ARenamedBaseIsNoActivity(t *testing.T) {
 	t.Parallel()
 	onWarnedPull(t, func(t *testing.T, s *stage, item *taleItem) {

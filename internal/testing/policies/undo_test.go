@@ -35,6 +35,9 @@ func (s *stage) undoPolicy(players []*player, histories []*history) (faults []fa
 		cardID := events[first].CardID
 		h := histories[i]
 		want := s.withoutActions(events, cardID).taking(h.card, []string{pull})
+		if lastMover(events, cardID) == "stale-close" { // undoing a close answers its warning
+			delete(want, "stale")
+		}
 		card := s.cardFacts(cardID)
 		issue := p.read()
 		agreed := maps.Equal(h.card, h.issue)
@@ -43,6 +46,16 @@ func (s *stage) undoPolicy(players []*player, histories []*history) (faults []fa
 		}
 	}
 	return faults
+}
+
+// lastMover returns the name of who has last moved a card.
+func lastMover(events []trigger.Event, cardID string) string {
+	for i := range slices.Backward(events) {
+		if e := &events[i]; e.CardID == cardID && e.Source == trigger.SourceBoard && e.Moved() {
+			return e.Actor.Name
+		}
+	}
+	return ""
 }
 
 // undo undoes a trigger, and returns how many cards that has restored.

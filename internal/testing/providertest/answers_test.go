@@ -131,7 +131,7 @@ func TestW33_OldWorkOnAPullRequestIsAnAnswer(t *testing.T) {
 			answers bool
 		}{
 			"silence":  {func(*proposedPull) {}, false},
-			"outsider": {func(p *proposedPull) { p.outsiderApproves() }, false},
+			"outsider": {func(p *proposedPull) { p.outsiderApproves() }, true},
 			"push":     {func(p *proposedPull) { p.push("b") }, true},
 			"review":   {func(p *proposedPull) { p.approve() }, true},
 			"reply":    {func(p *proposedPull) { p.reply() }, true},
@@ -173,7 +173,7 @@ func TestW33_WhichEntriesAreAnswers(t *testing.T) {
 		"a bot's comment":     {func(i *githubtest.Issue) { i.Comment(bot, "Ping") }, false},
 		"a bot's label":       {func(i *githubtest.Issue) { i.Label(bot, "old") }, false},
 		"a mention":           {func(i *githubtest.Issue) { i.Record(writer, "MentionedEvent") }, false},
-		"a stranger's link":   {func(i *githubtest.Issue) { i.Record("stranger", "ConnectedEvent") }, false},
+		"a stranger's link":   {func(i *githubtest.Issue) { i.Record("stranger", "ConnectedEvent") }, true},
 		"a pin":               {func(i *githubtest.Issue) { i.Record(writer, "PinnedEvent") }, true},
 		"the author's edit":   {func(i *githubtest.Issue) { i.EditComment("author", i.CommentWith("Logs"), "More") }, true},
 		"an earlier triggerd": {func(i *githubtest.Issue) { i.Comment(writer, marked); i.Label(writer, "old") }, false},

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -116,8 +118,12 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 		edit.Lock = nil
 		edit.LockReason = ""
 	}
+	had := slices.Clone(card.Labels)
 	if w.event, err = edit.Apply(card); err != nil {
 		return w, rows.Permanent("the card can't take the change: %v", err)
+	}
+	if action.Comment == "" {
+		closing.NoteCause(card, had, row)
 	}
 	if action.Comment != "" { // it fits even if the tracker's comments have filled the card
 		commented := card.TakeComment(tracker.Comment{ID: rows.DerivedID(row), Actor: actionActor(row), At: x.Board.Clock.Now(), Body: action.Comment})

@@ -28,7 +28,8 @@ var closingChecks = []func(*closer, context.Context) (*rows.Obstacle, error){
 	(*closer).noteActivity,
 	// The trigger was neither edited nor paused meanwhile.
 	(*closer).checkUnedited,
-	// For a close: nobody has answered the warning.
+	// For a close: the issue still has the warning's label, and nobody has answered.
+	(*closer).checkListed,
 	(*closer).checkAnswers,
 	// The card still meets the trigger's conditions, and has done so without a break.
 	(*closer).checkConditions,
