@@ -175,6 +175,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
+            - github.com/triggerd/triggerd/internal/service/timers
             - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/service/message
@@ -217,6 +218,7 @@ linters:
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
+            - github.com/triggerd/triggerd/internal/service/timers
             - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/pkg/trigger/board

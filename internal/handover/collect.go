@@ -142,6 +142,7 @@ func (h *Handover) heldRow(m *match.Matcher, e *trigger.Event) trigger.Effect {
 	paused := *m.Subscription()
 	paused.Paused = true
 	row := engine.NewRow(&paused, m.Seen(match.NewFacts(e)).Event(), h.store)
+	row.Preceded = row.Job() == trigger.JobDo // the other rows of the event are unknown here
 	if row.Job().ForBot() {
 		row.Repository = m.Repository(e, nil)
 	}

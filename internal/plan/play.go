@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -169,11 +170,17 @@ func (p *play) nextPending() (first *trigger.Effect) {
 		if row.State != trigger.StatePending || row.NotBefore.After(p.box.now) {
 			continue
 		}
-		if first == nil || (row.EventSeq == first.EventSeq && row.Rank < first.Rank) {
+		if first == nil || (row.EventSeq == first.EventSeq && ranksBefore(row, first)) {
 			first = row
 		}
 	}
 	return first
+}
+
+// ranksBefore orders the rows of one event as the engine does, which spares the plan their waits for each other.
+func ranksBefore(a, b *trigger.Effect) bool {
+	byName := cmp.Compare(tracker.NameOf(a.SubscriptionID), tracker.NameOf(b.SubscriptionID))
+	return cmp.Or(cmp.Compare(a.Rank, b.Rank), byName) < 0
 }
 
 // match gives the new events to the tail.

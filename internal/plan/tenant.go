@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/service/planned"
+	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -93,7 +94,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription, now 
 		if subs[i].Disabled || subs[i].Feed {
 			continue
 		}
-		r, err := t.newRule(&subs[i])
+		r, err := t.newRule(ctx, &subs[i])
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +108,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription, now 
 	return t, nil
 }
 
-func (t *tenant) newRule(s *trigger.Subscription) (r *rule, err error) {
+func (t *tenant) newRule(ctx context.Context, s *trigger.Subscription) (r *rule, err error) {
 	if err := trigger.CheckFeatures("it", s.Requires); err != nil {
 		return nil, &trigger.RefusedError{Op: "plan", ID: s.Name(), Why: err.Error()}
 	}
@@ -116,6 +117,13 @@ func (t *tenant) newRule(s *trigger.Subscription) (r *rule, err error) {
 	r.m = t.Matchers.Of(r.played).WithBoards(boards)
 	if s.Timer.ID != "" && !s.Schedule.Backfill.Done {
 		r.hadTimer = engine.HadTimer(s, boards)
+	}
+	if r.hadTimer != nil && s.Timer.Restored {
+		r.hadTimer = func(card *tracker.Card) bool {
+			fired, err := timers.FiredBeforeDrop(ctx, t.box.source, r.m, card)
+			t.box.sourceErr = cmp.Or(t.box.sourceErr, err)
+			return fired
+		}
 	}
 	if s.Sweeps() && !s.ScheduledOnce() {
 		r.schedule, err = newSchedule(r.played, t.now)

@@ -2,16 +2,12 @@ package undo
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"math"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -27,7 +23,7 @@ func (u *Undo) restartTimers(ctx context.Context, sub *trigger.Subscription, row
 			seqs[row.CardID] = row.EventSeq
 		}
 	}
-	return u.startTimers(ctx, sub, seqs)
+	return timers.Restart(ctx, u.Dead.Board, sub, seqs)
 }
 
 // restartMessages starts the timers of Slack messages whose conditions hold again after an edit by the undo. The edit
@@ -36,15 +32,15 @@ func (p *page) restartMessages(ctx context.Context) error {
 	if p.DryRun {
 		return nil
 	}
-	timers, err := p.messageTimers(ctx)
-	if err != nil || len(timers) == 0 {
+	messages, err := p.messageTimers(ctx)
+	if err != nil || len(messages) == 0 {
 		return err
 	}
 	byCard, err := history.ByCard(ctx, p.Store, p.TenantID, p.cardIDs(), p.From, math.MaxInt)
 	if err != nil {
 		return err
 	}
-	for _, m := range timers {
+	for _, m := range messages {
 		seqs := make(map[string]int64)
 		for cardID, events := range byCard {
 			latest := slices.IndexFunc(events, func(e trigger.Event) bool { return m.Breaks(&e) })
@@ -55,7 +51,7 @@ func (p *page) restartMessages(ctx context.Context) error {
 				seqs[cardID] = events[latest].Seq
 			}
 		}
-		if err := p.startTimers(ctx, m.Subscription(), seqs); err != nil {
+		if err := timers.Restart(ctx, p.Dead.Board, m.Subscription(), seqs); err != nil {
 			return err
 		}
 	}
@@ -63,38 +59,18 @@ func (p *page) restartMessages(ctx context.Context) error {
 }
 
 // messageTimers returns the enabled triggers that send a Slack message after a wait.
-func (p *page) messageTimers(ctx context.Context) (timers []*match.Matcher, _ error) {
+func (p *page) messageTimers(ctx context.Context) (found []*match.Matcher, _ error) {
 	bots, err := p.Store.Bots().List(ctx, p.TenantID)
 	for i := range p.subs {
 		sub := &p.subs[i]
 		isSlack := func(b trigger.Bot) bool { return b.ID == sub.BotID && b.KindOf() == trigger.BotSlack }
 		if sub.Timed() && !sub.Disabled && slices.ContainsFunc(bots, isSlack) {
-			timers = append(timers, p.matcher(sub.ID))
+			found = append(found, p.matcher(sub.ID))
 		}
 	}
-	return timers, err
+	return found, err
 }
 
 func discardedByPerson(row *trigger.Effect) bool {
 	return slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionDiscard && h.Note != note })
-}
-
-// startTimers appends one event for each card and seq, however often it is called. The tail tests the conditions.
-func (u *Undo) startTimers(ctx context.Context, sub *trigger.Subscription, seqs map[string]int64) error {
-	read := loop.WallTime()
-	cards, err := board.ReadCards(ctx, u.Store, u.TenantID, slices.Sorted(maps.Keys(seqs)))
-	if err != nil {
-		return err
-	}
-	var events []trigger.Event
-	for _, card := range cards {
-		e := trigger.TimerEvent(sub, card)
-		e.EID = fmt.Sprintf("%s:%d", e.EID, seqs[card.ID])
-		e.At = u.Store.Now()
-		events = append(events, e)
-	}
-	if _, err = u.Dead.Board.Relay.Append(ctx, u.TenantID, events, read); errors.Is(err, trigger.ErrEventExists) {
-		return nil // the card has changed since an earlier undo appended its event
-	}
-	return err
 }

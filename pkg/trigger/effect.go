@@ -284,6 +284,8 @@ type Effect struct {
 	Posted   Posted      `json:"posted,omitempty,omitzero"`
 	Replay   ReplayClass `json:"replay,omitempty"`
 	Rank     int         `json:"rank,omitempty"`
+	// Preceded is set on a `do` if another `do` of its event may come first (A2, in order).
+	Preceded bool `json:"preceded,omitempty"`
 	// HasThen is set on a launch whose subscription has `then`. Cue is set on the row of such an
 	// action, and LaunchID is then its launch.
 	HasThen bool `json:"has_then,omitempty"`

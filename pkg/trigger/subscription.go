@@ -78,7 +78,7 @@ type SubscriptionSpec struct {
 	ToColumn string `json:"to_column,omitempty" doc:"with promote: the column that the card moves to; by default it stays"`
 	// Consume makes the subscription one-shot (W7, one-shot labels).
 	Consume []string `json:"consume,omitempty" maxItems:"100" maxLength:"255" doc:"one-shot labels: a launch removes them from the card"`
-	Rank    int      `json:"rank,omitempty" minimum:"-2147483648" maximum:"2147483647" doc:"if several triggers consume the same one-shot label, the lowest rank gets it"`
+	Rank    int      `json:"rank,omitempty" minimum:"-2147483648" maximum:"2147483647" doc:"if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name"`
 	// MaxPerMinute is the limit of the storm guard. Nil means MaxPerMinuteDefault.
 	MaxPerMinute *int `json:"max_per_minute,omitempty" zero:"100" minimum:"0" maximum:"10000" doc:"the trigger is paused if it matches more often within a minute; 0 means no limit"`
 	// MaxPerCard is the limit of W13. For nil, see PerCardFor.

@@ -18,6 +18,10 @@ type Timer struct {
 	First string `json:"first,omitempty"`
 	// Previous has the conditions before the edit, if all cards that met them had got a row.
 	Previous *SubscriptionSpec `json:"previous,omitempty"`
+	// Restored is set if a policy had dropped the subscription. The timer skips the cards for which it had fired.
+	Restored bool `json:"restored,omitempty"`
+	// FiredUpTo says that it had then fired for all cards that have met its conditions since this time.
+	FiredUpTo time.Time `json:"fired_up_to,omitempty,omitzero"`
 }
 
 // next returns the timer for another digest. It is zero if the digest is empty.

@@ -44,7 +44,7 @@ type subscriptionFlags struct {
 	Do        []string          `env:"-" sep:"none" help:"An action instead of a bot: move=Review, add_labels=a,b, remove_labels, assign, unassign, comment, create.title and so on. An empty value removes the field, and --do = the action." placeholder:"FIELD=VALUE"`
 	Then      []string          `env:"-" sep:"none" help:"An action for when the run has started, needs_input, succeeded, failed or stopped: succeeded.move=Review. The fields are those of --do; succeeded= removes that action." placeholder:"WHEN.FIELD=VALUE"`
 	Consume   input.Names       `field:"consume" env:"-" help:"One-shot labels: a launch removes them from the card." placeholder:"LABEL"`
-	Rank      *int              `field:"rank" env:"-" help:"If several triggers consume the same one-shot label, the lowest rank gets it."`
+	Rank      *int              `field:"rank" env:"-" help:"If several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first."`
 	PerMinute *int              `field:"max_per_minute" env:"-" name:"max-per-minute" help:"Pause the trigger if it matches more often within a minute; 0 for no limit."`
 	PerCard   *int              `field:"max_per_card" env:"-" name:"max-per-card" help:"Hold launches for approval beyond this many for one card within 24 hours; 0 for no limit."`
 	Rounds    *int              `field:"rounds" env:"-" help:"React to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, hold the next; 0 for none." placeholder:"N"`

@@ -61,6 +61,19 @@ func (c *subsResumeCmd) resumePolicy(ctx context.Context, a *call.APIClient, bod
 	held := 0
 	for _, s := range p.Triggers {
 		held += s.Released + s.Discarded
+		noteTimers(a, c.Tenant, s)
 	}
 	return a.Say("policy %s: resumed %s, and %s %s", p.Policy, wording.Plural(len(p.Triggers), "trigger"), became, wording.Plural(held, "held launch"))
+}
+
+// noteTimers says what a discard has done to a trigger's timers.
+func noteTimers(a *call.APIClient, tenant string, p api.SubscriptionPause) {
+	if p.TimersRestarted > 0 {
+		a.Note("trigger %s: %s started again from zero", p.Name, wording.Plural(p.TimersRestarted, "discarded timer"))
+	}
+	if p.TimersEnded > 0 {
+		a.Note("trigger %[1]s closes or locks, so %[2]s did not start again. To restart all its timers: "+
+			"triggerd triggers disable %[1]s --tenant %[3]s && triggerd triggers enable %[1]s --tenant %[3]s",
+			p.Name, wording.Plural(p.TimersEnded, "discarded timer"), tenant)
+	}
 }

@@ -137,7 +137,7 @@ func (c *subsRunCmd) Run(ctx context.Context, std output.Streams) error {
 
 type subsResumeCmd struct {
 	PauseTarget
-	Discard bool `env:"-" help:"Discard its unsent launches instead of releasing them."`
+	Discard bool `env:"-" help:"Discard its unsent launches instead of releasing them. The discarded timers of an action start again, unless it closes or locks."`
 	call.APIFlags
 }
 
@@ -162,6 +162,7 @@ func (c *subsResumeCmd) Run(ctx context.Context, std output.Streams) error {
 			a.Note("warning: %s", p.Warning)
 		}
 		if c.Discard {
+			noteTimers(a, c.Tenant, p)
 			a.Note("Timers that are not due keep waiting, except those of a storm that caused the pause. The number includes those.")
 		}
 		return nil

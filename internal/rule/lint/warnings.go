@@ -98,6 +98,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfLocalCards(&w, s)
 	r.warnOfVariables(&w, s)
 	r.warnOfRivals(&w, s)
+	r.warnOfColumnRivals(&w, s)
 	r.warnOfOutsiders(&w, s)
 	r.warnOfFinished(&w, s)
 	r.warnOfMissingBlockers(&w, s)

@@ -102,7 +102,7 @@ func Row(r *trigger.Effect) trigger.Effect {
 		ProjectionID: r.ProjectionID, HookID: r.HookID, LaunchID: r.LaunchID, HasThen: r.HasThen,
 		EventSeq: r.EventSeq, CardID: r.CardID, CardRev: r.CardRev, Event: Event(&r.Event),
 		State: r.State, Outcome: r.Outcome, Reason: r.Reason, Skipped: r.Skipped, Left: r.Left, MadeGoodBy: r.MadeGoodBy,
-		Timer: r.Timer, Idle: r.Idle, OrderKey: r.OrderKey, Rank: r.Rank, Postponed: r.Postponed, KnownAnswer: r.KnownAnswer,
+		Timer: r.Timer, Idle: r.Idle, OrderKey: r.OrderKey, Rank: r.Rank, Preceded: r.Preceded, Postponed: r.Postponed, KnownAnswer: r.KnownAnswer,
 		Consume: r.Consume, ConsumeMarked: r.ConsumeMarked, LaunchAnyway: r.LaunchAnyway, ArgsDigest: r.ArgsDigest,
 		Attempts: r.Attempts, Generation: r.Generation, Retries: r.Retries, Replay: r.Replay, MaybeSent: r.MaybeSent,
 		ClaimID: r.ClaimID, Slot: r.Slot, CountedOn: r.CountedOn,

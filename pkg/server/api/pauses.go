@@ -60,6 +60,9 @@ type SubscriptionPause struct {
 	Released  int    `json:"released,omitempty" doc:"the number of launches released so far; more can follow within seconds"`
 	Discarded int    `json:"discarded,omitempty" doc:"the number of launches discarded so far; more can follow within seconds"`
 	Warning   string `json:"warning,omitempty" doc:"after a resume: the trigger was paused because a label in its labels_none had vanished"`
+
+	TimersRestarted int `json:"timers_restarted,omitempty" doc:"the discarded timers of an action that start again from zero, if their cards still match"`
+	TimersEnded     int `json:"timers_ended,omitempty" doc:"the discarded timers that don't start again, because the action closes or locks. To start them, disable and enable the trigger"`
 }
 
 func newSubscriptionPause(s *trigger.Subscription) SubscriptionPause {
@@ -168,25 +171,17 @@ func (a *API) registerPauses(api *routeTable) {
 		Body *ResumeBody
 	},
 	) (*one[SubscriptionPause], error) {
-		end := a.Dead.SubscriptionResume
 		discards := in.Body != nil && in.Body.Held == "discard"
-		if discards {
-			end = a.Dead.SubscriptionDiscard
-		}
 		before, err := a.Store.Subscriptions().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		sub, n, err := end(ctx, in.Tenant, before.ID, by(ctx))
+		change, err := a.Dead.SubscriptionEndPause(ctx, in.Tenant, before.ID, by(ctx), discards)
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		out := newSubscriptionPause(sub)
-		if discards {
-			out.Discarded = n
-		} else {
-			out.Released = n
-		}
+		sub := change.After
+		out := newPauseChange(change, discards)
 		if before.PausedBy == trigger.PausedByTriggerd {
 			out.Warning = "Unless you have updated labels_none, the trigger now acts on cards that were protected: pause it again. It was paused because " + before.PausedWhy + "."
 		}

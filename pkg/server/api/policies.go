@@ -56,12 +56,7 @@ func newPolicyPause(policy string, changes []ops.PolicyChange, discards bool) Po
 	out := PolicyPause{Policy: policy, Triggers: []SubscriptionPause{}, Kept: []SubscriptionPause{}}
 	slices.SortFunc(changes, func(a, b ops.PolicyChange) int { return cmp.Compare(a.After.Name(), b.After.Name()) })
 	for _, c := range changes {
-		shown := newSubscriptionPause(c.After)
-		if discards {
-			shown.Discarded = c.Rows
-		} else {
-			shown.Released = c.Rows
-		}
+		shown := newPauseChange(c, discards)
 		resumed := c.Before.Paused && !c.After.Paused
 		switch {
 		case c.After.Disabled && c.Rows == 0: // its pause matters only once somebody enables it
@@ -72,4 +67,16 @@ func newPolicyPause(policy string, changes []ops.PolicyChange, discards bool) Po
 		}
 	}
 	return out
+}
+
+func newPauseChange(c ops.PolicyChange, discards bool) SubscriptionPause {
+	shown := newSubscriptionPause(c.After)
+	if discards {
+		shown.Discarded = c.Rows
+	} else {
+		shown.Released = c.Rows
+	}
+	shown.TimersRestarted = c.TimersRestarted
+	shown.TimersEnded = c.TimersEnded
+	return shown
 }

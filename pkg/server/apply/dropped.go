@@ -76,7 +76,8 @@ func (t *tenantPlan) workOf(ctx context.Context, s *trigger.Subscription) (hando
 // describeDropped decides what becomes of a dropped trigger. One with unfinished work is not deleted, because a launch
 // needs its trigger's args and its rule for outsiders.
 func (t *tenantPlan) describeDropped(c *Change, s *trigger.Subscription, work handover.Work, prune bool) {
-	*c = Change{Tenant: c.Tenant, Kind: c.Kind, Name: c.Name, ID: c.ID, Dropped: true, Before: s}
+	*c = Change{Tenant: c.Tenant, Kind: c.Kind, Name: c.Name, ID: c.ID, Dropped: true, Before: s, Warnings: c.Warnings}
+	t.noteUndo(c)
 	switch {
 	case prune && !work.NeedsTrigger():
 		c.Action = Deleted
@@ -116,6 +117,7 @@ func (t *tenantPlan) disabled(was *trigger.Subscription) *trigger.Subscription {
 	s.DroppedAt = t.now
 	s.EditedAt = time.Time{}
 	config.Subscriptions.Edited(&s, t.now)
+	s.Timer.FiredUpTo = firedUpTo(was)
 	return &s
 }
 

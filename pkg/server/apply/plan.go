@@ -163,6 +163,9 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		err = t.endPolicy(ctx)
 	}
 	if err == nil {
+		err = t.reviewTriggers(ctx)
+	}
+	if err == nil {
 		err = t.warnOfHooks(ctx)
 	}
 	for _, c := range t.botChanges {
@@ -331,9 +334,6 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			t.planTimer(c, any(was).(*trigger.Subscription), v)
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)
-			}
-			if restarts := was != nil && *k.Switch(was).Disabled && v.Timer.ID != ""; restarts {
-				c.Details = append(c.Details, "all its timers start again")
 			}
 			if len(t.errs) == 0 {
 				c.Warnings = t.refs.Warnings(v)

@@ -14,6 +14,9 @@ func (f *File) Policy() string { return f.policy }
 
 // policyPlan compares a tenant's triggers with the file in the other direction: what does the file lack?
 type policyPlan struct {
+	// stored has all of the tenant's triggers, and acted the ids of the changed ones that have acted in the last day.
+	stored []trigger.Subscription
+	acted  map[string]bool
 	// listed has the names of the file's triggers.
 	listed map[string]bool
 	// dropped are the policy's other triggers, unless there is nothing left to do about them.
@@ -30,6 +33,8 @@ type inheritedPause struct{ by, why, cause string }
 // beginPolicy finds the triggers that the file lacks, and plans the pauses of the dropped ones.
 func (t *tenantPlan) beginPolicy(stored []trigger.Subscription, items []item) {
 	p := &t.policy
+	p.stored = stored
+	p.acted = make(map[string]bool)
 	p.listed = make(map[string]bool)
 	for _, it := range items {
 		p.listed[it.name] = true

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -12,6 +13,9 @@ import (
 func (t *tenantPlan) planTimer(c *Change, was, next *trigger.Subscription) {
 	if next.Timer.ID == "" {
 		return
+	}
+	if was != nil && was.Disabled {
+		t.planEnabledTimer(c, was, next)
 	}
 	p := &t.policy
 	isFormer := func(s *trigger.Subscription) bool { return handover.SameTimer(s, next) && s.Schedule.Backfill.Done }
@@ -29,4 +33,31 @@ func (t *tenantPlan) planTimer(c *Change, was, next *trigger.Subscription) {
 		next.Schedule.Backfill = trigger.Backfill{}
 		next.Timer.Previous = nil
 	}
+}
+
+// planEnabledTimer keeps a timer that a policy has dropped from firing twice for a card.
+func (t *tenantPlan) planEnabledTimer(c *Change, was, next *trigger.Subscription) {
+	if dropped := !was.DroppedAt.IsZero() && was.DroppedAt.Equal(was.ChangedAt); !dropped {
+		c.Details = append(c.Details, "all its timers start again")
+		return
+	}
+	c.Details = append(c.Details, "its timers start again, except those that have fired")
+	next.Timer.Restored = true
+	former := *was
+	former.Disabled = false
+	former.Edited(t.now)
+	if former.Timer.Digest == next.Timer.Digest {
+		next.Timer.FiredUpTo = was.Timer.FiredUpTo
+	}
+}
+
+// firedUpTo returns Timer.FiredUpTo for a trigger that is being dropped. That record outlasts the rows of its timers.
+func firedUpTo(s *trigger.Subscription) time.Time {
+	delay, _ := s.Delay() // it was validated when it was saved
+	upTo := s.DroppingSince.Add(-delay)
+	running := s.Timer.ID != "" && s.Schedule.Backfill.Done && !isPaused(s)
+	if running && s.Timer.Since.Before(upTo) {
+		return upTo
+	}
+	return s.Timer.FiredUpTo
 }

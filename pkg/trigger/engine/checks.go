@@ -77,7 +77,7 @@ var checks = []check{
 	{run: (*candidate).checkCardLimit},
 	// No earlier row in the line is unsent.
 	{run: (*candidate).checkOrder, initialWait: trigger.ReasonOrder},
-	// No action of an earlier event is about to set one of the same values differently.
+	// No action of the same event comes first, and none of an earlier event is about to set a value differently.
 	forDo((*actions.Checks).CheckOpposed),
 	// No row with a better rank wants the same one-shot label.
 	{run: (*candidate).checkRank},

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -174,6 +175,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		out.rows = append(out.rows, write)
 	}
 	f := match.NewFacts(e)
+	first := len(out.rows)
 	targets.forEvent(e, func(m *activeSubscription) {
 		s := m.Subscription()
 		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun && s.ID != targets.retriedFor {
@@ -247,6 +249,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		// release, against the subscription as it is then (W6, conditions).
 		out.rows = append(out.rows, row)
 	})
+	actions.MarkPreceded(out.rows[first:])
 }
 
 // loadFired reads the disabled subscriptions that people run (KindSubscriptionRun). The others

@@ -180,24 +180,40 @@ const releaseBudget = 10 * time.Second
 // how many it released within some seconds; the lane sweeper releases the rest. It does so
 // also if the subscription is not paused. The storm guard starts counting again.
 func (dl *DeadLetters) SubscriptionResume(ctx context.Context, tenantID, id, by string) (s *trigger.Subscription, released int, err error) {
-	return dl.resumeReleasing(ctx, newResumption(tenantID, by), id)
+	c, err := dl.SubscriptionEndPause(ctx, tenantID, id, by, false)
+	return c.After, c.Rows, err
+}
+
+// SubscriptionEndPause is SubscriptionResume or SubscriptionDiscard, with all counts. The result lacks Before.
+func (dl *DeadLetters) SubscriptionEndPause(ctx context.Context, tenantID, id, by string, discard bool) (PolicyChange, error) {
+	r := newResumption(tenantID, by, discard)
+	c, err := dl.endPause(ctx, r, id)
+	if err == nil {
+		c.Rows += dl.releaseHeld(ctx, r, c.After.ID)
+	}
+	return c, err
 }
 
 // resumption is one request to resume triggers.
 type resumption struct {
 	tenantID, by string
+	discard      bool
 	// ofPolicy leaves a trigger alone unless it was paused with its policy.
 	ofPolicy bool
 	// releaseUntil is when the releaseBudget of all the triggers ends.
 	releaseUntil time.Time
 }
 
-func newResumption(tenantID, by string) resumption {
-	return resumption{tenantID: tenantID, by: by, releaseUntil: time.Now().Add(releaseBudget)}
+func newResumption(tenantID, by string, discard bool) resumption {
+	return resumption{tenantID: tenantID, by: by, discard: discard, releaseUntil: time.Now().Add(releaseBudget)}
 }
 
-func (dl *DeadLetters) resumeReleasing(ctx context.Context, r resumption, id string) (*trigger.Subscription, int, error) {
-	return dl.resume(ctx, r, id, trigger.StatePending, func(s *trigger.Subscription, seq int64) bool {
+// endPause ends a trigger's pause, and leaves its held rows to releaseHeld.
+func (dl *DeadLetters) endPause(ctx context.Context, r resumption, id string) (PolicyChange, error) {
+	if r.discard {
+		return dl.resumeDiscarding(ctx, r, id)
+	}
+	s, err := dl.resume(ctx, r, id, func(s *trigger.Subscription, seq int64) bool {
 		if s.Paused {
 			s.Guard.FromSeq = seq
 		}
@@ -206,24 +222,24 @@ func (dl *DeadLetters) resumeReleasing(ctx context.Context, r resumption, id str
 		}
 		return s.Paused
 	})
+	return PolicyChange{After: s}, err
 }
 
-// resume ends a pause with one write, which also decides about the held rows
-// (Effect.Fate). Then it releases rows, and returns how many changed to the state to.
-func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, to trigger.State, set func(s *trigger.Subscription, seq int64) bool) (s *trigger.Subscription, n int, err error) {
+// resume ends a pause with one write, which also decides about the held rows (Effect.Fate).
+func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, set func(s *trigger.Subscription, seq int64) bool) (s *trigger.Subscription, err error) {
 	tenantID := r.tenantID
 	if err := checkBy(r.by, ""); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	wrap := func(err error) error { return fmt.Errorf("resume trigger %s: %w", id, err) }
 	if _, err := dl.Tables.Subscriptions().Get(ctx, tenantID, id); err != nil {
-		return nil, 0, wrap(err)
+		return nil, wrap(err)
 	}
 	// Read the seq before the write: later events are not discarded. HeadLift, because
 	// the head may be behind the log after a restore.
 	head, err := dl.Heads.HeadLift(ctx, tenantID)
 	if err != nil {
-		return nil, 0, wrap(err)
+		return nil, wrap(err)
 	}
 	var denied error
 	s, err = dl.setPaused(ctx, tenantID, id, "resume", func(s *trigger.Subscription) bool {
@@ -245,13 +261,22 @@ func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, to t
 		return changed
 	})
 	if err := cmp.Or(err, denied); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
+	return s, nil
+}
+
+// releaseHeld releases or discards a resumed trigger's held rows, and returns how many.
+func (dl *DeadLetters) releaseHeld(ctx context.Context, r resumption, id string) int {
+	tenantID := r.tenantID
 	rctx, cancel := context.WithDeadline(ctx, r.releaseUntil)
 	defer cancel()
 	released, err := dl.releaser().Release(rctx, trigger.SubscriptionKey{TenantID: tenantID, SubscriptionID: id})
 	if err != nil && rctx.Err() == nil {
 		dl.Logger.Warn().Err(err).Str("tenant", tenantID).Str("subscription", id).Msg("dead letters: held rows could not be released, the lane sweeper will retry")
 	}
-	return s, released[to], nil
+	if r.discard {
+		return released[trigger.StateDiscarded]
+	}
+	return released[trigger.StatePending]
 }

@@ -16,6 +16,9 @@ type PolicyChange struct {
 	Before, After *trigger.Subscription
 	// Rows counts the held rows that a resume has released or discarded so far.
 	Rows int
+	// TimersRestarted counts the discarded timers of a `do` that start again, and TimersEnded those that don't,
+	// because the action closes or locks.
+	TimersRestarted, TimersEnded int
 }
 
 // PolicyPause pauses all triggers of a policy. A trigger that is paused already keeps that pause. After an error, the
@@ -28,7 +31,7 @@ func (dl *DeadLetters) PolicyPause(ctx context.Context, tenantID, policy, by, wh
 	if err != nil {
 		return nil, err
 	}
-	return changeEach(subs, func(id string) (*trigger.Subscription, int, error) {
+	return changeEach(subs, func(id string) (PolicyChange, error) {
 		s, err := dl.setPaused(ctx, tenantID, id, "pause", func(s *trigger.Subscription) bool {
 			if s.Paused && s.PausedBy != pausedby.Apply {
 				return false
@@ -38,7 +41,7 @@ func (dl *DeadLetters) PolicyPause(ctx context.Context, tenantID, policy, by, wh
 			s.PausedWhy = why
 			return true
 		})
-		return s, 0, err
+		return PolicyChange{After: s}, err
 	})
 }
 
@@ -50,13 +53,14 @@ func (dl *DeadLetters) PolicyResume(ctx context.Context, tenantID, policy, by st
 		return nil, err
 	}
 	slices.Reverse(subs)
-	end := dl.resumeReleasing
-	if discard {
-		end = dl.resumeDiscarding
-	}
-	r := newResumption(tenantID, by)
+	r := newResumption(tenantID, by, discard)
 	r.ofPolicy = true
-	return changeEach(subs, func(id string) (*trigger.Subscription, int, error) { return end(ctx, r, id) })
+	changes, err := changeEach(subs, func(id string) (PolicyChange, error) { return dl.endPause(ctx, r, id) })
+	// All pauses end first, so that a released action waits for the held ones that precede it (A2, in order).
+	for i := range changes {
+		changes[i].Rows += dl.releaseHeld(ctx, r, changes[i].After.ID)
+	}
+	return changes, err
 }
 
 // policyTriggers returns a policy's triggers. Timers and sweeps come first: they must not run without the triggers that
@@ -83,11 +87,12 @@ func (dl *DeadLetters) policyTriggers(ctx context.Context, tenantID, policy stri
 }
 
 // changeEach changes triggers in order, and skips those that are deleted meanwhile.
-func changeEach(subs []*trigger.Subscription, change func(id string) (*trigger.Subscription, int, error)) (changes []PolicyChange, _ error) {
+func changeEach(subs []*trigger.Subscription, change func(id string) (PolicyChange, error)) (changes []PolicyChange, _ error) {
 	for _, before := range subs {
-		switch after, rows, err := change(before.ID); {
+		switch c, err := change(before.ID); {
 		case err == nil:
-			changes = append(changes, PolicyChange{Before: before, After: after, Rows: rows})
+			c.Before = before
+			changes = append(changes, c)
 		case !errors.Is(err, tracker.ErrNotFound):
 			return changes, err
 		}

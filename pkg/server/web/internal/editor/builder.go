@@ -240,7 +240,7 @@ func (b *Builder) Shows(field string) bool {
 		"order":             s.Order != "" || launches,
 		"max_per_card":      s.MaxPerCard != nil || hasCard,
 		"rounds":            s.Rounds != 0 || (t.Allows(ruletype.Rounds) && mayRepeat),
-		"rank":              s.Rank != 0 || len(s.Consume) > 0,
+		"rank":              s.Rank != 0 || len(s.Consume) > 0 || (s.Do != nil && hasCard),
 	}[field]
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/editplan"
@@ -23,44 +24,94 @@ import (
 // actions become due one after the other. With equal waits, only the first would proceed each time.
 const opposedStep = 50 * time.Millisecond
 
-// CheckOpposed lets a `do` wait for the opposing actions of the card's earlier events.
+// policyResumeMax is how long ending all pauses of a policy may take.
+const policyResumeMax = 10 * time.Second
+
+// CheckOpposed lets a `do` wait for its earlier siblings, and for the opposing actions of the card's earlier events.
 func (c *Checks) CheckOpposed(ctx context.Context) (*rows.Obstacle, error) {
 	ordered := isOrdinaryDo(c.Row) || rows.IsTimedDo(c.Row)
-	if c.Foreseen || c.Card == nil || !ordered || !c.mayBeOpposed(c.Sub, c.Card) {
+	if c.Foreseen || c.Card == nil || !ordered {
+		return nil, nil
+	}
+	if !c.Row.Preceded && !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
 	}
 	now := c.Board.Clock.Now()
-	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}, States: []trigger.State{trigger.StatePending, trigger.StateClaimed}}
-	var opposing *trigger.Effect // the earliest
-	var queued time.Duration
+	if c.Row.Preceded && c.Heads != nil {
+		// The rows of an event are inserted in any order, so they are complete only up to the cursor.
+		head, err := c.Heads.HeadGet(ctx, c.Row.TenantID)
+		if err != nil {
+			return nil, rows.Lookup(err)
+		}
+		if head.Cursor < c.Row.EventSeq {
+			return rows.AwaitEarlier(c.Row, now), nil
+		}
+	}
+	ahead, err := c.actionsAhead(ctx, now)
+	if err != nil {
+		return nil, err
+	}
+	queued := min(time.Duration(len(ahead))*opposedStep, rows.TurnWaitMax)
 	reader := writestate.NewReader(c.Tables, c.Row.TenantID)
+	for _, other := range ahead {
+		switch follows, err := c.follows(ctx, reader, other); {
+		case err != nil:
+			return nil, err
+		case follows:
+			return rows.Postpone(waitcause.EarlierWork, min(waitFor(other, now)+queued, window.Opposed)), nil
+		}
+	}
+	return nil, nil
+}
+
+// actionsAhead returns the card's actions that come before the candidate's, and are about to be applied.
+func (c *Checks) actionsAhead(ctx context.Context, now time.Time) (ahead []*trigger.Effect, _ error) {
+	states := []trigger.State{trigger.StateHeld, trigger.StatePending, trigger.StateClaimed}
+	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}, States: states}
 	for other, err := range rows.Each(ctx, c.Outbox, q.Select(trigger.ViewSummary)) {
 		if err != nil {
 			return nil, rows.Lookup(err)
 		}
-		if other.EventSeq >= c.Row.EventSeq || !isOrdinaryDo(other) || !isAboutToAct(other, now) {
+		if compareActions(other, c.Row) >= 0 || !isOrdinaryDo(other) {
 			continue
 		}
-		queued += opposedStep
-		if opposing != nil {
-			continue
-		}
-		if other.SubscriptionID == c.Sub.ID && guardsCreation(c.Sub) {
-			opposing = new(*other)
-			continue
-		}
-		opposed, err := c.isOpposedBy(ctx, reader, other)
+		resumed, err := c.awaitsRelease(ctx, other, now)
 		if err != nil {
 			return nil, err
 		}
-		if opposed {
-			opposing = new(*other)
+		if resumed || isAboutToAct(other, now) {
+			ahead = append(ahead, new(*other))
 		}
 	}
-	if opposing == nil {
-		return nil, nil
+	return ahead, nil
+}
+
+// awaitsRelease reports whether a row is still held although its pause has ended. A resume releases the rows of one
+// trigger after the other.
+func (c *Checks) awaitsRelease(ctx context.Context, row *trigger.Effect, now time.Time) (bool, error) {
+	if row.State != trigger.StateHeld || !slices.Contains(trigger.PauseReasons(), row.Reason) {
+		return false, nil
 	}
-	return rows.Postpone(waitcause.EarlierWork, min(waitFor(opposing, now)+min(queued, rows.TurnWaitMax), window.Opposed)), nil
+	sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), row)
+	if sub == nil || err != nil {
+		return false, err
+	}
+	if pausedby.IsPolicy(sub.PausedBy) && sub.Policy == c.Sub.Policy {
+		// The candidate's trigger is running, so a resume of the policy may be about to reach this one.
+		return now.Sub(c.Sub.UpdatedAt) < policyResumeMax, nil
+	}
+	return !sub.Paused && row.Fate(sub).State == trigger.StatePending, nil
+}
+
+// follows reports whether the candidate has to wait for an action that is ahead of it.
+func (c *Checks) follows(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
+	switch {
+	case other.EventSeq == c.Row.EventSeq:
+		return c.Row.Preceded, nil
+	case other.SubscriptionID == c.Sub.ID && guardsCreation(c.Sub):
+		return true, nil
+	}
+	return c.isOpposedBy(ctx, reader, other)
 }
 
 // isOpposedBy reports whether the action of another row opposes the candidate's, as written or through status labels.
@@ -95,9 +146,12 @@ func (x *Executor) mayOpposeByLabel(card *tracker.Card, a, b *trigger.Subscripti
 	return a.Do.Move != "" && byLabel(b)
 }
 
-// waitFor returns how long to wait for a live row: until it is due, or else a share of the time for which it has been
+// waitFor returns how long to wait for a row: until it is due, or else a share of the time for which it has been
 // due or claimed.
 func waitFor(row *trigger.Effect, now time.Time) time.Duration {
+	if row.State == trigger.StateHeld { // its release is under way
+		return time.Second
+	}
 	since := row.NotBefore
 	if row.State == trigger.StateClaimed {
 		since = row.ClaimedAt

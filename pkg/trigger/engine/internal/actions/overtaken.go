@@ -92,7 +92,7 @@ type firing struct {
 // precedes reports whether f fired before g. Timers that were released together, as after an outage, are ordered by
 // the ends of their durations.
 func (f firing) precedes(g firing) bool {
-	return cmp.Or(firedAt(f.row).Compare(firedAt(g.row)), f.durationEnd().Compare(g.durationEnd()), cmp.Compare(f.row.EventSeq, g.row.EventSeq)) < 0
+	return cmp.Or(firedAt(f.row).Compare(firedAt(g.row)), f.durationEnd().Compare(g.durationEnd()), compareActions(f.row, g.row)) < 0
 }
 
 func (f firing) durationEnd() time.Time {

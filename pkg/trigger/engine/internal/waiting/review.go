@@ -96,6 +96,9 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 				change.applies = func(row *trigger.Effect, ofCard []trigger.Effect) bool {
 					return row.EventSeq == e.Seq && slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
 						kept := m.Subscription().Timer.Owns(&o) && !o.State.Over() && o.Unsent()
+						if byUndo && o.Fate(m.Subscription()).State == trigger.StateDiscarded {
+							kept = false // the discard has yet to reach the row
+						}
 						started := o.Timer == row.Timer && !byUndo
 						return o.SubscriptionID == id && (started || kept) && o.EventSeq < e.Seq
 					})

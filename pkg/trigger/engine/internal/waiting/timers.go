@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -98,7 +99,13 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 		e := trigger.TimerEvent(sub, card)
 		// If the evaluation fails, the tail reports that.
 		if fires, err := m.Match(&e); fires || err != nil || undecided(&e) {
-			events = append(events, e)
+			fired, err := timers.FiredBeforeDrop(ctx, w.Store, m, card)
+			if err != nil {
+				return sub.Schedule.Backfill, err
+			}
+			if !fired {
+				events = append(events, e)
+			}
 		}
 	}
 	if _, err = w.Relay.Append(ctx, sub.TenantID, events, read); errors.Is(err, trigger.ErrEventExists) {
