@@ -131,7 +131,7 @@ func (a *App) client(owner string, installation int64) (*Client, error) {
 		return nil, err // NewApp has read the key
 	}
 	tokens.BaseURL = strings.TrimSuffix(api.BaseURL(), "/")
-	c := &Client{transport: a.transport, server: a.self.server, app: true}
+	c := &Client{transport: a.transport, server: a.self.server, app: true, accepted: &acceptedQueries{}}
 	c.token = func(ctx context.Context) (string, error) {
 		token, err := tokens.Token(ctx)
 		if err == nil {

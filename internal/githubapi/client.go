@@ -56,13 +56,15 @@ type Client struct {
 	token     func(context.Context) (string, error) // nil if none is sent
 	app       bool                                  // the token is that of an App's installation
 	pacer     Pacer                                 // nil if requests need not wait
+	accepted  *acceptedQueries
 }
 
 // New returns a client. The server is the URL of a GitHub Enterprise, or "" for github.com. The
 // transport limits where and for how long requests are sent, and its errors are
 // *trigger.LaunchErrors (launch.HTTP).
 func New(transport http.RoundTripper, server, token string) *Client {
-	return &Client{transport: transport, server: server, token: func(context.Context) (string, error) { return token, nil }}
+	fixed := func(context.Context) (string, error) { return token, nil }
+	return &Client{transport: transport, server: server, token: fixed, accepted: &acceptedQueries{}}
 }
 
 // Use is what a request does, as GitHub's limits distinguish it.

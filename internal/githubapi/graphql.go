@@ -31,19 +31,26 @@ type readsOnly struct{}
 
 // query sends a GraphQL query, or a mutation. An element of a list that the token can't see is null,
 // and no error.
-func query[T any](ctx context.Context, c *Client, text string, variables map[string]any) (T, error) {
+func query[T any](ctx context.Context, c *Client, whole string, variables map[string]any) (T, error) {
+	first := c.accepted.of(whole)
+	text := first
 	data, _, err := ask[T](ctx, c, text, variables)
 	if hasStatus(err, http.StatusUnprocessableEntity) && newestEvents.MatchString(text) {
 		text = newestEvents.ReplaceAllString(text, "")
 		data, _, err = ask[T](ctx, c, text, variables)
 	}
-	rejected := hasStatus(err, http.StatusUnprocessableEntity) || (hasStatus(err, http.StatusForbidden) && Denied(err))
+	denied := hasStatus(err, http.StatusForbidden) && Denied(err) // perhaps only for this repository
+	rejected := hasStatus(err, http.StatusUnprocessableEntity) || denied
 	if rejected && fieldEvents.MatchString(text) {
 		text = fieldEvents.ReplaceAllString(text, "")
 		data, _, err = ask[T](ctx, c, text, variables)
 	}
 	if hasStatus(err, http.StatusUnprocessableEntity) && statusEvents.MatchString(text) {
-		data, _, err = ask[T](ctx, c, statusEvents.ReplaceAllString(text, ""), variables)
+		text = statusEvents.ReplaceAllString(text, "")
+		data, _, err = ask[T](ctx, c, text, variables)
+	}
+	if err == nil && text != first && !denied {
+		c.accepted.remember(whole, text)
 	}
 	return data, err
 }

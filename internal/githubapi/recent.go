@@ -10,6 +10,9 @@ import (
 // RecentMax is the most issues for which Recent can be asked.
 const RecentMax = 50
 
+// timelinesMax is how many timelines one query asks for. GitHub omits entries from larger batches, without an error.
+const timelinesMax = 10
+
 // changesMax is how many changes Recent returns for all issues together.
 const changesMax = 20_000
 
@@ -40,8 +43,8 @@ const recentTemplate = `query($ids: [ID!]!, $since: DateTime) {
 ` + pastFragment
 
 // Recent returns what happened to issues since a time, in the order of their node ids; nil for one that
-// is gone. Without a project it leaves out statuses. It sends one request, and more for issues with a
-// very long history.
+// is gone. Without a project it leaves out statuses. It sends a request for each ten issues, and more for
+// issues with a very long history.
 func (c *Client) Recent(ctx context.Context, nodeIDs []string, projectID string, since time.Time) ([]*Recent, error) {
 	type issue struct {
 		Number       int64
@@ -55,13 +58,17 @@ func (c *Client) Recent(ctx context.Context, nodeIDs []string, projectID string,
 	if projectID == "" {
 		text = withoutProjects(recentQuery())
 	}
-	got, err := query[struct{ Nodes [RecentMax]*issue }](ctx, c, text, map[string]any{"ids": nodeIDs, "since": before(since)})
-	if err != nil {
-		return nil, err
-	}
+	var batch struct{ Nodes [timelinesMax]*issue }
+	var err error
 	all, changes := make([]*Recent, len(nodeIDs)), 0
 	for i := range all {
-		is := got.Nodes[i]
+		if i%timelinesMax == 0 {
+			variables := map[string]any{"ids": nodeIDs[i:min(i+timelinesMax, len(nodeIDs))], "since": before(since)}
+			if batch, err = query[struct{ Nodes [timelinesMax]*issue }](ctx, c, text, variables); err != nil {
+				return nil, err
+			}
+		}
+		is := batch.Nodes[i%timelinesMax]
 		if is == nil || is.Number == 0 {
 			continue
 		}

@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 )
 
@@ -76,4 +78,41 @@ func TestAHistoryIsReadWithoutIssueFields(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Len(t, recent[0].History, c.entries, name)
 	}
+}
+
+func TestALargeBatchHasAllHistories(t *testing.T) {
+	t.Parallel()
+	gh := githubtest.New(t)
+	repo := gh.Repo("octo/hello")
+	var ids []string
+	for n := range 25 {
+		ids = append(ids, repo.Open("mona", githubtest.IssueSpec{Labels: []string{fmt.Sprint("label", n)}}).NodeID)
+	}
+	recent, err := client(t, gh, githubtest.Token).Recent(t.Context(), ids, "", time.Now().Add(-time.Hour))
+	require.NoError(t, err)
+	for n := range ids {
+		require.Len(t, recent[n].History, 1)
+		require.Equal(t, fmt.Sprint("label", n), recent[n].History[0].Value)
+	}
+}
+
+func TestAnOlderServerRejectsAQueryOnceAnHour(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		gh := githubtest.InProcess(t, nil)
+		gh.WithoutStatusEvents()
+		issue := gh.Repo("octo/hello").Open("mona", githubtest.IssueSpec{})
+		project := gh.Project("octo", "Plan", "Todo")
+		c := githubapi.New(gh, gh.URL, githubtest.Token)
+		var requests []int
+		for range 3 {
+			_, before := gh.Used()
+			_, err := c.Recent(t.Context(), []string{issue.NodeID}, project.ID, time.Now())
+			require.NoError(t, err)
+			_, after := gh.Used()
+			requests = append(requests, after-before)
+			time.Sleep(40 * time.Minute)
+		}
+		require.Equal(t, []int{4, 1, 4}, requests)
+	})
 }

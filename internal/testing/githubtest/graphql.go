@@ -22,6 +22,7 @@ type query struct {
 	*ast.OperationDefinition
 	variables map[string]any
 	errors    []object
+	timelines int  // how many it has resolved
 	public    bool // the object that is being resolved belongs to a public repository
 }
 

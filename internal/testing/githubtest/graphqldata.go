@@ -341,7 +341,7 @@ func (c *call) issueNode(v *Issue) node {
 				return p.at.Before(since) || p.late && p.at.After(c.gh.now()) ||
 					types != nil && !slices.ContainsFunc(types, func(t any) bool { return typeOf(t.(string)) == p.kind })
 			})
-			return connection(c, a, list)
+			return connection(c, a, c.cutTimeline(list))
 		},
 	}
 	if v.pull != nil {

@@ -1,6 +1,7 @@
 package githubtest
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -22,6 +23,33 @@ func (gh *GitHub) WithoutStatusEvents() {
 	defer gh.mu.Unlock()
 	gh.noStatusEvents = true
 	gh.omitted = append(gh.omitted, StatusChanged)
+}
+
+// timelineCut says how many timelines of one query are complete, and counts those that have lost entries.
+type timelineCut struct{ complete, cut int }
+
+// CutTimelines sets how many timelines of one query are complete: ten by default. The others are empty, without an
+// error or a next page, as users of github.com have reported.
+func (gh *GitHub) CutTimelines(complete int) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.timelines.complete = complete
+}
+
+// TimelinesCut returns how many timelines have lost entries.
+func (gh *GitHub) TimelinesCut() int {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	return gh.timelines.cut
+}
+
+func (c *call) cutTimeline(entries []*past) []*past {
+	c.query.timelines++
+	if len(entries) == 0 || c.query.timelines <= cmp.Or(c.gh.timelines.complete, 10) {
+		return entries
+	}
+	c.gh.timelines.cut++
+	return nil
 }
 
 // DelayHistory dates new history entries this much later than their change. They appear only then.

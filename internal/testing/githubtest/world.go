@@ -78,6 +78,7 @@ type GitHub struct {
 	historyDelay   time.Duration
 	itemDelay      time.Duration
 	noStatusEvents bool // the schema lacks them
+	timelines      timelineCut
 	noDependencies bool
 	sso            map[*account]bool // organizations for which no classic token is authorized
 

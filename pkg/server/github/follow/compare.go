@@ -377,7 +377,7 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 		projectID = t.ProjectID // the list lacks an item if others were moved while its pages were read
 	}
 	at := t.Store.Now()
-	recent, err := c.Recent(ctx, idsOf(gaps), projectID, since.Add(-window.GitHubOverlap)) // Missed leaves out what is too old
+	recent, err := t.histories(ctx, c, gaps, projectID, since.Add(-window.GitHubOverlap)) // Missed leaves out what is too old
 	if err != nil && projectID != "" && len(gaps) == 1 && gaps[0].Issue != nil {
 		return t.tellWithoutStatus(ctx, r, gaps[0], err)
 	}

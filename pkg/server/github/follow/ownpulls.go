@@ -43,6 +43,10 @@ func (t *turn) setPull(ctx context.Context, c *githubapi.Client, f *github.Found
 	if summary == nil {
 		return nil
 	}
+	summary, err := t.withCloser(ctx, c, f, summary)
+	if err != nil {
+		return err
+	}
 	own, err := lookup.OwnPull(ctx, c, t.Hook, summary, t.reviewsSince(f))
 	if err == nil {
 		f.SetPull(own)
