@@ -112,7 +112,7 @@ alertRules: {enabled: true}
 tolerations: [{key: spot, operator: Exists}]
 `))...), "Warning")
 	require.Equal(t, "3", get("deployment/triggerd", ".spec.replicas"))
-	require.Equal(t, "https://Example.com:8443/triggerd/ 10.0.0.0/8,fd00::/8 /run/seal/key 128", get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].value"))
+	require.Equal(t, "https://Example.com:8443/triggerd/ 10.0.0.0/8,fd00::/8 /run/seal/key 460MiB 128", get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].value"))
 	require.Equal(t, "example.com", get("ingress/triggerd", ".spec.tls[0].hosts[0]"))
 	require.Equal(t, "/triggerd", get("ingress/triggerd", ".spec.rules[0].http.paths[0].path"))
 	require.Equal(t, "prometheus", get("servicemonitor/triggerd", ".metadata.labels.release"))

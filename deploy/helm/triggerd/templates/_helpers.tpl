@@ -20,3 +20,12 @@ labels:
 {{- define "triggerd.url" -}}
 {{- .Values.publicURL | default (printf "http://%s.%s.svc:%v" (include "triggerd.name" .) .Release.Namespace .Values.service.port) -}}
 {{- end -}}
+
+{{/* 90% of the memory limit. Empty without a limit in a common unit, or if extraEnv sets the variable. */}}
+{{- define "triggerd.goMemoryLimit" -}}
+{{- $limit := dig "limits" "memory" "" (default dict .Values.resources) | toString }}
+{{- $number := regexFind "^[0-9.]+" $limit }}
+{{- $unit := get (dict "M" 1000000 "Mi" 1048576 "G" 1000000000 "Gi" 1073741824) (trimPrefix $number $limit) }}
+{{- range .Values.extraEnv }}{{ if eq .name "GOMEMLIMIT" }}{{ $unit = "" }}{{ end }}{{ end }}
+{{- if $unit }}{{ divf (mulf $number $unit 0.9) 1048576 | int }}MiB{{ end }}
+{{- end }}

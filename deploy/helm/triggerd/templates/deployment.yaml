@@ -40,6 +40,9 @@ spec:
             - {name: TRIGGERD_BOT_NETWORKS, value: {{ join "," . | quote }}}
             {{- end }}
             - {name: TRIGGERD_SEAL_KEY_FILE, value: /run/seal/key}
+            {{- with include "triggerd.goMemoryLimit" . }}
+            - {name: GOMEMLIMIT, value: {{ quote . }}}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
