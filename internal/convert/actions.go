@@ -27,9 +27,10 @@ type inputSet struct {
 var staleAction = &action{
 	name:     "actions/stale",
 	newest:   version{10, 3, 0},
-	needless: []string{"repo-token", "operations-per-run", "ascending", "sort-by", "enable-statistics"},
+	needless: []string{"repo-token", "ascending", "sort-by", "enable-statistics"},
 	inputs: []inputSet{
 		{names: "stale-*-message"},
+		{names: "operations-per-run", fallback: "30"},
 		{names: "days-before-stale", fallback: "60"},
 		{names: "days-before-close", fallback: "7"},
 		{names: "stale-*-label", fallback: "Stale"},

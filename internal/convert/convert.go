@@ -64,6 +64,7 @@ type converter struct {
 	Result
 	open  func(path string) File
 	names map[string]bool
+	size  size
 }
 
 // Files converts files. open returns a labeler's configuration, by its path in the repository. A broken file

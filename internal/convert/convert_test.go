@@ -174,7 +174,7 @@ func TestReport_BeginsWithTheTasks_AndCountsCI(t *testing.T) {
 		other("{pull_request: {types: [opened, closed]}, issue_comment: {types: [deleted]}}"),
 		other("[issue_comment, issues]"),
 		other("{pull_request_target: {types: unlabeled}}"),
-		workflowOf(`{schedule: [{cron: "0 1 * * *"}], issue_comment: }`, "actions/stale@v9", "")+"permissions: {issues: write}",
+		workflowOf(`{schedule: [{cron: "0 1 * * *"}], issue_comment: }`, "actions/stale@v9", "operations-per-run: 1000")+"permissions: {issues: write}",
 		"on: push",
 		"on: schedule\njobs: {a: {uses: octo/shared/.github/workflows/lock.yml@v1}}",
 	)

@@ -79,6 +79,9 @@ func (c *converter) add(s *step, drafts []draft) {
 		d.doubts = slices.Concat(s.doubts, d.doubts, missing)
 		d.spec.Disabled = len(d.doubts) > 0
 	}
+	if !c.reserve(s, valid) {
+		return
+	}
 	s.triggers = append(s.triggers, valid...)
 	c.triggers = append(c.triggers, valid...)
 }

@@ -11,8 +11,9 @@ import (
 type facts map[string]value
 
 const (
-	factEvent = "github.event_name"
-	factFork  = "github.event.repository.fork"
+	factEvent  = "github.event_name"
+	factAction = "github.event.action"
+	factFork   = "github.event.repository.fork"
 	// factInputs stands for each input of a manual run.
 	factInputs = "inputs.*"
 )

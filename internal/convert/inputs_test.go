@@ -22,6 +22,10 @@ func TestEveryInputIsTranslatedNeedlessOrReported(t *testing.T) {
 			base = "stale-issue-message: a, stale-pr-message: a, " // without which early versions do nothing
 		}
 		without := runStep(t, uses, base)
+		if name == "operations-per-run" { // its default is reported too
+			without = runStep(t, uses, base+name+": 1000")
+			without.report = strings.Replace(without.report, "needless: "+name, "", 1)
+		}
 		with := runStep(t, uses, base+name+": "+exampleOf(name))
 		require.NotRegexp(t, "ignores the input|lacks it|which is not|left out", with.report, line)
 
@@ -115,11 +119,37 @@ func TestWhatCouldNarrowARuleDisablesIt(t *testing.T) {
 		{labeler("pull_request", "pr-number: 7"), "label-docs"},
 		{labeler("{pull_request: {paths: [a]}}", ""), "label-docs"},
 		{labeler("{pull_request: {types: [labeled]}}", ""), "label-docs"},
+		{labeler("pull_request", "") + "    if: github.event.action == 'labeled'\n", "label-docs"},
+		{lock("") + "        id: lock\n      - run: echo ${{ steps.lock.outputs.issues }}\n", "lock"},
 		{labeler("push", ""), "label-docs"},
 	} {
 		o := run(t, docsConfig, c.workflow)
 		require.NotEmpty(t, o.names, c.workflow)
 		require.Equal(t, c.disabled, strings.Join(o.disabled(), " "), c.workflow)
 		require.Equal(t, c.disabled != "", strings.Contains(o.text, "# Disabled: "), c.workflow)
+	}
+}
+
+func TestALowLimitOfOperationsIsATask(t *testing.T) {
+	t.Parallel()
+	for with, isTask := range map[string]bool{
+		"": true, "operations-per-run: 20": true, "operations-per-run: '${{ vars.N }}'": true, "operations-per-run: 1000": false,
+	} {
+		report := runStep(t, "actions/stale@v9", with).report
+		require.Equal(t, isTask, strings.Contains(report, "check: operations-per-run"), with)
+		require.Equal(t, !isTask, strings.Contains(report, "needless: operations-per-run"), with)
+	}
+}
+
+func TestAnIfSelectsTheTypesOfAnEvent(t *testing.T) {
+	t.Parallel()
+	labeler := func(on string) string { return workflowOf(on, "actions/labeler@v5", "") }
+	for test, types := range map[string]string{
+		"github.event.action == 'opened' || github.event.action == 'synchronize'": "opened, synchronize",
+		"github.event.action == 'opened'":                                         "opened",
+		"github.event.action != 'opened'":                                         "synchronize",
+	} {
+		want := run(t, docsConfig, labeler("{pull_request: {types: ["+types+"]}}"))
+		require.Equal(t, want.specs, run(t, docsConfig, labeler("pull_request")+"    if: "+test).specs, test)
 	}
 }

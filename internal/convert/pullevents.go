@@ -21,8 +21,9 @@ func (s *step) pullEvents() condition {
 	var tests []condition
 	for _, name := range names {
 		on := event(s.workflow, name)
+		types := s.narrowTypes(name, on.get("types").texts())
 		s.checkIfs(name)
-		tests = append(tests, allOf(s.pushResults(on.get("types").texts()), s.baseBranches(on)))
+		tests = append(tests, allOf(s.pushResults(types), s.baseBranches(on)))
 		for _, field := range on.fields() {
 			if !slices.Contains([]string{"types", "branches", "branches-ignore"}, field.key) {
 				s.doubts.addf("The filter %s of the event %s is not translated.", quoted(field.key), name)
@@ -34,6 +35,23 @@ func (s *step) pullEvents() condition {
 		return always
 	}
 	return anyOf(tests...)
+}
+
+// narrowTypes sets s.types to the pushes for which the step may run. It returns the event's listed types, or only those
+// pushes if an `if` excludes another.
+func (s *step) narrowTypes(eventName string, listed []string) []string {
+	pushes := slices.DeleteFunc([]string{"opened", "synchronize"}, func(push string) bool {
+		return len(listed) > 0 && !slices.Contains(listed, push)
+	})
+	running := slices.DeleteFunc(slices.Clone(pushes), func(push string) bool {
+		s.types = []string{push}
+		return s.skips(eventName)
+	})
+	s.types = running
+	if len(running) == 0 || len(running) == len(pushes) {
+		return listed
+	}
+	return running
 }
 
 // pushResults translates an event's types.

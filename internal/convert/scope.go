@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/exprsource"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -20,7 +21,7 @@ func (s *step) ifs() []*node {
 func (s *step) sortBy(test *node, eventName string) (holds, fails, depends []string) {
 	expression := scan(test.text())
 	for _, repository := range s.repositories {
-		switch result := factsOf(repository).during(s.workflow, eventName).decide(expression); {
+		switch result := s.decide(factsOf(repository).during(s.workflow, eventName), expression); {
 		case result.isAlways():
 			holds = append(holds, repository)
 		case result.isNever():
@@ -30,6 +31,21 @@ func (s *step) sortBy(test *node, eventName string) (holds, fails, depends []str
 		}
 	}
 	return holds, fails, depends
+}
+
+// decide evaluates an `if` for each of the step's types. The result is undecided unless they agree.
+func (s *step) decide(known facts, test exprsource.Expr) condition {
+	if len(s.types) == 0 {
+		return known.decide(test)
+	}
+	results := each(s.types, func(eventType string) condition {
+		known[factAction] = stringValue(eventType)
+		return known.decide(test)
+	})
+	if allOf(results...).isAlways() || anyOf(results...).isNever() {
+		return results[0]
+	}
+	return undecided
 }
 
 // skips reports whether an `if` is false for an event in all repositories.

@@ -47,6 +47,25 @@ func (c *converter) convertStale(s *step) {
 		p := &stalePolicy{inputs: in, target: c.target}
 		return p.drafts()
 	})
+	s.checkOperations()
+}
+
+// fewOperations is the highest operations-per-run that is taken for a limit on the number of warnings.
+const fewOperations = 200
+
+// checkOperations asks for a decision if the step changes only a few items in each run. A higher limit is needless.
+func (s *step) checkOperations() {
+	const name = "operations-per-run"
+	limit, err := strconv.Atoi(s.values[name])
+	if len(s.triggers) == 0 || (err == nil && limit > fewOperations) {
+		return
+	}
+	value := quoted(s.value(name))
+	if !slices.Contains(s.given, name) {
+		value += " by default"
+	}
+	s.tasks.addf("%s is %s, but the triggers act on all due items at once. "+
+		"If the plan shows too many, begin with a longer idle and shorten it in stages, or keep the step.", name, value)
 }
 
 func (p *stalePolicy) since(v version) bool { return !p.step.version.before(v) }

@@ -25,6 +25,8 @@ type step struct {
 
 	// repositories are those in which the step runs.
 	repositories []string
+	// types are those of the event that is being translated, as far as they can fire a trigger.
+	types []string
 	// hasOwnToken is set if the job's permissions don't restrict the step.
 	hasOwnToken bool
 

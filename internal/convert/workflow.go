@@ -131,6 +131,6 @@ func (s *step) checkSurroundings() {
 		s.doubts.addf("The job needs other jobs, and runs only if those succeed.")
 	}
 	if id := s.yaml.get("id").text(); id != "" && s.job.mentions("steps."+id+".outputs") {
-		s.gaps.addf("The workflow uses the step's outputs.")
+		s.doubts.addf("The workflow uses the step's outputs. If you can do without them, delete the step, and enable its triggers.")
 	}
 }

@@ -120,10 +120,13 @@ func TestExpressionsOfOneApplyAreBounded(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
-	_, err := b.apply(t, expressions(0, 40))
-	requireFaults(t, err, fault{30, "tenants[0].subscriptions[25]", "when, args, body, answer: the new and changed expressions up to here total more than 100000 bytes: apply the file in parts"})
-	b.mustApply(t, expressions(0, 20))
-	b.mustApply(t, expressions(20, 20))
+	text := expressions(0, 40)
+	for _, tenant := range []string{"second", "third"} {
+		text += strings.Replace(expressions(0, 40), "tenants:\n- id: acme", "- id: "+tenant, 1)
+	}
+	_, err := b.apply(t, text)
+	require.ErrorContains(t, err, "tenants[2].subscriptions[20]: when, args, body, answer: the new and changed expressions up to here total more than 400000 bytes")
+	b.mustApply(t, expressions(0, 40))
 	require.False(t, b.mustApply(t, expressions(0, 40)).Changed())
 }
 

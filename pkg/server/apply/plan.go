@@ -262,7 +262,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		} else if room--; room == -1 {
 			t.errorf(path, "at most %d %ss are allowed in a tenant, including existing ones that are not in the file", k.Max, wording.Kind(k.Name))
 		}
-		if t.checked.expressions > match.ExpressionsMaxBytes && k.Name == config.Subscriptions.Name {
+		if t.checked.expressions > compiledMaxBytes && k.Name == config.Subscriptions.Name {
 			continue // the file is rejected, and Set would parse more expressions
 		}
 		takesOver := was != nil && takeOver(t, k, next, it)
@@ -449,18 +449,22 @@ type checked struct {
 	expressions int
 }
 
+// compiledMaxBytes bounds the work for one file. It allows all that one tenant's triggers and bots may have, because
+// a policy can't be applied in parts.
+const compiledMaxBytes = 2 * match.ExpressionsOfTenantMax
+
 func newChecked() *checked { return &checked{faults: make(map[string][]tracker.FieldError)} }
 
 // compile returns what is wrong with the expressions of a resource. There is a limit for all of a
 // file.
 func compile[T any](c *checked, path string, k *config.Kind[T], v *T) []tracker.FieldError {
-	if found, known := c.faults[path]; known || c.expressions > match.ExpressionsMaxBytes {
+	if found, known := c.faults[path]; known || c.expressions > compiledMaxBytes {
 		return found // or said already
 	}
 	c.expressions += k.Expressions(v)
 	found := []tracker.FieldError{{Field: config.ExpressionFields, Want: fmt.Sprintf(
-		"the new and changed expressions up to here total more than %d bytes: apply the file in parts", match.ExpressionsMaxBytes)}}
-	if c.expressions <= match.ExpressionsMaxBytes {
+		"the new and changed expressions up to here total more than %d bytes: shorten some, or apply each tenant from its own file", compiledMaxBytes)}}
+	if c.expressions <= compiledMaxBytes {
 		found = k.Compile(v)
 	}
 	c.faults[path] = found
