@@ -183,3 +183,24 @@ func TestACardIsCutBetweenTheSweepsOfOneMoment(t *testing.T) {
 		assert.Equal(w, []string{"1: cut: too many evaluations by 2000-03-20"}, lines(p))
 	})
 }
+
+// BenchmarkEditedWait does what the editor does after the wait of a stale policy is shortened, without its time limits.
+func BenchmarkEditedWait(b *testing.B) {
+	for _, cards := range []int{300, 3000} {
+		b.Run(fmt.Sprint(cards, "cards"), func(b *testing.B) {
+			w := newWorld(b)
+			for n := range cards {
+				w.issue(time.Duration(n%90) * day)
+			}
+			w.drain()
+			w.apply(warn, unstale, closeStale, lock)
+			shorter := strings.Replace(warn, "60d", "30d", 1)
+			for b.Loop() {
+				w.forecast(shorter, ops.DryRunParams{CountTime: time.Hour})
+				sentence, err := plan.Compare(b.Context(), w.with(shorter), tenant, time.Hour)
+				require.NoError(b, err)
+				require.Contains(b, sentence, "issues close")
+			}
+		})
+	}
+}
