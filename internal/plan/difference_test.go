@@ -141,11 +141,14 @@ func TestA7_AForecastCountsTheFirstStepsOfThePlan(t *testing.T) {
 		w.issue(day)
 		w.drain()
 		assert.Contains(w, w.forecast(sweep+", rank: 1", ops.DryRunParams{}), "launches bot for 2, holds 1 (card limit)")
-		assert.Contains(w, w.forecast(sweep+", rank: 1", ops.DryRunParams{CountTime: -1}), "3 of 3 open cards; the count was cut, and lacks the changes of 3 cards")
 		const timer = "name: t, on: {board: team, to: todo}, for: 90d, "
 		assert.Contains(w, w.forecast(timer+"wait_for_blockers: true, bot: bot", ops.DryRunParams{}), "launches bot for 2, holds 1 (blocked)")
 		assert.Contains(w, w.forecast(timer+"approve: true, do: {move: done}", ops.DryRunParams{}), "closes 3 issues; each after an approval")
 		assert.Contains(w, w.forecast(timer+"do: {create: {title: '${card.labels[3]}'}}", ops.DryRunParams{}), "fails for 3")
+		for range 300 {
+			w.issue(day)
+		}
+		assert.Regexp(w, "303 of 303 open cards; .*the count was cut, and lacks the changes of 3 cards", w.forecast(sweep+", rank: 1", ops.DryRunParams{CountTime: -1}))
 	})
 }
 

@@ -194,7 +194,7 @@ func BenchmarkForecast(b *testing.B) {
 			If: trigger.Conditions{LabelsNone: []string{"pinned"}}, Do: &trigger.CardAction{AddLabels: []string{"stale"}},
 		}}
 		return func() {
-			dry, err := ops.NewExplainer(store).DryRun(b.Context(), "large", draft, ops.DryRunParams{})
+			dry, err := ops.NewExplainer(store).DryRun(b.Context(), "large", draft, ops.DryRunParams{CountTime: time.Hour})
 			require.NoError(b, err)
 			require.Contains(b, dry.Forecast[0], "adds stale to "+strconv.Itoa(cards*9/10))
 		}

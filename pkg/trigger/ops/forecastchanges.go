@@ -43,6 +43,9 @@ const changesOfRankMax = 6
 // countTime is the default of DryRunParams.CountTime.
 const countTime = 5 * time.Second
 
+// playedMin is how many cards are played whatever the time, so that a busy server cuts no small forecast.
+const playedMin = 300
+
 var leavesAlone = cardChange{rankNothing, "changes nothing on", ""}
 
 // changeCount counts the first steps that the plan gives to a trigger's matching cards.
@@ -64,6 +67,7 @@ type changeCount struct {
 	// until is the time after which cards are no longer played, and unplayed the number of those cards.
 	until    time.Time
 	unplayed int
+	played   int
 	// listMax is how many of the cards Matching lists.
 	listMax int
 	// err is the first error of add.
@@ -100,10 +104,11 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 		changes = []cardChange{{rankOther, "lists", " in one launch of " + tracker.NameOf(s.BotID)}}
 	case s.Feed:
 		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
-	case t.err != nil || time.Now().After(t.until):
+	case t.err != nil || (t.played >= playedMin && time.Now().After(t.until)):
 		t.unplayed++
 		return false
 	default:
+		t.played++
 		var step *plan.FirstStep
 		if step, t.err = c.Play(ctx); t.err != nil {
 			return false
