@@ -499,7 +499,7 @@ func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *comma
 		p := planOf(t, store, bson.D{{Key: "aggregate", Value: coll}, {Key: "pipeline", Value: stages}, {Key: "cursor", Value: bson.D{}}})
 		require.Empty(t, p.Scans, coll)
 		require.Zero(t, p.Read, coll)
-		used = append(used, p.Indexes...)
+		used = append(used, slices.Compact(p.Indexes)...) // each alternative of an $or names its index
 	}
 	require.ElementsMatch(t, []string{"failing", "paused", "with_problems", "at_tenant", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"}, used)
 }

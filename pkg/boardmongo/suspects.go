@@ -77,8 +77,13 @@ func overduePolls(q trigger.SuspectQuery) bson.D {
 	return bson.D{{Key: "follow.next_at", Value: upTo(q.OverdueBefore)}}
 }
 
+// recentHookFaults repeats the time in each alternative. Otherwise MongoDB 6.0 doesn't use the partial index.
 func recentHookFaults(q trigger.SuspectQuery) bson.D {
-	return narrowed(hookFaults, bson.E{Key: "at", Value: bson.D{{Key: "$gte", Value: q.Since}}})
+	var alternatives bson.A
+	for _, fault := range hookFaults[0].Value.(bson.A) {
+		alternatives = append(alternatives, narrowed(fault.(bson.D), bson.E{Key: "at", Value: bson.D{{Key: "$gte", Value: q.Since}}}))
+	}
+	return bson.D{{Key: "$or", Value: alternatives}}
 }
 
 // narrowed returns a copy of a filter with further conditions.
