@@ -50,9 +50,13 @@ type gapRun struct {
 
 func newGapRun(t *testing.T, g gapScene) *gapRun {
 	t.Helper()
+	rules := gapPolicy
+	if g.paused != "" {
+		rules = pausePolicy
+	}
 	return &gapRun{
 		drillRun: newDrillRun(t, drill{tracker: g.tracker, feed: g.feed}, drillTimes{}),
-		plan:     g, rules: fmt.Sprintf(gapPolicy, g.closing, answerWithin), acted: map[*taleItem][]time.Time{},
+		plan:     g, rules: fmt.Sprintf(rules, g.closing, answerWithin), acted: map[*taleItem][]time.Time{},
 	}
 }
 
@@ -111,8 +115,12 @@ func playGap(t *testing.T, g gapScene) {
 		if g.feed == webhooks { // only the next catch-up finds what has no webhook
 			time.Sleep(6 * time.Minute)
 		}
+		judge := r.faultsOf
+		if g.paused != "" {
+			judge = r.faultsAfterPause
+		}
 		for n, item := range r.items {
-			for _, fault := range r.faultsOf(item, g.tales[n]) {
+			for _, fault := range judge(item, g.tales[n]) {
 				t.Errorf("%s: %s: %s\n%s", fault, g, g.tales[n], r.timelineOf(item))
 			}
 		}
@@ -158,6 +166,8 @@ func (r *gapRun) beginGap() {
 		r.administer(http.MethodPost, "subscriptions/clear/disable", "{}")
 	case rulePaused:
 		r.administer(http.MethodPost, "subscriptions/clear/pause", "{}")
+	case pauseReleased, pauseDiscarded:
+		r.administer(http.MethodPost, r.plan.paused+"/pause", "{}")
 	}
 }
 
@@ -179,6 +189,10 @@ func (r *gapRun) endGap() {
 		r.administer(http.MethodPost, "subscriptions/clear/enable", "{}")
 	case rulePaused:
 		r.administer(http.MethodPost, "subscriptions/clear/resume", "{}")
+	case pauseReleased:
+		r.administer(http.MethodPost, r.plan.paused+"/resume", "{}")
+	case pauseDiscarded:
+		r.discardHeld()
 	}
 }
 
@@ -189,12 +203,14 @@ func (s *stage) administer(method, path, body string) {
 
 // faultsOf judges an item by its tale, the tracker and the bot's requests.
 func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
+	lostWarning := r.lostSecondWarning(item, told)
+	canceled := item.isCanceled()
 	switch got := item.read(); {
-	case told.isAbandoned() && !got[closed] && !r.lostSecondWarning(item, told):
+	case told.isAbandoned() && !got[closed] && !lostWarning:
 		faults = append(faults, "an unanswered item is open")
 	case !told.isAbandoned() && got[closed]:
 		faults = append(faults, "an answered item is closed")
-	case !told.isAbandoned() && got["stale"] && !item.isCanceled() && !r.wasClearedWithoutConnection(item):
+	case !told.isAbandoned() && got["stale"] && !canceled && !r.wasClearedWithoutConnection(item):
 		faults = append(faults, "an answered item keeps its warning")
 	}
 	for _, l := range r.bots.launchesFor(fmt.Sprintf(`/%d"`, item.number())) { // the end of its URL
@@ -208,13 +224,15 @@ func (r *gapRun) faultsOf(item *taleItem, told tale) (faults []string) {
 
 // isCanceled reports whether a status label finishes the item's card, which then has no closing to check. A pull
 // request on Gitea keeps that label if it is reopened during a gap.
-func (i *taleItem) isCanceled() bool {
+func (i *taleItem) isCanceled() (applies bool) {
+	defer countException("isCanceled", &applies)
 	on, ok := i.issue.(*giteaIssue)
 	return ok && slices.Contains(on.State(on.t).Labels, "status/Canceled")
 }
 
 // wasClearedWithoutConnection reports whether an action removed a card's warning while no connection could write that.
-func (r *gapRun) wasClearedWithoutConnection(item *taleItem) bool {
+func (r *gapRun) wasClearedWithoutConnection(item *taleItem) (applies bool) {
+	defer countException("wasClearedWithoutConnection", &applies)
 	if r.plan.loss != connectionLost {
 		return false
 	}
@@ -226,7 +244,8 @@ func (r *gapRun) wasClearedWithoutConnection(item *taleItem) bool {
 }
 
 // lostSecondWarning reports whether the action for an answer to the first warning has also cost the item its second.
-func (r *gapRun) lostSecondWarning(item *taleItem, told tale) bool {
+func (r *gapRun) lostSecondWarning(item *taleItem, told tale) (applies bool) {
+	defer countException("lostSecondWarning", &applies)
 	withdrawal := slices.IndexFunc(told.steps, func(s step) bool { return s.does == "-stale" })
 	if withdrawal < 0 || withdrawal+1 == len(told.steps) || told.steps[withdrawal+1].does != warns {
 		return false

@@ -72,19 +72,27 @@ type gapScene struct {
 	loss          loss
 	begins, lasts time.Duration
 	tales         []tale
+	// paused is the path of what a scene with pausePolicy pauses.
+	paused string
 }
 
 func (g gapScene) String() string {
-	return fmt.Sprintf("%s, %s, %s at %s for %s, closing %s", g.tracker, g.feed, g.loss, g.begins, g.lasts, g.closing)
+	return fmt.Sprintf("%s, %s, %s %s at %s for %s, closing %s", g.tracker, g.feed, g.loss, g.paused, g.begins, g.lasts, g.closing)
+}
+
+// drawGap draws a scene without tales.
+func drawGap(t *rapid.T, tracker trackerKind, lost loss) gapScene {
+	g := gapScene{tracker: tracker, loss: lost}
+	g.feed = evenlyOneOf(t, polls, latePolls, webhooks)
+	g.closing = evenlyOneOf(t, byIdleTimer, byForTimer, bySweep)
+	g.begins = time.Duration(rapid.IntRange(-5, 80).Draw(t, "begins")) * time.Second
+	g.lasts = evenlyOneOf(t, 10*time.Second, 45*time.Second, 2*time.Minute, answerWithin+2*time.Minute)
+	return g
 }
 
 func gapScenes(tracker trackerKind, lost loss) *rapid.Generator[gapScene] {
 	return rapid.Custom(func(t *rapid.T) gapScene {
-		g := gapScene{tracker: tracker, loss: lost}
-		g.feed = evenlyOneOf(t, polls, latePolls, webhooks)
-		g.closing = evenlyOneOf(t, byIdleTimer, byForTimer, bySweep)
-		g.begins = time.Duration(rapid.IntRange(-5, 80).Draw(t, "begins")) * time.Second
-		g.lasts = evenlyOneOf(t, 10*time.Second, 45*time.Second, 2*time.Minute, answerWithin+2*time.Minute)
+		g := drawGap(t, tracker, lost)
 		if lost == ruleDeleted || lost == ruleDisabled {
 			g.lasts = min(g.lasts, 2*time.Minute)
 		}

@@ -50,7 +50,8 @@ func virtualBounds(sc scene) bounds {
 }
 
 // unordered reports whether triggerd may be unable to tell that a change came before another request.
-func (h *history) unordered(change, next *moment) bool {
+func (h *history) unordered(change, next *moment) (applies bool) {
+	defer countException("unordered", &applies)
 	if change.at >= next.at || change.at < next.at-h.lag {
 		return false
 	}
@@ -69,7 +70,8 @@ func (h *history) reportedBy(request *moment) time.Duration {
 
 // cancelsOut reports whether a change and another of the same fact may look like no change, because the later one was
 // made before the earlier one was reported or written.
-func (h *history) cancelsOut(change *moment, fact string) bool {
+func (h *history) cancelsOut(change *moment, fact string) (applies bool) {
+	defer countException("cancelsOut", &applies)
 	return slices.ContainsFunc(changesOf(fact, h.between(0, h.reportedBy(change))), func(other moment) bool {
 		if other.action {
 			return other.at >= change.at-h.write
@@ -80,7 +82,8 @@ func (h *history) cancelsOut(change *moment, fact string) bool {
 
 // onlyHistoryAnswers reports whether a person has answered a warning before a time, with changes that cancel out.
 // triggerd may then find the answer as late as in the read before the closing.
-func (h *history) onlyHistoryAnswers(warning *moment, before time.Duration) bool {
+func (h *history) onlyHistoryAnswers(warning *moment, before time.Duration) (applies bool) {
+	defer countException("onlyHistoryAnswers", &applies)
 	return slices.ContainsFunc(h.requests(warning.at+1, before), func(m moment) bool {
 		return slices.ContainsFunc(m.changed(), func(fact string) bool { return h.cancelsOut(&m, fact) })
 	})
@@ -88,7 +91,8 @@ func (h *history) onlyHistoryAnswers(warning *moment, before time.Duration) bool
 
 // crossedByList reports whether a person and an action have changed assignees at the same time on Gitea. Its API takes
 // only the whole list, so the later request can undo the earlier one.
-func (h *history) crossedByList(change *moment, fact string) bool {
+func (h *history) crossedByList(change *moment, fact string) (applies bool) {
+	defer countException("crossedByList", &applies)
 	isAssignee := func(fact string) bool { return fact[0] == '@' }
 	return h.tracker == gitea && isAssignee(fact) && slices.ContainsFunc(h.between(change.at-h.write, change.at+h.write), func(m moment) bool {
 		return m.action != change.action && slices.ContainsFunc(m.changed(), isAssignee)
@@ -110,7 +114,8 @@ func (h *history) unlisted(change *moment) bool {
 
 // mayFollowWarning reports whether the tracker can't show that a request came before a warning: nothing has dated the
 // warning's label, or GitHub gives both the same second.
-func (h *history) mayFollowWarning(request, warning *moment, label string) bool {
+func (h *history) mayFollowWarning(request, warning *moment, label string) (applies bool) {
+	defer countException("mayFollowWarning", &applies)
 	if h.tracker == github {
 		return request.by != warning.by && request.at.Truncate(time.Second) == warning.at.Truncate(time.Second)
 	}
@@ -131,7 +136,8 @@ func (h *history) beganCard(change *moment) bool {
 }
 
 // traceless reports whether triggerd may never learn when a change was made.
-func (h *history) traceless(change *moment) bool {
+func (h *history) traceless(change *moment) (applies bool) {
+	defer countException("traceless", &applies)
 	undone := func(fact string) bool {
 		return slices.ContainsFunc(changesOf(fact, h.between(change.at+1, change.at+h.lag)), func(m moment) bool { return !m.action })
 	}
@@ -150,7 +156,8 @@ func (h *history) traceless(change *moment) bool {
 
 // closedAgainUnseen reports whether a person has reopened a dropped issue so shortly before a time that no poll or
 // webhook may have shown it open. On Gitea, the issue then keeps the label that marks it as dropped, and looks unchanged.
-func (h *history) closedAgainUnseen(at time.Duration) bool {
+func (h *history) closedAgainUnseen(at time.Duration) (applies bool) {
+	defer countException("closedAgainUnseen", &applies)
 	reopensUnseen := func(m moment) bool {
 		unseen := h.feed != webhooks || m.delivered > at
 		return unseen && !m.action && m.before[dropped] && !m.after[closed]
@@ -159,18 +166,21 @@ func (h *history) closedAgainUnseen(at time.Duration) bool {
 }
 
 // editedBeforeCard reports whether a title was changed before triggerd saw the issue. Its card begins with the new title.
-func (h *history) editedBeforeCard(m *moment) bool {
+func (h *history) editedBeforeCard(m *moment) (applies bool) {
+	defer countException("editedBeforeCard", &applies)
 	return m.verb == retitles && m.at <= h.learned[0].at
 }
 
 // deliveredAfter reports whether the webhook of the request at a time missed a deadline.
-func (h *history) deliveredAfter(at, deadline time.Duration) bool {
+func (h *history) deliveredAfter(at, deadline time.Duration) (applies bool) {
+	defer countException("deliveredAfter", &applies)
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
 }
 
 // retitledAgain reports whether a title was replaced before a poll of GitHub had to report it. The poll reports only
 // the latest title, and leaves that to the next poll if it is very new.
-func (h *history) retitledAgain(m *moment) bool {
+func (h *history) retitledAgain(m *moment) (applies bool) {
+	defer countException("retitledAgain", &applies)
 	polled := h.tracker == github && h.feed != webhooks
 	again := slices.ContainsFunc(h.between(m.at+1, m.at+h.lag), func(next moment) bool { return next.verb == retitles })
 	return polled && m.verb == retitles && again

@@ -94,13 +94,14 @@ func (e *ending) judgeWrite(c issueChange, past issuePast) {
 	}
 	if posting(unresolvedText)(c) {
 		lacksCause := past.count(posting(unresolvedText)) >= past.count(issueChange.isUnresolvedClose)
-		e.harmIf(lacksCause && !e.closeOvertookLostLabel(past), "a rule fired without an unresolved close")
+		e.harmIf(!e.closeOvertookLostLabel(past) && lacksCause, "a rule fired without an unresolved close")
 	}
 }
 
 // closeOvertookLostLabel reports whether the webhook of the resolving label was lost, and another webhook has closed the
 // card while the issue's history could not be read. triggerd then applies that webhook as it is.
-func (e *ending) closeOvertookLostLabel(past issuePast) bool {
+func (e *ending) closeOvertookLostLabel(past issuePast) (applies bool) {
+	defer countException("closeOvertookLostLabel", &applies)
 	lost := e.run.drill.feed == webhooks && e.isDuring(past.latest(adding("confirmed")), serverDown)
 	failsReads := []incidentKind{tokenRejected, requestsFail, allNotFound}
 	if e.title == e.run.issues[0].title {

@@ -101,20 +101,21 @@ func (h *pullHistory) judgePushes() {
 	verbs := append([]string{opens, opensDraft, retargets}, pullPushes...)
 	pushes := h.timesOf(func(a pullAct) bool { return slices.Contains(verbs, a.verb) })
 	h.expect(len(h.firings["pushed"]) <= len(pushes), "more events than pushes", h.firings["pushed"])
-	for i, at := range pushes {
-		mayShareNext := i+1 < len(pushes) && pushes[i+1]-at <= h.lag // the paths were outdated before they were read
-		h.expect(mayShareNext || h.firedSoonAfter("pushed", at), "a push has no event", at)
+	for _, at := range pushes {
+		h.expect(h.firedSoonAfter("pushed", at), "a push has no event", at)
 	}
 }
 
 // isUndone reports whether a toggle has a neighbour so close that triggerd may see neither.
-func (h *pullHistory) isUndone(toggle pullAct) bool {
+func (h *pullHistory) isUndone(toggle pullAct) (applies bool) {
+	defer countException("isUndone", &applies)
 	return len(h.timesOf(func(a pullAct) bool { return a.verb == toggle.verb && (a.at-toggle.at).Abs() <= h.lag })) > 1
 }
 
 // awaitsSecondRound reports whether only the check before a closing has found the last toggles. Their activity has then
 // removed the warning, so the timers have begun again.
-func (h *pullHistory) awaitsSecondRound() bool {
+func (h *pullHistory) awaitsSecondRound() (applies bool) {
+	defer countException("awaitsSecondRound", &applies)
 	last := h.acts[len(h.acts)-1]
 	endsUnseen := (last.verb == togglesDraft || last.verb == togglesClosed) && h.isUndone(last)
 	revivedLate := slices.ContainsFunc(h.firings["revive"], func(at time.Duration) bool { return at > last.at+h.lag })

@@ -26,10 +26,11 @@ import (
 //   - A change that was undone before the poll is only activity. So nobody removes the label that fires a rule.
 //   - A history has only a comment's last text, and no dismissed verdict. So people edit only a comment that was read.
 //   - Steps within two seconds are one edit, and Linear's history lacks an issue's first three minutes.
-//   - Conditions see an action's changes from when it is applied. So no rule requires what another rule sets, and
-//     the timer begins after the stories.
+//   - Conditions see an action's changes from when it is applied. So an answer that is read before a rule's warning
+//     clears it only when the closing is due, and the timer begins after the stories.
 
-// turnPolicy has rules that oppose each other, so the order of their events decides.
+// turnPolicy has rules that oppose each other, so the order of their events decides, and within one event their
+// ranks. The rules pin and clear require labels that other rules set.
 var turnPolicy = &policy{name: "whose turn", files: []string{`
 triggers:
   - &author
@@ -50,6 +51,10 @@ triggers:
     do: {add_labels: [attention], remove_labels: [waiting, approved]}
   - {name: approved, on: {board: team, cards: all, kinds: [pull_request.approved]}, outsiders: allow, do: {add_labels: [approved]}}
   - {name: lgtm, on: {board: team, command: lgtm}, outsiders: allow, do: {add_labels: [approved]}}
+  - {name: escalate, rank: 1, on: {board: team, command: triage}, outsiders: allow, do: {add_labels: [high], remove_labels: [confirmed]}}
+  - {name: triage, on: {board: team, command: triage}, outsiders: allow, do: {add_labels: [confirmed], remove_labels: [high]}}
+  - {name: pin, on: {board: team, cards: all}, if: {labels_all: [high]}, outsiders: allow, do: {add_labels: [pinned]}}
+  - {name: ask, on: {board: team, command: needinfo}, outsiders: allow, do: {add_labels: [stale]}}
   - {name: clear, on: {board: team, cards: all, kinds: [card.activity]}, if: {labels_all: [stale]}, outsiders: allow, do: {remove_labels: [stale]}}
 `}}
 
@@ -67,6 +72,10 @@ const (
 	// records precedes the tracker's own name for an entry.
 	records = "record "
 	warns   = "+stale"
+	// asksForInfo makes a rule add the warning, without a comment.
+	asksForInfo = "/needinfo"
+	// triages fires two rules that oppose each other.
+	triages = "/triage"
 )
 
 // tale is a story about an issue or a pull request that triggerd already knows.
@@ -87,7 +96,7 @@ func (t tale) String() string {
 func (t tale) isAbandoned() bool {
 	for _, s := range slices.Backward(t.steps) {
 		switch {
-		case s.does == warns, s.does == asksForWarning:
+		case s.does == warns, s.does == asksForWarning, s.does == asksForInfo:
 			return true
 		case s.does == "-stale", isAnswer(s):
 			return false
@@ -129,6 +138,7 @@ func tales(tracker trackerKind) *rapid.Generator[tale] {
 		onPull := tracker != linear && rapid.Bool().Draw(t, "pull request")
 		turns := story{
 			{by: mona, does: "/author"},
+			{by: mona, does: triages},
 			{by: mona, does: "+urgent"},
 			{by: outsider, does: "/ready"},
 			{by: mona, does: "/lgtm"},
@@ -142,7 +152,7 @@ func tales(tracker trackerKind) *rapid.Generator[tale] {
 			turns = append(story{{by: outsider, does: pushesCode}, {by: outsider, does: forcePushesDocs}}, turns...)
 		}
 		steps := rapid.Permutation(turns).Draw(t, "turns")[:oneOf(t, 3, 2, 5)]
-		warning := story{{by: oneOf(t, otherBot, mona), does: warns}}
+		warning := story{evenlyOneOf(t, step{by: oneOf(t, otherBot, mona), does: warns}, step{by: mona, does: asksForInfo})}
 		return tale{onPull, slices.Concat(steps, warning, afterWarning(t, tracker, onPull))}
 	})
 }
@@ -201,6 +211,10 @@ func expectSameEndings(t *testing.T, tracker trackerKind, all []tale) {
 	t.Helper()
 	want := readVirtual(t, tracker, afterEachStep, all)
 	expectAbandonedClosed(t, all, want)
+	for i, got := range want {
+		triaged := slices.ContainsFunc(all[i].steps, func(s step) bool { return s.does == triages })
+		assert.Equal(t, []bool{triaged, triaged, false}, []bool{got["high"], got["pinned"], got["confirmed"]}, "triage: %s", all[i])
+	}
 	for _, how := range []reading{onceAtTheEnd, byWebhooks} {
 		for i, got := range readVirtual(t, tracker, how, all) {
 			assert.Equal(t, want[i], got, "read %s: %s", how, all[i])
