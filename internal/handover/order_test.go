@@ -46,9 +46,14 @@ func TestA2_EqualCardsEndAlike(t *testing.T) {
 			w.Replica = replicas[n%2]
 			w.addCard()
 		}
-		wait.Until(t, "all actions", func() bool { return w.States(t)[trigger.StateDone] == 4*cards })
 		endings := make(map[string]int)
 		for _, id := range w.cards {
+			q := trigger.EffectQuery{TenantID: tenant, CardIDs: []string{id}, Limit: 10}.Select(trigger.ViewStatus)
+			wait.Until(t, "the four actions of "+id, func() bool {
+				rows, err := w.Store.EffectList(t.Context(), q)
+				require.NoError(t, err)
+				return len(rows) == 4 && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State != trigger.StateDone })
+			})
 			endings[w.card(id).ColumnID+", "+strings.Join(w.served(id, nil), ", ")]++
 		}
 		require.Equal(t, map[string]int{"review, For mona, Other": cards}, endings)
