@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/service/planned"
+	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -30,6 +31,8 @@ type tenant struct {
 	engine      *engine.Stepper
 	// handover is nil unless the store shows a policy's file.
 	handover *handover.Handover
+	// baseline has the saved configuration, if the plan is compared with that.
+	baseline *tenant
 	// tailFarBehind is set if the log has more unmatched events than the plan reads.
 	tailFarBehind bool
 }
@@ -40,14 +43,34 @@ type rule struct {
 	saved, played *trigger.Subscription
 	m             *match.Matcher
 	needs         Needs
+	// whole is the matcher of saved, once tryCreate has needed it.
+	whole *match.Matcher
 	// hadTimer is set while the scheduler has yet to start the timers of existing cards.
 	hadTimer func(*tracker.Card) bool
 	// schedule is nil unless the trigger is a sweep.
 	schedule *schedule
 }
 
-func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*tenant, error) {
-	t := &tenant{Params: p, now: p.Store.Now(), byID: make(map[string]*rule), box: &sandbox{source: p.Store}}
+// readTenants reads the configuration of p.Store, and that of p.Baseline if it is set.
+func readTenants(ctx context.Context, p Params) (*tenant, error) {
+	subs, err := p.Store.Subscriptions().List(ctx, p.TenantID)
+	if err != nil {
+		return nil, err
+	}
+	t, err := readTenant(ctx, p, subs, p.Store.Now())
+	if err != nil || p.Baseline == nil {
+		return t, err
+	}
+	p.Store = p.Baseline
+	if subs, err = p.Store.Subscriptions().List(ctx, p.TenantID); err != nil {
+		return nil, err
+	}
+	t.baseline, err = readTenant(ctx, p, subs, t.now)
+	return t, err
+}
+
+func readTenant(ctx context.Context, p Params, subs []trigger.Subscription, now time.Time) (*tenant, error) {
+	t := &tenant{Params: p, now: now, byID: make(map[string]*rule), box: &sandbox{source: p.Store}}
 	if t.Matchers == nil {
 		t.Matchers = &engine.Matchers{}
 	}
@@ -71,7 +94,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*te
 		if subs[i].Disabled || subs[i].Feed {
 			continue
 		}
-		r, err := t.newRule(&subs[i])
+		r, err := t.newRule(ctx, &subs[i])
 		if err != nil {
 			return nil, err
 		}
@@ -85,7 +108,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription) (*te
 	return t, nil
 }
 
-func (t *tenant) newRule(s *trigger.Subscription) (r *rule, err error) {
+func (t *tenant) newRule(ctx context.Context, s *trigger.Subscription) (r *rule, err error) {
 	if err := trigger.CheckFeatures("it", s.Requires); err != nil {
 		return nil, &trigger.RefusedError{Op: "plan", ID: s.Name(), Why: err.Error()}
 	}
@@ -94,6 +117,13 @@ func (t *tenant) newRule(s *trigger.Subscription) (r *rule, err error) {
 	r.m = t.Matchers.Of(r.played).WithBoards(boards)
 	if s.Timer.ID != "" && !s.Schedule.Backfill.Done {
 		r.hadTimer = engine.HadTimer(s, boards)
+	}
+	if r.hadTimer != nil && s.Timer.Restored {
+		r.hadTimer = func(card *tracker.Card) bool {
+			fired, err := timers.FiredBeforeDrop(ctx, t.box.source, r.m, card)
+			t.box.sourceErr = cmp.Or(t.box.sourceErr, err)
+			return fired
+		}
 	}
 	if s.Sweeps() && !s.ScheduledOnce() {
 		r.schedule, err = newSchedule(r.played, t.now)

@@ -114,6 +114,9 @@ func withChanges(lead string, t *changeCount) string {
 	if t.undecided > 0 {
 		parts = append(parts, fmt.Sprintf("%d of these may not match, because their milestone, type, priority and age are not read yet", t.undecided))
 	}
+	if t.unplayed > 0 {
+		parts = append(parts, "the count was cut, and lacks the changes of "+wording.Many(t.unplayed, "card"))
+	}
 	if takes := t.pacedTime(); takes >= time.Minute {
 		parts = append(parts, wording.Roughly(takes))
 	}
@@ -130,7 +133,7 @@ func (t *changeCount) pacedTime() (longest time.Duration) {
 		return pace.Estimate(pace.Work{Bot: t.bot, Cards: t.acting})
 	}
 	for _, n := range t.planner.Connections(s.On.BoardID) {
-		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID]}))
+		longest = max(longest, pace.Estimate(pace.Work{Hook: n.Hook, Action: s.Do, Cards: t.issues[n.Hook.ID], Pulls: s.On.Cards.NamesPulls()}))
 	}
 	return longest
 }

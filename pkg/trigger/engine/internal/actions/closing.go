@@ -28,7 +28,8 @@ var closingChecks = []func(*closer, context.Context) (*rows.Obstacle, error){
 	(*closer).noteActivity,
 	// The trigger was neither edited nor paused meanwhile.
 	(*closer).checkUnedited,
-	// For a close: nobody has answered the warning.
+	// For a close: the issue still has the warning's label, and nobody has answered.
+	(*closer).checkListed,
 	(*closer).checkAnswers,
 	// The card still meets the trigger's conditions, and has done so without a break.
 	(*closer).checkConditions,
@@ -67,7 +68,7 @@ func (c *Checks) CheckClosing(ctx context.Context) (*rows.Obstacle, error) {
 		return nil, err
 	}
 	if !c.readsIssue() { // a preview or a plan
-		return action.checkClosed(ctx)
+		return action.checkStored(ctx)
 	}
 	for _, check := range closingChecks {
 		if obstacle, err := check(action, ctx); obstacle != nil || err != nil {

@@ -9,11 +9,11 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
@@ -47,12 +47,9 @@ func (c *closer) paceRereading(ctx context.Context) (*rows.Obstacle, error) {
 // readHistory reads the issue, and then the card. The row waits for as long as the issue can't be read.
 func (c *closer) readHistory(ctx context.Context) (*rows.Obstacle, error) {
 	if c.closes {
-		subs, err := c.Store.Subscriptions().List(ctx, c.Row.TenantID)
-		if err != nil {
-			return nil, rows.Lookup(err)
+		if err := c.findWarnings(ctx); err != nil {
+			return nil, err
 		}
-		compile := func(sub *trigger.Subscription) *match.Matcher { return c.Evaluator.Matcher(sub).WithBoards(c.boards) }
-		c.review.FindWarnings(c.Row.Event, c.Card, subs, compile)
 	}
 	err := c.request(ctx)
 	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Busy {
@@ -89,10 +86,7 @@ func (c *closer) unreadable(err error) error {
 
 // noteActivity lets the activity that the card has missed count from its own time.
 func (c *closer) noteActivity(ctx context.Context) (*rows.Obstacle, error) {
-	activity, err := c.review.Activity(ctx, c.Card, c.history, c.query.Since)
-	if err != nil {
-		return nil, c.unreadable(err)
-	}
+	activity := c.review.Activity(c.Card, c.history, c.query.Since)
 	changed, err := c.Board.Change(ctx, c.Row.TenantID, c.Row.CardID, activity)
 	if changed.Written {
 		c.Card = changed.Card
@@ -110,6 +104,19 @@ func (c *closer) checkUnedited(ctx context.Context) (*rows.Obstacle, error) {
 		return rows.Requeue(), nil
 	}
 	return nil, nil
+}
+
+// checkListed lets the row wait if the issue that was read lacks its warning. The card records that, so that the wait
+// needs no request.
+func (c *closer) checkListed(ctx context.Context) (*rows.Obstacle, error) {
+	missing := c.review.MissingWarnings(c.Row.Event, c.Card, c.history)
+	if !c.closes || len(missing) == 0 {
+		return nil, nil
+	}
+	if _, err := c.Board.Change(ctx, c.Row.TenantID, c.Row.CardID, closing.NoteMissing(missing, c.Card.Rev)); err != nil {
+		return nil, rows.Lookup(err)
+	}
+	return rows.Suspend(trigger.ReasonUnwarned), nil
 }
 
 // isApproved reports whether a person has released the action from a hold. It then applies whatever its card has
