@@ -31,6 +31,9 @@ func (c *call) fleetCauses() (f *fleetCauses, err error) {
 	if f.Bulk, f.OwnBulk, err = c.runningBulk(); err != nil {
 		return nil, err
 	}
+	if b := f.Bulk; b != nil && !b.Finished && !b.Stopped { // otherwise each step would count the fleet's rows again
+		return f, nil
+	}
 	if _, err := c.api.Get(c.Context(), client.Path("effects", "failures"), nil, &f.Failures); err != nil {
 		return nil, err
 	}
