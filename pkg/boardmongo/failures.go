@@ -3,6 +3,7 @@ package boardmongo
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -27,7 +28,7 @@ type failureBatch struct {
 	Newest     bson.RawValue `bson:"newest"`
 }
 
-// FailuresOfFleet implements failures.Counter, with one command.
+// FailuresOfFleet implements failures.Counter, with one aggregation and two look-ups by key.
 func (s *Store) FailuresOfFleet(ctx context.Context, filter trigger.EffectFilter, afterTenant string, limit int) ([]failures.Batch, error) {
 	later := bson.E{Key: "tenant_id", Value: bson.D{{Key: "$gt", Value: afterTenant}}}
 	found, err := aggregate[failureBatch](ctx, s, collEffects, indexParked, append(mongo.Pipeline{
@@ -42,7 +43,55 @@ func (s *Store) FailuresOfFleet(ctx context.Context, filter trigger.EffectFilter
 	for i := range found {
 		batches[i] = found[i].decode()
 	}
+	if err := s.setCorrected(ctx, batches); err != nil {
+		return nil, fmt.Errorf("read the bots and triggers of failed rows: %w", err)
+	}
 	return batches, nil
+}
+
+// resourceID names a bot or a subscription in the fleet.
+type resourceID struct{ tenantID, id string }
+
+func (s *Store) setCorrected(ctx context.Context, batches []failures.Batch) error {
+	var botIDs, subIDs []resourceID
+	for i := range batches {
+		row := &batches[i].Row
+		botIDs = append(botIDs, resourceID{row.TenantID, row.BotID})
+		subIDs = append(subIDs, resourceID{row.TenantID, row.SubscriptionID})
+	}
+	bots, err := findResources[trigger.Bot](ctx, s, collBots, botIDs)
+	if err != nil {
+		return err
+	}
+	subs, err := findResources[trigger.Subscription](ctx, s, collSubscriptions, subIDs)
+	if err != nil {
+		return err
+	}
+	for i := range batches {
+		batches[i].Corrected = new(batches[i].Row.Corrected(subs[subIDs[i]], bots[botIDs[i]]))
+	}
+	return nil
+}
+
+// findResources omits a damaged document, so that one tenant can't hide the failures of all.
+func findResources[T any](ctx context.Context, s *Store, coll string, ids []resourceID) (map[resourceID]*T, error) {
+	found := make(map[resourceID]*T)
+	if len(ids) == 0 {
+		return found, nil
+	}
+	keys := make([]string, len(ids))
+	for i, r := range ids {
+		keys[i] = docKey(r.tenantID, trigger.PlaceOf[T](r.id))
+	}
+	slices.Sort(keys)
+	docs, err := findEach(ctx, s, coll, bson.D{{Key: "_id", Value: in(slices.Compact(keys))}}, rawOf)
+	for i := range docs {
+		if v, err := decodeOne[T](coll, docs[i:i+1], nil); err == nil {
+			key := trigger.KeyOf(v)
+			found[resourceID{key.TenantID, key.ID}] = v
+		}
+	}
+	return found, err
 }
 
 // failureStages group rows. The key of a group has the form of a row with two errors: its first and its last.

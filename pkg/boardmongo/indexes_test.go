@@ -98,11 +98,6 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 20)
 			return err
 		}},
-		{"FailuresOfFleet", "trigger_effects", []string{"open_tenant_state"}, func() error {
-			found, err := store.FailuresOfFleet(ctx, trigger.EffectFilter{State: trigger.StateFailed, Unresolved: true}, "", 100)
-			require.NotEmpty(t, found)
-			return err
-		}},
 		{"Page", "audit", []string{"_id_"}, func() error { _, err := store.Audit().Page(ctx, tenant, "", 100); return err }},
 		{"Page, of no tenant", "api_tokens", []string{"_id_"}, func() error { _, err := store.Tokens().Page(ctx, "", "", 100); return err }},
 		{"List", "trigger_subscriptions", []string{"_id_"}, func() error { _, err := store.Subscriptions().List(ctx, tenant); return err }},
@@ -393,6 +388,15 @@ func TestIndexesAreUsed(t *testing.T) {
 			used = slices.Compact(used)
 		}
 		assert.Equal(t, q.indexes, used, q.name)
+	}
+
+	mon.reset()
+	_, failed := store.FailuresOfFleet(ctx, trigger.EffectFilter{State: trigger.StateFailed, Unresolved: true}, "", 100)
+	require.NoError(t, failed)
+	ofFailures := mon.finds()
+	require.Len(t, ofFailures, 3, "the rows, bots and triggers of all tenants")
+	for i, index := range []string{"open_tenant_state", "_id_", "_id_"} {
+		assert.Equal(t, []string{index}, planOf(t, store, ofFailures[i].body).Indexes, ofFailures[i].coll)
 	}
 
 	// Instances that wait for launches ask for the first due row every second. The others are not read.

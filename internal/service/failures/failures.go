@@ -18,6 +18,8 @@ type Batch struct {
 	FirstError, LastError time.Time
 	// Oldest and Newest are the range of the rows' UpdatedAt.
 	Oldest, Newest time.Time
+	// Corrected is Effect.Corrected of Row. A Counter sets it, which saves two commands for each tenant.
+	Corrected *bool
 }
 
 // Of returns the batch of one row.

@@ -1,6 +1,7 @@
 package outage_test
 
 import (
+	"context"
 	"runtime"
 	"strconv"
 	"strings"
@@ -17,12 +18,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// BenchmarkCauses reads the causes of a fleet in which each tenant has 100 failed rows, with a body of 2 KiB. B/op is
-// an upper limit of the memory. MongoDB's CPU time is that of the whole server, so nothing else should use it.
+// BenchmarkCauses reads the causes of a fleet in which each tenant has 100 failed rows, with a body of 2 KiB.
 func BenchmarkCauses(b *testing.B) {
 	for _, tenants := range []int{100, 1000} {
 		b.Run(strconv.Itoa(100*tenants), func(b *testing.B) {
-			store := testdb.Store(b)
+			store := ownServer(b)
 			for n := range tenants {
 				tenant := outage.NewTenant(b, store, n)
 				rows := make([]trigger.Effect, 100)
@@ -44,8 +44,24 @@ func BenchmarkCauses(b *testing.B) {
 			ownAfter, databaseAfter := cpuTimes(b, store)
 			b.ReportMetric((ownAfter-own).Seconds()*1000/float64(b.N), "cpu-ms/op")
 			b.ReportMetric((databaseAfter-database).Seconds()*1000/float64(b.N), "mongod-cpu-ms/op")
+			var memory runtime.MemStats
+			runtime.ReadMemStats(&memory)
+			b.ReportMetric(float64(memory.Sys)/(1<<20), "peak-MiB") // of the whole process, since its start
 		})
 	}
+}
+
+// ownServer returns a store on a new server, because MongoDB reports only its total CPU time.
+func ownServer(b *testing.B) *boardmongo.Store {
+	b.Helper()
+	server, err := testdb.StartServer(b.Context(), "")
+	require.NoError(b, err)
+	b.Cleanup(func() { _ = server.Close() })
+	store, err := boardmongo.Connect(b.Context(), boardmongo.Params{URI: server.URI, Database: "causes"})
+	require.NoError(b, err)
+	b.Cleanup(func() { require.NoError(b, store.Close(context.WithoutCancel(b.Context()))) })
+	require.NoError(b, store.SchemaApply(b.Context()))
+	return store
 }
 
 func admin(b *testing.B, store *boardmongo.Store, command string) bson.Raw {

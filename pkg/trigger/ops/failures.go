@@ -95,11 +95,17 @@ func (t *failureTally) add(ctx context.Context, batch *failures.Batch) error {
 		c.Effect = row.ID
 		c.Error = failureText(row)
 	}
-	corrected, err := t.corrections.has(ctx, row)
-	if corrected {
+	if batch.Corrected == nil {
+		corrected, err := t.corrections.has(ctx, row)
+		if err != nil {
+			return err
+		}
+		batch.Corrected = &corrected
+	}
+	if *batch.Corrected {
 		c.Corrected += batch.Count
 	}
-	return err
+	return nil
 }
 
 func (t *failureTally) result() *Failures {
