@@ -360,7 +360,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
 		{"OutboxWaiting", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxWaiting(ctx, nil, nil); return err }},
 		{"OutboxRejected", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxRejected(ctx, nil); return err }},
-		{"OutboxesDue", "event_outbox", []string{"rejected_tenant", "rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.OutboxesDue(ctx); return err }},
+		{"OutboxesDue", "event_outbox", []string{"rejected_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.OutboxesDue(ctx); return err }},
 		{"CardOutboxPage", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxPage(ctx, true, nil, nil); return err }},
 		{"CardOutboxCount", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxCount(ctx, tenant); return err }},
 		{"CardOutboxCounts", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxCounts(ctx, tenant, []string{"17"}); return err }},

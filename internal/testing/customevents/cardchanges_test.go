@@ -97,7 +97,7 @@ func TestKeysAndNamesAreNotRewritten(t *testing.T) {
 	}
 	long := strings.Repeat("ü", tracker.BodyMaxBytes)
 	r.change(http.StatusOK, "T-17", 2, `"actor":"@token:U42","move":"doing","add_labels":[" Bug",7],"assign":["https://github.com/mona"]`,
-		fmt.Sprintf(`"title":"\u001b\n%[1]s","body":%[1]q,"comment":%[1]q`, long))
+		fmt.Sprintf(`"title":"\n%[1]s","body":%[1]q,"comment":%[1]q`, long))
 	r.idle()
 	card := r.keyed("T-17")
 	assert.Equal(t, []string{" Bug", "7"}, card.Labels)

@@ -18,14 +18,13 @@ import (
 // cardChangeBody is a tracker.CardChange that is still to be read.
 type cardChangeBody map[string]json.RawMessage
 
-// Schema implements huma.SchemaProvider. An id may be a number. A text is never rejected, because that would block
-// the card's later changes.
+// Schema implements huma.SchemaProvider. An id may be a number, and a long text is cut later.
 func (cardChangeBody) Schema(r huma.Registry) *huma.Schema {
 	ref := r.Schema(reflect.TypeFor[tracker.CardChange](), true, "")
 	change := resolve(r, ref).Properties
 	content := resolve(r, change["create"]).Properties
 	for _, text := range []*huma.Schema{change["title"], change["body"], change["comment"], content["title"], content["body"]} {
-		text.Format = verbatim
+		text.Format = multiline
 		text.MaxLength = new(changejson.MaxBytes)
 		text.PrecomputeMessages()
 	}
