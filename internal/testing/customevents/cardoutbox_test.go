@@ -116,6 +116,8 @@ func TestE9_VersionsOrderTheOutbox(t *testing.T) {
 	outbox := changesOf(t, store)
 	outbox.insert(docs...)
 	outbox.await(0, bson.M{})
+	outbox.insert(changeDoc("long", 2, nil), changeDoc("long", 3, nil)) // repeats after the deletion
+	outbox.await(0, bson.M{})
 	assert.Equal(t, want, r.versions("long"))
 	for i := range 10 {
 		assert.Equal(t, []int{1, 2, 3, 4}, r.versions(strconv.Itoa(i)))

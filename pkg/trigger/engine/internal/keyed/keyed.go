@@ -41,28 +41,32 @@ func NewApplier(ctx context.Context, store trigger.Store, b *board.Board, tenant
 	}
 }
 
-// Occurrence says how the storm guard counts a change. Its fields are those of tracker.BoardEvent.
-type Occurrence struct {
+// Arrival says how a change has arrived.
+type Arrival struct {
+	// At and Bulk say how the storm guard counts it, as in tracker.BoardEvent.
 	At   time.Time
 	Bulk string
+	// Provisional says that the caller retries after a gap. A missing card then counts as a gap, without a query for
+	// its deletion, so that a flood of such changes costs few commands.
+	Provisional bool
 }
 
 // application is one call of Apply.
 type application struct {
 	*Applier
-	change     tracker.CardChange
-	occurrence Occurrence
-	cardID     string
-	digest     string
+	change  tracker.CardChange
+	arrival Arrival
+	cardID  string
+	digest  string
 }
 
 // Apply applies a change with one write, which also stores its version. A repeat writes nothing. A rejected change
 // gets a *trigger.VersionError or a *tracker.FieldError, whose code is not_found for a missing board or column.
-func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, occurrence Occurrence) (changed tracker.Changed, err error) {
+func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival Arrival) (changed tracker.Changed, err error) {
 	if err := change.Validate(); err != nil {
 		return changed, err
 	}
-	x := &application{Applier: a, change: change, occurrence: occurrence, cardID: tracker.KeyedCardID(change.Key)}
+	x := &application{Applier: a, change: change, arrival: arrival, cardID: tracker.KeyedCardID(change.Key)}
 	if change.Import != nil { // as precise as in the outbox
 		x.change.Import = new(*change.Import)
 		x.change.Import.ActiveAt = change.Import.ActiveAt.UTC().Truncate(time.Millisecond)
@@ -90,7 +94,7 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, occurren
 // ApplyOne applies a change that is not in the outbox. An import or a deletion also removes the card's earlier
 // changes from there.
 func ApplyOne(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
-	changed, err := NewApplier(ctx, store, b, tenantID).Apply(ctx, change, Occurrence{})
+	changed, err := NewApplier(ctx, store, b, tenantID).Apply(ctx, change, Arrival{})
 	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && change.Supersedes() {
 		err = outbox.CardOutboxDeleteBelow(ctx, tenantID, change.Key, change.Version)
 	}
@@ -117,8 +121,8 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	card.Version = c.Version
 	event.Change.Version = c.Version
 	event.Change.Digest = x.digest
-	event.OccurredAt = x.occurrence.At
-	event.Bulk = x.occurrence.Bulk
+	event.OccurredAt = x.arrival.At
+	event.Bulk = x.arrival.Bulk
 	if event.Actor.Kind == tracker.ActorBot && c.Create == nil { // it may be the reaction to a launch
 		if event.Cause, err = rows.InheritedCause(ctx, x.store, x.tenantID, card.BoardID, x.cardID, now); err != nil {
 			return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)

@@ -22,6 +22,10 @@ var errCreatedMeanwhile = errors.New("the card was created concurrently")
 // false and no error.
 func (x *application) checkVersion(ctx context.Context, card *tracker.Card) (applies bool, err error) {
 	c := &x.change
+	needsCard := c.Version > 1 && !c.Supersedes()
+	if card == nil && needsCard && x.arrival.Provisional {
+		return false, &trigger.VersionError{Version: c.Version, Expected: 1}
+	}
 	stored := card
 	if card == nil {
 		stored, err = x.tombstone(ctx)

@@ -112,9 +112,9 @@ func (l *cardLine) take(ctx context.Context, e cardoutbox.Entry) {
 }
 
 func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
-	var when keyed.Occurrence
-	when.At, when.Bulk = l.page.backlog.date(0, e.CreatedAt, cmp.Or(e.Wait.Since, l.page.events.Store.Now()))
-	if _, err := l.page.applier.Apply(ctx, e.Change, when); err != nil {
+	arrival := keyed.Arrival{Provisional: e.Wait.RetryAt.IsZero()}
+	arrival.At, arrival.Bulk = l.page.backlog.date(0, e.CreatedAt, cmp.Or(e.Wait.Since, l.page.events.Store.Now()))
+	if _, err := l.page.applier.Apply(ctx, e.Change, arrival); err != nil {
 		return err
 	}
 	if !supersedes(*e) || !l.hasOthers {
