@@ -390,6 +390,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		assert.Equal(t, q.indexes, used, q.name)
 	}
 
+	require.NoError(t, store.Bots().Save(ctx, &trigger.Bot{TenantID: tenant, ID: "b2", Revision: 1}), "a missing collection has no plan")
 	mon.reset()
 	_, failed := store.FailuresOfFleet(ctx, trigger.EffectFilter{State: trigger.StateFailed, Unresolved: true}, "", 100)
 	require.NoError(t, failed)
