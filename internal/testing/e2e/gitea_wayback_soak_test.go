@@ -6,11 +6,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -206,10 +208,16 @@ func (h *housekeeper) planDuringPause() {
 func (h *housekeeper) restoreGitea() {
 	h.repo.Label(h.t, "stale")
 	issue := h.open(1)[0]
+	backedUp := time.Now()
 	restore := h.repo.Backup(h.t)
 	h.apply(hkPolicy + hkDue(hkWarn) + hkClear + hkClose + hkLock)
 	h.awaitState("open stale", issue)
 	h.await("the end of the writes", func() bool { return len(h.rows(func(row *trigger.Effect) bool { return row.State.Live() })) == 0 })
+	cardID := h.awaitRows("close", trigger.StateWaiting, 1)[0].CardID
+	h.await("a snapshot that is newer than the backup", func() bool { // otherwise the card follows the restore, and is warned again
+		card, err := tracker.CardGet(h.t.Context(), h.store, "home", cardID)
+		return err == nil && card.Upstream.Seen.After(backedUp)
+	})
 
 	restore()
 	h.apply(hkDue(hkPolicy + hkWarn + hkClear + hkClose + hkLock))
