@@ -134,6 +134,9 @@ components:
     ApplyBody:
       additionalProperties: false
       properties:
+        adopt:
+          description: take the triggers that the file lists from other policies. The file must have a policy
+          type: boolean
         dry_run:
           description: check the file and list what would change, but change nothing
           type: boolean
@@ -210,6 +213,8 @@ components:
           format: int64
           type: integer
         evaluation:
+          type: string
+        host:
           type: string
         message:
           type: string
@@ -422,7 +427,6 @@ components:
           readOnly: true
           type: string
       required:
-        - status
         - name
         - columns
       type: object
@@ -461,6 +465,9 @@ components:
         external:
           $ref: "#/components/schemas/External"
         id:
+          type: string
+        key:
+          description: the application's id of a keyed card; key:T-17 names that card
           type: string
         labels:
           items:
@@ -523,6 +530,10 @@ components:
         updated_at:
           format: date-time
           type: string
+        version:
+          description: the version of the application's latest change
+          format: int64
+          type: integer
       required:
         - id
         - name
@@ -643,6 +654,9 @@ components:
         everywhere:
           description: it names no column that cards enter
           type: boolean
+        feed:
+          description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
+          type: boolean
         for:
           description: fire once when the conditions have held this long without a break, such as 90m or 3d
           maxLength: 63
@@ -715,7 +729,7 @@ components:
             - queue
           type: string
         rank:
-          description: if several triggers consume the same one-shot label, the lowest rank gets it
+          description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
           format: int64
           maximum: 2147483647
           minimum: -2147483648
@@ -799,6 +813,9 @@ components:
         daily_budget:
           $ref: "#/components/schemas/Budget"
           description: "with reports: once runs have used this much in a day (UTC), new launches wait"
+        for_members:
+          description: members' triggers may launch the bot, with their own args. Not for a feed's bot, or one whose url or unescaped body takes args
+          type: boolean
         github:
           $ref: "#/components/schemas/GitHubSpec"
           description: the workflow that a bot of the kind github starts
@@ -862,6 +879,9 @@ components:
           description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
           maxLength: 63
           type: string
+        record:
+          description: "with the kind http or slack: launches keep the beginning of each request and response, without secrets"
+          type: boolean
         replay:
           description: "safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"
           enum:
@@ -927,7 +947,6 @@ components:
           maxLength: 2048
           type: string
       required:
-        - status
         - name
       type: object
     BotAnswer:
@@ -1096,6 +1115,9 @@ components:
     BotStatus:
       additionalProperties: false
       properties:
+        by_member:
+          description: a member has created it, so members may change it
+          type: boolean
         dangling:
           description: fields that refer to something deleted
           items:
@@ -1136,6 +1158,9 @@ components:
         error:
           description: why the launch was not accepted
           type: string
+        exchange:
+          $ref: "#/components/schemas/Exchange"
+          description: the HTTP request and its response, as a launch records them
         run_id:
           type: string
         status:
@@ -1196,6 +1221,10 @@ components:
           items:
             $ref: "#/components/schemas/BulkCard"
           type: array
+        corrected:
+          description: "with replay: how many effects would send a rejected body again, although their template or args have changed"
+          format: int64
+          type: integer
         count:
           description: the number of effects
           format: int64
@@ -1217,6 +1246,10 @@ components:
           $ref: "#/components/schemas/EffectFilter"
         finished:
           type: boolean
+        held:
+          description: how many of the applied effects were held instead of queued
+          format: int64
+          type: integer
         id:
           type: string
         last:
@@ -1252,6 +1285,10 @@ components:
           type: array
         stopped:
           type: boolean
+        tenants:
+          description: "in a decision about all tenants: how many of them have these effects"
+          format: int64
+          type: integer
       required:
         - id
         - action
@@ -1278,12 +1315,15 @@ components:
             - release
           type: string
         causes:
-          description: only effects that wait for one of these causes (get-causes). A replay then excludes failures that a later run has made good, and finished cards
+          description: only effects that wait for one of these causes (get-causes, get-failures). A replay then excludes failures that a later run has made good, and finished cards
           items:
             maxLength: 16
             type: string
           maxItems: 100
           type: array
+        corrected:
+          description: "with rerun: only rejected launches whose template or args have changed since. Excludes failures that a later run has made good, and finished cards"
+          type: boolean
         filter:
           $ref: "#/components/schemas/BulkFilter"
         ids:
@@ -1365,6 +1405,8 @@ components:
             - disabled
             - deleted
             - changed
+            - bot_deleted
+            - no_body
             - approval
             - card_limit
             - rounds
@@ -1542,6 +1584,9 @@ components:
           $ref: "#/components/schemas/External"
         id:
           type: string
+        key:
+          description: the application's id of a keyed card; key:T-17 names that card
+          type: string
         labels:
           items:
             type: string
@@ -1594,6 +1639,10 @@ components:
         updated_at:
           format: date-time
           type: string
+        version:
+          description: the version of the application's latest change
+          format: int64
+          type: integer
       required:
         - body
         - id
@@ -1734,6 +1783,179 @@ components:
       required:
         - title
       type: object
+    CardChange:
+      additionalProperties: false
+      properties:
+        actor:
+          description: the person who made the change. Without it, the change counts as a bot's
+          oneOf:
+            - type: string
+            - type: integer
+        add_labels:
+          description: labels to add
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        assign:
+          description: people to assign
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        board:
+          description: the board to move the card to
+          maxLength: 1000
+          type: string
+        body:
+          description: a long body is cut
+          format: multiline
+          maxLength: 8388608
+          type: string
+        comment:
+          description: a comment to add; a long one is cut
+          format: multiline
+          maxLength: 8388608
+          type: string
+        create:
+          $ref: "#/components/schemas/CardContent"
+          description: creates the card, with version 1
+        delete:
+          description: deletes the card at any higher version
+          type: boolean
+        due:
+          description: the due date, such as 2027-03-31; none or an empty string removes it
+          maxLength: 1000
+          type: string
+        import:
+          $ref: "#/components/schemas/CardContent"
+          description: sets the whole card at any higher version, and starts only timers
+        key:
+          description: the application's id of the card, unique in the tenant; at most 250 bytes
+          oneOf:
+            - type: string
+            - type: integer
+        move:
+          description: the column to move the card to, by id or name
+          maxLength: 1000
+          type: string
+        remove_labels:
+          description: labels to remove
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        title:
+          description: a long title is cut, and an empty one becomes the key
+          format: multiline
+          maxLength: 8388608
+          type: string
+        unassign:
+          description: people to unassign
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        version:
+          description: "counts the card's changes: 1, 2, 3"
+          format: int64
+          type: integer
+      required:
+        - key
+        - version
+      type: object
+    CardChangeResult:
+      additionalProperties: false
+      properties:
+        card:
+          $ref: "#/components/schemas/Card"
+          description: the card after the change; absent if it is deleted
+        duplicate:
+          description: the card already had this version or a higher one, so nothing has changed
+          type: boolean
+        key:
+          type: string
+        version:
+          description: the change's version
+          format: int64
+          type: integer
+      required:
+        - key
+        - version
+        - duplicate
+      type: object
+    CardContent:
+      additionalProperties: false
+      properties:
+        active_at:
+          description: "only for import: the time of the latest activity, from which idle counts"
+          format: date-time
+          maxLength: 1000
+          type: string
+        assignees:
+          description: the assigned people
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        blocked_by:
+          description: the cards that have to be finished first, such as key:T-16
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          type: array
+        board:
+          description: the board's name
+          maxLength: 1000
+          type: string
+        body:
+          description: a long body is cut
+          format: multiline
+          maxLength: 8388608
+          type: string
+        column:
+          description: the column's id or name
+          maxLength: 1000
+          type: string
+        due:
+          description: the due date, such as 2027-03-31
+          maxLength: 1000
+          type: string
+        labels:
+          description: the labels
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        links:
+          description: short strings that name something elsewhere, such as a pull request's URL
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          type: array
+        title:
+          description: a long title is cut, and an empty one becomes the key
+          format: multiline
+          maxLength: 8388608
+          type: string
+      required:
+        - board
+        - column
+      type: object
     CardDetail:
       additionalProperties: false
       properties:
@@ -1805,6 +2027,9 @@ components:
           description: the paths that the card's pull request changes, if they have been read; not for bots and runs
         id:
           type: string
+        key:
+          description: the application's id of a keyed card; key:T-17 names that card
+          type: string
         labels:
           items:
             type: string
@@ -1863,6 +2088,10 @@ components:
         usage:
           $ref: "#/components/schemas/UsageSum"
           description: what the card's runs have used of their models; absent if none has reported it
+        version:
+          description: the version of the application's latest change
+          format: int64
+          type: integer
       required:
         - effects
         - body
@@ -1914,6 +2143,9 @@ components:
     CardPlan:
       additionalProperties: false
       properties:
+        before:
+          $ref: "#/components/schemas/SavedSteps"
+          description: "with compare: the steps under the saved triggers, if they differ"
         board:
           type: string
         cut:
@@ -1994,6 +2226,9 @@ components:
         error:
           description: why the condition or the action fails
           type: string
+        finishes:
+          description: it moves a local card into a terminal column
+          type: boolean
         hold:
           description: the reason for which the launch or action is held or waits, such as approval
           type: string
@@ -2116,6 +2351,9 @@ components:
           items:
             $ref: "#/components/schemas/EffectCause"
           type: array
+        failures:
+          $ref: "#/components/schemas/Failures"
+          description: "with shared: more about the causes of the failed effects"
         hooks:
           description: hooks that can't sync with GitHub, or rejected their latest webhook; none if a filter is set
           items:
@@ -2597,6 +2835,11 @@ components:
           items:
             $ref: "#/components/schemas/Dangling"
           type: array
+        notes:
+          description: what the deletion does to unfinished launches
+          items:
+            type: string
+          type: array
       required:
         - dangling
       type: object
@@ -2626,6 +2869,29 @@ components:
         - by
         - at
       type: object
+    Difference:
+      additionalProperties: false
+      properties:
+        before:
+          $ref: "#/components/schemas/Totals"
+          description: the totals under the saved triggers
+        cards:
+          description: how many cards have other steps
+          format: int64
+          type: integer
+        spared:
+          description: the cards that have steps only under the saved triggers
+          items:
+            $ref: "#/components/schemas/CardPlan"
+          type: array
+        text:
+          description: the totals that differ, as a sentence
+          type: string
+      required:
+        - text
+        - before
+        - cards
+      type: object
     DryRun:
       additionalProperties: false
       properties:
@@ -2643,6 +2909,9 @@ components:
           items:
             type: string
           type: array
+        difference:
+          description: "with compare: what saving the draft changes in the plan of the next 30 days, if anything"
+          type: string
         fired:
           format: int64
           type: integer
@@ -2655,6 +2924,16 @@ components:
           description: "with since: the events after this time were considered"
           format: date-time
           type: string
+        if_deleted:
+          description: "on request: what deleting the trigger does to them"
+          items:
+            type: string
+          type: array
+        if_saved:
+          description: what saving the draft does to the trigger's unfinished launches
+          items:
+            type: string
+          type: array
         incomplete:
           description: those caveats that are not about the age of the log
           items:
@@ -2773,6 +3052,9 @@ components:
           deprecated: true
           description: "deprecated: use bot"
           type: string
+        by_member:
+          description: it is from a member's trigger, so members may decide about it
+          type: boolean
         card:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
@@ -2786,6 +3068,9 @@ components:
             type: string
           type: array
         consumed:
+          type: boolean
+        corrected:
+          description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
         created_at:
           format: date-time
@@ -2979,6 +3264,9 @@ components:
         said:
           description: the reason that the bot gave
           type: string
+        shared_id:
+          description: "of failed effects: the id of their cause in get-failures, which is the same in every tenant"
+          type: string
         state:
           description: "the state of the effects. running: their bot asks a person"
           enum:
@@ -2994,6 +3282,10 @@ components:
         subscription:
           description: what holds the effects, or has a condition that can't be evaluated
           type: string
+        texts:
+          description: "with shared: how many different errors the failed effects have"
+          format: int64
+          type: integer
         triggers:
           description: "with hook: the triggers whose changes are among the failed writes, separated by commas"
           type: string
@@ -3025,12 +3317,18 @@ components:
           items:
             type: string
           type: array
+        bodies_hidden:
+          description: the exchanges lack their bodies, because the caller may not edit the bot
+          type: boolean
         bot:
           type: string
         bot_id:
           deprecated: true
           description: "deprecated: use bot"
           type: string
+        by_member:
+          description: it is from a member's trigger, so members may decide about it
+          type: boolean
         card:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
@@ -3044,6 +3342,9 @@ components:
             type: string
           type: array
         consumed:
+          type: boolean
+        corrected:
+          description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
         created_at:
           format: date-time
@@ -3072,6 +3373,11 @@ components:
         exceeds_budget:
           description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
           type: boolean
+        exchanges:
+          description: the recorded requests and responses, oldest first; returned only by get-effect
+          items:
+            $ref: "#/components/schemas/Exchange"
+          type: array
         generation:
           format: int64
           type: integer
@@ -3143,7 +3449,7 @@ components:
           type: string
         request:
           $ref: "#/components/schemas/SentRequest"
-          description: the latest request to the bot, without its secrets; returned only by get-effect
+          description: the latest request to the bot, without its secrets, if it had the default body; returned only by get-effect
         retries:
           description: how often retry_runs has started the run again
           format: int64
@@ -3210,6 +3516,8 @@ components:
       properties:
         bot_id:
           type: string
+        by_member:
+          type: boolean
         reason:
           type: string
         state:
@@ -3489,6 +3797,63 @@ components:
       required:
         - items
       type: object
+    Exchange:
+      additionalProperties: false
+      properties:
+        accepted:
+          description: the bot accepted the launch
+          type: boolean
+        at:
+          description: when the attempt ended; its entry in errors has the same time
+          format: date-time
+          type: string
+        attempt:
+          format: int64
+          type: integer
+        bot_id:
+          type: string
+        custom_body:
+          description: the body is not triggerd's default
+          type: boolean
+        generation:
+          format: int64
+          type: integer
+        headers:
+          additionalProperties:
+            type: string
+          description: the bot's custom headers, except those with its secret
+          type: object
+        method:
+          type: string
+        request:
+          description: the first 4 KiB of the request's body; absent for a default body that was accepted
+          type: string
+        request_cut:
+          description: the request's body was longer
+          type: boolean
+        response:
+          description: the first 2 KiB of the response's body
+          type: string
+        response_cut:
+          description: the response's body was longer
+          type: boolean
+        status:
+          description: absent if there was no response
+          format: int64
+          type: integer
+        took_ms:
+          format: int64
+          type: integer
+        url:
+          description: without what the bot's url hides
+          type: string
+      required:
+        - at
+        - attempt
+        - bot_id
+        - method
+        - url
+      type: object
     Explanation:
       additionalProperties: false
       properties:
@@ -3544,7 +3909,7 @@ components:
         taker:
           $ref: "#/components/schemas/Taker"
         unrelated:
-          description: the card can't fire the trigger, and has not
+          description: the card can't fire the trigger, and has not. A feed is unrelated unless its launch has failed
           type: boolean
         verdict:
           $ref: "#/components/schemas/Verdict"
@@ -3600,6 +3965,91 @@ components:
         - provider
         - repo
         - number
+      type: object
+    FailureCause:
+      additionalProperties: false
+      properties:
+        corrected:
+          description: how many were rejected before their template or args changed. A bulk rerun with corrected sends those
+          format: int64
+          type: integer
+        count:
+          format: int64
+          type: integer
+        effect:
+          description: one of the effects
+          type: string
+        error:
+          description: the latest error of that effect
+          type: string
+        first:
+          description: the first error that is still stored
+          format: date-time
+          type: string
+        host:
+          description: where the requests went. Without a host, the cause has the name of the bot, trigger, projection or connection
+          type: string
+        id:
+          description: the same in every tenant. It selects these effects in the field causes of a bulk decision
+          type: string
+        last:
+          description: the latest error
+          format: date-time
+          type: string
+        reason:
+          type: string
+        status:
+          description: the HTTP status of each effect's latest response
+          format: int64
+          type: integer
+        tenants:
+          format: int64
+          type: integer
+        what:
+          description: the cause in a few words
+          type: string
+        worst_tenants:
+          description: the ten tenants with the most of these effects
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - what
+        - count
+        - tenants
+        - worst_tenants
+        - first
+        - last
+        - effect
+      type: object
+    Failures:
+      additionalProperties: false
+      properties:
+        at_least:
+          description: not all effects were read, so each count may be higher
+          type: boolean
+        causes:
+          description: up to 100, the largest first
+          items:
+            $ref: "#/components/schemas/FailureCause"
+          type: array
+        count:
+          description: how many effects have failed
+          format: int64
+          type: integer
+        more_causes:
+          description: how many further causes the totals include
+          format: int64
+          type: integer
+        tenants:
+          description: how many tenants have such effects
+          format: int64
+          type: integer
+      required:
+        - causes
+        - count
+        - tenants
       type: object
     FetchBody:
       additionalProperties: false
@@ -3758,6 +4208,9 @@ components:
           type: array
         bot:
           type: string
+        by_member:
+          description: it is from a member's trigger, so members may decide about it
+          type: boolean
         card:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
@@ -3771,6 +4224,9 @@ components:
             type: string
           type: array
         consumed:
+          type: boolean
+        corrected:
+          description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
         created_at:
           format: date-time
@@ -4063,6 +4519,9 @@ components:
           items:
             $ref: "#/components/schemas/Backlog"
           type: array
+        failures:
+          $ref: "#/components/schemas/Failures"
+          description: the causes of the failed effects, also of omitted tenants
         more_tenants:
           type: boolean
         omitted_at_least:
@@ -4296,7 +4755,6 @@ components:
           $ref: "#/components/schemas/HookWrites"
           description: what triggerd writes to the tracker, if it has a token
       required:
-        - status
         - name
         - provider
       type: object
@@ -4686,6 +5144,8 @@ components:
           items:
             $ref: "#/components/schemas/ProtocolDigestCard"
           type: array
+        comment:
+          $ref: "#/components/schemas/LaunchComment"
         effect_id:
           type: string
         event:
@@ -4694,6 +5154,8 @@ components:
           type: string
         slack_text:
           type: string
+        state:
+          $ref: "#/components/schemas/LaunchState"
         subscription:
           $ref: "#/components/schemas/LaunchSubscription"
         tenant_id:
@@ -4737,6 +5199,8 @@ components:
         external:
           $ref: "#/components/schemas/ProtocolExternal"
         id:
+          type: string
+        key:
           type: string
         name:
           type: string
@@ -4987,6 +5451,40 @@ components:
         - at
         - text
       type: object
+    LaunchState:
+      properties:
+        assignees:
+          items:
+            type: string
+          type: array
+        column:
+          type: string
+        due:
+          type: string
+        key:
+          type: string
+        labels:
+          items:
+            type: string
+          type: array
+        locked:
+          type: boolean
+        rev:
+          format: int64
+          type: integer
+        version:
+          format: int64
+          type: integer
+      required:
+        - key
+        - version
+        - rev
+        - column
+        - labels
+        - assignees
+        - due
+        - locked
+      type: object
     LaunchSubscription:
       properties:
         for:
@@ -5111,6 +5609,9 @@ components:
           $ref: "#/components/schemas/External"
         id:
           type: string
+        key:
+          description: the application's id of a keyed card; key:T-17 names that card
+          type: string
         labels:
           items:
             type: string
@@ -5163,6 +5664,10 @@ components:
         updated_at:
           format: date-time
           type: string
+        version:
+          description: the version of the application's latest change
+          format: int64
+          type: integer
       required:
         - id
         - name
@@ -5302,6 +5807,7 @@ components:
           enum:
             - admin
             - editor
+            - member
             - viewer
             - bot
           type: string
@@ -5423,6 +5929,7 @@ components:
           enum:
             - admin
             - editor
+            - member
             - viewer
             - bot
           type: string
@@ -5632,8 +6139,13 @@ components:
           enum:
             - admin
             - editor
+            - member
             - viewer
             - bot
+          type: string
+        session_ttl:
+          description: "with a member's invitation: the access ends this long after acceptance, such as 1h. The link then opens Triggers, and shows no token"
+          maxLength: 20
           type: string
         tenant:
           description: the token's tenant; required except for admins
@@ -6001,6 +6513,18 @@ components:
       required:
         - items
       type: object
+    PageSubscriptionVersion:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/SubscriptionVersion"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PageTenantLogEntry:
       additionalProperties: false
       properties:
@@ -6066,6 +6590,9 @@ components:
           type: string
         by:
           type: string
+        by_member:
+          description: a member has set it, so members may end it
+          type: boolean
         note:
           type: string
         scope:
@@ -6179,6 +6706,9 @@ components:
         days:
           format: int64
           type: integer
+        difference:
+          $ref: "#/components/schemas/Difference"
+          description: "with compare: how this page differs from the plan of the saved triggers"
         from:
           format: date-time
           type: string
@@ -6209,6 +6739,11 @@ components:
           description: how many cards this page covers, with or without steps
           format: int64
           type: integer
+        shared:
+          description: warnings about the file's bots and triggers that another policy uses or owns
+          items:
+            type: string
+          type: array
         tenant_paused:
           description: the whole tenant is paused, and is played as if it were resumed now
           type: boolean
@@ -6229,6 +6764,9 @@ components:
     PlanBody:
       additionalProperties: false
       properties:
+        adopt:
+          description: plan the file as an apply with adopt leaves it
+          type: boolean
         board:
           description: only the cards of this board
           maxLength: 63
@@ -6248,6 +6786,9 @@ components:
           format: multiline
           maxLength: 1048576
           type: string
+        prune:
+          description: plan the file as an apply with prune leaves it
+          type: boolean
       type: object
     PoisonWatch:
       additionalProperties: false
@@ -6364,6 +6905,10 @@ components:
           items:
             $ref: "#/components/schemas/ProblemField"
           type: array
+        expected_version:
+          description: the next version of a keyed card, if a change had another
+          format: int64
+          type: integer
         status:
           format: int64
           type: integer
@@ -6546,7 +7091,6 @@ components:
           readOnly: true
           type: string
       required:
-        - status
         - name
         - from
         - to
@@ -6633,7 +7177,6 @@ components:
           readOnly: true
           type: string
       required:
-        - status
         - name
         - columns
       type: object
@@ -6816,6 +7359,8 @@ components:
             type: string
           type: array
         due:
+          type: string
+        key:
           type: string
         name:
           type: string
@@ -7488,6 +8033,10 @@ components:
           items:
             $ref: "#/components/schemas/Change"
           type: array
+        differences:
+          additionalProperties:
+            type: string
+          type: object
         dry_run:
           type: boolean
         leftovers:
@@ -7580,6 +8129,22 @@ components:
         worked_ms:
           format: int64
           type: integer
+      type: object
+    Run-bulk-fleetRequest:
+      additionalProperties: false
+      properties:
+        digest:
+          description: the digest of the bulk decision
+          maxLength: 64
+          type: string
+        seconds:
+          description: how many seconds the call may run, by default 10; a lower value reports progress more often
+          format: int64
+          maximum: 10
+          minimum: 1
+          type: integer
+      required:
+        - digest
       type: object
     Run-bulkRequest:
       additionalProperties: false
@@ -7774,6 +8339,18 @@ components:
         - field
         - text
       type: object
+    SavedSteps:
+      additionalProperties: false
+      properties:
+        cut:
+          type: string
+        steps:
+          items:
+            $ref: "#/components/schemas/CardStep"
+          type: array
+      required:
+        - steps
+      type: object
     SecretBody:
       additionalProperties: false
       properties:
@@ -7789,6 +8366,8 @@ components:
           items:
             type: string
           type: array
+        corrected:
+          type: boolean
         ids:
           items:
             type: string
@@ -7828,7 +8407,7 @@ components:
           description: absent for POST
           type: string
         url:
-          description: the bot's url; absent if the bot fetches its launches
+          description: absent if the bot fetches its launches, or if the request was not recorded
           type: string
       required:
         - body
@@ -7982,6 +8561,9 @@ components:
           type: array
         bot:
           type: string
+        by_member:
+          description: it is from a member's trigger, so members may decide about it
+          type: boolean
         card:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
@@ -7995,6 +8577,9 @@ components:
             type: string
           type: array
         consumed:
+          type: boolean
+        corrected:
+          description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
         created_at:
           format: date-time
@@ -8220,6 +8805,9 @@ components:
           maxLength: 1000
           readOnly: true
           type: string
+        feed:
+          description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
+          type: boolean
         for:
           description: fire once when the conditions have held this long without a break, such as 90m or 3d
           maxLength: 63
@@ -8319,7 +8907,7 @@ components:
           readOnly: true
           type: string
         rank:
-          description: if several triggers consume the same one-shot label, the lowest rank gets it
+          description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
           format: int64
           maximum: 2147483647
           minimum: -2147483648
@@ -8384,7 +8972,6 @@ components:
           maxLength: 4096
           type: string
       required:
-        - status
         - name
       type: object
     SubscriptionPause:
@@ -8416,12 +9003,156 @@ components:
           description: the number of launches released so far; more can follow within seconds
           format: int64
           type: integer
+        timers_ended:
+          description: the discarded timers that don't start again, because the action closes or locks. To start them, disable and enable the trigger
+          format: int64
+          type: integer
+        timers_restarted:
+          description: the discarded timers of an action that start again from zero, if their cards still match
+          format: int64
+          type: integer
         warning:
           description: "after a resume: the trigger was paused because a label in its labels_none had vanished"
           type: string
       required:
         - name
         - paused
+      type: object
+    SubscriptionSpec:
+      additionalProperties: false
+      properties:
+        approve:
+          description: require approval before each launch
+          type: boolean
+        args:
+          additionalProperties:
+            type: string
+          description: string arguments that are sent to the bot
+          maxProperties: 50
+          type: object
+        bot:
+          description: the bot to launch, or to record on the card. Required without do; responses always have it
+          type: string
+        consume:
+          description: "one-shot labels: a launch removes them from the card"
+          items:
+            maxLength: 255
+            type: string
+          maxItems: 100
+          type: array
+        digest:
+          description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
+          type: boolean
+        disabled:
+          description: a trigger fires only for events that happen while it is enabled
+          type: boolean
+        do:
+          $ref: "#/components/schemas/CardAction"
+          description: an action to apply instead of launching a bot
+        feed:
+          description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
+          type: boolean
+        for:
+          description: fire once when the conditions have held this long without a break, such as 90m or 3d
+          maxLength: 63
+          type: string
+        idle:
+          description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
+          maxLength: 63
+          type: string
+        if:
+          $ref: "#/components/schemas/Conditions"
+          description: conditions on the card's state
+        max_per_card:
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          format: int64
+          maximum: 1000
+          minimum: 0
+          type: integer
+        max_per_minute:
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          format: int64
+          maximum: 10000
+          minimum: 0
+          type: integer
+        missed:
+          description: "what to do about missed scheduled times. once: launch the latest one late; skip: launch none"
+          enum:
+            - once
+            - skip
+          type: string
+        mode:
+          description: "direct: launch the bot; promote: record the bot on the card"
+          enum:
+            - direct
+            - promote
+          type: string
+        "on":
+          $ref: "#/components/schemas/EventFilter"
+          description: the events that can fire it
+        on_leave:
+          description: "what happens if the card is taken back. keep: nothing; cancel: an unsent launch ends; stop: a run is stopped, too. By default stop with then, and otherwise keep"
+          enum:
+            - keep
+            - cancel
+            - stop
+          type: string
+        order:
+          description: "send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"
+          enum:
+            - card
+            - trigger
+          type: string
+        outsiders:
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          enum:
+            - hold
+            - allow
+            - ignore
+          type: string
+        overlap:
+          description: "what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"
+          enum:
+            - skip
+            - queue
+          type: string
+        rank:
+          description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
+          format: int64
+          maximum: 2147483647
+          minimum: -2147483648
+          type: integer
+        rounds:
+          description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          format: int64
+          maximum: 100
+          minimum: 0
+          type: integer
+        then:
+          $ref: "#/components/schemas/Then"
+          description: actions to apply when the bot's run starts, asks or ends
+        title:
+          description: what pages and messages call the trigger instead of its name; it can be changed at any time
+          maxLength: 100
+          type: string
+        to_column:
+          description: "with promote: the column that the card moves to; by default it stays"
+          type: string
+        vars:
+          additionalProperties:
+            type: string
+          deprecated: true
+          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          maxProperties: 50
+          type: object
+        wait_for_blockers:
+          description: the launch waits until the cards that block its card are finished or deleted
+          type: boolean
+        when:
+          description: a condition, written in CEL
+          format: multiline
+          maxLength: 4096
+          type: string
       type: object
     SubscriptionStats:
       additionalProperties: false
@@ -8489,6 +9220,9 @@ components:
           description: only events after this number can fire it
           format: int64
           type: integer
+        by_member:
+          description: a member has created it, so members may change it
+          type: boolean
         changed_at:
           format: date-time
           maxLength: 1000
@@ -8525,12 +9259,22 @@ components:
             type: string
           maxItems: 1000
           type: array
+        notes:
+          description: "in the response to an edit: what the edit does to unfinished launches"
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          type: array
         paused:
           description: its launches are held until an operator resumes it
           type: boolean
         paused_by:
           maxLength: 1000
           type: string
+        paused_by_editor:
+          description: it is a member's, but members can't resume it
+          type: boolean
         paused_why:
           maxLength: 1000
           type: string
@@ -8570,9 +9314,33 @@ components:
         - revision
         - updated_at
       type: object
+    SubscriptionVersion:
+      additionalProperties: false
+      properties:
+        changed_at:
+          format: date-time
+          type: string
+        changed_by:
+          description: who saved this version
+          type: string
+        revision:
+          format: int64
+          type: integer
+        spec:
+          $ref: "#/components/schemas/SubscriptionSpec"
+          description: the trigger's fields, with its current value of disabled
+      required:
+        - revision
+        - changed_at
+        - spec
+      type: object
     Summary:
       additionalProperties: false
       properties:
+        answered:
+          description: the reopened cards that lose their warning's label, as after a person's reopening
+          format: int64
+          type: integer
         canceled:
           description: the launches that the undone changes have canceled or stopped. They can be rerun
           items:
@@ -8586,6 +9354,13 @@ components:
           description: the number of cards with a value that is left
           format: int64
           type: integer
+        close_again:
+          description: the reopened issues that still match the trigger
+          format: int64
+          type: integer
+        close_again_after:
+          description: how long the trigger waits before it closes those again. Absent for a sweep
+          type: string
         comments:
           description: the trigger's posted comments, which stay
           format: int64
@@ -8956,6 +9731,9 @@ components:
           type: array
         bot:
           type: string
+        by_member:
+          description: it is from a member's trigger, so members may decide about it
+          type: boolean
         card:
           description: the name that the card had at the event, such as octo/hello#12 or work-7
           type: string
@@ -8969,6 +9747,9 @@ components:
             type: string
           type: array
         consumed:
+          type: boolean
+        corrected:
+          description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
         created_at:
           format: date-time
@@ -9228,6 +10009,7 @@ components:
           enum:
             - admin
             - editor
+            - member
             - viewer
             - bot
           type: string
@@ -9271,6 +10053,10 @@ components:
         failed:
           format: int64
           type: integer
+        finished:
+          description: local cards that move into a terminal column
+          format: int64
+          type: integer
         held:
           format: int64
           type: integer
@@ -9287,6 +10073,7 @@ components:
         - changed
         - closed_issues
         - closed_pull_requests
+        - finished
         - may_close
         - locked
         - launches
@@ -9418,7 +10205,7 @@ components:
           description: "stranded: the worktree's directory"
           type: string
         document:
-          description: "outbox_rejected: the _id of one of the documents"
+          description: "outbox_rejected, card_changes_stuck: the _id of one of the documents"
           type: string
         effect:
           description: the latest of the effects
@@ -9443,6 +10230,7 @@ components:
             - webhook_refused
             - payload_omitted
             - outbox_rejected
+            - card_changes_stuck
             - reference_broken
             - label_vanished
             - repository_unfollowed
@@ -9462,7 +10250,7 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_rejected, red_base: what to do"
+          description: "stranded, outbox_rejected, card_changes_stuck, red_base: what to do"
           type: string
         partial:
           description: "hook_failing: only a repository or single issues are affected"
@@ -9483,6 +10271,9 @@ components:
             - critical
             - warning
             - info
+          type: string
+        shared_cause_id:
+          description: "failed: the id of the cause in failures, which is the same in every tenant"
           type: string
         since:
           format: date-time
@@ -9529,7 +10320,7 @@ components:
           minItems: 1
           type: array
         comment:
-          description: a correction to post once wherever the trigger's comment was posted, and the undo leaves no value
+          description: a correction to post once on each reopened issue, and wherever the trigger's comment was posted and the undo leaves no value
           format: multiline
           maxLength: 2000
           type: string
@@ -9642,6 +10433,9 @@ components:
           type: string
         delivery_started_at:
           format: date-time
+          type: string
+        error:
+          description: "with shared: the latest error of a failed effect"
           type: string
         id:
           type: string
@@ -10044,6 +10838,8 @@ paths:
               - disabled
               - deleted
               - changed
+              - bot_deleted
+              - no_body
               - approval
               - card_limit
               - rounds
@@ -10102,6 +10898,241 @@ paths:
         - effects
       x-roles:
         - admin
+  /v1/effects/bulk:
+    post:
+      operationId: prepare-bulk-fleet
+      parameters:
+        - description: "makes the call safe to repeat for 24 hours: calls with the same key create only one object"
+          in: header
+          name: Idempotency-Key
+          schema:
+            maxLength: 255
+            minLength: 1
+            pattern: ^[!-~]+$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/BulkBody"
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Bulk"
+          description: Created
+          headers:
+            ETag:
+              schema:
+                description: the revision, for If-Match
+                type: string
+            Location:
+              schema:
+                description: the path of the new object
+                type: string
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Prepare a bulk replay, rerun or discard in all tenants. The effects don't change. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
+  /v1/effects/bulk/dry-run:
+    post:
+      operationId: dry-run-bulk-fleet
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/BulkBody"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Bulk"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Show what prepare-bulk-fleet would list. Stores nothing. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
+  /v1/effects/bulk/{bulk}:
+    get:
+      operationId: get-bulk-fleet
+      parameters:
+        - in: path
+          name: bulk
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9-]+$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Bulk"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get a bulk decision about all tenants, and its progress. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
+  /v1/effects/bulk/{bulk}/run:
+    post:
+      operationId: run-bulk-fleet
+      parameters:
+        - in: path
+          name: bulk
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9-]+$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Run-bulk-fleetRequest"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Bulk"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Apply a bulk decision about all tenants for up to 10 seconds. Each tenant's audit log gets its part. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
+  /v1/effects/bulk/{bulk}/stop:
+    post:
+      operationId: stop-bulk-fleet
+      parameters:
+        - in: path
+          name: bulk
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9-]+$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Bulk"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Stop a bulk decision about all tenants permanently. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
+  /v1/effects/failures:
+    get:
+      operationId: get-fleet-failures
+      parameters:
+        - description: only effects of a trigger with this name
+          explode: false
+          in: query
+          name: subscription
+          schema:
+            description: only effects of a trigger with this name
+            maxLength: 120
+            pattern: ^[a-z0-9~-]*$
+            type: string
+        - description: only effects of a bot with this name
+          explode: false
+          in: query
+          name: bot
+          schema:
+            description: only effects of a bot with this name
+            maxLength: 120
+            pattern: ^[a-z0-9~-]*$
+            type: string
+        - description: only effects that failed for this reason
+          explode: false
+          in: query
+          name: reason
+          schema:
+            description: only effects that failed for this reason
+            enum:
+              - exhausted
+              - permanent
+              - lease_exhausted
+              - poison
+              - run_failed
+              - run_lost
+            type: string
+        - description: only effects that have not changed for this long, such as 90m or 24h
+          explode: false
+          in: query
+          name: older_than
+          schema:
+            description: only effects that have not changed for this long, such as 90m or 24h
+            maxLength: 20
+            type: string
+        - description: only effects that changed within this time, such as 90m or 24h
+          explode: false
+          in: query
+          name: newer_than
+          schema:
+            description: only effects that changed within this time, such as 90m or 24h
+            maxLength: 20
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Failures"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Count the failed effects of all tenants by cause. For admins.
+      tags:
+        - effects
+      x-roles:
+        - admin
   /v1/invitation:
     get:
       operationId: get-invitation
@@ -10124,6 +11155,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
   /v1/invitation/accept:
@@ -10153,6 +11185,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - bot
   /v1/me:
     get:
@@ -10176,6 +11209,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
   /v1/pause:
@@ -10272,6 +11306,15 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
+        - description: only members. An editor has to give this and the tenant
+          explode: false
+          in: query
+          name: role
+          schema:
+            description: only members. An editor has to give this and the tenant
+            enum:
+              - member
+            type: string
         - description: the field next of the previous page
           explode: false
           in: query
@@ -10303,11 +11346,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: List who has access, by name, each with their active tokens, sessions and invitations. For admins.
+      summary: List who has access, by name, each with their active tokens, sessions and invitations. For admins, and for editors with their tenant's members.
       tags:
         - people
       x-roles:
         - admin
+        - editor
   /v1/people/revoke:
     post:
       operationId: revoke-person
@@ -10330,11 +11374,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Revoke all tokens, sessions and invitations of a name, and return them. For admins.
+      summary: Revoke all tokens, sessions and invitations of a name, and return them. For admins, and for editors with their tenant's members.
       tags:
         - people
       x-roles:
         - admin
+        - editor
   /v1/replicas:
     get:
       operationId: list-replicas
@@ -10562,6 +11607,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     put:
       operationId: replace-tenant
@@ -10702,6 +11748,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/audit:
     get:
@@ -10840,6 +11887,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     post:
       operationId: create-board
@@ -10978,6 +12026,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     put:
       operationId: replace-board
@@ -11113,6 +12162,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/bot-health:
     get:
@@ -11144,6 +12194,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/bots:
     get:
@@ -11193,6 +12244,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
     post:
@@ -11247,6 +12299,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}:
     delete:
       operationId: delete-bot
@@ -11285,12 +12338,13 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Delete a bot that no trigger launches. Its remaining launches end with the outcome bot_gone.
+      summary: Delete a bot that no trigger launches. Its unfinished launches go to their triggers' present bots, or are held.
       tags:
         - bots
       x-roles:
         - admin
         - editor
+        - member
     get:
       operationId: get-bot
       parameters:
@@ -11332,6 +12386,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
     put:
@@ -11388,6 +12443,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}/fetch:
     post:
       operationId: fetch-launches
@@ -11469,6 +12525,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
   /v1/tenants/{tenant}/bots/{name}/instances:
@@ -11543,6 +12600,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
     put:
       operationId: pause-bot
       parameters:
@@ -11584,6 +12642,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}/secret:
     post:
       operationId: rotate-bot-secret
@@ -11638,6 +12697,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}/secret/next:
     delete:
       operationId: cancel-bot-rotation
@@ -11678,6 +12738,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}/secret/previous:
     delete:
       operationId: finish-bot-rotation
@@ -11718,6 +12779,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bots/{name}/test:
     post:
       operationId: test-bot
@@ -11760,6 +12822,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bulk/cards/label:
     post:
       operationId: bulk-label-cards
@@ -11804,6 +12867,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/bulk/cards/move:
     post:
       operationId: bulk-move-cards
@@ -11845,6 +12909,43 @@ paths:
       summary: Move up to 500 cards of a board to one of its columns. Each card succeeds or fails on its own.
       tags:
         - bulk
+      x-roles:
+        - admin
+        - editor
+        - member
+  /v1/tenants/{tenant}/card-changes:
+    post:
+      operationId: change-card
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/CardChange"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CardChangeResult"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Apply a change of your application's own card. A repeated version changes nothing; a gap, or other content under a used version, gets 409.
+      tags:
+        - card-changes
       x-roles:
         - admin
         - editor
@@ -11953,6 +13054,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
     post:
@@ -12007,6 +13109,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}:
     delete:
       operationId: delete-card
@@ -12026,12 +13129,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12056,6 +13159,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
     get:
       operationId: get-card
       parameters:
@@ -12066,12 +13170,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
       responses:
@@ -12098,6 +13202,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
     patch:
@@ -12118,12 +13223,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12163,6 +13268,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/assignees:
     post:
       operationId: assign-card
@@ -12182,12 +13288,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12227,6 +13333,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/changes/{rev}:
     get:
       operationId: get-change
@@ -12238,12 +13345,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the card's revision after the change, from the response to that change
@@ -12274,6 +13381,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/comments:
     get:
@@ -12286,12 +13394,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -12330,6 +13438,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     post:
       operationId: create-comment
@@ -12357,12 +13466,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12402,6 +13511,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/comments/{comment}:
     get:
       operationId: get-comment
@@ -12413,12 +13523,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - in: path
@@ -12447,6 +13557,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/effects:
     get:
@@ -12459,12 +13570,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -12503,6 +13614,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/events:
     get:
@@ -12515,12 +13627,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -12571,12 +13683,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: explain only this trigger
@@ -12616,6 +13728,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/labels:
     post:
@@ -12636,12 +13749,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12681,6 +13794,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/move:
     post:
       operationId: move-card
@@ -12700,12 +13814,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12745,6 +13859,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/preview:
     post:
       operationId: preview-card
@@ -12756,12 +13871,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
       requestBody:
@@ -12789,6 +13904,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/pull-requests:
     get:
@@ -12801,12 +13917,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
       responses:
@@ -12828,6 +13944,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/cards/{card}/reorder:
     post:
@@ -12840,12 +13957,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -12885,6 +14002,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/cards/{card}/timeline:
     get:
       operationId: get-card-timeline
@@ -12896,12 +14014,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -12940,6 +14058,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/connect:
     post:
@@ -13048,6 +14167,8 @@ paths:
               - disabled
               - deleted
               - changed
+              - bot_deleted
+              - no_body
               - approval
               - card_limit
               - rounds
@@ -13122,6 +14243,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
   /v1/tenants/{tenant}/effects/bulk:
@@ -13177,6 +14299,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/bulk/dry-run:
     post:
       operationId: dry-run-bulk
@@ -13213,6 +14336,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/effects/bulk/{bulk}:
     get:
@@ -13251,6 +14375,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/effects/bulk/{bulk}/run:
     post:
@@ -13295,6 +14420,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/bulk/{bulk}/stop:
     post:
       operationId: stop-bulk
@@ -13332,6 +14458,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/causes:
     get:
       operationId: get-causes
@@ -13388,6 +14515,13 @@ paths:
             maximum: 100
             minimum: 0
             type: integer
+        - description: group failed effects as get-failures does, and not by their texts. bot may then have several names, separated by commas
+          explode: false
+          in: query
+          name: shared
+          schema:
+            description: group failed effects as get-failures does, and not by their texts. bot may then have several names, separated by commas
+            type: boolean
       responses:
         "200":
           content:
@@ -13407,6 +14541,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/effects/causes/count:
     get:
@@ -13438,6 +14573,87 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
+        - viewer
+  /v1/tenants/{tenant}/effects/failures:
+    get:
+      operationId: get-failures
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: only effects of a trigger with this name
+          explode: false
+          in: query
+          name: subscription
+          schema:
+            description: only effects of a trigger with this name
+            maxLength: 120
+            pattern: ^[a-z0-9~-]*$
+            type: string
+        - description: only effects of a bot with this name
+          explode: false
+          in: query
+          name: bot
+          schema:
+            description: only effects of a bot with this name
+            maxLength: 120
+            pattern: ^[a-z0-9~-]*$
+            type: string
+        - description: only effects that failed for this reason
+          explode: false
+          in: query
+          name: reason
+          schema:
+            description: only effects that failed for this reason
+            enum:
+              - exhausted
+              - permanent
+              - lease_exhausted
+              - poison
+              - run_failed
+              - run_lost
+            type: string
+        - description: only effects that have not changed for this long, such as 90m or 24h
+          explode: false
+          in: query
+          name: older_than
+          schema:
+            description: only effects that have not changed for this long, such as 90m or 24h
+            maxLength: 20
+            type: string
+        - description: only effects that changed within this time, such as 90m or 24h
+          explode: false
+          in: query
+          name: newer_than
+          schema:
+            description: only effects that changed within this time, such as 90m or 24h
+            maxLength: 20
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Failures"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: "Count the tenant's failed effects by cause: their host, reason and status."
+      tags:
+        - effects
+      x-roles:
+        - admin
+        - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/effects/{effect}:
     get:
@@ -13478,6 +14694,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
         - bot
   /v1/tenants/{tenant}/effects/{effect}/answer:
@@ -13533,6 +14750,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/discard:
     post:
       operationId: discard-effect
@@ -13577,6 +14795,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/release:
     post:
       operationId: release-effect
@@ -13630,6 +14849,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/replay:
     post:
       operationId: replay-effect
@@ -13674,6 +14894,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/rerun:
     post:
       operationId: rerun-effect
@@ -13718,6 +14939,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/resolve:
     post:
       operationId: resolve-effect
@@ -13763,6 +14985,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/effects/{effect}/stop:
     post:
       operationId: stop-effect
@@ -13807,6 +15030,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/events:
     get:
       operationId: list-events
@@ -13951,6 +15175,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/events/{seq}:
     get:
@@ -14643,6 +15868,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/overview:
     get:
@@ -14765,6 +15991,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/plan:
     post:
@@ -14785,6 +16012,13 @@ paths:
             description: the next of the previous response. Send the same body again
             maxLength: 4000
             type: string
+        - description: "with a file: also plan the saved triggers, and say what differs"
+          explode: false
+          in: query
+          name: compare
+          schema:
+            description: "with a file: also plan the saved triggers, and say what differs"
+            type: boolean
       requestBody:
         content:
           application/json:
@@ -14810,6 +16044,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/policies/{name}/pause:
     post:
@@ -14960,6 +16195,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/projections:
     get:
@@ -15250,7 +16486,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Disable the projection. Its remaining effects end with the outcome subscription_disabled.
+      summary: Disable the projection. Its queued effects end with the outcome subscription_disabled.
       tags:
         - projections
       x-roles:
@@ -15438,6 +16674,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/status:
     get:
@@ -15524,6 +16761,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions:
     get:
@@ -15573,6 +16811,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     post:
       operationId: create-subscription
@@ -15626,6 +16865,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/dry-run:
     post:
       operationId: dry-run-draft
@@ -15688,6 +16928,27 @@ paths:
           schema:
             description: also evaluate the trigger's expressions for one card
             type: boolean
+        - description: "for a draft: also say what deleting the stored trigger of its name does to unfinished launches"
+          explode: false
+          in: query
+          name: if_deleted
+          schema:
+            description: "for a draft: also say what deleting the stored trigger of its name does to unfinished launches"
+            type: boolean
+        - description: "for a draft: also say what saving it changes in the plan"
+          explode: false
+          in: query
+          name: compare
+          schema:
+            description: "for a draft: also say what saving it changes in the plan"
+            type: boolean
+        - description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+          explode: false
+          in: query
+          name: quick
+          schema:
+            description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+            type: boolean
       requestBody:
         content:
           application/json:
@@ -15713,6 +16974,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions/{name}:
     delete:
@@ -15752,12 +17014,13 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Delete the trigger. Its remaining launches end with the outcome subscription_gone.
+      summary: Delete the trigger. Its queued launches end with the outcome subscription_gone.
       tags:
         - subscriptions
       x-roles:
         - admin
         - editor
+        - member
     get:
       operationId: get-subscription
       parameters:
@@ -15799,6 +17062,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
     put:
       operationId: replace-subscription
@@ -15854,6 +17118,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/cards:
     get:
       operationId: get-subscription-cards
@@ -15898,6 +17163,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/disable:
     post:
@@ -15947,12 +17213,13 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Disable the trigger. Its remaining effects end with the outcome subscription_disabled.
+      summary: Disable the trigger. Its queued effects end with the outcome subscription_disabled.
       tags:
         - subscriptions
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/dry-run:
     post:
       operationId: dry-run-subscription
@@ -16022,6 +17289,27 @@ paths:
           schema:
             description: also evaluate the trigger's expressions for one card
             type: boolean
+        - description: "for a draft: also say what deleting the stored trigger of its name does to unfinished launches"
+          explode: false
+          in: query
+          name: if_deleted
+          schema:
+            description: "for a draft: also say what deleting the stored trigger of its name does to unfinished launches"
+            type: boolean
+        - description: "for a draft: also say what saving it changes in the plan"
+          explode: false
+          in: query
+          name: compare
+          schema:
+            description: "for a draft: also say what saving it changes in the plan"
+            type: boolean
+        - description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+          explode: false
+          in: query
+          name: quick
+          schema:
+            description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+            type: boolean
       requestBody:
         content:
           application/json:
@@ -16046,6 +17334,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/enable:
     post:
@@ -16101,6 +17390,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/log:
     get:
       operationId: log-subscription
@@ -16169,6 +17459,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/pause:
     post:
@@ -16212,6 +17503,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/progress:
     get:
       operationId: get-subscription-progress
@@ -16249,6 +17541,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/resume:
     post:
@@ -16292,6 +17585,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/run:
     post:
       operationId: run-subscription
@@ -16342,6 +17636,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/undo:
     post:
       operationId: undo-subscription
@@ -16393,6 +17688,7 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
   /v1/tenants/{tenant}/subscriptions/{name}/undo/dry-run:
     post:
       operationId: dry-run-undo
@@ -16444,6 +17740,64 @@ paths:
       x-roles:
         - admin
         - editor
+        - member
+        - viewer
+  /v1/tenants/{tenant}/subscriptions/{name}/versions:
+    get:
+      operationId: list-subscription-versions
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 400
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageSubscriptionVersion"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the trigger's earlier versions that the audit log has, newest first. Even an empty page may have a next one. For those who may edit the trigger.
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+        - member
         - viewer
   /v1/tokens:
     get:
@@ -16524,11 +17878,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Create a token or an invitation. Only this response shows it. For admins.
+      summary: Create a token or an invitation. Only this response shows it. For admins, and for editors with their tenant's members.
       tags:
         - tokens
       x-roles:
         - admin
+        - editor
   /v1/tokens/{token}:
     get:
       operationId: get-token
@@ -16556,11 +17911,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Get a token, without its secret value. For admins.
+      summary: Get a token, without its secret value. For admins, and for editors with their tenant's members.
       tags:
         - tokens
       x-roles:
         - admin
+        - editor
   /v1/tokens/{token}/revoke:
     post:
       operationId: revoke-token
@@ -16588,11 +17944,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Revoke a token or an invitation. Every replica rejects it from now on. For admins.
+      summary: Revoke a token or an invitation. Every replica rejects it from now on. For admins, and for editors with their tenant's members.
       tags:
         - tokens
       x-roles:
         - admin
+        - editor
 security:
   - token: []
 tags:
@@ -16604,6 +17961,7 @@ tags:
   - name: bot-health
   - name: bots
   - name: bulk
+  - name: card-changes
   - name: cards
   - name: connect
   - name: effects
