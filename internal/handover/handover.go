@@ -85,8 +85,11 @@ func (h *Handover) successors(old *trigger.Subscription) []*match.Matcher {
 }
 
 func sameWork(a, b *trigger.Subscription) bool {
+	if a.Feed || b.Feed { // a tenant has one feed, whatever its bot
+		return a.Feed == b.Feed
+	}
 	sameLaunch := a.BotID == b.BotID && a.Launches() == b.Launches() && maps.Equal(a.Args, b.Args)
-	return sameLaunch && a.Feed == b.Feed && reflect.DeepEqual(a.Do, b.Do)
+	return sameLaunch && reflect.DeepEqual(a.Do, b.Do)
 }
 
 func sameConditions(a, b *trigger.Subscription) bool {

@@ -27,9 +27,10 @@ var unsent = []trigger.State{
 
 // impact counts what an edit does to a trigger's rows.
 type impact struct {
-	read                        int
-	ends, timers, holds         int
-	follows, stays, failedStays int
+	read                  int
+	ends, timers, holds   int
+	follows, followsLater int
+	stays, failedStays    int
 }
 
 // Foresee says what an edit does to the trigger's unfinished launches, in one clause for each kind. next is nil for
@@ -84,7 +85,9 @@ func (n *impact) add(row *trigger.Effect, before, after trigger.Fate, next *trig
 	case next == nil && !queued:
 		n.failedStays++
 	case !otherBot:
-	case row.RunFailed(), follows && row.State != trigger.StateClaimed:
+	case row.RunFailed(), follows && !queued:
+		n.followsLater++
+	case follows && row.State != trigger.StateClaimed:
 		n.follows++
 	default:
 		n.stays++
@@ -115,6 +118,7 @@ func (n *impact) clauses(was, next *trigger.Subscription) (lines []string) {
 			heir = "the action"
 		}
 		add(n.follows, "passes", "unsent launch", " to "+heir)
+		add(n.followsLater, "keeps", "failed or held launch", "; a retry or a release goes to "+heir)
 		add(n.stays, "leaves", "launch", " with the former bot, which may have received the request; a rerun goes to "+heir)
 	}
 	return lines

@@ -2,6 +2,7 @@ package repair_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -212,4 +213,77 @@ func TestAFileNamesThePolicyThatItAffects(t *testing.T) {
 		s.applyFile("triggers: [{name: ship, if: {labels_all: [other]}, bot: prod}]")
 		require.Contains(t, s.said, "the policy release owns the trigger ship")
 	})
+}
+
+func TestW37_ARedirectedLaunchForgetsRetryAfter(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	row := trigger.Effect{State: trigger.StatePending, Rendered: "{}", NotBefore: now.Add(time.Hour)}
+	step := row.RedirectStep(&trigger.Subscription{}, now)
+	require.Equal(t, now, step.Apply(row).NotBefore)
+
+	row.History = []trigger.HistoryEntry{{Action: trigger.ActionReplay, At: now}}
+	step = row.RedirectStep(&trigger.Subscription{}, now)
+	require.Equal(t, row.NotBefore, step.Apply(row).NotBefore, "a bulk retry keeps its pace")
+}
+
+func TestW37_AFeedsLaunchFollowsAfterAnyResponse(t *testing.T) {
+	t.Parallel()
+	row := trigger.Effect{BotID: "old", Feed: true, MaybeSent: true, Rendered: "{}"}
+	_, follows := row.Destination(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Feed: true, BotID: "new"}}, &trigger.Bot{})
+	require.True(t, follows)
+}
+
+func TestW37_ARetriedActionIsHeldIfItsTriggerHasLostIt(t *testing.T) {
+	t.Parallel()
+	inScene(t, func(t *testing.T, s *scene) {
+		s.applyFile("triggers: [{name: ship, if: {labels_all: [go]}, do: {comment: '${1 / (size(card.labels) - 1)}'}}]")
+		s.fire()
+		s.settle()
+		s.apply()
+		s.Decide(t, s.Rows(t, tenant)[0].ID, trigger.ActionReplay)
+		s.settle()
+		require.Equal(t, trigger.ReasonChanged, s.Rows(t, tenant)[0].Reason)
+	})
+}
+
+func TestW37_ARetriedTimerMeetsTheNarrowedConditions(t *testing.T) {
+	t.Parallel()
+	inScene(t, func(t *testing.T, s *scene) {
+		s.fire()
+		s.response = &trigger.LaunchError{Status: 401, Permanent: true, Definite: true}
+		stop := s.StartAll(t)
+		wait.Until(t, "the failure", func() bool { return s.Count(t, trigger.StateFailed) == 1 })
+		stop()
+		s.rule.label = "go, urgent"
+		s.apply()
+		s.do(trigger.ActionReplay)
+		require.Equal(t, trigger.ReasonChanged, s.row().Reason)
+	}, "for: 1m")
+}
+
+func TestW37_ReleasedLaunchesKeepTheOrderOfTheirDeletedTrigger(t *testing.T) {
+	t.Parallel()
+	inScene(t, func(t *testing.T, s *scene) {
+		const cards = 4
+		for i := range cards {
+			s.CreateCard(t, tenant, fmt.Sprint("c", i), "go")
+		}
+		s.response = &trigger.LaunchError{Status: 401, Permanent: true, Definite: true}
+		stop := s.StartAll(t)
+		wait.Until(t, "the failures", func() bool { return s.Count(t, trigger.StateFailed) == cards })
+		stop()
+		s.response = nil
+		s.deleteTrigger()
+		for _, row := range slices.Backward(s.Rows(t, tenant)) {
+			s.Decide(t, row.ID, trigger.ActionReplay)
+			s.Decide(t, row.ID, trigger.ActionRelease)
+		}
+		stop = s.StartAll(t)
+		wait.Until(t, "the launches", func() bool { return s.Count(t, trigger.StateDone) == cards })
+		stop()
+		for i := range cards {
+			require.Equal(t, s.requests[i].key, s.requests[cards+i].key)
+		}
+	}, "order: trigger")
 }

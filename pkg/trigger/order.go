@@ -92,7 +92,10 @@ func (e *Effect) Ordered(s *Subscription) bool {
 		}
 	}
 	alwaysOrdered := e.Job() == JobEvent || (e.Job().ForBot() && IsProblemEvent(e.Event.Kind))
-	hasOrder := s != nil && s.Order != ""
+	hasOrder := e.LaunchAnyway // a released row keeps the order of its deleted subscription
+	if s != nil {
+		hasOrder = s.Order != ""
+	}
 	return e.OrderKey != "" && (alwaysOrdered || hasOrder) && !released
 }
 

@@ -46,8 +46,14 @@ func (e *Effect) Destination(s *Subscription, bot *Bot) (fate Fate, follows bool
 	otherBot := e.namesOtherBot(s)
 	// A new body would have args that nobody has saved for this bot.
 	needsStoredBody := s == nil || otherBot
+	lostAction := s != nil && s.Do == nil && e.Job() == JobDo
+	mayRepeat := otherBot && e.Feed && s.Feed // an application applies a feed's launch any number of times
 	switch {
-	case otherBot && e.clearlyUnsent(bot):
+	case lostAction && e.Owed():
+		return Fate{State: StateHeld, Reason: ReasonChanged}, false
+	case lostAction:
+		return Fate{State: StateDone, Outcome: OutcomeNoLongerMatches}, false
+	case mayRepeat, otherBot && e.clearlyUnsent(bot):
 		return Fate{State: StatePending}, true
 	case bot == nil && (otherBot || e.requested()):
 		return Fate{State: StateHeld, Reason: ReasonBotDeleted}, false
@@ -124,10 +130,18 @@ func (e *Effect) RedirectStep(s *Subscription, at time.Time) Step {
 	if e.State == StateClaimed {
 		set["attempts"] = 1 // the claim is handed back
 	}
-	if awaitsRetry := e.State == StatePending && !e.FailingSince.IsZero(); awaitsRetry {
+	if e.awaitsRetry() {
 		set["not_before"] = at
 	}
 	return Step{From: []State{e.State}, Set: set}
+}
+
+// awaitsRetry reports whether the row's time is from its bot's failure or Retry-After, and not from a person's decision.
+func (e *Effect) awaitsRetry() bool {
+	n := len(e.History)
+	triedSince := n == 0 || e.ClaimedAt.After(e.History[n-1].At)
+	wasBusy := e.hasBody() && triedSince
+	return e.State == StatePending && (wasBusy || !e.FailingSince.IsZero())
 }
 
 // RepairStep completes the step with which a person queues the row again. s and bot are as for Destination.

@@ -183,7 +183,10 @@ func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error)
 	old := row.Timer != "" || age > recheckCardAfter || c.eventLacksDue()
 	exempt := c.Card == nil || rows.ByPerson(row) || row.Retries > 0
 	switch {
-	case err != nil, !matches, exempt:
+	case err != nil, !matches:
+	case c.retriesUnderOtherConditions():
+		matches, err = c.stillHolds(ctx)
+	case exempt:
 	case old:
 		matches, err = c.stillHolds(ctx)
 	case c.wasBlocked():

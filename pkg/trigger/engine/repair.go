@@ -32,11 +32,28 @@ func (c *candidate) checkBot(ctx context.Context) (_ *rows.Obstacle, err error) 
 	return rows.UnlessPending(fate), nil
 }
 
+// retriesUnderOtherConditions reports whether a person has retried the launch of a timer or a sweep, whose trigger
+// was edited since. The event of such a row matches any conditions, so its card has to.
+func (c *candidate) retriesUnderOtherConditions() bool {
+	row := c.Row
+	if c.Card == nil || !row.Job().ForBot() || !rows.ByPerson(row) {
+		return false
+	}
+	if row.Event.Swept() {
+		return c.Sub.ChangedAt.After(row.CreatedAt)
+	}
+	return row.Timer != "" && c.Sub.Timed() && row.Timer != c.Sub.Timer.ID
+}
+
 // standIn takes the place of the deleted subscription of a released row. Nobody knows whether that allowed outsiders.
 func standIn(row *trigger.Effect) *trigger.Subscription {
 	s := &trigger.Subscription{TenantID: row.TenantID, ID: row.SubscriptionID, ByMember: row.Members != ""}
 	s.BotID = row.BotID
 	s.Outsiders = trigger.OutsidersHold
+	s.Feed = row.Feed
+	if row.OrderKey != "" {
+		s.Order = trigger.OrderTrigger // the row's key names its line
+	}
 	if row.Plan != nil && row.Plan.Promote != nil {
 		s.Mode = trigger.ModePromote
 	}

@@ -39,7 +39,7 @@ func (c *launchCheck) leftOut(ctx context.Context, rows []trigger.Effect) (map[s
 		}
 		for i := range page {
 			row := &page[i]
-			if !row.Job().ForBot() {
+			if !row.Job().ForBot() || row.Feed { // a feed also sends finished cards
 				continue
 			}
 			why := trigger.BulkLeftOut{ID: row.ID, CardID: row.CardID, Card: row.Event.Card, Title: row.Title()}
