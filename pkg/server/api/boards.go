@@ -14,7 +14,7 @@ import (
 type Board struct {
 	config.Named
 	tracker.BoardSpec
-	BoardStatus `json:"status" readOnly:"true" required:"false"`
+	BoardStatus `json:"status" readOnly:"true"`
 }
 
 // BoardStatus is the status of a board.

@@ -19,7 +19,7 @@ type Bot struct {
 	config.Named
 	trigger.BotSpec
 	SecretBody
-	BotStatus `json:"status" readOnly:"true" required:"false"`
+	BotStatus `json:"status" readOnly:"true"`
 }
 
 // BotStatus is the status of a bot.

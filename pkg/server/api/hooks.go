@@ -22,7 +22,7 @@ type Hook struct {
 	trigger.HookSpec
 	SecretBody
 	Token      string `json:"token,omitempty" writeOnly:"true" maxLength:"4096" format:"multiline" doc:"a token for the tracker, the private key of the GitHub App app_id, or with auth slack an app-level token for Socket Mode. It is never shown; without it the stored one is kept"`
-	HookStatus `json:"status" readOnly:"true" required:"false"`
+	HookStatus `json:"status" readOnly:"true"`
 }
 
 // HookStatus is the status of a hook.

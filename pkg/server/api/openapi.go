@@ -35,6 +35,9 @@ func describe(api *huma.OpenAPI) {
 				op.Extensions = make(map[string]any)
 			}
 			op.Extensions["x-roles"] = rolesOf(op)
+			if op.RequestBody != nil {
+				makeStatusOptional(api.Components.Schemas, op.RequestBody)
+			}
 			if r := op.Responses["default"]; r != nil {
 				r.Description = "An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes."
 			}
@@ -42,6 +45,23 @@ func describe(api *huma.OpenAPI) {
 	}
 	for _, tag := range slices.Sorted(maps.Keys(tags)) {
 		api.Tags = append(api.Tags, &huma.Tag{Name: tag})
+	}
+}
+
+// makeStatusOptional gives the request of a resource its own schema, because generated clients would demand the
+// read-only status. Responses keep the guarantee of that field.
+func makeStatusOptional(schemas huma.Registry, body *huma.RequestBody) {
+	const suffix = "Input"
+	for _, media := range body.Content {
+		resource := resolve(schemas, media.Schema)
+		if resource == nil || !slices.Contains(resource.Required, "status") || !resource.Properties["status"].ReadOnly {
+			continue
+		}
+		input := *resource
+		input.Required = slices.DeleteFunc(slices.Clone(resource.Required), func(name string) bool { return name == "status" })
+		ref := media.Schema.Ref + suffix
+		schemas.Map()[ref[strings.LastIndex(ref, "/")+1:]] = &input
+		media.Schema = &huma.Schema{Ref: ref}
 	}
 }
 

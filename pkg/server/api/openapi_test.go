@@ -63,3 +63,16 @@ func TestAnswersAreOfTheDocument(t *testing.T) {
 	}
 	require.Greater(t, checked, 40)
 }
+
+func TestOnlyResponsesRequireAStatus(t *testing.T) {
+	t.Parallel()
+	doc := published()
+	for _, kind := range []string{"boards", "bots", "hooks", "projections", "subscriptions"} {
+		create := doc.Paths["/v1/tenants/{tenant}/"+kind].Post
+		request := resolve(doc.Components.Schemas, create.RequestBody.Content["application/json"].Schema)
+		response := resolve(doc.Components.Schemas, create.Responses["201"].Content["application/json"].Schema)
+		require.NotContains(t, request.Required, "status", kind)
+		require.Contains(t, request.Properties, "status", "a response can be sent back")
+		require.Contains(t, response.Required, "status", kind)
+	}
+}

@@ -16,7 +16,7 @@ import (
 type Projection struct {
 	config.Named
 	trigger.ProjectionSpec
-	ProjectionStatus `json:"status" readOnly:"true" required:"false"`
+	ProjectionStatus `json:"status" readOnly:"true"`
 }
 
 // ProjectionStatus is the status of a projection.

@@ -20,7 +20,7 @@ import (
 type Subscription struct {
 	config.Named
 	trigger.SubscriptionSpec
-	SubscriptionStatus `json:"status" readOnly:"true" required:"false"`
+	SubscriptionStatus `json:"status" readOnly:"true"`
 }
 
 // SubscriptionStatus is the status of a subscription.
