@@ -13,8 +13,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// neverPrivate matches the hosts that are not worth a look-up: public services, and names that RFC 2606 reserves.
-var neverPrivate = lazyregexp.MustCompile(`(?i)(^|\.)(slack\.com|github\.com|example(\.com|\.net|\.org)?|invalid)$`)
+// neverPrivate matches the hosts that are not worth a look-up: Slack, and names that RFC 2606 reserves.
+var neverPrivate = lazyregexp.MustCompile(`(?i)(^|\.)(slack\.com|example(\.com|\.net|\.org)?|invalid)$`)
 
 // CheckAddress returns an error if every address of a bot's host is outside the allowed networks. It connects to
 // nothing. A host that can't be resolved, or that a proxy would resolve, passes.

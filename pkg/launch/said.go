@@ -34,13 +34,17 @@ func Excerpt(text string, r *trigger.LaunchRequest) string {
 	return redact.Line(text[:min(len(text), answerMaxBytes)], append(secretsOf(r), wordsInURL(&r.Bot)...)...)
 }
 
-// wordsInURL returns the parts of a URL that is the bot's only credential: even a word in it may be secret.
+// wordsInURL returns the parts of a URL in which even a word may be secret: a hidden query, and the path too if the
+// URL is the bot's only credential.
 func wordsInURL(bot *trigger.BotSpec) []string {
 	u, err := url.Parse(placeholder.StripURL(bot.URL))
-	if err != nil || sends(bot) {
+	if err != nil || (sends(bot) && placeholder.ShowURL(bot.URL) == bot.URL) {
 		return nil
 	}
-	words := slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })
+	var words []string
+	if !sends(bot) {
+		words = slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })
+	}
 	for _, values := range u.Query() {
 		words = append(words, values...)
 	}
