@@ -44,6 +44,7 @@ func TestEachViewOffersTheCorrectedLaunch(t *testing.T) {
 	assert.Contains(t, retried.out, "1000/ship is held")
 	assert.Contains(t, withoutWraps(retried.err), "the trigger was disabled")
 	assert.Contains(t, withoutWraps(retried.err), "without your correction")
+	assert.Contains(t, s.pageAt("/workspaces"), "wait for you to release")
 }
 
 func TestAPlanNamesThePolicyThatSharesABot(t *testing.T) {

@@ -102,8 +102,10 @@ func (s *waitScene) start() {
 	require.NoError(s.t, err)
 }
 
-func (s *waitScene) page(path string) string {
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL+"/w/acme/"+path, http.NoBody)
+func (s *waitScene) page(path string) string { return s.pageAt("/w/acme/" + path) }
+
+func (s *waitScene) pageAt(path string) string {
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL+path, http.NoBody)
 	require.NoError(s.t, err)
 	req.AddCookie(&http.Cookie{Name: "triggerd", Value: s.token})
 	got := s.Do(s.t, req)

@@ -19,6 +19,11 @@ func TestW28_APersonIsToldThatARetryExceedsTheBudget(t *testing.T) {
 	s.do(t, token, http.MethodPost, "/bots", `{"name":"coder","kind":"pull","daily_budget":{"cost":5}}`, nil)
 	bot, err := s.Mem.Bots().Get(t.Context(), "acme", "coder")
 	require.NoError(t, err)
+	sub, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "greet")
+	require.NoError(t, err)
+	sub.BotID = bot.ID
+	sub.Revision++
+	require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), sub))
 	for seq := range int64(2) {
 		s.effect(t, seq+1, trigger.StateFailed, func(e *trigger.Effect) {
 			e.BotID = bot.ID

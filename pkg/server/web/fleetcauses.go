@@ -1,6 +1,9 @@
 package web
 
 import (
+	"net/url"
+	"slices"
+
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,6 +19,8 @@ type fleetCauses struct {
 	Ask     *ask
 	Bulk    *api.Bulk
 	OwnBulk bool
+	// HeldIn has some tenants in which an edit holds launches. A retry of a cause can leave those.
+	HeldIn []string
 }
 
 // Number returns a count, with a plus if it was cut.
@@ -35,6 +40,9 @@ func (c *call) fleetCauses() (f *fleetCauses, err error) {
 		return f, nil
 	}
 	if _, err := c.api.Get(c.Context(), client.Path("effects", "failures"), nil, &f.Failures); err != nil {
+		return nil, err
+	}
+	if f.HeldIn, err = c.tenantsHeldByEdits(); err != nil {
 		return nil, err
 	}
 	body := c.wantedOfFleet()
@@ -72,4 +80,19 @@ func (p *Pages) workspacesAct(c *call) (string, error) {
 		return c.decideBulk(body, "/workspaces")
 	}
 	return p.workspaceCreate(c)
+}
+
+func (c *call) tenantsHeldByEdits() (tenants []string, _ error) {
+	for _, reason := range []trigger.Reason{trigger.ReasonDisabled, trigger.ReasonDeleted, trigger.ReasonChanged, trigger.ReasonBotDeleted, trigger.ReasonNoBody} {
+		var held api.Page[api.FleetEffect]
+		query := url.Values{"state": {string(trigger.StateHeld)}, "reason": {string(reason)}, "limit": {"20"}}
+		if _, err := c.api.Get(c.Context(), client.Path("effects"), query, &held); err != nil {
+			return nil, err
+		}
+		for i := range held.Items {
+			tenants = append(tenants, held.Items[i].Tenant)
+		}
+	}
+	slices.Sort(tenants)
+	return slices.Compact(tenants), nil
 }

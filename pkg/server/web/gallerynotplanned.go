@@ -88,7 +88,17 @@ func (d *templatePage) chooseNotPlanned(ask gallery.Ask, board *api.Board) strin
 
 // checkable returns a trigger as a dry run can check it before apply.
 func (s *notPlannedSetup) checkable(spec trigger.SubscriptionSpec) *trigger.SubscriptionSpec {
-	if s.standIn != "" && spec.Do != nil && spec.Do.Move == s.column {
+	if s.standIn == "" {
+		return &spec
+	}
+	if spec.On.From == s.column {
+		spec.On.From = s.standIn
+	}
+	if i := slices.Index(spec.If.Columns, s.column); i >= 0 {
+		spec.If.Columns = slices.Clone(spec.If.Columns)
+		spec.If.Columns[i] = s.standIn
+	}
+	if spec.Do != nil && spec.Do.Move == s.column {
 		spec.Do = new(*spec.Do)
 		spec.Do.Move = s.standIn
 	}

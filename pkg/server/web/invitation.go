@@ -63,7 +63,7 @@ func (p *Pages) invited(show func(*call) (*page, error)) http.HandlerFunc {
 		shown, err := show(c)
 		switch {
 		case isStatus(err, http.StatusUnauthorized):
-			p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one"))
+			p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one, or open a new link from your application"))
 		case err != nil:
 			p.fail(c, err)
 		default:
