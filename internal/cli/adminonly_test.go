@@ -15,7 +15,7 @@ func TestAnAdminsCommandTellsAnEditorWhatItRequires(t *testing.T) {
 	editor := atServer(t, trigger.RoleEditor)
 	for _, line := range []string{
 		"audit ls", "audit ls --fleet", "audit ls --fleet --tenant acme", "audit ls --tenant acme", "audit ls --person mona -o json",
-		"tenants ls", "tenants create other", "tokens ls", "tokens revoke t", "tokens create x --role admin", "people ls",
+		"tenants ls", "tenants create other", "tokens ls", "tokens revoke t", "tokens create x --role admin", "people revoke mona",
 		"pause --fleet", "resume --fleet", "pauses --fleet", "status --fleet", "launches ls --all-tenants --state failed",
 	} {
 		got := editor.run(t, strings.Fields(line)...)

@@ -61,7 +61,7 @@ func parseCall(parser *kong.Kong, args []string) error {
 		flag.Set = false // kong remembers the flags of earlier calls
 		// The reader has set these two as variables.
 		switch {
-		case flag.Name == "tenant":
+		case flag.Name == "tenant" && !slices.Contains(args, "--all-tenants"): // that flag overrides only the variable
 			args = append(args, "--tenant", "home")
 		case flag.Name == "mongo-uri" && flag.Required:
 			args = append(args, "--mongo-uri", nobody)

@@ -45,3 +45,6 @@ func (e *Effect) takenOver(s *Subscription, bot *Bot) bool {
 	}
 	return !s.ByMember || (e.Members != MemberShared && !bot.OfMembers())
 }
+
+// MemberUseStep stores a claimed row's Members.
+func MemberUseStep(use MemberUse) Step { return SetField("members", use, StateClaimed) }

@@ -231,6 +231,7 @@ var updates = map[string]trigger.Step{
 	"Effect.RedirectStep":    (&trigger.Effect{State: trigger.StatePending}).RedirectStep(&trigger.Subscription{}, at),
 	"Effect.RepairStep":      (&trigger.Effect{}).RepairStep(trigger.DueStep(at), nil, nil),
 	"Step.WithDigests":       trigger.DueStep(at).WithDigests(&trigger.Effect{TemplateDigest: "d"}),
+	"MemberUseStep":          trigger.MemberUseStep(trigger.MemberOwn),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"KnownAnswerStep":        trigger.KnownAnswerStep(trigger.KnownAnswer{At: at}),

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord and ViewClaim includes ViewStatus.
@@ -31,25 +32,27 @@ const (
 )
 
 // viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord and ViewClaim.
-var viewFields = [...][]string{
-	ViewStatus: {
-		"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
-		"subscription_id", "bot_id", "card_id", "person", "event.card", "event.board_id", "event.account.presumed",
-		"state", "outcome", "reason", "generation", "made_good_by", "consume_marked", "left", "claim_id", "slot", "idle", "bulk", "event.bulk", "feed",
-		"created_at", "updated_at", "not_before", "due_at", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
-		"run.state", "run.url", "run.started_at", "run.stop_at", "run.usage", "run.work.branch", "run.deferral",
-	},
-	ViewRecord: {
-		"bot_id", "card_id", "created_at", "updated_at", "event.notice.pull_request",
-		"run.state", "run.url", "run.started_at", "run.heard_at", "run.usage", "run.days", "run.work.commits", "run.steps.at", "run.steps.state", "run.steps.url",
-	},
-	ViewClaim:   {"lane", "slot", "not_before"},
-	ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
-	ViewTile:    withoutLarge(),
-	ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
-	ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered", "exchanges"),
-	ViewRepair:  fieldsExcept(reflect.TypeFor[Effect](), "", "exchanges"),
-}
+var viewFields = sync.OnceValue(func() [][]string {
+	return [][]string{
+		ViewStatus: {
+			"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
+			"subscription_id", "bot_id", "card_id", "person", "event.card", "event.board_id", "event.account.presumed",
+			"state", "outcome", "reason", "generation", "made_good_by", "consume_marked", "left", "claim_id", "slot", "idle", "bulk", "event.bulk", "feed",
+			"created_at", "updated_at", "not_before", "due_at", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
+			"run.state", "run.url", "run.started_at", "run.stop_at", "run.usage", "run.work.branch", "run.deferral",
+		},
+		ViewRecord: {
+			"bot_id", "card_id", "created_at", "updated_at", "event.notice.pull_request",
+			"run.state", "run.url", "run.started_at", "run.heard_at", "run.usage", "run.days", "run.work.commits", "run.steps.at", "run.steps.state", "run.steps.url",
+		},
+		ViewClaim:   {"lane", "slot", "not_before"},
+		ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
+		ViewTile:    withoutLarge(),
+		ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
+		ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered", "exchanges"),
+		ViewRepair:  fieldsExcept(reflect.TypeFor[Effect](), "", "exchanges"),
+	}
+})
 
 // withoutLarge returns the fields of a row without its bodies and long texts, and without the omitted ones.
 func withoutLarge(omitted ...string) []string {
@@ -60,7 +63,15 @@ func withoutLarge(omitted ...string) []string {
 
 // Select returns the query for only the fields of a view. The others are zero in the rows that it returns.
 func (q EffectQuery) Select(v View) EffectQuery {
-	q.Fields = slices.Clone(viewFields[v])
+	q.Fields = slices.Clone(viewFields()[v])
+	return q
+}
+
+// WithMembers returns the query with Effect.Members among its fields, whatever its view.
+func (q EffectQuery) WithMembers() EffectQuery {
+	if len(q.Fields) > 0 {
+		q.Fields = append(slices.Clip(q.Fields), "members")
+	}
 	return q
 }
 

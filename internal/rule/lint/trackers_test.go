@@ -84,6 +84,7 @@ func supportOfFields() []supportCase {
 		{spec: whenCreated + "bot: agent, rank: 1, max_per_minute: 5, max_per_card: 1, approve: true, rounds: 2, order: card, on_leave: stop, vars: {a: b}"},
 		{spec: `on: {schedule: "0 9 * * mon#1", zone: Europe/Berlin}, missed: skip, overlap: queue, bot: agent`},
 		{spec: whenDaily + "digest: true, bot: agent"},
+		{"feed: true, bot: agent", "bot", everywhere}, // that bot reports its runs
 		{`on: {schedule: "0 9 1-7 * mon"}, bot: agent`, "on.schedule", everywhere},
 		{"on: {board: work, to: doing, zone: Europe/Berlin}, bot: agent", "on.zone", everywhere},
 		{"on: {board: work, to: doing, zone: Europe/Berlin}, do: {due: 3d}", "do.due", "gitea linear jira"},

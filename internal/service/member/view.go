@@ -82,9 +82,7 @@ func (v View) EffectGet(ctx context.Context, tenantID, effectID string) (*trigge
 
 // EffectList implements trigger.EffectOutbox.
 func (v View) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
-	if len(q.Fields) > 0 {
-		q.Fields = append(slices.Clip(q.Fields), "members")
-	}
+	q = q.WithMembers()
 	if v.OnlyTheirs && q.State != "" {
 		q.ByMember = true
 	}

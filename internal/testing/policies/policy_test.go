@@ -88,7 +88,11 @@ var templates = &policy{
 		{by: mona, does: "+pinned | -pinned"},
 		{by: mona, does: "+review"},
 	},
-	rare: []story{{{after: 3 * later, by: writer, does: opens}, {after: later, by: mona, does: "-@writer, +review"}}},
+	rare: []story{
+		{{after: 3 * later, by: writer, does: opens}, {after: later, by: mona, does: "-@writer, +review"}},
+		{{after: 4 * later, by: writer, does: opens}, {after: later, by: mona, does: "+needs info"}, {after: warnAfter + 3*closeAfter, by: writer, does: comments}},
+		{{after: 5 * later, by: writer, does: opens}, {after: later, by: mona, does: "+needs info"}, {after: warnAfter + 3*closeAfter, by: mona, does: "-closed"}},
+	},
 	replies: map[string]func(*moment, facts) bool{
 		"needs-info":      func(c *moment, _ facts) bool { return c.byAuthor },
 		"needs-info-late": func(c *moment, f facts) bool { return c.byAuthor && f["needs info"] && f[dropped] },

@@ -220,6 +220,7 @@ func TestTheLookBeforeClosingSeesAMerge(t *testing.T) {
 		w.courier.with(late, p.outsiderApproves) // its look-up finds the merge, but not the close
 		w.courier.with(lost, p.merge)
 		w.rest()
+		time.Sleep(30 * time.Minute) // the review is activity
 		w.subscribe("close", closeQuietPulls)
 		time.Sleep(3 * time.Minute)
 		require.Equal(w.t, "done", w.cardOf(p).ColumnID)

@@ -101,6 +101,6 @@ func (t *tenantPlan) nameUndo(ctx context.Context, c *Change, was *trigger.Subsc
 
 func (t *tenantPlan) noteUndo(c *Change) {
 	if t.policy.acted[c.ID] {
-		c.notef("has changed cards in the last day, and those changes stay. To revert them: triggerd triggers undo %s --since 24h --tenant %s", c.Name, c.Tenant)
+		c.notef("has changed cards in the last day. To revert what remains of those changes: triggerd triggers undo %s --since 24h --tenant %s", c.Name, c.Tenant)
 	}
 }

@@ -26,8 +26,7 @@ func (v *Evaluator) recordMemberUse(ctx context.Context, row *trigger.Effect, su
 	if use == row.Members {
 		return nil
 	}
-	step := trigger.Step{From: []trigger.State{trigger.StateClaimed}, Set: map[string]any{"members": use}}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
+	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.MemberUseStep(use)); err != nil {
 		return rows.Lookup(err)
 	}
 	row.Members = use

@@ -194,3 +194,16 @@ func (c *closer) checkWarning(ctx context.Context) (*rows.Obstacle, error) {
 	}
 	return rows.Suspend(trigger.ReasonNotDue), nil
 }
+
+// checkListed lets the row wait if the issue that was read lacks its warning. The card records that, so that the wait
+// needs no request.
+func (c *closer) checkListed(ctx context.Context) (*rows.Obstacle, error) {
+	missing := c.review.MissingWarnings(c.Row.Event, c.Card, c.history)
+	if !c.closes || len(missing) == 0 {
+		return nil, nil
+	}
+	if _, err := c.Board.Change(ctx, c.Row.TenantID, c.Row.CardID, closing.NoteMissing(missing, c.Card.Rev)); err != nil {
+		return nil, rows.Lookup(err)
+	}
+	return rows.Suspend(trigger.ReasonUnwarned), nil
+}

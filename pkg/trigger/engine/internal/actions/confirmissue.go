@@ -9,7 +9,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/base/window"
-	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -104,19 +103,6 @@ func (c *closer) checkUnedited(ctx context.Context) (*rows.Obstacle, error) {
 		return rows.Requeue(), nil
 	}
 	return nil, nil
-}
-
-// checkListed lets the row wait if the issue that was read lacks its warning. The card records that, so that the wait
-// needs no request.
-func (c *closer) checkListed(ctx context.Context) (*rows.Obstacle, error) {
-	missing := c.review.MissingWarnings(c.Row.Event, c.Card, c.history)
-	if !c.closes || len(missing) == 0 {
-		return nil, nil
-	}
-	if _, err := c.Board.Change(ctx, c.Row.TenantID, c.Row.CardID, closing.NoteMissing(missing, c.Card.Rev)); err != nil {
-		return nil, rows.Lookup(err)
-	}
-	return rows.Suspend(trigger.ReasonUnwarned), nil
 }
 
 // isApproved reports whether a person has released the action from a hold. It then applies whatever its card has
