@@ -107,8 +107,8 @@ func (s answeredRows) EffectList(ctx context.Context, q trigger.EffectQuery) ([]
 
 func TestA7_ADifferenceAgreesWithBothPlans(t *testing.T) {
 	virtual(t, func(w *world) {
-		for _, days := range []time.Duration{100, 50, 20, 0} {
-			w.issue(days * day)
+		for _, age := range []time.Duration{100 * day, 50 * day, 20 * day, 0} {
+			w.issue(age)
 		}
 		w.issue(day, labeled("Stale"))
 		w.apply(warn, closeStale)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -66,14 +67,15 @@ func (s tenantScope) explain(ctx context.Context, a *call.APIClient, f *filterFl
 }
 
 // flags returns the filter as the flags of a printed command, without --state.
-func (f *filterFlags) flags() (text string) {
+func (f *filterFlags) flags() string {
+	var text strings.Builder
 	b := f.body()
 	for _, flag := range [][2]string{{"trigger", b.Subscription}, {"bot", b.Bot}, {"reason", b.Reason}, {"older-than", b.OlderThan}, {"newer-than", b.NewerThan}} {
 		if flag[1] != "" {
-			text += " --" + flag[0] + " " + output.ShellWord(flag[1])
+			text.WriteString(" --" + flag[0] + " " + output.ShellWord(flag[1]))
 		}
 	}
-	return text
+	return text.String()
 }
 
 type causesCmd struct {

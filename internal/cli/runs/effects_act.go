@@ -213,10 +213,11 @@ func (c *actFlags) bulk(ctx context.Context, a *call.APIClient, action trigger.A
 
 // sendCorrected returns the command that reruns the corrected launches of the selection.
 func (c *actFlags) sendCorrected() string {
-	command := "triggerd launches rerun --all --state failed --corrected"
+	words := []string{"triggerd launches rerun --all --state failed --corrected"}
 	for _, id := range c.Cause {
-		command += " --cause " + output.ShellWord(id)
+		words = append(words, "--cause", output.ShellWord(id))
 	}
+	command := strings.Join(words, " ")
 	if c.Matching {
 		command += " --matching"
 	}

@@ -34,7 +34,7 @@ func hkNeedsInfo() string {
 }
 
 // TestSoakGiteaWaysBack pauses, resumes, reverts, undoes and reorganizes a policy on a real Gitea, and restores Gitea.
-func TestSoakGiteaWaysBack(t *testing.T) {
+func TestSoakGiteaWaysBack(t *testing.T) { //nolint:tparallel // the restore must follow all other scenes
 	t.Parallel()
 	gitea := giteatest.StartGitea(t)
 	var playing sync.WaitGroup // the scenes mostly wait, so the limit of parallel tests would only slow them down

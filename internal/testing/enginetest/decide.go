@@ -94,7 +94,7 @@ func (b *Bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
 	require.Equal(t, []string{Tenant + " " + Lane}, b.LateLanes(t), "the sweep finds it")
 
 	// A resume likewise.
-	b.Subscribe(t, "s1", "bug", func(s *trigger.Subscription) { s.Paused = true })
+	b.Edit(t, "s1", func(s *trigger.Subscription) { s.Paused = true })
 	b.RowIn(t, 2, trigger.StateHeld, func(e *trigger.Effect) { e.Lane = "bot:held" })
 	b.SetCut(failMark(t))
 	_, n, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")

@@ -31,7 +31,7 @@ func TestT13_WhatCanBeSaved(t *testing.T) {
 	for _, c := range []struct{ token, request, body, field string }{
 		{s.member, "POST subscriptions", onNewCards("a", `"bot":"closed"`), "bot"},
 		{s.member, "POST subscriptions", onNewCards("b", `"bot":"closed","mode":"promote"`), "bot"},
-		{s.member, "POST subscriptions", onNewCards("c", `"bot":"own","args":{"a":"${event.data.plan}"}`), "args.a"},
+		{s.member, "POST subscriptions", onNewCards("c", `"bot":"own","args":{"a":"${event.data.plan}"}`), "args"},
 		{s.member, "POST subscriptions", onNewCards("d", `"bot":"own","when":"[event].exists(e, e.data.plan == 'a')"`), "when"},
 		{s.member, "POST subscriptions", onNewCards("e", `"do":{"create":{"board":"issues","title":"t","issue":true}}`), "do.create.issue"},
 		{s.member, "POST subscriptions", `{"name":"f","on":{"kinds":["billing.paid"]},"bot":"own"}`, "on.kinds"},

@@ -120,10 +120,10 @@ func TestExpressionsOfOneApplyAreBounded(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
-	text := expressions(0, 40)
-	for _, tenant := range []string{"second", "third"} {
-		text += strings.Replace(expressions(0, 40), "tenants:\n- id: acme", "- id: "+tenant, 1)
+	further := func(tenant string) string {
+		return strings.Replace(expressions(0, 40), "tenants:\n- id: acme", "- id: "+tenant, 1)
 	}
+	text := expressions(0, 40) + further("second") + further("third")
 	_, err := b.apply(t, text)
 	require.ErrorContains(t, err, "tenants[2].subscriptions[20]: when, args, body, answer: the new and changed expressions up to here total more than 400000 bytes")
 	b.mustApply(t, expressions(0, 40))

@@ -46,7 +46,7 @@ func TestARejectedBodyIsCorrected(t *testing.T) {
 	}
 	create(object{"id": "acme", "name": "acme"})
 	create(object{"name": "work", "columns": []object{{"id": "inbox", "name": "Inbox"}, {"id": "ready", "name": "Ready"}}}, "acme", "boards")
-	create(object{"name": "desk", "url": service.URL + "/tickets", "body": object{"sumary": "${card.title}"}}, "acme", "bots")
+	create(object{"name": "desk", "url": service.URL + "/tickets", "body": object{"subject": "${card.title}"}}, "acme", "bots")
 	s.becomeMaintainer(t, "acme")
 
 	p := s.open(t, "/w/acme/boards/work")
@@ -65,7 +65,7 @@ func TestARejectedBodyIsCorrected(t *testing.T) {
 	p.Click(".cause .some a", "")
 	p.See(".exchanges pre", `"field": "summary"`)
 	p.See(".exchanges pre", "<b>missing</b>")
-	p.See(".exchanges pre", `"sumary": "Card`)
+	p.See(".exchanges pre", `"subject": "Card`)
 	p.CheckAccessibleInEachLook()
 
 	p.Click(".exchanges a", "Edit the bot")

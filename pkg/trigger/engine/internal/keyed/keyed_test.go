@@ -47,8 +47,8 @@ func run(t *testing.T, triggers map[string]trigger.SubscriptionSpec, scenario fu
 			s.Edited(r.Store.Now())
 			require.NoError(t, r.Store.Subscriptions().Save(t.Context(), s))
 		}
-		require.NoError(t, r.Engine.Start(t.Context()))
-		defer r.Engine.Stop()
+		require.NoError(t, r.Start(t.Context()))
+		defer r.Stop()
 		time.Sleep(time.Minute)
 		scenario(t, w)
 	})
