@@ -427,6 +427,7 @@ components:
           readOnly: true
           type: string
       required:
+        - status
         - name
         - columns
       type: object
@@ -580,6 +581,56 @@ components:
         - cards
         - triggers
         - id
+      type: object
+    BoardInput:
+      additionalProperties: false
+      properties:
+        columns:
+          description: left to right
+          items:
+            $ref: "#/components/schemas/Column"
+          maxItems: 100
+          minItems: 1
+          type: array
+        dangling:
+          deprecated: true
+          description: "deprecated: use status.dangling"
+          items:
+            $ref: "#/components/schemas/Dangling"
+          maxItems: 1000
+          readOnly: true
+          type: array
+        id:
+          deprecated: true
+          description: "deprecated: use name"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          readOnly: true
+          type: string
+        name:
+          description: "the identity: unique among the tenant's resources of its kind, and it never changes"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          type: string
+        revision:
+          deprecated: true
+          description: "deprecated: use status.revision"
+          format: int64
+          readOnly: true
+          type: integer
+        status:
+          $ref: "#/components/schemas/BoardStatus"
+          readOnly: true
+        updated_at:
+          deprecated: true
+          description: "deprecated: use status.updated_at"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+      required:
+        - name
+        - columns
       type: object
     BoardStatus:
       additionalProperties: false
@@ -947,6 +998,7 @@ components:
           maxLength: 2048
           type: string
       required:
+        - status
         - name
       type: object
     BotAnswer:
@@ -1045,6 +1097,156 @@ components:
         - waiting
         - reconcile
         - days
+      type: object
+    BotInput:
+      additionalProperties: false
+      properties:
+        amqp:
+          $ref: "#/components/schemas/AMQPSpec"
+          description: where a bot of the kind amqp publishes its launches
+        answer:
+          $ref: "#/components/schemas/BotAnswer"
+          description: how to interpret the service's responses
+        body:
+          description: "a custom request body, for services that expect their own format: JSON or a string. Expressions in ${…} are evaluated"
+        daily_budget:
+          $ref: "#/components/schemas/Budget"
+          description: "with reports: once runs have used this much in a day (UTC), new launches wait"
+        for_members:
+          description: members' triggers may launch the bot, with their own args. Not for a feed's bot, or one whose url or unescaped body takes args
+          type: boolean
+        github:
+          $ref: "#/components/schemas/GitHubSpec"
+          description: the workflow that a bot of the kind github starts
+        headers:
+          additionalProperties:
+            format: multiline
+            maxLength: 4096
+            type: string
+          description: custom request headers. ${secret} in a value is replaced with the bot's secret; launches are then not signed
+          maxProperties: 50
+          type: object
+        id:
+          deprecated: true
+          description: "deprecated: use name"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          readOnly: true
+          type: string
+        kind:
+          description: "how the bot is launched. http: with an HTTP request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"
+          enum:
+            - http
+            - slack
+            - github
+            - pull
+            - echo
+            - amqp
+          type: string
+        max_duration:
+          description: "with reports, or a GitHub workflow: how long a run may take, without its waits for an answer, such as 2h. A longer run is stopped and fails"
+          maxLength: 63
+          type: string
+        max_running:
+          description: "with reports, or a GitHub workflow: the maximum number of concurrent runs; other launches wait"
+          format: int64
+          maximum: 1000
+          minimum: 1
+          type: integer
+        may:
+          description: what a run may do to its own card, with its report URL as the token. By default read, move and comment for the kind pull, and otherwise nothing. An empty list is stored as none
+          items:
+            enum:
+              - read
+              - move
+              - comment
+              - label
+              - none
+            type: string
+          maxItems: 5
+          type: array
+        method:
+          description: "with the kind http: POST (the default), PUT, PATCH, DELETE or GET. GET and DELETE send no body unless body is set"
+          maxLength: 16
+          type: string
+        name:
+          description: "the identity: unique among the tenant's resources of its kind, and it never changes"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          type: string
+        rate:
+          description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
+          maxLength: 63
+          type: string
+        record:
+          description: "with the kind http or slack: launches keep the beginning of each request and response, without secrets"
+          type: boolean
+        replay:
+          description: "safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"
+          enum:
+            - safe
+            - unsafe
+          type: string
+        reports:
+          description: the bot reports the progress and result of its runs, so that lost runs are detected
+          type: boolean
+        retry_for:
+          description: how long a failing launch is retried; it gets at least five attempts
+          maxLength: 1000
+          type: string
+        retry_runs:
+          description: "with reports, or a GitHub workflow: how often a failed or lost run is started again; by default never"
+          format: int64
+          maximum: 10
+          minimum: 0
+          type: integer
+        revision:
+          deprecated: true
+          description: "deprecated: use status.revision"
+          format: int64
+          readOnly: true
+          type: integer
+        rotating_since:
+          deprecated: true
+          description: "deprecated: use status.rotating_since"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        route:
+          description: "with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"
+          enum:
+            - any
+            - actor
+          type: string
+        secret:
+          description: the secret. If it is omitted, the stored one is kept, or a new one is generated and shown once
+          maxLength: 4096
+          type: string
+        silent_after:
+          description: "with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"
+          maxLength: 1000
+          type: string
+        status:
+          $ref: "#/components/schemas/BotStatus"
+          readOnly: true
+        stop_url:
+          description: "with reports: a URL that receives a signed POST when a person stops a run"
+          maxLength: 2048
+          type: string
+        updated_at:
+          deprecated: true
+          description: "deprecated: use status.updated_at"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        url:
+          description: an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it
+          maxLength: 2048
+          type: string
+      required:
+        - name
       type: object
     BotStats:
       additionalProperties: false
@@ -4755,6 +4957,7 @@ components:
           $ref: "#/components/schemas/HookWrites"
           description: what triggerd writes to the tracker, if it has a token
       required:
+        - status
         - name
         - provider
       type: object
@@ -4901,6 +5104,177 @@ components:
         - began_at
         - done
         - total
+      type: object
+    HookInput:
+      additionalProperties: false
+      properties:
+        app_id:
+          description: the id of a GitHub App, whose private key is the token
+          format: int64
+          minimum: 1
+          type: integer
+        attribution:
+          description: an action's comment begins with a line that names its trigger
+          type: boolean
+        auth:
+          description: "provider webhook: how requests are authenticated. standard: Standard Webhooks; hmac: an HMAC-SHA256 of the body; bearer: the secret itself; slack: Slack's signature"
+          enum:
+            - standard
+            - hmac
+            - bearer
+            - slack
+          type: string
+        auth_header:
+          description: the header that has the HMAC or the token; by default X-Hub-Signature-256 or Authorization
+          maxLength: 100
+          type: string
+        blockers:
+          description: the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook
+          type: boolean
+        board:
+          description: the board that receives the cards. Required, except with provider webhook
+          maxLength: 1000
+          type: string
+        board_id:
+          deprecated: true
+          description: "deprecated: use board"
+          maxLength: 1000
+          type: string
+        bot_accounts:
+          description: logins whose changes and comments count as a bot's. Not for GitHub, which marks its bots
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
+          type: array
+        columns:
+          $ref: "#/components/schemas/HookColumns"
+          description: columns of that board. Required with it
+        commands:
+          description: trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection
+          type: boolean
+        comments:
+          description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
+          type: boolean
+        dangling:
+          deprecated: true
+          description: "deprecated: use status.dangling"
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          readOnly: true
+          type: array
+        event:
+          $ref: "#/components/schemas/HookEvent"
+          description: "provider webhook: the custom event that a request stands for"
+        id:
+          deprecated: true
+          description: "deprecated: use name"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          readOnly: true
+          type: string
+        ignore_checks:
+          description: names of checks or workflows that don't count; * matches any text
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
+          type: array
+        import_closed:
+          description: "GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"
+          type: boolean
+        link_pull_requests:
+          description: link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards
+          type: boolean
+        name:
+          description: "the identity: unique among the tenant's resources of its kind, and it never changes"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          type: string
+        path:
+          deprecated: true
+          description: "deprecated: use status.path"
+          maxLength: 1000
+          readOnly: true
+          type: string
+        payload:
+          description: an event that a webhook caused has that webhook's JSON as event.data
+          type: boolean
+        project:
+          description: "the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"
+          maxLength: 255
+          type: string
+        provider:
+          description: where the webhooks come from, such as github; webhook turns any system's requests into custom events
+          maxLength: 1000
+          minLength: 1
+          type: string
+        pull_requests:
+          description: pull requests become cards, too
+          type: boolean
+        repositories:
+          description: the repositories whose issues become cards, such as octo/hello, or octo/* for all of an owner's. By default, every repository that sends webhooks here; with a project, only the issues on it
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          type: array
+        review_bots:
+          description: logins whose reviews reach the prompt as machine text, and start nothing
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
+          type: array
+        revision:
+          deprecated: true
+          description: "deprecated: use status.revision"
+          format: int64
+          readOnly: true
+          type: integer
+        rotating_since:
+          deprecated: true
+          description: "deprecated: use status.rotating_since"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        secret:
+          description: the secret. If it is omitted, the stored one is kept, or a new one is generated and shown once
+          maxLength: 4096
+          type: string
+        server:
+          description: the URL of the tracker, such as a GitHub Enterprise Server. With auth slack and a token, that of Slack; by default https://slack.com
+          maxLength: 2048
+          type: string
+        status:
+          $ref: "#/components/schemas/HookStatus"
+          readOnly: true
+        status_labels:
+          description: "Gitea and Forgejo: the scope of the exclusive labels that stand for the columns, such as status for status/ready"
+          maxLength: 63
+          type: string
+        token:
+          description: a token for the tracker, the private key of the GitHub App app_id, or with auth slack an app-level token for Socket Mode. It is never shown; without it the stored one is kept
+          format: multiline
+          maxLength: 4096
+          type: string
+          writeOnly: true
+        updated_at:
+          deprecated: true
+          description: "deprecated: use status.updated_at"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        writes:
+          $ref: "#/components/schemas/HookWrites"
+          description: what triggerd writes to the tracker, if it has a token
+      required:
+        - name
+        - provider
       type: object
     HookStatus:
       additionalProperties: false
@@ -7091,12 +7465,13 @@ components:
           readOnly: true
           type: string
       required:
+        - status
         - name
         - from
         - to
         - columns
       type: object
-    ProjectionRequest:
+    ProjectionInput:
       additionalProperties: false
       properties:
         active_from_seq:
@@ -7131,7 +7506,7 @@ components:
           description: "deprecated: use disabled"
           type: boolean
         from:
-          description: the source board. Required, unless the deprecated from_board_id is given
+          description: the source board
           maxLength: 1000
           type: string
         from_board_id:
@@ -7161,7 +7536,7 @@ components:
           $ref: "#/components/schemas/ProjectionStatus"
           readOnly: true
         to:
-          description: the target board. Required, unless the deprecated to_board_id is given
+          description: the target board
           maxLength: 1000
           type: string
         to_board_id:
@@ -7178,6 +7553,8 @@ components:
           type: string
       required:
         - name
+        - from
+        - to
         - columns
       type: object
     ProjectionStatus:
@@ -8735,6 +9112,247 @@ components:
         - reason
       type: object
     Subscription:
+      additionalProperties: false
+      properties:
+        active_from_seq:
+          deprecated: true
+          description: "deprecated: use status.active_from_seq"
+          format: int64
+          readOnly: true
+          type: integer
+        approve:
+          description: require approval before each launch
+          type: boolean
+        args:
+          additionalProperties:
+            format: multiline
+            maxLength: 4096
+            type: string
+          description: string arguments that are sent to the bot
+          maxProperties: 50
+          type: object
+        bot:
+          description: the bot to launch, or to record on the card. Required without do; responses always have it
+          maxLength: 1000
+          type: string
+        bot_id:
+          deprecated: true
+          description: "deprecated: use bot"
+          maxLength: 1000
+          type: string
+        consume:
+          description: "one-shot labels: a launch removes them from the card"
+          items:
+            maxLength: 255
+            type: string
+          maxItems: 100
+          type: array
+        dangling:
+          deprecated: true
+          description: "deprecated: use status.dangling"
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          readOnly: true
+          type: array
+        digest:
+          description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
+          type: boolean
+        disabled:
+          description: a trigger fires only for events that happen while it is enabled
+          type: boolean
+        do:
+          $ref: "#/components/schemas/CardAction"
+          description: an action to apply instead of launching a bot
+        enabled:
+          deprecated: true
+          description: "deprecated: use disabled"
+          type: boolean
+        failing:
+          deprecated: true
+          description: "deprecated: use status.failing"
+          maxLength: 1000
+          readOnly: true
+          type: string
+        failing_since:
+          deprecated: true
+          description: "deprecated: use status.failing_since"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        feed:
+          description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
+          type: boolean
+        for:
+          description: fire once when the conditions have held this long without a break, such as 90m or 3d
+          maxLength: 63
+          type: string
+        guard:
+          $ref: "#/components/schemas/Guard"
+          deprecated: true
+          description: "deprecated: use status.guard"
+          readOnly: true
+        id:
+          deprecated: true
+          description: "deprecated: use name"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          readOnly: true
+          type: string
+        idle:
+          description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
+          maxLength: 63
+          type: string
+        if:
+          $ref: "#/components/schemas/Conditions"
+          description: conditions on the card's state
+        max_per_card:
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          format: int64
+          maximum: 1000
+          minimum: 0
+          type: integer
+        max_per_minute:
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          format: int64
+          maximum: 10000
+          minimum: 0
+          type: integer
+        missed:
+          description: "what to do about missed scheduled times. once: launch the latest one late; skip: launch none"
+          enum:
+            - once
+            - skip
+          type: string
+        mode:
+          description: "direct: launch the bot; promote: record the bot on the card"
+          enum:
+            - direct
+            - promote
+          type: string
+        name:
+          description: "the identity: unique among the tenant's resources of its kind, and it never changes"
+          maxLength: 1000
+          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          type: string
+        "on":
+          $ref: "#/components/schemas/EventFilter"
+          description: the events that can fire it
+        on_leave:
+          description: "what happens if the card is taken back. keep: nothing; cancel: an unsent launch ends; stop: a run is stopped, too. By default stop with then, and otherwise keep"
+          enum:
+            - keep
+            - cancel
+            - stop
+          type: string
+        order:
+          description: "send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"
+          enum:
+            - card
+            - trigger
+          type: string
+        outsiders:
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          enum:
+            - hold
+            - allow
+            - ignore
+          type: string
+        overlap:
+          description: "what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"
+          enum:
+            - skip
+            - queue
+          type: string
+        paused:
+          deprecated: true
+          description: "deprecated: use status.paused"
+          readOnly: true
+          type: boolean
+        paused_by:
+          deprecated: true
+          description: "deprecated: use status.paused_by"
+          maxLength: 1000
+          readOnly: true
+          type: string
+        paused_why:
+          deprecated: true
+          description: "deprecated: use status.paused_why"
+          maxLength: 1000
+          readOnly: true
+          type: string
+        rank:
+          description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
+          format: int64
+          maximum: 2147483647
+          minimum: -2147483648
+          type: integer
+        requires:
+          deprecated: true
+          description: "deprecated: use status.requires"
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          readOnly: true
+          type: array
+        revision:
+          deprecated: true
+          description: "deprecated: use status.revision"
+          format: int64
+          readOnly: true
+          type: integer
+        rounds:
+          description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          format: int64
+          maximum: 100
+          minimum: 0
+          type: integer
+        status:
+          $ref: "#/components/schemas/SubscriptionStatus"
+          readOnly: true
+        then:
+          $ref: "#/components/schemas/Then"
+          description: actions to apply when the bot's run starts, asks or ends
+        title:
+          description: what pages and messages call the trigger instead of its name; it can be changed at any time
+          maxLength: 100
+          type: string
+        to_column:
+          description: "with promote: the column that the card moves to; by default it stays"
+          maxLength: 1000
+          type: string
+        updated_at:
+          deprecated: true
+          description: "deprecated: use status.updated_at"
+          format: date-time
+          maxLength: 1000
+          readOnly: true
+          type: string
+        vars:
+          additionalProperties:
+            format: multiline
+            maxLength: 4096
+            type: string
+          deprecated: true
+          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          maxProperties: 50
+          type: object
+        wait_for_blockers:
+          description: the launch waits until the cards that block its card are finished or deleted
+          type: boolean
+        when:
+          description: a condition, written in CEL
+          format: multiline
+          maxLength: 4096
+          type: string
+      required:
+        - status
+        - name
+      type: object
+    SubscriptionInput:
       additionalProperties: false
       properties:
         active_from_seq:
@@ -11911,7 +12529,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Board"
+              $ref: "#/components/schemas/BoardInput"
         required: true
       responses:
         "201":
@@ -12056,7 +12674,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Board"
+              $ref: "#/components/schemas/BoardInput"
         required: true
       responses:
         "200":
@@ -12269,7 +12887,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Bot"
+              $ref: "#/components/schemas/BotInput"
         required: true
       responses:
         "201":
@@ -12417,7 +13035,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Bot"
+              $ref: "#/components/schemas/BotInput"
         required: true
       responses:
         "200":
@@ -12802,7 +13420,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Bot"
+              $ref: "#/components/schemas/BotInput"
       responses:
         "200":
           content:
@@ -15389,7 +16007,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Hook"
+              $ref: "#/components/schemas/HookInput"
         required: true
       responses:
         "201":
@@ -15533,7 +16151,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Hook"
+              $ref: "#/components/schemas/HookInput"
         required: true
       responses:
         "200":
@@ -16268,7 +16886,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ProjectionRequest"
+              $ref: "#/components/schemas/ProjectionInput"
         required: true
       responses:
         "201":
@@ -16412,7 +17030,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ProjectionRequest"
+              $ref: "#/components/schemas/ProjectionInput"
         required: true
       responses:
         "200":
@@ -16835,7 +17453,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Subscription"
+              $ref: "#/components/schemas/SubscriptionInput"
         required: true
       responses:
         "201":
@@ -16953,7 +17571,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Subscription"
+              $ref: "#/components/schemas/SubscriptionInput"
         required: true
       responses:
         "200":
@@ -17092,7 +17710,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Subscription"
+              $ref: "#/components/schemas/SubscriptionInput"
         required: true
       responses:
         "200":
