@@ -73,7 +73,7 @@ func seedDeadLetters(t *testing.T, store *boardmongo.Store) {
 		})
 		row(3, trigger.StateFailed, hour(11), func(e *trigger.Effect) {
 			e.Reason, e.BotID, e.SubscriptionID = trigger.ReasonPermanent, "billing~xbgzxy", "s2"
-			e.Errors = []trigger.AttemptError{{Status: 422, Message: "bot at b.example:81 returned 422", Said: "no invoice"}}
+			e.Errors = []trigger.AttemptError{{Host: "b.example:81", Status: 422, Message: "bot at b.example:81 returned 422", Said: "no invoice"}}
 		})
 		row(16, trigger.StateFailed, hour(12), func(e *trigger.Effect) {
 			e.Reason = trigger.ReasonRunFailed

@@ -90,7 +90,8 @@ func TestCausesOfEachKindOfRow(t *testing.T) {
 		{"a.example returned 504", func(e *row) { e.Errors[1].Status = 504; e.Lost = 1 }},
 		{"a.example returned 507", func(e *row) { e.Errors[1].Status = 507; e.Run = &trigger.Run{StartedAt: e.CreatedAt} }},
 		{"recorded.example returned 500", func(e *row) { e.Errors[1].Host = "Recorded.example" }},
-		{"b.example:8443 gave no response", func(e *row) { e.Errors = []trigger.AttemptError{{Message: "bot at b.example:8443: timeout"}} }},
+		{"b.example:8443 gave no response", func(e *row) { e.Errors = []trigger.AttemptError{{Host: "b.example:8443", Message: "timeout"}} }},
+		{"bot deploy failed with status 500", func(e *row) { e.Errors[1].Host = "" }}, // as version 0.9.0 stored it
 		{"bot deploy failed", func(e *row) { e.Errors = nil }},
 		{"a run of bot deploy failed", func(e *row) { e.Reason = trigger.ReasonRunFailed; e.Run = &trigger.Run{Text: "no disk"} }},
 		{"replicas crashed or hung during attempts for bot deploy", func(e *row) { e.Reason = trigger.ReasonLeaseExhausted }},

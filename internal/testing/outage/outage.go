@@ -41,17 +41,14 @@ func NewTenant(tb testing.TB, store trigger.Store, n int) *Tenant {
 	return t
 }
 
-// Row returns another failed launch, whose error has a text of its own. Every second row has no recorded host, as
-// version 0.9.0 stored it.
+// Row returns another failed launch, whose error has a text of its own.
 func (t *Tenant) Row(host string, status int) trigger.Effect {
 	t.seq++
 	word := strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, fmt.Sprintf("%03d", t.seq))
 	last := trigger.AttemptError{
 		At: t.Began.Add(time.Hour), Attempt: 2, Status: status, Message: fmt.Sprintf("bot at %s returned %d", host, status), Said: "can't ship " + word,
 	}
-	if t.seq%2 == 0 {
-		last.Host = host
-	}
+	last.Host = host
 	row := trigger.Effect{
 		ID: trigger.EffectID(trigger.EventID(t.ID, t.seq), t.Sub.ID), TenantID: t.ID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot(t.Bot.ID),
 		State: trigger.StateFailed, Reason: trigger.ReasonPermanent, Attempts: 2, BotID: t.Bot.ID, SubscriptionID: t.Sub.ID, SubscriptionRevision: 1,

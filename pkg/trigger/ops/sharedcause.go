@@ -24,7 +24,7 @@ func isSharedID(id string) bool { return len(id) == sharedIDLength }
 type sharedCause struct {
 	reason trigger.Reason
 	status int
-	// host is where the failed request went. Without a request, owner names what failed, such as "bot billing".
+	// host is where the failed request went. Without a recorded one, owner names what failed, such as "bot billing".
 	host, owner string
 }
 
@@ -41,7 +41,7 @@ func sharedCauseOf(row *trigger.Effect) sharedCause {
 			c.owner = "the condition of trigger " + tracker.NameOf(id)
 		}
 	case job.ForBot():
-		if c.host = hostOf(last); c.host == "" {
+		if c.host = strings.ToLower(last.Host); c.host == "" {
 			c.owner = "bot " + tracker.NameOf(row.BotID)
 		}
 	case job.IsAction():
@@ -56,15 +56,6 @@ func sharedCauseOf(row *trigger.Effect) sharedCause {
 		c.owner = "work of the kind " + string(row.Kind)
 	}
 	return c
-}
-
-// hostOf returns the host of a failed request; "" if there was none. Versions before 0.10.0 stored it only in the message.
-func hostOf(failed *trigger.AttemptError) string {
-	host := failed.Host
-	if rest, ok := strings.CutPrefix(failed.Message, "bot at "); ok && host == "" {
-		host, _, _ = strings.Cut(rest, " ")
-	}
-	return strings.ToLower(strings.TrimSuffix(host, ":"))
 }
 
 func (c sharedCause) id() string {
