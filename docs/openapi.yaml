@@ -582,7 +582,7 @@ components:
         - triggers
         - id
       type: object
-    BoardInput:
+    BoardRequest:
       additionalProperties: false
       properties:
         columns:
@@ -1098,7 +1098,7 @@ components:
         - reconcile
         - days
       type: object
-    BotInput:
+    BotRequest:
       additionalProperties: false
       properties:
         amqp:
@@ -5105,7 +5105,7 @@ components:
         - done
         - total
       type: object
-    HookInput:
+    HookRequest:
       additionalProperties: false
       properties:
         app_id:
@@ -7471,7 +7471,7 @@ components:
         - to
         - columns
       type: object
-    ProjectionInput:
+    ProjectionRequest:
       additionalProperties: false
       properties:
         active_from_seq:
@@ -7506,7 +7506,7 @@ components:
           description: "deprecated: use disabled"
           type: boolean
         from:
-          description: the source board
+          description: the source board. Required, unless the deprecated from_board_id is given
           maxLength: 1000
           type: string
         from_board_id:
@@ -7536,7 +7536,7 @@ components:
           $ref: "#/components/schemas/ProjectionStatus"
           readOnly: true
         to:
-          description: the target board
+          description: the target board. Required, unless the deprecated to_board_id is given
           maxLength: 1000
           type: string
         to_board_id:
@@ -7553,8 +7553,6 @@ components:
           type: string
       required:
         - name
-        - from
-        - to
         - columns
       type: object
     ProjectionStatus:
@@ -9352,7 +9350,51 @@ components:
         - status
         - name
       type: object
-    SubscriptionInput:
+    SubscriptionPause:
+      additionalProperties: false
+      properties:
+        by:
+          type: string
+        discarded:
+          description: the number of launches discarded so far; more can follow within seconds
+          format: int64
+          type: integer
+        held_from:
+          deprecated: true
+          description: "deprecated: it is never set"
+          readOnly: true
+          type: integer
+        id:
+          deprecated: true
+          description: "deprecated: use name"
+          readOnly: true
+          type: string
+        name:
+          type: string
+        note:
+          type: string
+        paused:
+          type: boolean
+        released:
+          description: the number of launches released so far; more can follow within seconds
+          format: int64
+          type: integer
+        timers_ended:
+          description: the discarded timers that don't start again, because the action closes or locks. To start them, disable and enable the trigger
+          format: int64
+          type: integer
+        timers_restarted:
+          description: the discarded timers of an action that start again from zero, if their cards still match
+          format: int64
+          type: integer
+        warning:
+          description: "after a resume: the trigger was paused because a label in its labels_none had vanished"
+          type: string
+      required:
+        - name
+        - paused
+      type: object
+    SubscriptionRequest:
       additionalProperties: false
       properties:
         active_from_seq:
@@ -9591,50 +9633,6 @@ components:
           type: string
       required:
         - name
-      type: object
-    SubscriptionPause:
-      additionalProperties: false
-      properties:
-        by:
-          type: string
-        discarded:
-          description: the number of launches discarded so far; more can follow within seconds
-          format: int64
-          type: integer
-        held_from:
-          deprecated: true
-          description: "deprecated: it is never set"
-          readOnly: true
-          type: integer
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          readOnly: true
-          type: string
-        name:
-          type: string
-        note:
-          type: string
-        paused:
-          type: boolean
-        released:
-          description: the number of launches released so far; more can follow within seconds
-          format: int64
-          type: integer
-        timers_ended:
-          description: the discarded timers that don't start again, because the action closes or locks. To start them, disable and enable the trigger
-          format: int64
-          type: integer
-        timers_restarted:
-          description: the discarded timers of an action that start again from zero, if their cards still match
-          format: int64
-          type: integer
-        warning:
-          description: "after a resume: the trigger was paused because a label in its labels_none had vanished"
-          type: string
-      required:
-        - name
-        - paused
       type: object
     SubscriptionSpec:
       additionalProperties: false
@@ -12529,7 +12527,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/BoardInput"
+              $ref: "#/components/schemas/BoardRequest"
         required: true
       responses:
         "201":
@@ -12674,7 +12672,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/BoardInput"
+              $ref: "#/components/schemas/BoardRequest"
         required: true
       responses:
         "200":
@@ -12887,7 +12885,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/BotInput"
+              $ref: "#/components/schemas/BotRequest"
         required: true
       responses:
         "201":
@@ -13035,7 +13033,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/BotInput"
+              $ref: "#/components/schemas/BotRequest"
         required: true
       responses:
         "200":
@@ -13420,7 +13418,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/BotInput"
+              $ref: "#/components/schemas/BotRequest"
       responses:
         "200":
           content:
@@ -16007,7 +16005,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/HookInput"
+              $ref: "#/components/schemas/HookRequest"
         required: true
       responses:
         "201":
@@ -16151,7 +16149,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/HookInput"
+              $ref: "#/components/schemas/HookRequest"
         required: true
       responses:
         "200":
@@ -16886,7 +16884,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ProjectionInput"
+              $ref: "#/components/schemas/ProjectionRequest"
         required: true
       responses:
         "201":
@@ -17030,7 +17028,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ProjectionInput"
+              $ref: "#/components/schemas/ProjectionRequest"
         required: true
       responses:
         "200":
@@ -17453,7 +17451,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/SubscriptionInput"
+              $ref: "#/components/schemas/SubscriptionRequest"
         required: true
       responses:
         "201":
@@ -17571,7 +17569,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/SubscriptionInput"
+              $ref: "#/components/schemas/SubscriptionRequest"
         required: true
       responses:
         "200":
@@ -17710,7 +17708,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/SubscriptionInput"
+              $ref: "#/components/schemas/SubscriptionRequest"
         required: true
       responses:
         "200":

@@ -100,7 +100,7 @@
         if: {labels_all: [needs info], columns: [dropped]}
         when: actor.kind == "human" && actor.login == card.author
         outsiders: allow
-        do: {move: todo, remove_labels: [needs info]}
+        do: {move: todo}
       - name: needs-info-reopened
         on: {board: team, cards: issues, from: dropped}
         if: {labels_all: [needs info]}

@@ -2,6 +2,7 @@ package boardmem
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/clone"
@@ -11,7 +12,9 @@ import (
 
 var _ trigger.RunIndex = (*store)(nil)
 
-var recordFields = newFieldSet(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+var recordFields = sync.OnceValue(func() fieldSet {
+	return newFieldSet(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+})
 
 // The first field of a term in the index runs.
 const (
@@ -45,7 +48,7 @@ func (s *store) RunsWithUsage(_ context.Context, tenantID, botID string, since t
 func (s *store) BotUsageSince(_ context.Context, tenantID, botID string, midnight time.Time) (used *trigger.RunUsage, _ error) {
 	defer s.lock()()
 	for k := range s.effects.runs.keys(usageSpan(tenantID, botID, midnight), true) {
-		used = used.Add(s.effects.readFields(k, recordFields).Run.UsageSince(midnight))
+		used = used.Add(s.effects.readFields(k, recordFields()).Run.UsageSince(midnight))
 	}
 	return clone.Of(used), nil
 }
@@ -63,7 +66,7 @@ func (s *store) records(within span, limit int) []trigger.Effect {
 	keys := take(s.effects.runs.keys(within, true), limit)
 	rows := make([]trigger.Effect, len(keys))
 	for i, k := range keys {
-		rows[i] = partial(s.effects.readFields(k, recordFields), recordFields)
+		rows[i] = partial(s.effects.readFields(k, recordFields()), recordFields())
 	}
 	return rows
 }

@@ -58,7 +58,7 @@ func usageGroups(tenantID, botID string, midnight time.Time) mongo.Pipeline {
 	}
 	return mongo.Pipeline{
 		op("$match", withUsage(tenantID, botID, midnight)),
-		op("$project", recordFields),
+		op("$project", recordFields()),
 		// A concurrent write moves its row ahead of the scan, which may then find it again.
 		op("$group", bson.D{{Key: "_id", Value: "$_id"}, {Key: "run", Value: op("$last", "$run")}}),
 		op("$set", bson.D{{Key: "day", Value: op("$first", days)}}),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -23,7 +24,9 @@ const (
 
 var _ trigger.RunIndex = (*Store)(nil)
 
-var recordFields = asc(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+var recordFields = sync.OnceValue(func() bson.D {
+	return asc(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+})
 
 // tried matches the rows that ClaimParams.Tried selects. Its key is not $or, which a routing uses.
 var tried = bson.E{Key: "$and", Value: bson.A{bson.D{{Key: "$or", Value: bson.A{
@@ -51,7 +54,7 @@ func (s *Store) RunsList(ctx context.Context, tenantID, botID, beforeID string, 
 		filterBy(trigger.EffectFilter{BotID: botID}),
 	)
 	newest := bson.D{{Key: "_id", Value: -1}}
-	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexRuns).SetSort(newest).SetLimit(int64(limit)).SetProjection(recordFields))
+	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexRuns).SetSort(newest).SetLimit(int64(limit)).SetProjection(recordFields()))
 	if err != nil {
 		return nil, fmt.Errorf("list the runs of %s: %w", tenantID, err)
 	}
@@ -68,7 +71,7 @@ func withUsage(tenantID, botID string, since time.Time) bson.D {
 
 // RunsWithUsage implements trigger.RunIndex.
 func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
-	rows, err := s.findRows(ctx, withUsage(tenantID, botID, since), options.Find().SetHint(indexUsage).SetProjection(recordFields))
+	rows, err := s.findRows(ctx, withUsage(tenantID, botID, since), options.Find().SetHint(indexUsage).SetProjection(recordFields()))
 	if err != nil {
 		return nil, fmt.Errorf("list the runs of %s with usage: %w", tenantID, err)
 	}

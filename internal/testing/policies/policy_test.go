@@ -117,7 +117,7 @@ var templates = &policy{
 		"deploy":      {bot: "deploy"},
 
 		"needs-info-edited":   {remove: []string{"needs info"}},
-		"needs-info-late":     {remove: []string{"needs info"}, move: "todo"},
+		"needs-info-late":     {move: "todo"},
 		"needs-info-reopened": {remove: []string{"needs info"}},
 	},
 }

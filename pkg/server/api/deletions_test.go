@@ -13,9 +13,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// When a subscription, a bot or a projection is deleted, its remaining rows end with that
-// outcome: pending and held ones by themselves, failed ones after a replay (W6,
-// conditions).
+// When a subscription or a projection is deleted, its queued rows end with that outcome (W6, conditions). A retried
+// row is held, and so is one that a deleted bot may have received (W37, a repair loses nothing).
 func TestW6_DeletionsEndWhatWasOwed(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -34,12 +33,12 @@ func TestW6_DeletionsEndWhatWasOwed(t *testing.T) {
 	want := map[string]trigger.Outcome{
 		b.rowIn(t, 11, trigger.StatePending, of("s-del", servertest.BotID)): trigger.OutcomeSubscriptionGone,
 		b.rowIn(t, 12, trigger.StateHeld, of("s-del", servertest.BotID)):    trigger.OutcomeSubscriptionGone,
-		b.rowIn(t, 14, trigger.StatePending, of("greet", "b-del")):          trigger.OutcomeBotGone,
 		b.rowIn(t, 15, trigger.StatePending, func(e *trigger.Effect) {
 			e.ID, e.Kind = trigger.ProjectionEffectID(e.Event.ID(), "p-del"), trigger.KindProjection
 			e.SubscriptionID, e.BotID, e.ProjectionID, e.Lane = "", "", "p-del", trigger.LaneProjection("p-del")
 		}): trigger.OutcomeSubscriptionGone,
 	}
+	sent := b.rowIn(t, 14, trigger.StatePending, of("greet", "b-del"))
 	failed := b.rowIn(t, 13, trigger.StateFailed, of("s-del", servertest.BotID))
 	require.NoError(t, b.Mem.Pauses().Save(ctx, &trigger.Pause{Revision: 1, TenantID: "acme", BotID: "b-del", By: "test", At: b.Mem.Now()}))
 	sub := b.subscription(t, "greet")
@@ -54,9 +53,9 @@ func TestW6_DeletionsEndWhatWasOwed(t *testing.T) {
 	require.Contains(t, refused.Body, "these triggers launch the bot: greet")
 	sub.BotID, sub.Revision = servertest.BotID, 3
 	require.NoError(t, b.Mem.Subscriptions().Save(ctx, sub))
-	body[Deleted](t, b.write(t, editor, calls["delete-bot"]), 200)
+	require.Contains(t, body[Deleted](t, b.write(t, editor, calls["delete-bot"]), 200).Notes[0], "1 unfinished launch")
 	require.Equal(t, 200, b.post(t, editor, "/v1/tenants/acme/effects/"+url.PathEscape(failed)+"/replay", "").Status)
-	want[failed] = trigger.OutcomeSubscriptionGone
+	held := map[string]trigger.Reason{failed: trigger.ReasonDeleted, sent: trigger.ReasonBotDeleted}
 
 	b.run(t)
 	require.Eventually(t, func() bool {
@@ -64,6 +63,13 @@ func TestW6_DeletionsEndWhatWasOwed(t *testing.T) {
 			row, err := b.Mem.EffectGet(ctx, "acme", id)
 			require.NoError(t, err)
 			if row.State != trigger.StateDone || row.Outcome != outcome {
+				return false
+			}
+		}
+		for id, reason := range held {
+			row, err := b.Mem.EffectGet(ctx, "acme", id)
+			require.NoError(t, err)
+			if row.State != trigger.StateHeld || row.Reason != reason {
 				return false
 			}
 		}

@@ -27,6 +27,11 @@ func operations(doc *huma.OpenAPI) (all []*huma.Operation) {
 func published() *huma.OpenAPI {
 	doc := New(Params{}).document()
 	legacy.Describe(doc.Components.Schemas, operations(doc))
+	for _, op := range operations(doc) {
+		if op.RequestBody != nil {
+			makeStatusOptional(doc.Components.Schemas, op.RequestBody)
+		}
+	}
 	describeBotProtocol(doc)
 	return doc
 }

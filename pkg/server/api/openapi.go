@@ -35,9 +35,6 @@ func describe(api *huma.OpenAPI) {
 				op.Extensions = make(map[string]any)
 			}
 			op.Extensions["x-roles"] = rolesOf(op)
-			if op.RequestBody != nil {
-				makeStatusOptional(api.Components.Schemas, op.RequestBody)
-			}
 			if r := op.Responses["default"]; r != nil {
 				r.Description = "An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes."
 			}
@@ -51,7 +48,7 @@ func describe(api *huma.OpenAPI) {
 // makeStatusOptional gives the request of a resource its own schema, because generated clients would demand the
 // read-only status. Responses keep the guarantee of that field.
 func makeStatusOptional(schemas huma.Registry, body *huma.RequestBody) {
-	const suffix = "Input"
+	const suffix = "Request"
 	for _, media := range body.Content {
 		resource := resolve(schemas, media.Schema)
 		if resource == nil || !slices.Contains(resource.Required, "status") || !resource.Properties["status"].ReadOnly {
@@ -59,7 +56,7 @@ func makeStatusOptional(schemas huma.Registry, body *huma.RequestBody) {
 		}
 		input := *resource
 		input.Required = slices.DeleteFunc(slices.Clone(resource.Required), func(name string) bool { return name == "status" })
-		ref := media.Schema.Ref + suffix
+		ref := strings.TrimSuffix(media.Schema.Ref, suffix) + suffix // legacy.Describe may have added it
 		schemas.Map()[ref[strings.LastIndex(ref, "/")+1:]] = &input
 		media.Schema = &huma.Schema{Ref: ref}
 	}

@@ -29,6 +29,8 @@ func (b *bundle) rowIn(t *testing.T, seq int64, state trigger.State, with ...fun
 		NotBefore: at, SubscriptionID: "greet", BotID: servertest.BotID, EventSeq: seq, CardID: servertest.IssueCard(), CreatedAt: at, UpdatedAt: at, Rendered: "s3cret",
 		Event: trigger.Event{TenantID: "acme", Seq: seq, Source: trigger.SourceBoard, BoardEvent: tracker.BoardEvent{Kind: tracker.KindCreated, EID: fmt.Sprintf("board:%d", seq)}},
 	}
+	row.Event.BoardID = "issues"
+	row.Event.After = &tracker.Snapshot{BoardID: "issues"}
 	switch state {
 	case trigger.StateFailed:
 		row.Reason, row.Attempts, row.Errors = trigger.ReasonExhausted, 5, []trigger.AttemptError{{At: at, Attempt: 5, Message: "status 503"}}
