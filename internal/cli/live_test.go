@@ -60,7 +60,7 @@ func playLive(s *scratch, page manual.Page) {
 	r.run(r.names.Replace("triggerd triggers undo hello-lock-issues --since 1d --yes"))
 	s.await("unlocked by the undo", quiet, closed)
 	r.follow("triggers pause")
-	s.await("reopened by the undo", quiet, warned)
+	s.await("reopened by the undo, which answers the warning", quiet, cleared)
 	require.Equal(s.t, cleared, s.state(answered))
 	r.follow("connections delete")
 }
