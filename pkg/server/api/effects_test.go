@@ -144,6 +144,10 @@ func TestDecisionsByAPI(t *testing.T) {
 	b := setup(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "night shift")
 	calls := b.writes(t)
+	ofRows := b.subscription(t, "greet")
+	ofRows.ID = "sub-9"
+	ofRows.Revision = 1
+	require.NoError(t, b.Mem.Subscriptions().Save(t.Context(), ofRows))
 	for op, want := range map[string]struct {
 		state  trigger.State
 		action trigger.Action
@@ -154,7 +158,7 @@ func TestDecisionsByAPI(t *testing.T) {
 	} {
 		e := b.write(t, editor, calls[op]).effect(t)
 		require.Equal(t, calls[op].touches, e.ID)
-		require.Equal(t, want.state, e.State, op)
+		require.Equal(t, want.state, e.State, "%s: %s", op, e.Reason)
 		require.Len(t, e.History, 1)
 		require.Equal(t, want.action, e.History[0].Action)
 		require.Equal(t, "token:night shift", e.History[0].By, op)
