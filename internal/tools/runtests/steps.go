@@ -61,6 +61,7 @@ func steps(cores int) []step {
 		about:    "the web UI in Chromium",
 		packages: []string{"./internal/testing/e2e/pages/..."},
 		flags:    []string{"-parallel", browsersAtOnce},
+		database: true,
 		binary:   true,
 	}, {
 		name:     "wholepath",
