@@ -15,6 +15,7 @@ var contributorDirectories = []string{"adr", "dev"}
 var formerPages = map[string]string{
 	"adr":                  "adr/README.md",
 	"dev":                  "dev",
+	"github-pull-requests": "reviews.md",
 	"reference/benchmarks": "dev/benchmarks.md",
 }
 
@@ -29,12 +30,20 @@ func RepositoryURL(version, requested string) string {
 	return projecturl.FileURL(version, path.Join(directory, repositoryName(requested)))
 }
 
-func repositoryName(requested string) string {
+// presentName returns the name that a path below Root stands for, and whether the path is a former address.
+func presentName(requested string) (_ string, former bool) {
 	name := cleanName(requested)
 	if present, found := formerPages[strings.TrimSuffix(name, pageExt)]; found {
-		return present
+		return present, true
 	}
+	return name, false
+}
+
+func repositoryName(requested string) string {
+	name, former := presentName(requested)
 	switch {
+	case former:
+		return name
 	case name == ".":
 		return indexName
 	case path.Ext(name) == "":
