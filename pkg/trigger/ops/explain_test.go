@@ -3,6 +3,7 @@ package ops_test
 import (
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,5 +26,6 @@ func TestAnswersAreDocumented(t *testing.T) {
 	answers := found(string(source), `(?m)^\tAnswer\w+ +Answer = "([a-z_]+)"$`)
 	require.Contains(t, answers, string(ops.AnswerFired))
 	results := manual.Read(t, "docs/reference/explain.md").Section(t, "Results")
-	require.ElementsMatch(t, answers, found(results, "(?m)^\\| `([a-z_]+)` \\| \\w"))
+	firstCells := found(results, "(?m)^\\| (`[^|]+`) \\| \\w")
+	require.ElementsMatch(t, answers, found(strings.Join(firstCells, " "), "`([a-z_]+)`"))
 }
