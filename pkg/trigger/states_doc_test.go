@@ -23,11 +23,14 @@ import (
 
 //go:generate go test -run TestStatesDoc . -update-docs
 
-var updateDocs = flag.Bool("update-docs", false, "write the transitions into docs/reference/states.md")
+var updateDocs = flag.Bool("update-docs", false, "write the transitions into the docs")
 
-const statesDoc = "../../docs/reference/states.md"
+const (
+	statesDoc      = "../../docs/reference/states.md"
+	transitionsDoc = "../../docs/dev/transitions.md"
+)
 
-// transition is a row of a table in statesDoc. Its arrows in the diagram come from its steps.
+// transition is a row of a table in the docs. Its arrows in the diagram come from its steps.
 type transition struct {
 	name        string
 	meaning     string
@@ -137,7 +140,7 @@ func automatic(t *testing.T) []transition {
 		steps:       []trigger.Step{answer},
 	}, {
 		name:        "deferral",
-		meaning:     "The bot [deferred](bot-protocol.md#deferrals) its run. The next generation is due when the deferral ends",
+		meaning:     "The bot [deferred](../reference/bot-protocol.md#deferrals) its run. The next generation is due when the deferral ends",
 		constructor: "Effect.ReportStep",
 		steps:       []trigger.Step{deferral},
 	}, {
@@ -333,14 +336,23 @@ func decisionTable(transitions []transition) string {
 
 func TestStatesDoc(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(statesDoc)
-	require.NoError(t, err)
-	want := string(text)
-	for name, part := range map[string]string{
+	checkGenerated(t, transitionsDoc, map[string]string{
 		"diagram":     diagram(slices.Concat(automatic(t), decisions(t))),
 		"transitions": automaticTable(automatic(t)),
-		"actions":     decisionTable(decisions(t)),
-	} {
+	})
+	page := checkGenerated(t, statesDoc, map[string]string{"actions": decisionTable(decisions(t))})
+	for _, state := range trigger.States() {
+		require.Contains(t, page, "\n| `"+string(state)+"` |", "the table of states is incomplete")
+	}
+}
+
+// checkGenerated compares the named parts of a page, or writes them with -update-docs. It returns the page.
+func checkGenerated(t *testing.T, path string, parts map[string]string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	want := string(text)
+	for name, part := range parts {
 		begin := "<!-- " + name + ": written by make docs -->\n"
 		end := "<!-- end of " + name + " -->\n"
 		before, rest, ok := strings.Cut(want, begin)
@@ -350,13 +362,11 @@ func TestStatesDoc(t *testing.T) {
 		want = before + begin + "\n" + part + "\n" + end + after
 	}
 	if *updateDocs {
-		require.NoError(t, os.WriteFile(statesDoc, []byte(want), 0o644))
-		return
+		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
+		return want
 	}
-	require.Equal(t, want, string(text), "docs/reference/states.md differs from the steps: run `make docs`")
-	for _, state := range trigger.States() {
-		require.Contains(t, want, "\n| `"+string(state)+"` |", "the table of states is incomplete")
-	}
+	require.Equal(t, want, string(text), "%s differs from the steps: run `make docs`", path)
+	return want
 }
 
 func TestStatesDoc_HasEveryConstructor(t *testing.T) {

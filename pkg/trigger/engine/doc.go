@@ -22,7 +22,7 @@
 // # The row
 //
 // trigger.Effect is the row. Only pkg/trigger and the stores name its fields as strings, which a test enforces. Other
-// code reads a view (trigger/views.go), and writes a Step from a typed constructor. states.md is generated from those.
+// code reads a view (trigger/views.go), and writes a Step from a typed constructor. `make docs` lists those steps.
 //
 // Effect.Job says what a row does:
 //
