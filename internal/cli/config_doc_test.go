@@ -19,8 +19,8 @@ var updateDocs = flag.Bool("update-docs", false, "write the reference into docs/
 
 const configurationDoc = "../../docs/reference/configuration.md"
 
-// sharedBy is the number of command groups that must have a flag for it to be listed as shared.
-const sharedBy = 4
+// sharedBy is the number of command groups that must have a flag or an alias for it to be listed as shared.
+const sharedBy = 3
 
 // ownTableFrom is the number of flags from which a set of commands gets its own table.
 const ownTableFrom = 5
@@ -67,6 +67,8 @@ type flagReference struct {
 	groups []*kong.Node
 	// connection are the flags that choose a server or database; shared are other frequent ones.
 	connection, shared []docFlag
+	// sharedAliases has the aliases that all subcommands with one name have, by that name.
+	sharedAliases map[string][]string
 }
 
 // groupCommands returns the visible commands of a group. A command without subcommands is its own group.
@@ -99,15 +101,68 @@ func (r *flagReference) classify() {
 			groupsWith[f]++
 		}
 	}
-	// Of differing flags with one name, only the most frequent is shared.
+	// Of differing flags with one name and scope, only the most frequent is shared.
 	byName := make(map[string]docFlag)
 	for _, f := range slices.SortedFunc(maps.Keys(groupsWith), func(a, b docFlag) int { return strings.Compare(a.row(), b.row()) }) {
-		if groupsWith[f] >= sharedBy && groupsWith[f] > groupsWith[byName[f.name]] && !slices.Contains(r.connection, f) {
-			byName[f.name] = f
+		if groupsWith[f] < sharedBy || slices.Contains(r.connection, f) {
+			continue
+		}
+		if name := f.name + r.scope(f); groupsWith[f] > groupsWith[byName[name]] {
+			byName[name] = f
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		r.shared = append(r.shared, byName[name])
+	}
+}
+
+// commandsByName returns the commands of all groups by their last word, such as ls.
+func (r *flagReference) commandsByName() map[string][]*kong.Node {
+	byName := make(map[string][]*kong.Node)
+	for _, group := range r.groups {
+		for _, leaf := range groupCommands(group) {
+			byName[leaf.Name] = append(byName[leaf.Name], leaf)
+		}
+	}
+	return byName
+}
+
+// scope returns a text such as " of `edit`" if only commands with one name take the flag.
+func (r *flagReference) scope(f docFlag) string {
+	var names []string
+	for name, commands := range r.commandsByName() {
+		if slices.ContainsFunc(commands, func(c *kong.Node) bool { return slices.Contains(docFlags(c), f) }) {
+			names = append(names, name)
+		}
+	}
+	if len(names) != 1 {
+		return ""
+	}
+	return " of `" + names[0] + "`"
+}
+
+// sharedFlags writes the table of the shared flags, each with its scope.
+func (r *flagReference) sharedFlags() {
+	scoped := slices.Clone(r.shared)
+	for i, f := range r.shared {
+		scoped[i].name += r.scope(f)
+	}
+	r.table(scoped)
+}
+
+// aliases finds the shared aliases, and writes their list.
+func (r *flagReference) aliases() {
+	r.sharedAliases = make(map[string][]string)
+	r.WriteString("\n## Shared aliases\n\nThese subcommands have the same aliases everywhere:\n\n")
+	byName := r.commandsByName()
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		commands := byName[name]
+		aliases := commands[0].Aliases
+		differ := slices.ContainsFunc(commands, func(c *kong.Node) bool { return !slices.Equal(c.Aliases, aliases) })
+		if len(commands) >= sharedBy && len(aliases) > 0 && !differ {
+			r.sharedAliases[name] = aliases
+			fmt.Fprintf(r, "- `%s`: `%s`\n", name, strings.Join(aliases, "`, `"))
+		}
 	}
 }
 
@@ -180,7 +235,7 @@ func (r *flagReference) group(group *kong.Node) {
 			call = append(call, p.Summary())
 		}
 		help := leaf.Help
-		if leaf != group && len(leaf.Aliases) > 0 {
+		if leaf != group && !slices.Equal(leaf.Aliases, r.sharedAliases[leaf.Name]) {
 			help += " Alias: `" + strings.Join(leaf.Aliases, "`, `") + "`."
 		}
 		commands = append(commands, docCommand{call: strings.Join(call, " "), help: help, shared: shared})
@@ -247,7 +302,8 @@ func reference(t *testing.T) string {
 	r.table(r.connection)
 	r.WriteString("\n## Shared flags\n\nMost commands that print a result take `--output` and `--json`, as their `--help` shows.\n")
 	r.WriteString("The sections below say which commands take the other flags.\n")
-	r.table(r.shared)
+	r.sharedFlags()
+	r.aliases()
 	for _, group := range r.groups {
 		r.group(group)
 	}
