@@ -262,14 +262,14 @@ var table = []Cause{
 		Text:   "the issue lacks its warning: the required label, or the comment that came with it",
 		More:   "Retry the failed write, or remove the label from the card. Release the launch to close the issue anyway.",
 		Tile:   "for its warning to reach the issue",
-		Manual: "The action would close an issue that lacks its [warning](../time.md#closing)",
+		Manual: "The action would close an issue that lacks its [warning](closing.md#the-warning)",
 	},
 	{
 		Code: "answered", State: Waiting, EndedBy: ByPerson, LeavesLine: true, Remedy: AtCard,
 		Text:   "somebody has answered the warning, and the trigger that removes its label is paused or has yet to act",
 		More:   "Resume that trigger, release its held action, or remove the label from the card. Release this launch to close the issue despite the known answers.",
 		Tile:   "because its warning was answered",
-		Manual: "The warning was [answered](../time.md#answered), and its label has yet to be removed",
+		Manual: "The warning was [answered](closing.md#answers-to-a-warning), and its label has yet to be removed",
 	},
 	{
 		Code: "issue_open", State: Waiting, EndedBy: ByTracker, LeavesLine: true, Remedy: AtCard,
