@@ -10,9 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
-	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -85,7 +83,7 @@ func (p *Pages) stream(c *call) {
 	}
 	r.RemoteAddr = c.RemoteAddr
 	r.Header.Set("Authorization", "Bearer "+p.session(c.Request))
-	p.API.ServeHTTP(&liveWriter{c.w, p, c, c.URL.Query().Get("board")}, r)
+	p.API.ServeHTTP(&liveWriter{c.w, p, c, c.URL.Query().Get("board"), p.live.reader()}, r)
 }
 
 // liveWriter turns the API's stream into that of a page. Each write has whole messages.
@@ -94,6 +92,7 @@ type liveWriter struct {
 	pages *Pages
 	call  *call
 	board string
+	cache *liveReader
 }
 
 // Unwrap is for http.ResponseController.
@@ -105,7 +104,7 @@ func (w *liveWriter) Write(text []byte) (int, error) {
 		// All visitors of a role who look at a board get the same.
 		key := liveKey{w.call.Tenant, w.board, w.call.Me.Role, sha256.Sum256(text)}
 		var err error
-		out, err = w.pages.live.get(key, func() ([]byte, error) { return w.pages.news(w.call, w.board, text) })
+		out, err = w.cache.get(key, func() ([]byte, error) { return w.pages.news(w.call, w.board, text) })
 		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnauthorized {
 			return 0, err // ends the stream
 		}
@@ -116,33 +115,6 @@ func (w *liveWriter) Write(text []byte) (int, error) {
 	}
 	_, err := w.ResponseWriter.Write(out)
 	return len(text), err
-}
-
-type liveKey struct {
-	tenant, board string
-	role          trigger.Role
-	text          [sha256.Size]byte
-}
-
-// liveCache keeps what was made for the first visitor until the others have it too.
-type liveCache struct {
-	made cache.Map[liveKey, func() ([]byte, error)]
-}
-
-// liveKept is how many changes a liveCache has. Streams that show the same one are at most a
-// moment apart.
-const liveKept = 100
-
-func (l *liveCache) get(key liveKey, produce func() ([]byte, error)) ([]byte, error) {
-	shared := true
-	out, err := l.made.GetOrCreate(key, liveKept, func() func() ([]byte, error) {
-		shared = false
-		return sync.OnceValues(produce)
-	})()
-	if shared && err != nil { // it may be the first visitor's alone, who has left or was signed out
-		return produce()
-	}
-	return out, err
 }
 
 // news returns what a page has to show after some messages of the API's stream.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -96,17 +95,6 @@ func TestLive(t *testing.T) {
 
 	require.Equal(t, "/sign-in", s.visit(t).get(t, "/w/acme/stream").Path)
 	require.Equal(t, http.StatusNotFound, editorPage.get(t, "/w/other/stream").Status)
-}
-
-// Streams share what was rendered, but not one visitor's error.
-func TestLiveCacheSharesNoError(t *testing.T) {
-	t.Parallel()
-	var cache liveCache
-	_, err := cache.get(liveKey{}, func() ([]byte, error) { return nil, &client.Error{Status: http.StatusUnauthorized} })
-	require.Error(t, err)
-	out, err := cache.get(liveKey{}, func() ([]byte, error) { return []byte("card"), nil })
-	require.NoError(t, err)
-	require.Equal(t, "card", string(out))
 }
 
 // Two readers see each other's moves, and keep what they are doing.
