@@ -95,7 +95,8 @@ func (r *drillRun) startServer() {
 		return
 	}
 	socket, transport := pipenet.Listen(r.t)
-	transport.DisableKeepAlives = true
+	// No connection is reused. With DisableKeepAlives, the server would close the pipe before it has read a rejected body.
+	transport.MaxIdleConnsPerHost = -1
 	r.replica = r.startReplica(listener.With(r.t.Context(), socket))
 	r.toServer.Store(transport)
 }
