@@ -200,7 +200,7 @@ func (p *Pacer) reserve(ctx context.Context, use Use) (turn time.Time, err error
 // wait again.
 func (p *Pacer) spread(use Use, turn time.Time) time.Time {
 	gap := writeGap
-	if use == Create {
+	if use == Create && !p.fitsInBurst(turn) {
 		gap = createGap
 	}
 	again := duration.Later(turn, p.retryAt[use].Add(gap))
@@ -209,6 +209,13 @@ func (p *Pacer) spread(use Use, turn time.Time) time.Time {
 	}
 	p.retryAt[use] = again
 	return again
+}
+
+// fitsInBurst reports whether createBurst has room for one more request, after those that were told to come again.
+func (p *Pacer) fitsInBurst(turn time.Time) bool {
+	used := max(0, p.quota.CreateAt.Sub(turn)/createGap)
+	queued := max(0, p.retryAt[Create].Sub(turn)/writeGap)
+	return used+queued+1 < createBurst
 }
 
 // Accepted records that no rate limit has rejected a request, and whether so little of a limit is left that

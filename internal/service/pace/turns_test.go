@@ -3,7 +3,9 @@ package pace
 import (
 	"errors"
 	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -66,4 +68,25 @@ func TestAllGetTheirTurn(t *testing.T) {
 			require.Less(t, store.now.Sub(began), c.pause+c.need*3/2)
 		})
 	}
+}
+
+// One poll can fire dozens of actions. GitHub takes that many labels at one a second.
+func TestAShortBurstWaitsOnlyForItsSeconds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const labels = 40
+		p := New(boardmem.New(), &trigger.Hook{TenantID: "acme", ID: "h"}, "", zerolog.Nop())
+		began := time.Now()
+		var writes sync.WaitGroup
+		for range labels {
+			writes.Go(func() {
+				var busy *trigger.LaunchError
+				for errors.As(p.Wait(t.Context(), Create), &busy) {
+					time.Sleep(busy.RetryAfter)
+				}
+			})
+		}
+		writes.Wait()
+		require.Equal(t, (labels-1)*writeGap, time.Since(began))
+	})
 }
