@@ -55,6 +55,7 @@ func (d draft) neverFires() bool {
 func (c *converter) add(s *step, drafts []draft) {
 	if len(c.names)+len(drafts) > triggersMax {
 		s.gaps.addf("A conversion writes at most %d triggers. The rest are left out.", triggersMax)
+		s.disableAsIncomplete()
 		return
 	}
 	var valid []*draft
@@ -80,6 +81,7 @@ func (c *converter) add(s *step, drafts []draft) {
 		d.spec.Disabled = len(d.doubts) > 0
 	}
 	if !c.reserve(s, valid) {
+		s.disableAsIncomplete()
 		return
 	}
 	s.triggers = append(s.triggers, valid...)

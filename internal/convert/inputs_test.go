@@ -153,3 +153,10 @@ func TestAnIfSelectsTheTypesOfAnEvent(t *testing.T) {
 		require.Equal(t, want.specs, run(t, docsConfig, labeler("pull_request")+"    if: "+test).specs, test)
 	}
 }
+
+func TestAnIfHidesNoTypeThatIsLost(t *testing.T) {
+	t.Parallel()
+	workflow := workflowOf("{pull_request: {types: [opened, reopened, synchronize]}}", "actions/labeler@v5", "")
+	report := run(t, docsConfig, workflow+"    if: github.event.action != 'synchronize'").report
+	require.Contains(t, report, "only opened and synchronize can fire a trigger")
+}

@@ -37,8 +37,8 @@ func (s *step) pullEvents() condition {
 	return anyOf(tests...)
 }
 
-// narrowTypes sets s.types to the pushes for which the step may run. It returns the event's listed types, or only those
-// pushes if an `if` excludes another.
+// narrowTypes sets s.types to the pushes for which the step may run. It returns the event's listed types, without a push
+// that an `if` excludes.
 func (s *step) narrowTypes(eventName string, listed []string) []string {
 	pushes := slices.DeleteFunc([]string{"opened", "synchronize"}, func(push string) bool {
 		return len(listed) > 0 && !slices.Contains(listed, push)
@@ -51,7 +51,8 @@ func (s *step) narrowTypes(eventName string, listed []string) []string {
 	if len(running) == 0 || len(running) == len(pushes) {
 		return listed
 	}
-	return running
+	others := slices.DeleteFunc(slices.Clone(listed), func(name string) bool { return slices.Contains(pushes, name) })
+	return slices.Concat(running, others)
 }
 
 // pushResults translates an event's types.

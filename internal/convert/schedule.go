@@ -55,7 +55,7 @@ func (c *converter) convertScheduled(s *step, translate func(*inputs) []draft) {
 	}
 	c.add(s, drafts)
 	if len(s.triggers) > 0 {
-		s.notes.addf("Bots' comments and labels, and outsiders' reviews, are no activity for triggerd. A sweep takes all items that are due.")
+		s.notes.addf("A bot's comments and labels are no activity for triggerd, unless the bot is the item's author. A sweep takes all items that are due.")
 	}
 }
 

@@ -1,13 +1,14 @@
 package convert
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// entriesMaxBytes leaves room for the header in the 1 MiB that `apply` reads.
+// entriesMaxBytes leaves room for the header, and for the remarks of disableAsIncomplete, in the 1 MiB that `apply` reads.
 const entriesMaxBytes = 768 << 10
 
 // size is what the triggers use of the limits of `apply`.
@@ -33,4 +34,17 @@ func (c *converter) reserve(s *step, drafts []*draft) bool {
 		return true
 	}
 	return false
+}
+
+// disableAsIncomplete disables the triggers of a step that lacks others. The step has to stay, so both would do the same work.
+func (s *step) disableAsIncomplete() {
+	const why = "Some of the step's triggers are left out."
+	if slices.Contains(s.doubts, why) {
+		return
+	}
+	s.doubts.addf(why)
+	for _, d := range s.triggers {
+		d.doubts.addf(why)
+		d.spec.Disabled = true
+	}
 }
