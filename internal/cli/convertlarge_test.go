@@ -35,5 +35,11 @@ func TestConvert_ALargePolicyIsPlannedAndAppliedWhole(t *testing.T) {
 		file := clitest.WriteTriggers(t, text)
 		s.ok(t, "plan", file)
 		s.ok(t, "apply", file)
+		if verdict == "can be deleted" {
+			renamed := strings.ReplaceAll(text, "- name: ", "- name: x")
+			require.Contains(t, s.ok(t, "apply", "--prune", clitest.WriteTriggers(t, renamed)), "deleted")
+		} else {
+			require.Equal(t, strings.Count(text, "- name: "), strings.Count(text, "disabled: true"), "the step stays, so no trigger may run")
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
@@ -71,6 +72,23 @@ func (t *tenantPlan) workOf(ctx context.Context, s *trigger.Subscription) (hando
 		return handover.WorkOf(ctx, store, s)
 	}
 	return handover.Work{}, nil
+}
+
+// withoutPruned returns the stored resources that the apply doesn't delete. Only those count against the tenant's size,
+// so that a large policy can be replaced.
+func withoutPruned[T any](ctx context.Context, t *tenantPlan, stored []T) ([]T, error) {
+	if _, ofTriggers := any(stored).([]trigger.Subscription); !ofTriggers || !t.Prune {
+		return stored, nil
+	}
+	pruned := make(map[string]bool)
+	for _, s := range t.policy.dropped {
+		work, err := t.workOf(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		pruned[s.ID] = !work.NeedsTrigger()
+	}
+	return slices.DeleteFunc(slices.Clone(stored), func(v T) bool { return pruned[trigger.KeyOf(&v).ID] }), nil
 }
 
 // describeDropped decides what becomes of a dropped trigger. One with unfinished work is not deleted, because a launch

@@ -138,7 +138,7 @@ func TestExpressionsOfATenantAreBounded(t *testing.T) {
 	b.mustApply(t, expressions(0, 25))
 	b.mustApply(t, expressions(25, 25))
 	_, err := b.apply(t, expressions(50, 1))
-	requireFaults(t, err, fault{5, "tenants[0].subscriptions[0]", "the expressions of all triggers total more than 200000 bytes: shorten some"})
+	requireFaults(t, err, fault{5, "tenants[0].subscriptions[0]", "the expressions of all triggers total more than 200000 bytes: shorten some, or delete disabled ones"})
 	require.False(t, b.mustApply(t, expressions(0, 25)).Changed())
 	b.mustApply(t, strings.Replace(expressions(0, 1), `"a","a"`, `"b"`, 1))
 }

@@ -253,7 +253,11 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 		}
 	}
-	room, total := k.Max-len(stored), k.SizeOf(stored...)
+	kept, err := withoutPruned(ctx, t, stored)
+	if err != nil {
+		return err
+	}
+	room, total := k.Max-len(stored), k.SizeOf(kept...)
 	for _, it := range items {
 		path := it.path
 		was, next := old[it.name], k.New(t.spec.ID, tracker.NewID(it.name, uuid.NewString()))

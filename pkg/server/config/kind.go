@@ -92,7 +92,7 @@ func (k *Kind[T]) Grow(total *Size, was, next *T) []tracker.FieldError {
 	switch {
 	case after.expressions > before.expressions && total.expressions > match.ExpressionsOfTenantMax:
 		return []tracker.FieldError{{Field: ExpressionFields, Want: fmt.Sprintf(
-			"the expressions of all %ss total more than %d bytes: shorten some", wording.Kind(k.Name), match.ExpressionsOfTenantMax)}}
+			"the expressions of all %ss total more than %d bytes: shorten some, or delete disabled ones", wording.Kind(k.Name), match.ExpressionsOfTenantMax)}}
 	case after.specs > before.specs && total.specs > specsMaxBytes:
 		return []tracker.FieldError{{Field: k.Path, Want: fmt.Sprintf(
 			"all %ss of the tenant total more than %d MiB: shorten or delete some", wording.Kind(k.Name), specsMaxBytes>>20)}}
