@@ -70,7 +70,7 @@
         do: {assign: [octocat], comment: "Does ${card.name} have tests and docs?"}
 - name: needs-info
   title: Close unanswered cards
-  about: Close an unassigned card 14 days after it gets `needs info`, unless its author replies, or someone edits or reopens it. A late reply reopens the card.
+  about: Close an unassigned card 14 days after it gets `needs info`, unless its author replies, or someone edits or reopens it. While the label remains, a late reply reopens the card.
   asks:
     - {kind: label, label: Label, example: needs info}
     - {kind: idle, label: Days to wait for an answer, example: 14d, says: 14 days}
@@ -105,6 +105,12 @@
         on: {board: team, cards: issues, from: dropped}
         if: {labels_all: [needs info]}
         when: "!card.finished"
+        outsiders: allow
+        do: {remove_labels: [needs info]}
+      - name: needs-info-amended
+        on: {board: team, cards: issues, kinds: [card.activity]}
+        if: {labels_all: [needs info]}
+        when: '!card.finished && event.notice.name == "edited comment" && actor.login == card.author'
         outsiders: allow
         do: {remove_labels: [needs info]}
 - name: stale

@@ -117,3 +117,17 @@ func TestTheNeedsInfoTemplateClosesOnlyUnansweredIssues(t *testing.T) {
 		}
 	})
 }
+
+func TestTheNeedsInfoTemplateTakesTheAuthorsEditedComment(t *testing.T) {
+	t.Parallel()
+	onEachReading(t, []trackerKind{gitea, github}, func(t *testing.T, s *stage) {
+		s.apply(strings.ReplaceAll(gallery.Named("needs-info").File, "14d", "90s"))
+		items := []*taleItem{s.openAs(mona, mona), s.openAs(outsider, mona)}
+		time.Sleep(time.Minute)
+		amends := tale{steps: story{{by: mona, does: "+needs info"}, {by: mona, does: editsComment}}}
+		playTales([]tale{amends, amends}, items, time.Minute)
+		time.Sleep(3 * time.Minute)
+		assert.Empty(t, items[0].read())
+		assert.True(t, items[1].read()[closed], "another person's edit is no answer")
+	})
+}
