@@ -7114,7 +7114,7 @@ components:
           format: int64
           type: integer
         shared:
-          description: warnings about the file's bots and triggers that another policy uses or owns
+          description: warnings about the file's bots and triggers that another policy uses or owns, or that a closing rule needs
           items:
             type: string
           type: array

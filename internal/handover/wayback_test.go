@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -141,12 +142,17 @@ func TestApplyWarnsIfAClosingRuleLosesItsLastClearingRule(t *testing.T) {
 		"dropped":      {tidy(closesBugs), true},
 		"edited":       {tidy(closesBugs, clears("clear", "ui")), true},
 		"renamed":      {tidy(closesBugs, clears("answered", "Bug")), false},
+		"only edits":   {tidy(closesBugs, "{name: edits, on: {kinds: [card.edited]}, do: {remove_labels: [bug]}}"), true},
+		"only notices": {tidy(closesBugs, `{name: a, on: {kinds: [card.activity]}, when: 'event.notice.name == "pin"', do: {remove_labels: [bug]}}`), true},
 		"both dropped": {tidy(), false},
 		"no closing":   {tidy(nudges("close", "for: 20s")), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(w *world) {
 				w.apply(tidy(closesBugs, clears("clear", "bug")))
+				var planned plan.Plan
+				w.post("plan", map[string]string{"file": c.file}, &planned)
+				assert.Equal(w.t, c.warns, strings.Contains(strings.Join(planned.Shared, ""), "close loses its last clearing rule"))
 				result := w.apply(c.file).String()
 				assert.Equal(w.t, c.warns, strings.Contains(result, "close loses its last clearing rule"), result)
 			})

@@ -19,7 +19,7 @@ type Plan struct {
 	TenantPaused bool     `json:"tenant_paused,omitempty" doc:"the whole tenant is paused, and is played as if it were resumed now"`
 	Cardless     []string `json:"cardless,omitempty" doc:"the schedules and digests that act on no single card, and so have no steps"`
 	Incomplete   Gaps     `json:"incomplete,omitempty" doc:"cards or fields that a trigger reads, and that are missing"`
-	Shared       []string `json:"shared,omitempty" doc:"warnings about the file's bots and triggers that another policy uses or owns"`
+	Shared       []string `json:"shared,omitempty" doc:"warnings about the file's bots and triggers that another policy uses or owns, or that a closing rule needs"`
 
 	Cards   []CardPlan `json:"cards" doc:"the cards that have steps, by the time of their first step"`
 	Scanned int        `json:"scanned" doc:"how many cards this page covers, with or without steps"`

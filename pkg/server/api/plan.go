@@ -121,6 +121,12 @@ func (a *API) planWithFile(ctx context.Context, p *plan.Params, body *planBody, 
 		return err
 	}
 	for _, c := range result.Changes {
+		for _, w := range c.Warnings {
+			ofWholeTrigger := c.Kind == config.Subscriptions.Name && w.Field == "name"
+			if ofWholeTrigger && !slices.Contains(out.Shared, w.Message) {
+				out.Shared = append(out.Shared, w.Message)
+			}
+		}
 		hook, isHook := c.After.(*trigger.Hook)
 		if isHook && c.Action == apply.Created && (len(hook.Repositories) > 0 || hook.Project != "") {
 			out.Incomplete.Add(plan.GapIssues, c.Name, 0)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
@@ -45,7 +46,9 @@ func (t *tenantPlan) warnOfLostClearing(ctx context.Context, c *Change, was *tri
 		}
 		lost := closing.ClearedBy(closer, was)
 		for j := 0; j < len(after) && len(lost) > 0; j++ {
-			lost = slices.DeleteFunc(lost, tracker.InFold(closing.ClearedBy(closer, &after[j])))
+			if hearsReplies(&after[j]) || !hearsReplies(was) {
+				lost = slices.DeleteFunc(lost, tracker.InFold(closing.ClearedBy(closer, &after[j])))
+			}
 		}
 		if len(lost) == 0 {
 			continue
@@ -56,11 +59,17 @@ func (t *tenantPlan) warnOfLostClearing(ctx context.Context, c *Change, was *tri
 		}
 		if planner.MayFinish(closer) {
 			c.Warnings = append(c.Warnings, match.Warning{Field: "name", Message: fmt.Sprintf(
-				"the closing rule %s loses its last clearing rule: no trigger removes the label %q any more, so it also closes issues that people have answered",
+				"the closing rule %s loses its last clearing rule: no trigger removes the label %q after an answer any more, so it also closes issues that people have answered",
 				closer.Name(), lost[0])})
 		}
 	}
 	return nil
+}
+
+// hearsReplies reports whether an ordinary comment may fire a trigger. A comment has no notice.
+func hearsReplies(s *trigger.Subscription) bool {
+	byActivity := slices.Contains(s.On.Kinds, tracker.KindActivity) && !strings.Contains(s.When, "event.notice.name ==")
+	return byActivity || slices.Contains(s.On.Kinds, tracker.KindCommented)
 }
 
 // planner returns a planner with the file's boards, and with both the stored connections and the file's.
