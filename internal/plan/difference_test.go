@@ -67,6 +67,15 @@ func TestA7_AStoredAnswerSparesItsIssue(t *testing.T) {
 	})
 }
 
+func TestA7_ASparedIssueIsWarnedAgain(t *testing.T) {
+	virtual(t, func(w *world) {
+		w.warnTwo()
+		w.apply(unstale)
+		p := w.plan(60, closeAfterAWeek, "name: warn, on: {board: team}, if: {labels_none: [Stale]}, idle: 20d, do: {add_labels: [Stale]}")
+		assert.Equal(w, 2, p.Totals.ClosedIssues, "%q", lines(p))
+	})
+}
+
 func TestA7_AnAnswerDuringAPauseSparesItsIssue(t *testing.T) {
 	virtual(t, func(w *world) {
 		w.apply(closeAfterAWeek, unstale)

@@ -103,7 +103,9 @@ func (p *play) recordCleared(ctx context.Context, closer *rule, before *tracker.
 	step := CardStep{Trigger: events[0].Actor.Name}
 	p.addChanges(&step, before)
 	err := p.writeBack(ctx, closer, before, &step)
-	p.record(step)
+	if step.words() != "" {
+		p.record(step)
+	}
 	return err
 }
 
