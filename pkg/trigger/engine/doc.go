@@ -1,11 +1,20 @@
 // Package engine runs triggers. It relays the changes of cards into a tenant's log, matches the
-// log's events, writes a row for each match, and executes the rows. New wires the parts on a
-// store; Start and Stop run them.
+// log's events, writes a row for each match, and executes the rows.
 //
-// It knows no database, no HTTP and no broker: it works through the ports of
+// A program that embeds the engine needs only these names:
+//   - [New] builds an [Engine] from [Params]: a store, a [trigger.Launcher] and a sealer.
+//   - [Engine.Start] and [Engine.Stop] run the engine. Any number of replicas can share a MongoDB.
+//   - [ApplyCardChange] applies a change of a card that the program keeps itself. Engine.Board edits the
+//     cards that triggerd keeps.
+//   - Engine.Events sends custom events.
+//
+// The examples show a first launch, a one-shot label, a failed row with its retry, and a feed.
+// This package is meant for import; see docs/embedding.md. The rest of this comment is for contributors.
+//
+// The engine knows no database, no HTTP and no broker: it works through the ports of
 // packages trigger and tracker.
 //
-// Terms:
+// # Terms
 //
 //   - A row is an effect: the work that follows from one event and one subscription.
 //   - A lane is the queue of a bot's rows. Its mark says when the next one is due.
@@ -16,8 +25,6 @@
 //   - To preclaim rows is to insert them as claimed by the worker of the same process.
 //   - The worker of a replica has slots, for concurrent attempts (admission.Pool).
 //     A bot has slots too, for concurrent runs (trigger.Slots, max_running).
-//
-// This package is meant for import; see docs/embedding.md.
 //
 // # The row
 //
