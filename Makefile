@@ -33,7 +33,7 @@ start: build ## Serve on this machine, and print a link to sign in
 	@TRIGGERD_MONGO_URI= exec bin/triggerd serve --sign-in-link
 
 .PHONY: demo
-demo: build ## Watch two launches, a plan, a wrong sweep and its undo (embedded store)
+demo: build ## Watch two launches, a plan, an undo, and the repair of a failing bot (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 .PHONY: ownboard

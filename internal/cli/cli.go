@@ -48,7 +48,7 @@ type cli struct {
 	Browse   cards.BrowseCmd      `cmd:"" group:"everyday" help:"Open the web UI."`
 
 	Serve       serve.ServeCmd             `cmd:"" group:"start" help:"Run a server."`
-	Demo        serve.DemoCmd              `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot. See a plan, a wrong sweep and its undo."`
+	Demo        serve.DemoCmd              `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot. See a plan, an undo, and the repair of a failing bot."`
 	Login       tenants.LoginCmd           `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
 	Logout      tenants.LogoutCmd          `cmd:"" group:"start" help:"Remove the stored login."`
 	Whoami      tenants.WhoamiCmd          `cmd:"" group:"start" help:"Show your name, role and server."`
@@ -148,6 +148,7 @@ func runContext(ctx context.Context, args []string, std output.Streams) int {
 		kong.Writers(std.Out, std.Err), kong.Exit(func(status int) { code = status }),
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(std),
 		kong.BindTo(triggers.DemoCommands{}, (*serve.DemoCommands)(nil)),
+		kong.BindTo(runs.DemoCommands{}, (*serve.DemoLaunchCommands)(nil)),
 	)
 	if err != nil {
 		fmt.Fprintln(std.Err, "triggerd:", err)

@@ -26,6 +26,9 @@ func TestDemo(t *testing.T) {
 	}
 	require.Regexp(t, `example-3 +Dark mode +\w+ [\d, ]+ \+stale, comment · \w+ [\d, ]+ moves to Closed\n`, r.out)
 	require.Regexp(t, `(?s)4 cards change.*trigger tidy fires for 5 cards.*Roadmap.*triggers undo tidy --yes\n.*All 5 cards are open again`, r.out)
+	cause := find(t, r.out, `launches causes\nCAUSE .*\n(\w+) +3 .* returned 404.*\n\n`)
+	require.Contains(t, r.out, "--cause "+cause+" --yes\nretry: 3 applied, 0 rejected\n")
+	require.Regexp(t, `(\d/ship +orders-\d +done .* the bot accepted the launch.*\n){3}`, r.out)
 	require.Equal(t, 2, strings.Count(r.out, "GitHub sends"))
 	require.Equal(t, 2, strings.Count(r.out, "gets a signed request"))
 	require.NotRegexp(t, `~[a-z0-9]{6}|[0-9a-f]{8}-`, r.out, "names, no ids")

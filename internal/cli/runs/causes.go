@@ -105,32 +105,34 @@ func (c *causesCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := errors.Join(scope.check(), filter.check()); err != nil {
 		return err
 	}
-	return c.With(ctx, std, func(a *call.APIClient) error {
-		var text json.RawMessage
-		if _, err := a.Get(ctx, scope.path("effects", "failures"), filter.query(), &text); err != nil {
-			return scope.explain(ctx, a, &filter, err)
-		}
-		if !c.ForPeople() {
-			return c.Print(a.Out, text)
-		}
-		var found ops.Failures
-		if err := json.Unmarshal(text, &found); err != nil {
-			return err
-		}
-		if found.Count == 0 && !found.AtLeast {
-			a.Note("No failed launches found.")
-			return nil
-		}
-		if err := view.PrintFailures(a.Out, found.Causes, found.AtLeast, c.Output == "wide"); err != nil {
-			return err
-		}
-		a.Note("%s.", &found)
-		if found.MoreCauses > 0 {
-			a.Note("Only the largest %d causes are listed: add a filter to see the others.", len(found.Causes))
-		}
-		for _, line := range view.FailureAdvice(found.Causes, filter.flags()+scope.flag()) {
-			a.Note("%s", line)
-		}
+	return c.With(ctx, std, func(a *call.APIClient) error { return c.list(ctx, a, scope, &filter) })
+}
+
+func (c *causesCmd) list(ctx context.Context, a *call.APIClient, scope tenantScope, filter *filterFlags) error {
+	var text json.RawMessage
+	if _, err := a.Get(ctx, scope.path("effects", "failures"), filter.query(), &text); err != nil {
+		return scope.explain(ctx, a, filter, err)
+	}
+	if !c.ForPeople() {
+		return c.Print(a.Out, text)
+	}
+	var found ops.Failures
+	if err := json.Unmarshal(text, &found); err != nil {
+		return err
+	}
+	if found.Count == 0 && !found.AtLeast {
+		a.Note("No failed launches found.")
 		return nil
-	})
+	}
+	if err := view.PrintFailures(a.Out, found.Causes, found.AtLeast, c.Output == "wide"); err != nil {
+		return err
+	}
+	a.Note("%s.", &found)
+	if found.MoreCauses > 0 {
+		a.Note("Only the largest %d causes are listed: add a filter to see the others.", len(found.Causes))
+	}
+	for _, line := range view.FailureAdvice(found.Causes, filter.flags()+scope.flag()) {
+		a.Note("%s", line)
+	}
+	return nil
 }

@@ -59,6 +59,7 @@ type DemoCmd struct {
 type demo struct {
 	std      output.Streams
 	commands DemoCommands
+	launches DemoLaunchCommands
 	store    trigger.Store
 	sealer   trigger.Sealer
 	replica  *server.Server
@@ -70,11 +71,11 @@ type demo struct {
 }
 
 // Run runs the demo.
-func (c *DemoCmd) Run(ctx context.Context, std output.Streams, commands DemoCommands) error {
+func (c *DemoCmd) Run(ctx context.Context, std output.Streams, commands DemoCommands, launches DemoLaunchCommands) error {
 	if err := (listenFlags{Listen: c.Listen, InsecureListen: c.Insecure}).check(); err != nil {
 		return err
 	}
-	log := storage.LogFlags{LogLevel: c.LogLevel, LogFormat: "console"}.Logger(std.Err)
+	log := storage.LogFlags{LogLevel: c.LogLevel, LogFormat: "json"}.Logger(demoLog{storage.Console(std.Err)})
 	sealer, err := c.SealerOrNew()
 	if err != nil {
 		return err
@@ -88,7 +89,7 @@ func (c *DemoCmd) Run(ctx context.Context, std output.Streams, commands DemoComm
 		}
 	}
 	defer closeFn()
-	d := &demo{std: std, commands: commands, store: store, sealer: sealer, tenant: tenant, secret: uuid.NewString()}
+	d := &demo{std: std, commands: commands, launches: launches, store: store, sealer: sealer, tenant: tenant, secret: uuid.NewString()}
 	if d.bot, err = startDemoBot(ctx, d.secret); err != nil {
 		return err
 	}
@@ -157,6 +158,10 @@ func (d *demo) configure(ctx context.Context) error {
 `, d.tenant, d.bot.url)
 	d.say("A board, a bot, a connection and two triggers, in the format of triggerd apply:\n")
 	d.say("%s", indent(text))
+	return d.applyFile(ctx, text)
+}
+
+func (d *demo) applyFile(ctx context.Context, text string) error {
 	file, err := apply.Parse("triggers.yaml", []byte(text))
 	if err != nil {
 		return err
@@ -353,6 +358,10 @@ func (d *demo) sum(ctx context.Context) error {
 	if err := d.showPolicy(ctx, a); err != nil {
 		return err
 	}
+	if err := d.showRepair(ctx, a); err != nil {
+		return err
+	}
+	d.say("\nThe webhook that GitHub sent twice fired two triggers:")
 	d.say("%d of %d launches reached the bot exactly once.", once, len(rows))
 	if once < len(rows) || once == 0 {
 		return exit.ErrSilent
@@ -407,7 +416,9 @@ func startDemoBot(ctx context.Context, secret string) (*demoBot, error) {
 		return nil, fmt.Errorf("demo bot: %w", err)
 	}
 	b := &demoBot{url: "http://" + ln.Addr().String() + "/launch", secret: key, got: make(map[string]int)}
-	b.server = &http.Server{Handler: http.HandlerFunc(b.serve), ReadHeaderTimeout: 5 * time.Second}
+	routes := http.NewServeMux()
+	routes.HandleFunc("POST /launch", b.serve)
+	b.server = &http.Server{Handler: routes, ReadHeaderTimeout: 5 * time.Second}
 	go func() { _ = b.server.Serve(ln) }()
 	return b, nil
 }

@@ -215,9 +215,14 @@ func init() { zerolog.TimeFieldFormat = time.RFC3339Nano } // a global of the pa
 func (f LogFlags) Logger(w io.Writer) zerolog.Logger {
 	level, _ := zerolog.ParseLevel(f.LogLevel) // the enum admits only levels
 	if f.LogFormat == "console" || (f.LogFormat == "auto" && output.Terminal(w)) {
-		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly, NoColor: true}
+		w = Console(w)
 	}
 	return zerolog.New(zerolog.SyncWriter(w)).Level(level).With().Timestamp().Logger()
+}
+
+// Console returns a writer that formats a log's JSON entries for people.
+func Console(w io.Writer) io.Writer {
+	return zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly, NoColor: true}
 }
 
 // Warnings returns the log of a command that is not a server.
