@@ -2,6 +2,9 @@ package pages_test
 
 import (
 	"cmp"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -76,6 +79,50 @@ func TestPicturesOfTheReadme(t *testing.T) {
 	p.See("#says", "would have fired")
 	p.See(".live", "Live")
 	keepPicture(t, p, "editor")
+}
+
+// serviceResponding starts a service that rejects every request, and returns its URL.
+func serviceResponding(t *testing.T, status int, message string) string {
+	t.Helper()
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, message, status)
+	}))
+	t.Cleanup(service.Close)
+	return service.URL
+}
+
+// Three services reject their launches, and Needs attention shows one cause for each.
+func TestPicturesOfCauses(t *testing.T) {
+	t.Parallel()
+	s := startSupport(t)
+	s.becomeMaintainer(t, "home")
+	causes := []struct {
+		bot, message     string
+		status, launches int
+	}{
+		{"deploy", "The token has expired", http.StatusUnauthorized, 24},
+		{"helpdesk", "Summary is required", http.StatusUnprocessableEntity, 9},
+		{"crm", "No such pipeline", http.StatusNotFound, 4},
+	}
+	for _, c := range causes {
+		url := serviceResponding(t, c.status, c.message)
+		s.create(t, "bots", fmt.Sprintf(`{"name": %q, "url": %q, "body": {"subject": "${card.title}"}}`, c.bot, url))
+		s.create(t, "subscriptions", fmt.Sprintf(`{"name": %[1]q, "if": {"labels_all": [%[1]q]}, "bot": %[1]q}`, c.bot))
+		for i := range c.launches {
+			s.card(t, fmt.Sprint("Request ", i+1), c.bot)
+		}
+	}
+	p := s.open(t, "/w/home/attention")
+	p.See("#chosen", "37 launches")
+	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 548})
+	p.Go(s.URL + "/w/home/attention") // with the final counts
+	p.Count(len(causes), ".cause")
+	for _, c := range causes {
+		p.See(".cause", c.message)
+	}
+	p.See(".live", "Live")
+	p.Eval(`for (const list of document.querySelectorAll(".cause details")) list.open = false`)
+	keepPicture(t, p, "causes")
 }
 
 func TestPictures(t *testing.T) {
