@@ -24,7 +24,7 @@ const (
 	// wholeHeadingWeight rewards a heading that says little besides what the query says.
 	wholeHeadingWeight = 1
 	// repeatWeight lowers each further result of the same page.
-	repeatWeight = 0.6
+	repeatWeight = 0.8
 	// rarityEffect is below 1, because the rarest word of a question is often incidental.
 	rarityEffect = 0.7
 )

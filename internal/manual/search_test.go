@@ -52,6 +52,26 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 	}
 }
 
+func TestTheAnsweringSectionIsAmongTheFirstFive(t *testing.T) {
+	t.Parallel()
+	m := New(docs, "dev")
+	for query, answer := range map[string]string{
+		"see the request that was sent": "docs/http-bots.md#see-the-request-that-was-sent-and-its-response",
+		"previous version of a trigger": "docs/triggers.md#undo-an-edit-restore-a-previous-version-of-a-trigger",
+		"retry all tenants":             "docs/troubleshooting.md#group-failures-by-cause-and-retry-in-all-tenants",
+		"change webhook url":            "docs/http-bots.md#change-the-webhook-url",
+		"queue is slow":                 "docs/reference/waits.md#backlogs-a-long-or-slow-queue",
+
+		"resend a failed job":       "docs/troubleshooting.md#retry-a-failed-launch",
+		"limit requests per second": "docs/launch-control.md#rate-limit-throttle-requests-per-second-or-minute",
+		"my endpoint is down":       "docs/bots.md#circuit-breaker-when-a-bot-is-down",
+		"integrate with my app":     "docs/your-application.md",
+	} {
+		found := addresses(t, m, query)
+		assert.Contains(t, found[:min(len(found), 5)], Address(answer), query)
+	}
+}
+
 func TestTheAnsweringSectionIsFirst(t *testing.T) {
 	t.Parallel()
 	m := New(docs, "dev")

@@ -64,10 +64,10 @@ func identifiers(text string) (names []string) {
 func stem(lowerCase string) string { return english.Stem(lowerCase, false) }
 
 // questionWords are what questions have besides the usual stop words.
-var questionWords = []string{"could", "get", "happen", "happens", "let", "make", "need", "please", "possible", "want", "way", "would"}
+var questionWords = []string{"could", "get", "happen", "happens", "let", "make", "many", "much", "need", "please", "possible", "want", "way", "would"}
 
 // minorWords are the stop words that can change a question's subject, as in "my bot is down".
-var minorWords = []string{"after", "again", "all", "before", "down", "not", "off", "out", "up", "who", "why"}
+var minorWords = []string{"after", "again", "all", "before", "down", "many", "much", "not", "off", "out", "own", "up", "who", "why"}
 
 func isStopWord(lowerCase string) bool {
 	return english.IsStopWord(lowerCase) || slices.Contains(questionWords, lowerCase)
@@ -75,9 +75,13 @@ func isStopWord(lowerCase string) bool {
 
 // synonyms has words that people use for the same thing, separated by commas. Each row has the manual's own term.
 var synonyms = []string{
-	"trigger, rule, automation",
-	"card, issue, ticket",
+	"trigger, rule, automation, subscription",
+	"launch, job, delivery",
+	"bot, endpoint",
+	"application, app, product",
+	"card, issue, ticket, task",
 	"tenant, workspace",
+	"board, kanban",
 	"replica, server",
 	"label, tag",
 	"repository, repo",
@@ -91,7 +95,7 @@ var synonyms = []string{
 	"kubernetes, k8s",
 	"container, docker",
 	"backup, back up",
-	"undo, revert, roll back",
+	"undo, revert, roll back, rollback",
 	"forecast, preview, dry run",
 	"enable, turn on, switch on",
 	"disable, turn off, switch off",
@@ -102,11 +106,33 @@ var synonyms = []string{
 	"email, mail",
 	"lost, lose, forgot",
 	"cost, spend, budget",
-	"wait, delay",
+	"wait, delay, pending, stuck",
 	"hold, held",
+	"memory, ram",
+	"busy, overloaded",
 	"network, internet",
 	"outsider, stranger",
 	"time zone, timezone",
+	"retry, resend, redeliver, replay, redrive, requeue, send again, try again",
+	"fail, failure, error, broken",
+	"cause, reason",
+	"repair, fix, correct",
+	"change, edit, modify",
+	"see, view, show, inspect",
+	"send, sent",
+	"response, respond",
+	"body, payload",
+	"mask, redact, hide",
+	"throttle, rate limit, slow down",
+	"limit, cap, maximum, quota",
+	"queue, queued, backlog",
+	"concurrent, parallel, simultaneous",
+	"duplicate, twice, deduplicate",
+	"compare, diff, difference",
+	"previous, earlier",
+	"stop, cancel, abort",
+	"due date, deadline",
+	"retention, retain, kept",
 }
 
 // stemmedSynonyms has the stems of each entry in each row of synonyms.
