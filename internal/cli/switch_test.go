@@ -137,21 +137,6 @@ func quietSinceLastYear(int) githubtest.IssueSpec {
 	return githubtest.IssueSpec{By: "stranger", UpdatedAt: time.Now().AddDate(-1, 0, 0)}
 }
 
-// The README's example is an excerpt of the guide.
-func TestSwitchFromActions_InTheReadme(t *testing.T) {
-	t.Parallel()
-	readme := manual.Read(t, "README.md")
-	example := readme.Section(t, "See the plan before anything changes")
-	guide := manual.Read(t, switchPage).Text
-	blocks := slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) })
-	require.NotEmpty(t, blocks)
-	for _, block := range blocks {
-		for line := range strings.Lines(block.Text) {
-			require.Contains(t, guide, "\n"+line)
-		}
-	}
-}
-
 // newSwitchHub returns a stand-in that answers for github.com, and the guide's token for it.
 func newSwitchHub(t *testing.T) (hub *githubtest.GitHub, token string) {
 	t.Helper()

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -27,6 +28,7 @@ her move to done is rolled back: a finished card needs an assignee
 she moves the card to ready
 the feed returns the results: assignees ["mona"], labels ["claimed" "stale"], comments ["Is anyone working on this?"]
 `, out.String())
+	require.Contains(t, out.String(), manual.Example(t, "README.md", "the feed returns"))
 
 	var columns []string
 	require.NoError(t, store.Database().Collection("board_events").Distinct(ctx, "after.column_id", bson.D{}).Decode(&columns))
