@@ -109,8 +109,8 @@ func TestSoakGiteaSwitchFromActions(t *testing.T) {
 	r.sweep("hello-lock-issues")
 	s.await("locked", longClosed.Number, itemState{closed: true, locked: true})
 	r.follow("triggers pause")
-	s.await("reopened", quiet.Number, warned)
-	s.await("reopened", warnedBefore.Number, warned)
+	s.await("reopened", quiet.Number, itemState{warnings: 1})
+	s.await("reopened", warnedBefore.Number, itemState{warnings: 1})
 	r.follow("connections delete")
 	for issue, want := range map[*giteatest.Issue]itemState{
 		answered:       {warnings: 1},
