@@ -182,7 +182,11 @@ func (r *chainRun) requireRestored(before, after *ending, undone time.Time) {
 		return row.Event.Actor.Name == "mistake" && !row.Posted.Comment.Began.IsZero() && row.Posted.Comment.Digest == ""
 	})
 	corrections := strings.Count(texts, sweepText)
-	if inDoubt {
+	reopened := false
+	for _, c := range after.changes {
+		reopened = reopened || (c.before[closed] && !c.after[closed] && !before.state[closed])
+	}
+	if inDoubt || reopened {
 		corrections = 1
 	}
 	require.Equal(t, corrections, strings.Count(texts, correctionText), "the corrections: %s", story)

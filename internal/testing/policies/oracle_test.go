@@ -84,9 +84,12 @@ func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bo
 	}
 }
 
-// checkGreeting expects one firing, unless a person ended the condition before triggerd had to know the issue.
+// siblingWait is how long an action may wait for an earlier action of its event.
+const siblingWait = 500 * time.Millisecond
+
+// checkGreeting expects one firing, unless a person ended the condition before triggerd had to act on the issue.
 func (o *oracle) checkGreeting(name string, holds condition) {
-	open := slices.ContainsFunc(o.between(0, o.reportedBy(&o.moments[0])), func(m moment) bool { return !m.action && !holds(m.after) })
+	open := slices.ContainsFunc(o.between(0, o.reportedBy(&o.moments[0])+siblingWait), func(m moment) bool { return !m.action && !holds(m.after) })
 	times := len(o.firingsOf(name))
 	o.expect(times == 1 || (open && times == 0), name+" must fire once for a new issue", "it fired %d times", times)
 }

@@ -35,7 +35,7 @@ func (s *stage) undoPolicy(players []*player, histories []*history) (faults []fa
 		cardID := events[first].CardID
 		h := histories[i]
 		want := s.withoutActions(events, cardID).taking(h.card, []string{pull})
-		if lastMover(events, cardID) == "stale-close" { // undoing a close answers its warning
+		if undoReopens(events, cardID) { // undoing a close answers its warning
 			delete(want, "stale")
 		}
 		card := s.cardFacts(cardID)
@@ -48,14 +48,18 @@ func (s *stage) undoPolicy(players []*player, histories []*history) (faults []fa
 	return faults
 }
 
-// lastMover returns the name of who has last moved a card.
-func lastMover(events []trigger.Event, cardID string) string {
+// undoReopens reports whether stale-close has closed a card, and only triggers have moved it since.
+func undoReopens(events []trigger.Event, cardID string) bool {
 	for i := range slices.Backward(events) {
-		if e := &events[i]; e.CardID == cardID && e.Source == trigger.SourceBoard && e.Moved() {
-			return e.Actor.Name
+		switch e := &events[i]; {
+		case e.CardID != cardID || e.Source != trigger.SourceBoard || !e.Moved():
+		case e.Action == nil:
+			return false
+		case e.Actor.Name == "stale-close":
+			return true
 		}
 	}
-	return ""
+	return false
 }
 
 // undo undoes a trigger, and returns how many cards that has restored.

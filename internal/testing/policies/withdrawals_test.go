@@ -38,10 +38,22 @@ func (o *oracle) withdrawsAnsweredWarning(action *moment) bool {
 	if label == "stale" { // checkReplies covers the trigger of the other label
 		o.checkNoActivityMissed(&warning, action)
 	}
+	question := o.questionOf(warning)
 	return slices.ContainsFunc(o.requests(0, action.at), func(m moment) bool {
-		follows := m.at > warning.at && !inEditOf(&warning, &m)
+		follows := m.at > question.at && !inEditOf(&warning, &m)
 		return m.at != warning.at && answers(&m) && (follows || o.mayFollowWarning(&m, &warning, label))
 	})
+}
+
+// questionOf returns the comment for which the trigger asked has added a warning, or else the warning. That trigger
+// posts no comment of its own, so answers count from the question.
+func (o *oracle) questionOf(warning moment) moment {
+	for _, m := range o.moments {
+		if warning.by == "asked" && m.text == warning.cause.text {
+			return m
+		}
+	}
+	return warning
 }
 
 // inEditOf reports whether a later request belongs to a warning's own edit, however a tracker rounds their times.
@@ -66,7 +78,9 @@ func isWithdrawal(e *trigger.Event) bool { return e.IsUndo() && e.Action.Undoes 
 
 // checkWithdrawals expects an answer for each withdrawal from the issue, apart from the events that were already judged.
 func (p *player) checkWithdrawals(events []trigger.Event, judged int) {
-	o := &oracle{history: p.collect(events, nil)}
+	rows, err := p.Mem.EffectList(p.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
+	require.NoError(p.t, err)
+	o := &oracle{history: p.collect(events, rows)}
 	for _, m := range o.moments {
 		if slices.ContainsFunc(events[judged:], func(e trigger.Event) bool { return e.Seq == m.seq && isWithdrawal(&e) }) {
 			require.True(p.t, o.withdrawsAnsweredWarning(&m), "a warning was withdrawn without an answer:\n%s", o.history)
@@ -124,6 +138,14 @@ func TestAnAnswerInTheSecondOfItsWarning(t *testing.T) {
 	quick := story{{by: writer, does: opens}, {after: later, by: mona, does: "comment, +waiting"}, {after: atOnce, by: writer, does: comments}}
 	stories := staggered(time.Second, 400*time.Millisecond, quick)
 	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: polls, stories: stories, epilogue: (*stage).expectWithdrawal})
+}
+
+// The reply finds no label to remove, because the question's action follows it.
+func TestOnePollFindsAQuestionAndItsAnswer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	quick := story{{after: time.Second, by: writer, does: opens}, {after: atOnce, by: mona, does: asks}, {after: 5 * time.Second, by: writer, does: comments}}
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: latePolls, stories: []story{quick}, epilogue: (*stage).expectWithdrawal})
 }
 
 // The poll finds the label of a new issue without a time, so the earlier question may be its answer.
