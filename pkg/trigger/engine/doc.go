@@ -8,6 +8,9 @@
 //     cards that triggerd keeps.
 //   - Engine.Events sends custom events.
 //
+// The stores are in packages boardmongo and boardmem. Package apply loads a triggers.yaml, and package ops
+// retries failed rows.
+//
 // The examples show a first launch, a one-shot label, a failed row with its retry, and a feed.
 // This package is meant for import; see docs/embedding.md. The rest of this comment is for contributors.
 //

@@ -15,7 +15,7 @@ import (
 )
 
 // A launch that the bot rejects stays in the store as a failed row. After the repair, an operator retries the row.
-// The helpers are in example_setup_test.go.
+// The Go packages call a retry a replay. The helpers are in example_setup_test.go.
 func Example_retryFailedRow() {
 	const rules = `
 boards: [{name: work, columns: [{id: ready}]}]
@@ -30,7 +30,7 @@ triggers:
 		if repaired.Load() {
 			return nil
 		}
-		// Without Permanent, the engine would retry by itself for a day.
+		// Without Permanent, the engine would retry by itself for a day. Definite says that the bot has not begun.
 		return &trigger.LaunchError{Message: "the token has expired", Permanent: true, Definite: true}
 	})
 	states := make(chan trigger.State, 2)
@@ -50,7 +50,7 @@ triggers:
 	failed, err := store.EffectList(ctx, query)
 	exitOn(err)
 	deadLetters := ops.NewDeadLetters(store, e.Board, zerolog.Nop())
-	deadLetters.Wake = e.Worker.Wake
+	deadLetters.Wake = e.Worker.Wake // saves the wait for the next poll
 	for _, row := range failed {
 		fmt.Println(trigger.ShortID(row.ID), "failed because", row.Errors[0].Message)
 		_, err := deadLetters.Decide(ctx, trigger.Decision{TenantID: "home", EffectID: row.ID, Action: trigger.ActionReplay, By: "ada"})
