@@ -38,22 +38,27 @@ func (o *oracle) withdrawsAnsweredWarning(action *moment) bool {
 	if label == "stale" { // checkReplies covers the trigger of the other label
 		o.checkNoActivityMissed(&warning, action)
 	}
-	question := o.questionOf(warning)
+	askedAt := min(warning.at, o.askedAt(label, changes))
 	return slices.ContainsFunc(o.requests(0, action.at), func(m moment) bool {
-		follows := m.at > question.at && !inEditOf(&warning, &m)
+		follows := m.at > askedAt && !inEditOf(&warning, &m)
 		return m.at != warning.at && answers(&m) && (follows || o.mayFollowWarning(&m, &warning, label))
 	})
 }
 
-// questionOf returns the comment for which the trigger asked has added a warning, or else the warning. That trigger
-// posts no comment of its own, so answers count from the question.
-func (o *oracle) questionOf(warning moment) moment {
-	for _, m := range o.moments {
-		if warning.by == "asked" && m.text == warning.cause.text {
-			return m
+// askedAt returns the time of the comment for which the trigger asked has added a label, or else that of the label's
+// last change. That trigger posts no comment of its own, so answers count from the question. A person may have added the
+// label too, while the action was being written.
+func (o *oracle) askedAt(label string, changes []moment) time.Duration {
+	for _, change := range slices.Backward(changes) {
+		if !change.after[label] {
+			break
+		}
+		if change.by == "asked" {
+			question := slices.IndexFunc(o.moments, func(m moment) bool { return m.text == change.cause.text })
+			return o.moments[question].at
 		}
 	}
-	return warning
+	return changes[len(changes)-1].at
 }
 
 // inEditOf reports whether a later request belongs to a warning's own edit, however a tracker rounds their times.
