@@ -110,7 +110,7 @@
       - name: needs-info-amended
         on: {board: team, cards: issues, kinds: [card.activity]}
         if: {labels_all: [needs info]}
-        when: '!card.finished && event.notice.name == "edited comment" && actor.login == card.author'
+        when: '!card.finished && event.notice.name == "edited comment" && actor.kind == "human" && actor.login == card.author'
         outsiders: allow
         do: {remove_labels: [needs info]}
 - name: stale

@@ -13,6 +13,7 @@ const (
 	Body         ID = "body"
 	EmptyBody    ID = "empty-body"
 	Comment      ID = "comment"
+	CommentEdit  ID = "comment-edit"
 	AddedLabel   ID = "added-label"
 	RemovedLabel ID = "removed-label"
 	Assigned     ID = "assigned"
@@ -237,6 +238,10 @@ var table = []Phrase{
 	planning(Milestone), planned(AnyMilestone, Milestone),
 	planning(Type), planned(AnyType, Type),
 	planning(Priority), planned(AnyPriority, Priority),
+	{
+		ID: CommentEdit, Topic: "activity", needs: actor, source: `event.notice.name == "edited comment"`,
+		Clause: Words{"a comment was edited", "no comment was edited"}, Attribute: Words{"with an edited comment", "without an edited comment"},
+	},
 	{
 		ID: Person, Topic: "actor", Listed: true, needs: actor, source: `actor.kind == "human"`, negation: `actor.kind != "human"`,
 		Clause: Words{"a person did it", "no person did it"}, Attribute: Words{"by a person", "not by a person"},

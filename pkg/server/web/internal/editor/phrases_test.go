@@ -86,6 +86,8 @@ func (c chosen) meaning(e *trigger.Event, zone *time.Location) bool {
 		"title": some(strings.Contains, card.Title), "body": some(strings.Contains, *e.Body), "comment": some(strings.Contains, e.Comment.Text),
 		"added-label": some(equal, e.Added...), "removed-label": some(equal, e.Removed...), "assigned": some(equal, e.Added...), "unassigned": some(equal, e.Removed...),
 		"label": some(equal, card.Labels...), "label-prefix": some(strings.HasPrefix, card.Labels...), "any-label": len(card.Labels) > 0,
+		"comment-edit": e.Notice.Name == "edited comment",
+
 		"finished": card.ColumnID == "done", "any-assignee": len(card.Assignees) > 0, "open-pull": card.OpenPulls > 0, "from-run": *e.Notice.FromRun,
 		"any-due": dated, "overdue": dated && daysLeft < 0, "due-within": dated && daysLeft >= 0 && daysLeft <= c.days, "due-in": dated && daysLeft == c.days,
 		"empty-body": strings.TrimSpace(*e.Body) == "",
@@ -117,6 +119,7 @@ func someEvent(t *rapid.T, values []string) *trigger.Event {
 	e.Added = list.Draw(t, "added")
 	e.Removed = list.Draw(t, "removed")
 	e.Notice = &tracker.Notice{FromRun: new(rapid.Bool().Draw(t, "from a run"))}
+	e.Notice.Name = rapid.SampledFrom([]string{"", "edited comment"}).Draw(t, "notice")
 	e.Actor = rapid.SampledFrom([]tracker.Actor{{Kind: tracker.ActorHuman, ID: "mona"}, {Kind: tracker.ActorHuman, ID: "bo"}, {Kind: tracker.ActorSystem, ID: "mona"}}).Draw(t, "actor")
 	if rapid.Bool().Draw(t, "outsider") {
 		e.Account.Presumed = tracker.Outsider
