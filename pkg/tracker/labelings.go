@@ -36,6 +36,8 @@ type Labeling struct {
 	// that event's actor, unless it was another action. TrackLabels sets Rev and At of such a labeling.
 	CausedAt time.Time `json:"caused_at,omitempty,omitzero"`
 	CausedBy string    `json:"caused_by,omitempty"`
+	// CauseURL is the address of that event's comment, if it has one.
+	CauseURL string `json:"cause_url,omitempty"`
 }
 
 func (s Labeling) over() bool { return s.UsedBy != "" || s.TakenOff }

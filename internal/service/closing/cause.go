@@ -21,6 +21,9 @@ func NoteCause(card *tracker.Card, had []string, row *trigger.Effect) {
 	if e.Action == nil {
 		labeling.CausedBy = e.Actor.ID
 	}
+	if e.Comment != nil {
+		labeling.CauseURL = e.Comment.URL
+	}
 	for _, label := range card.Labels {
 		if !tracker.ContainsFold(had, label) {
 			labeling.Label = tracker.Fold(label)
@@ -40,14 +43,30 @@ func occurredAt(e *trigger.Event) time.Time {
 
 // warningAtCause returns the warning of a labeling that NoteCause has dated.
 func (h *History) warningAtCause(l tracker.Labeling) warning {
-	cause := tracker.Entry{At: l.CausedAt}
-	isCause := func(e Entry) bool { return e.Actor.ID == l.CausedBy && e.At.Equal(l.CausedAt) }
-	if i := slices.IndexFunc(h.Entries, isCause); i >= 0 {
-		cause = h.Entries[i].Entry
-	}
+	cause := h.causeOf(l)
 	w := warning{Addition: Addition{Entry: cause, By: l.CausedBy}, from: cause, beforeLabel: true}
 	if l.CausedBy == "" { // any entry of that moment may be the cause
 		w.knownUntil = l.CausedAt
 	}
 	return w
+}
+
+// causeOf returns the place of a labeling's event. A person can have several entries in a second. In doubt, it is the
+// earliest, so that no answer is missed.
+func (h *History) causeOf(l tracker.Labeling) tracker.Entry {
+	isCause := func(e tracker.BoardEvent) bool { return e.Comment != nil && e.Comment.URL == l.CauseURL }
+	var candidates []tracker.Entry
+	for _, e := range h.Entries {
+		if e.Actor.ID != l.CausedBy || !e.At.Equal(l.CausedAt) {
+			continue
+		}
+		if l.CauseURL != "" && slices.ContainsFunc(e.Events, isCause) {
+			return e.Entry
+		}
+		candidates = append(candidates, e.Entry)
+	}
+	if len(candidates) == 0 {
+		return tracker.Entry{At: l.CausedAt}
+	}
+	return slices.MinFunc(candidates, func(a, b tracker.Entry) int { return cmp.Compare(a.Seq, b.Seq) })
 }

@@ -173,3 +173,16 @@ func TestAWithdrawalFollowsAMistake(t *testing.T) {
 	}
 	expectNoFaults(t, s)
 }
+
+// In some copies, all three comments have the same second.
+func TestAReplyBeforeTheQuestionIsNoAnswer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	quick := story{
+		{by: writer, does: opens},
+		{after: later, by: mona, does: comments},
+		{after: atOnce, by: writer, does: comments},
+		{after: atOnce, by: mona, does: asks},
+	}
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: gitea, feed: polls, stories: staggered(time.Second, 400*time.Millisecond, quick)})
+}

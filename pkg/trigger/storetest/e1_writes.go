@@ -25,7 +25,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		OpenedBy: "eve", Dropped: tracker.DroppedComments{Trusted: tracker.DropRecord{Latest: []tracker.DroppedComment{{ID: "github-2", At: at}}, Until: at}},
 		Approvals: []tracker.Approval{{Rev: 1}, {For: tracker.Setting{Label: "bug"}, Rev: 1, At: at}},
 		Position:  "V", CommentCount: 1, CommentBytes: 2, Number: 3, FormerBoards: []string{"b0"},
-		Labelings: []tracker.Labeling{{Label: "bug", Rev: 1, At: at, CausedAt: at, CausedBy: "mona"}},
+		Labelings: []tracker.Labeling{{Label: "bug", Rev: 1, At: at, CausedAt: at, CausedBy: "mona", CauseURL: "https://git.example/1#2"}},
 		Upstream:  tracker.Upstream{Seen: at, Facts: map[string]tracker.Fact{"label/1": {Value: "bug", At: at, Delivery: "d", Quiet: true}}}, Deleted: true,
 		Planning: tracker.Planning{Milestone: "v1", Type: "Bug", Priority: "High"}, OpenedAt: at,
 		Due: "2027-03-31", ActiveAt: at, ActiveRev: 1, Setters: []tracker.Setter{{Setting: tracker.Setting{Label: "bug"}, Account: tracker.Account{Login: "eve"}}},
