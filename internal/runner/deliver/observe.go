@@ -108,10 +108,12 @@ func (r *Round) observeDraft(ctx context.Context, h worktree.History) (draft, er
 
 func (r *Round) observeOutcome(ctx context.Context, h worktree.History, tip string) (outcome, error) {
 	changed, err := r.tree.Changed(ctx, cmp.Or(h.Base, r.BaseCommit), h.Head)
+	// If a person has dropped the files that a crashed run has pushed, the agent's wish was still not only to reword.
+	wasDropped := r.result.Pushing != "" && h.Head == tip
 	return outcome{
 		pushed: tip != "", news: h.Head != tip, empty: len(changed) == 0,
 		needsNone: r.record.Change.NeedsNone() || r.job.Run.Card == nil,
-		reworded:  r.result.Reworded, squash: r.record.Change.Squashes(),
+		reworded:  r.result.Reworded && !wasDropped, squash: r.record.Change.Squashes(),
 		mayRewrite: r.d.Rewrite, sole: slices.Contains(r.tree.State.Sole, tip),
 	}, err
 }

@@ -252,3 +252,27 @@ func (s *site) afterEdit(field string, do func()) {
 		}
 	})
 }
+
+// The agent amends a pushed commit, and the runner is killed after it has pushed the changed files.
+func TestPublish_ARetryAfterADroppedAmendmentAsksNothing(t *testing.T) {
+	tier.Soak(t)
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	git, err := exec.LookPath("git")
+	require.NoError(t, err)
+	s.write("git", killingGit)
+	clone := s.repo.Clone(t)
+	args := []string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "REAL_GIT=" + git, "--pull-request"}
+	r := s.runner(clone, args...)
+	branch := s.round(succeeded, work).Work.Branch
+	s.write("step", "after push\n")
+	s.start("ship", "echo more > b; "+commit+" --amend")
+	require.EqualError(t, r.Wait(), "signal: killed")
+	s.require(failed, s.ended(0))
+	require.Equal(t, []string{"a", "b"}, s.files(branch))
+
+	s.repo.Git(t, "update-ref", "refs/heads/"+branch, branch+"^")
+	s.runner(clone, args...)
+	s.require(succeeded, s.retry())
+	require.Equal(t, []string{"a"}, s.files(branch))
+}
