@@ -57,8 +57,8 @@ type Change struct {
 	snapshot *Change
 	// movedAt is the time of a move in a project's history. At is then that of the item's snapshot.
 	movedAt time.Time
-	// ownWriteAt is the time of triggerd's write of the same field that the issue's history lists before the action.
-	ownWriteAt time.Time
+	// ownWrite is triggerd's write of the same field that the issue's history lists before the action.
+	ownWrite ownEntry
 }
 
 // Status is the status of an issue.

@@ -18,6 +18,9 @@ func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *track
 	up, f := g.card.Upstream, g.fact(key)
 	revertedByOthers := differs(key, f.Value, c.to) && f.Delivery != tracker.OwnWrite
 	w := writeOf(key, c.from, c.to)
+	if g.followsOwnReversal(w, at) {
+		return nil
+	}
 	if revertedByOthers && (snapshot || g.d.against(f, at) == order.After) {
 		up.Sent = slices.DeleteFunc(slices.Clone(up.Sent), func(s tracker.Sent) bool {
 			endedBefore := !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
@@ -27,6 +30,20 @@ func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *track
 		})
 	}
 	return findSent(&up, w, at, snapshot)
+}
+
+// followsOwnReversal reports whether a change is known to be later than the write with which triggerd has reversed w.
+func (g *merge) followsOwnReversal(w provider.Write, at time.Time) bool {
+	reversed := reversedAt(&g.card.Upstream, w)
+	if reversed.IsZero() {
+		return false
+	}
+	// Linear dates an update in milliseconds, and responds to a write with that same time.
+	if at.Nanosecond() != 0 && at.Equal(g.d.Issue.UpdatedAt) {
+		return at.After(reversed)
+	}
+	// The same account's entry may be a further write of that second.
+	return g.d.ownWrite.isSince(reversed) && g.d.ownWrite.by != g.d.Sender.Login
 }
 
 // isAnswered reports whether Sent has noted the write's response. A repetition ends the period later.
@@ -47,18 +64,29 @@ func reversedAt(up *tracker.Upstream, w provider.Write) time.Time {
 	return time.Time{}
 }
 
-// ownEntries notes, by field, the time of triggerd's latest write in the part of a history that was read so far.
-type ownEntries map[string]time.Time
+// ownEntry is the entry of a history that counts as a write of triggerd.
+type ownEntry struct {
+	at time.Time
+	by string
+}
 
-// pass returns the time of the own write that precedes an entry in its field, and notes the entry. card may be nil.
-func (own ownEntries) pass(card *tracker.Card, entry *provider.Action) (ownWriteAt time.Time) {
+// isSince reports whether there is such an entry, from the second of a time or later.
+func (e ownEntry) isSince(t time.Time) bool {
+	return !e.at.IsZero() && !e.at.Before(t.Truncate(time.Second))
+}
+
+// ownEntries notes, by field, triggerd's latest write in the part of a history that was read so far.
+type ownEntries map[string]ownEntry
+
+// pass returns the own write that precedes an entry in its field, and notes the entry. card may be nil.
+func (own ownEntries) pass(card *tracker.Card, entry *provider.Action) (previous ownEntry) {
 	if card == nil {
-		return ownWriteAt
+		return previous
 	}
 	key, w := writeOfAction(card, entry)
-	ownWriteAt = own[key]
+	previous = own[key]
 	if WasSent(card, w, entry.At) {
-		own[key] = entry.At
+		own[key] = ownEntry{at: entry.At, by: entry.By.Login}
 	}
-	return ownWriteAt
+	return previous
 }

@@ -166,3 +166,71 @@ func TestAReversedWriteExplainsNoLaterSnapshot(t *testing.T) {
 	card, _ = mergeAll(t, m, card, []*Change{polled})
 	require.Equal(t, []string{agentLabel.Name}, card.Labels)
 }
+
+// reversedLabel returns a card to whose issue triggerd has added the label agent, and removed it again.
+func reversedLabel(t *testing.T, m Mapping, added, removed time.Duration) *tracker.Card {
+	t.Helper()
+	bare := labeledIssue(t, maintainer, "text", 0)
+	bare.Status = nil
+	bare.Issue.Labels = []provider.Named{}
+	card, _ := mergeAll(t, m, nil, []*Change{bare})
+	write := func(after time.Duration, labels ...string) {
+		card.Labels = labels
+		w := provider.Write{Field: provider.WriteLabel, Value: agentLabel.Name, Off: len(labels) == 0}
+		at := openedAt.Add(after)
+		for _, step := range []tracker.Changer{Sending(m, w, "row", at), Sent(m, w, provider.Written{At: at, Added: agentLabel})} {
+			_, _, err := step(card, at)
+			require.NoError(t, err)
+		}
+	}
+	write(added, agentLabel.Name)
+	write(removed)
+	return card
+}
+
+func TestMillisecondsTellAPersonFromTheEchoOfAReversedWrite(t *testing.T) {
+	t.Parallel()
+	const added, removed = time.Minute + 100*time.Millisecond, time.Minute + 400*time.Millisecond
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	for name, c := range map[string]struct {
+		at      time.Duration
+		labeled bool
+	}{
+		"the echo":                     {added, false},
+		"a person":                     {removed + 200*time.Millisecond, true},
+		"a late echo in whole seconds": {time.Minute + time.Second, false},
+	} {
+		webhook := labeledIssue(t, maintainer, "text", c.at)
+		webhook.Status = nil
+		webhook.Action = provider.Labeled
+		webhook.Value = agentLabel
+		webhook.Sender = maintainer
+		webhook.ID = "delivery"
+		card, _ := mergeAll(t, m, reversedLabel(t, m, added, removed), []*Change{webhook})
+		require.Equal(t, c.labeled, tracker.ContainsFold(card.Labels, agentLabel.Name), name)
+	}
+}
+
+func TestTheHistoryTellsAPersonFromTheEchoOfAReversedWrite(t *testing.T) {
+	t.Parallel()
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	robot := provider.Person{Login: "robot"}
+	for name, c := range map[string]struct {
+		// by has those who add and remove the label in turns, within one second.
+		by      []provider.Person
+		labeled bool
+	}{
+		"a read between the writes":     {[]provider.Person{robot}, false},
+		"a read between further writes": {[]provider.Person{robot, robot, robot}, false},
+		"a person after both writes":    {[]provider.Person{robot, robot, maintainer}, true},
+	} {
+		found := Found{Now: labeledIssue(t, maintainer, "text", time.Minute)}
+		for i, by := range c.by {
+			kind := []provider.Kind{provider.Labeled, provider.Unlabeled}[i%2]
+			found.History = append(found.History, provider.Action{Kind: kind, Value: agentLabel, By: by, At: openedAt.Add(time.Minute), Seq: int64(i + 1)})
+		}
+		card := reversedLabel(t, m, time.Minute, time.Minute)
+		card, _ = mergeAll(t, m, card, found.actions(&m, card, found.Now))
+		require.Equal(t, c.labeled, tracker.ContainsFold(card.Labels, agentLabel.Name), name)
+	}
+}

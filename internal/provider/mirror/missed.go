@@ -176,7 +176,7 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 			continue
 		}
 		d := now.with(&p)
-		d.ownWriteAt = own.pass(card, &p)
+		d.ownWrite = own.pass(card, &p)
 		if d.At.After(now.Issue.UpdatedAt) {
 			d.At = now.Issue.UpdatedAt
 		}

@@ -28,7 +28,7 @@ func (d *Change) follows(f tracker.Fact) bool {
 	case known != order.Unknown:
 		return known == order.After
 	case f.Delivery == tracker.OwnWrite:
-		return !d.ownWriteAt.IsZero() && !d.ownWriteAt.Before(f.At.Truncate(time.Second))
+		return d.ownWrite.isSince(f.At)
 	}
 	return d.ID != f.Delivery
 }
