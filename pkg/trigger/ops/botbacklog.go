@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// queuedMax is how many of a tenant's pending rows are counted, and how many of its ordered ones.
+	// queuedMax is how many of a tenant's pending launches are counted, and how many of its ordered ones.
 	queuedMax = 10_000
 	// paceRows is how many rows before the front of a queue show its pace.
 	paceRows = 200
@@ -80,8 +80,7 @@ type backlogReader struct {
 
 func readQueues(ctx context.Context, store trigger.Store, tenantID string) (*backlogReader, error) {
 	r := &backlogReader{waitReader: waitReader{store: store}, lanes: make(map[string]laneQueue)}
-	query := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: queuedMax}
-	pending, err := store.EffectList(ctx, query.Select(trigger.ViewClaim))
+	pending, err := pendingLaunches(ctx, store, tenantID)
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +99,40 @@ func readQueues(ctx context.Context, store trigger.Store, tenantID string) (*bac
 		q.front = cmp.Or(q.front, row)
 		r.lanes[row.Lane] = q
 	}
-	r.cut = len(pending) == queuedMax || len(ordered) == queuedMax
+	r.cut = len(pending) >= queuedMax || len(ordered) == queuedMax
 	return r, err
+}
+
+// pendingLaunches returns the pending rows of the bots' lanes. If long queues use up queuedMax, it adds the beginning
+// of each other bot's queue.
+func pendingLaunches(ctx context.Context, store trigger.Store, tenantID string) ([]trigger.Effect, error) {
+	query := trigger.EffectQuery{TenantID: tenantID, LanePrefix: trigger.LaneBot(""), Limit: queuedMax}.Select(trigger.ViewClaim)
+	query.State = trigger.StatePending
+	pending, err := store.EffectList(ctx, query)
+	if err != nil || len(pending) < queuedMax {
+		return pending, err
+	}
+	bots, err := store.Bots().List(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	counted := make(map[string]bool)
+	for i := range pending {
+		counted[pending[i].Lane] = true
+	}
+	query.Limit = activityRows
+	for i := range bots {
+		query.LanePrefix = trigger.LaneBot(bots[i].ID)
+		if counted[query.LanePrefix] {
+			continue
+		}
+		rows, err := store.EffectList(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		pending = append(pending, slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.Lane != query.LanePrefix })...)
+	}
+	return pending, nil
 }
 
 // backlog returns nil if the bot has fewer queued launches than least, which must be positive.

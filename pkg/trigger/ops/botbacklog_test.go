@@ -1,0 +1,45 @@
+package ops
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestALongQueueHidesNoBacklog(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	sweep := bulkwork.Lane{Kind: bulkwork.Actions, SubscriptionID: "sweep"}.Name()
+	for long, want := range map[string]Count{sweep: {N: 3}, trigger.LaneBot("busy"): {N: 3, AtLeast: true}} {
+		store := boardmem.New()
+		bot := trigger.Bot{TenantID: "acme", ID: "quiet", Revision: 1}
+		require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "acme", Revision: 1}))
+		require.NoError(t, store.Bots().Save(t.Context(), &bot))
+		rows := make([]trigger.Effect, queuedMax+want.N)
+		for i := range rows {
+			seq := int64(i + 1)
+			rows[i] = trigger.Effect{
+				ID: trigger.EffectID(trigger.EventID("acme", seq), "rule"), TenantID: "acme", EventSeq: seq, SubscriptionID: "rule",
+				Kind: trigger.KindLaunch, State: trigger.StatePending, Lane: long, NotBefore: store.Now(),
+			}
+			if i >= queuedMax {
+				rows[i].Lane = trigger.LaneBot(bot.ID)
+				rows[i].BotID = bot.ID
+			}
+		}
+		for some := range slices.Chunk(rows, 500) {
+			_, err := store.EffectMaterialize(t.Context(), "acme", some)
+			require.NoError(t, err)
+		}
+		health, err := ReadBotHealth(t.Context(), store, "acme", []trigger.Bot{bot})
+		require.NoError(t, err)
+		require.NotNil(t, health[0].Backlog, long)
+		require.Equal(t, want, health[0].Backlog.Queued, long)
+	}
+}
