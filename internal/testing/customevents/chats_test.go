@@ -172,7 +172,9 @@ func (s *service) connect(r *replica, bot, more string) (next func() string) {
 	launcher := launch.New(launch.HTTPParams{Networks: launch.Loopback})
 	r.Cleanup(launcher.Close)
 	return func() string {
-		_, err := launcher.Launch(r.Context(), wait.Receive(r.T, "a launch", r.launched))
+		request := wait.Receive(r.T, "a launch", r.launched)
+		request.Record = nil // the engine's call of its launcher has returned
+		_, err := launcher.Launch(r.Context(), request)
 		require.NoError(r, err)
 		return <-texts
 	}
