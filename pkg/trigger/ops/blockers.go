@@ -116,7 +116,7 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 // nameFirstInLine sets Behind in the rows that await their turn. It reads their lines together.
 func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(row *trigger.Effect) bool { return row == nil || !row.AwaitsTurn() })
-	if len(rows) == 0 {
+	if len(rows) == 0 || capability.Of(store).Queues == nil {
 		return nil
 	}
 	keys := make([]string, len(rows))
