@@ -8782,7 +8782,7 @@ components:
           description: absent for POST
           type: string
         url:
-          description: absent if the bot fetches its launches, or if the request was not recorded
+          description: absent if the bot fetches its launches, or if it was edited after a request that was not recorded
           type: string
       required:
         - body

@@ -47,6 +47,14 @@ func record(r *trigger.LaunchRequest, header http.Header, got *delivery, took ti
 	return x
 }
 
+// Addressed returns the part of a record that an HTTP bot's settings decide: the method, the URL and the headers.
+func Addressed(bot *trigger.BotSpec, values trigger.URLValues) *trigger.Exchange {
+	return &trigger.Exchange{
+		Method: bot.MethodOf(), URL: recordedURL(placeholder.ShowURL(bot.URL), values, nil), Headers: recordedHeaders(bot.Headers, nil),
+		CustomBody: bot.Body != "",
+	}
+}
+
 // hiddenInURL returns what a response must not repeat of a URL that is shown only up to its host.
 func hiddenInURL(bot *trigger.BotSpec) []string {
 	parts := wordsInURL(bot)

@@ -17,7 +17,7 @@ import (
 // bot's secret, and the URL to which the bot reports.
 type SentRequest struct {
 	Method  string            `json:"method,omitempty" doc:"absent for POST"`
-	URL     string            `json:"url,omitempty" doc:"absent if the bot fetches its launches, or if the request was not recorded"`
+	URL     string            `json:"url,omitempty" doc:"absent if the bot fetches its launches, or if it was edited after a request that was not recorded"`
 	Headers map[string]string `json:"headers,omitempty"`
 	Body    string            `json:"body"`
 }
@@ -83,6 +83,22 @@ func latestExchange(row *trigger.Effect) *trigger.Exchange {
 	return x
 }
 
+// unrecordedExchange describes the row's latest request by its bot; nil if the bot was edited since. Earlier releases
+// have no records, and return these fields. bot may be nil.
+func unrecordedExchange(row *trigger.Effect, bot *trigger.Bot) *trigger.Exchange {
+	if bot == nil || bot.KindOf() != trigger.BotHTTP || bot.UpdatedAt.After(row.ClaimedAt) {
+		return nil
+	}
+	lastFailed := len(row.Errors) > 0 && row.AcceptedAt().IsZero()
+	if lastFailed && bot.UpdatedAt.After(row.Errors[len(row.Errors)-1].At) { // a later claim may have sent nothing
+		return nil
+	}
+	x := launch.Addressed(&bot.BotSpec, row.URLValues)
+	x.Attempt = row.Attempts
+	x.Generation = row.Generation
+	return x
+}
+
 // getsDefaultBody reports whether a bot receives a stored trigger.LaunchBody as it is. bot may be nil.
 func getsDefaultBody(bot *trigger.Bot) bool {
 	if bot == nil || bot.Body != "" || !bot.SendsBody() {
@@ -92,10 +108,13 @@ func getsDefaultBody(bot *trigger.Bot) bool {
 	return kind == trigger.BotHTTP || kind == trigger.BotPull || kind == trigger.BotAMQP
 }
 
-// sentRequest returns the latest request of a launch, if it had the default body and the row has kept that. Without a
-// record, it has only the body. bot may be nil.
+// sentRequest returns the latest request of a launch, if it had the default body and the row has kept that. If the
+// address is unknown, it has only the body. bot may be nil.
 func sentRequest(row *trigger.Effect, bot *trigger.Bot) (*SentRequest, error) {
 	x := latestExchange(row)
+	if x == nil {
+		x = unrecordedExchange(row, bot)
+	}
 	isDefault := getsDefaultBody(bot)
 	if x != nil {
 		isDefault = !x.CustomBody

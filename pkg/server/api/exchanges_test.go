@@ -6,11 +6,13 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -123,7 +125,14 @@ func TestW38_ABotCanOptOut(t *testing.T) {
 	got := l.seenBy(t, l.editor)
 	assert.Empty(t, got.Exchanges)
 	assert.Equal(t, l.service, "http://"+got.Errors[0].Host)
-	assert.Empty(t, got.Request.URL, "nothing is rebuilt")
+	assert.Equal(t, l.service+"/redy", got.Request.URL, "as in earlier releases")
+	assert.Equal(t, "1", got.Request.Headers[launch.HeaderAttempt])
+
+	wait.Until(t, "a later millisecond", func() bool { return l.Mem.Now().After(got.Errors[0].At.Add(time.Millisecond)) })
+	l.setBot(t, "/ready", `"record":false`)
+	got = l.seenBy(t, l.editor)
+	assert.Empty(t, got.Request.URL, "the new address has got no request")
+	assert.Empty(t, got.Request.Headers)
 	assert.Contains(t, got.Request.Body, `"title":"One"`)
 	requireRefused(t, l.post(t, l.editor, "/v1/tenants/acme/bots", `{"name":"p","kind":"pull","record":false}`), http.StatusUnprocessableEntity, "body.record")
 }
