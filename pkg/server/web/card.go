@@ -129,13 +129,20 @@ func (p *Pages) card(c *call) (*page, error) {
 	d.Close = c.to("boards", d.Board)
 	c.setSubject(d.Key == "")
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
-	d.Version = textVersion(&d.Card)
-	for _, read := range []func(*call) error{d.readBoard, d.readWork, d.readWhys, d.readNext, d.readLog} {
+	for _, read := range []func(*call) error{d.readBoard, d.readCardAgain, d.readWork, d.readWhys, d.readNext, d.readLog} {
 		if err := read(c); err != nil {
 			return nil, err
 		}
 	}
+	d.Version = textVersion(&d.Card)
 	return pg, nil
+}
+
+// readCardAgain must follow readBoard, because the page's stream has only the changes after the board was read.
+func (d *cardPage) readCardAgain(c *call) error {
+	d.CardDetail = api.CardDetail{}
+	_, err := c.api.Get(c.Context(), c.cardPath(), nil, &d.CardDetail)
+	return err
 }
 
 // readBoard reads the columns and what a move to each would start.

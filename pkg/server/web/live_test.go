@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
@@ -129,4 +130,25 @@ func TestLiveInABrowser(t *testing.T) {
 	require.NoError(t, s.engine.Streams.Start(t.Context()))
 	one.See(".live", "Live")
 	one.See("[data-column=todo] .card", "Card c3")
+}
+
+// The page's stream begins after that change, and so would never bring it.
+func TestAPanelHasAChangeThatPrecedesTheReadOfItsBoard(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.put(t, "c1", "todo")
+	v := s.as(t, trigger.RoleViewer)
+	describe := func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card.Body = "Written meanwhile"
+		return card, nil, nil
+	}
+	api := s.pages.API
+	s.pages.API = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/boards/issues/view") {
+			_, err := s.engine.Board.Change(r.Context(), "acme", "c1", describe)
+			assert.NoError(t, err)
+		}
+		api.ServeHTTP(w, r)
+	})
+	require.Contains(t, v.get(t, "/w/acme/cards/c1").Body, "Written meanwhile")
 }
