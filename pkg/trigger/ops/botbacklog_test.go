@@ -37,7 +37,9 @@ func TestALongQueueHidesNoBacklog(t *testing.T) {
 			_, err := store.EffectMaterialize(t.Context(), "acme", some)
 			require.NoError(t, err)
 		}
-		health, err := ReadBotHealth(t.Context(), store, "acme", []trigger.Bot{bot})
+		bots, err := store.Bots().List(t.Context(), "acme")
+		require.NoError(t, err)
+		health, err := ReadBotHealth(t.Context(), store, "acme", bots)
 		require.NoError(t, err)
 		require.NotNil(t, health[0].Backlog, long)
 		require.Equal(t, want, health[0].Backlog.Queued, long)
