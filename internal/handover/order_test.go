@@ -74,6 +74,20 @@ func TestA2_AnActionWaitsForTheRestOfItsEventsRows(t *testing.T) {
 	})
 }
 
+func TestA2_AnActionFollowsItsSiblingWithoutAPoll(t *testing.T) {
+	inVirtualTime(t, func(w *world) {
+		w.apply(conflicting)
+		w.addCard()
+		w.Drain(w.t, tenant)
+		w.Worker.Poll = time.Hour
+		require.NoError(w.t, w.Worker.Start(w.t.Context()))
+		defer w.Worker.Stop()
+		time.Sleep(time.Second)
+		require.Equal(w.t, map[trigger.State]int{trigger.StateDone: 4}, w.States(w.t))
+		require.Equal(w.t, "review", w.card("c0").ColumnID)
+	})
+}
+
 // backwards inserts rows slowly, and the last one first.
 type backwards struct{ trigger.Store }
 

@@ -84,8 +84,8 @@ func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bo
 	}
 }
 
-// siblingWait is how long an action may wait for an earlier action of its event.
-const siblingWait = 500 * time.Millisecond
+// siblingWait is how long an action may wait for the earlier actions of its event.
+const siblingWait = 200 * time.Millisecond
 
 // checkGreeting expects one firing, unless a person ended the condition before triggerd had to act on the issue.
 func (o *oracle) checkGreeting(name string, holds condition) {

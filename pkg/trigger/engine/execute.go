@@ -344,6 +344,7 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effe
 	if s.FreesSlot || s.To == trigger.StatePending && !s.NotBefore.After(w.Clock.Now()) {
 		w.Wake()
 	}
+	w.wakeForSibling(row, &s)
 	if (s.To != trigger.StatePending || s.Error == nil) && (!unrivaled || !row.ConsumeMarked) {
 		// A rival that has ended meanwhile could not wake the row, which was still claimed.
 		w.waker().Outranked(ctx, cmp.Or(rival, row))
@@ -400,4 +401,18 @@ func (l *lender) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 func (l *lender) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
 	defer l.pool.Lend(l.lane, 0, l.onWait)()
 	return l.worker.Evaluator.Outward.Write(ctx, row, launch)
+}
+
+// siblingAlarmMax is the longest wait whose end wakes the worker. After a longer wait, a poll adds little.
+const siblingAlarmMax = time.Second
+
+// wakeForSibling wakes the worker when an action has waited for the earlier actions of its event (A2, in order).
+// Otherwise each of them would delay the next by a poll, and the actions of later events would overtake them.
+func (w *EffectWorker) wakeForSibling(row *trigger.Effect, s *trigger.Settle) {
+	if !row.Preceded || !s.HandBack {
+		return
+	}
+	if wait := s.NotBefore.Sub(w.Clock.Now()); wait > 0 && wait <= siblingAlarmMax {
+		time.AfterFunc(wait+time.Millisecond, w.Wake) // the stores' clocks round down
+	}
 }
