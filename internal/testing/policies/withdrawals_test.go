@@ -186,3 +186,15 @@ func TestAReplyBeforeTheQuestionIsNoAnswer(t *testing.T) {
 	}
 	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: gitea, feed: polls, stories: staggered(time.Second, 400*time.Millisecond, quick)})
 }
+
+// In some copies, both comments have the same second. The question's webhook is late, so its label has a later one.
+func TestAReplyBeforeTheQuestionIsNoAnswerOnGitHub(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	quick := story{
+		{by: writer, does: opens},
+		{after: later, by: writer, does: comments},
+		{after: atOnce, by: mona, does: asks, late: latest},
+	}
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: webhooks, stories: staggered(time.Second, 400*time.Millisecond, quick)})
+}

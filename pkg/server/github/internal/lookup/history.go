@@ -3,6 +3,7 @@ package lookup
 import (
 	"context"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
@@ -38,6 +39,7 @@ func (r Reader) ReadHistory(ctx context.Context, issue *tracker.External, q prov
 	past := s.report(details)
 	news := past.From(s.from.Truncate(time.Second))
 	news.News.CommentsSince = s.from
+	orderComments(past)
 	if wanted.PullsOf != nil {
 		if details.Pull == nil {
 			return nil, nil
@@ -52,6 +54,16 @@ func (r Reader) ReadHistory(ctx context.Context, issue *tracker.External, q prov
 		}
 	}
 	return &provider.History{News: news, Past: past, HasReviews: details.Pull != nil, OmitsPushes: true}, nil
+}
+
+// orderComments orders the comments of one second by their ids, which increase. The other entries keep no order.
+func orderComments(past *provider.Report) {
+	for i := range past.Comments {
+		comment := &past.Comments[i]
+		if id, err := strconv.ParseInt(comment.ID, 10, 64); err == nil {
+			comment.Seq = id
+		}
+	}
 }
 
 // commentsSince returns the time from which a query needs the comments. A warning's comment can precede its label.
