@@ -2,6 +2,7 @@ package providertest
 
 import (
 	"slices"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -24,6 +25,7 @@ func (w *world) carriesPayloads() {
 	hook.Payload = true
 	hook.Revision++
 	require.NoError(w.t, w.Mem.Hooks().Save(w.t.Context(), hook))
+	w.awaitPollAfterEdit(hook)
 	w.subscribe("data", trigger.SubscriptionSpec{
 		BotID: servertest.BotID, On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, When: `has(event.data) || event.data.missing == 1`,
 	})
@@ -58,6 +60,19 @@ func (w *world) carriesPayloads() {
 	w.poll(once(want, "polled"))
 	w.send(slices.Concat(late...)...)
 	require.Equal(w.t, want, w.fired(), "a webhook after the poll makes no second event")
+}
+
+// awaitPollAfterEdit waits for the poll that an edit of the hook causes, which could otherwise overtake a webhook.
+func (w *world) awaitPollAfterEdit(hook *trigger.Hook) {
+	if w.Token == "" {
+		return
+	}
+	w.replica.Stop()
+	w.start(time.Hour) // a replica reads the hooks when it starts
+	w.await(func() bool {
+		follow := w.state(trigger.HookFollowID(hookID)).Follow
+		return follow.Revision == hook.Revision && follow.NextAt.After(w.Mem.Now())
+	})
 }
 
 // step makes a change, and returns its webhooks.
