@@ -221,6 +221,21 @@ func (m *team) launches() []api.Effect {
 	return slices.DeleteFunc(list.Items, func(e api.Effect) bool { return e.CardID != m.card })
 }
 
+// awaitLaunches waits for the nth launch, and names the launches if there are others.
+func (m *team) awaitLaunches(n int, what string) {
+	m.Helper()
+	var launches []api.Effect
+	m.await(what, func() bool {
+		launches = m.launches()
+		return len(launches) >= n
+	})
+	ids := make([]string, len(launches))
+	for i := range launches {
+		ids[i] = launches[i].ID
+	}
+	require.Len(m, ids, n, what)
+}
+
 // awaitRuns waits until n runs have succeeded and no launch waits, and returns the last prompt.
 func (m *team) awaitRuns(n int) string {
 	m.Helper()
@@ -270,9 +285,9 @@ func (m *team) reviewWhileChecksFail() {
 	m.awaitOnCard("/pull-requests", "ci.yml")
 	pull.Status("lint", "failure")
 	m.hub.SetRun(run, "completed", "failure")
-	m.await("the failed checks", func() bool { return len(m.launches()) == 2 })
+	m.awaitLaunches(2, "the failed checks")
 	pull.Review("lisa", "changes_requested", "Nearly there.", githubtest.Inline{Path: "login.txt", Line: 1, Text: "Keep the session here."})
-	m.await("the review", func() bool { return len(m.launches()) == 3 })
+	m.awaitLaunches(3, "the review")
 	m.startAgent()
 	prompt := m.awaitRuns(2)
 	for _, text := range []string{"Nearly there.", "login.txt:1", "Keep the session here.", "https://ci.example/lint", "want 2, got 3"} {
