@@ -254,7 +254,7 @@ type Comment struct {
 	ID, Body, URL string
 	By            Person
 	At            time.Time
-	// Seq is as in Action, if comments are entries of the same history.
+	// Seq orders the comments with the same time. If the actions have a Seq too, both are ids of one history.
 	Seq int64
 	// Edited comments count only as activity. The webhook of an edit belongs in Report.Revisions.
 	Edited bool
