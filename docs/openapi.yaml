@@ -2592,6 +2592,8 @@ components:
       properties:
         action:
           type: string
+        adopted:
+          type: boolean
         details:
           items:
             type: string

@@ -64,10 +64,12 @@ func (t *tenantPlan) planAdoption(path string, c *Change, was *trigger.Subscript
 	case t.Adopt && !was.DroppingSince.IsZero():
 		t.errorf(path+".name", "an apply of the policy %s has begun to drop the trigger %s: first apply that policy's file again", was.Policy, was.Name())
 	case t.Adopt && was.Policy != "":
+		c.Adopted = true
 		c.notef("moves from the policy %s to %s", was.Policy, policy)
 	case was.Policy != "" && !was.Disabled:
 		t.errorf(path+".name", "the trigger %s belongs to the policy %s: choose another name. To move it to this policy, use --adopt", was.Name(), was.Policy)
 	default:
+		c.Adopted = true
 		c.notef("joins the policy %s", policy)
 	}
 }

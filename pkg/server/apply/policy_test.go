@@ -22,6 +22,26 @@ func rulesFile(policy string, names ...string) string {
 	return text
 }
 
+func TestTheSummaryCountsAdoptedTriggers(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.mustApply(t, rulesFile("", "a", "b"))
+	joined := b.mustApply(t, rulesFile("tidy", "a", "b"))
+	require.Contains(t, joined.String(), "0 created, 0 updated, 2 adopted, 2 unchanged\n")
+	require.False(t, joined.Changed(), "--check ignores an adoption")
+
+	moved := rulesFile("second", "a")
+	b.params.Adopt = true
+	b.params.DryRun = true
+	require.Contains(t, b.mustApply(t, moved).String(), "nothing was written: 0 to create, 0 to update, 1 to adopt, 2 unchanged\n")
+	b.params.DryRun = false
+	require.Contains(t, b.mustApply(t, moved).String(), "0 created, 0 updated, 1 adopted, 2 unchanged\n")
+	require.Contains(t, b.mustApply(t, moved).String(), "nothing to change: 3 as the file says\n")
+
+	edited := strings.ReplaceAll(rulesFile("third", "a"), "3d", "4d")
+	require.Contains(t, b.mustApply(t, edited).String(), "0 created, 1 updated, 2 unchanged\n", "a trigger counts once")
+}
+
 func TestA6_AFileOwnsOnlyItsTriggers(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

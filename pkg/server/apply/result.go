@@ -50,6 +50,8 @@ type Change struct {
 	Upcoming bool `json:"upcoming,omitempty"`
 	// Dropped is set for a trigger of the file's policy that the file no longer lists.
 	Dropped bool `json:"dropped,omitempty"`
+	// Adopted is set for a stored trigger that the file's policy takes. That alone leaves its Action Unchanged.
+	Adopted bool `json:"adopted,omitempty"`
 	// Notes say that a trigger is paused, joins the policy or loses a person's edit, and what becomes of its launches.
 	Notes []string `json:"notes,omitempty"`
 	// Socket is set for a hook that connects to Slack, and so needs no path.
@@ -128,7 +130,7 @@ type Result struct {
 	Differences map[string]string `json:"differences,omitempty"`
 }
 
-// Changed reports whether anything was, or would be, written.
+// Changed reports whether anything was, or would be, written. An adoption alone doesn't count.
 func (r Result) Changed() bool {
 	return slices.ContainsFunc(r.Changes, func(c Change) bool { return c.Action != Unchanged })
 }
@@ -137,11 +139,14 @@ func (r Result) Changed() bool {
 func (r Result) String() string {
 	var b strings.Builder
 	count := make(map[string]int)
-	disabled := 0
+	var adopted, disabled int
 	for _, c := range r.Changes {
-		if c.Dropped && c.Action == Updated {
+		switch {
+		case c.Dropped && c.Action == Updated:
 			disabled++
-		} else {
+		case c.Adopted && c.Action == Unchanged:
+			adopted++
+		default:
 			count[c.Action]++
 		}
 		b.WriteString(c.String() + "\n")
@@ -153,14 +158,14 @@ func (r Result) String() string {
 		}
 	}
 	switch {
-	case !r.Changed():
+	case !r.Changed() && adopted == 0:
 		fmt.Fprintf(&b, "nothing to change: %d as the file says\n", count[Unchanged])
 	case r.DryRun:
-		dropped := countIfAny(disabled, "to disable") + countIfAny(count[Deleted], "to delete")
-		fmt.Fprintf(&b, "dry run, nothing was written: %d to create, %d to update, %s%d unchanged\n", count[Created], count[Updated], dropped, count[Unchanged])
+		others := countIfAny(adopted, "to adopt") + countIfAny(disabled, "to disable") + countIfAny(count[Deleted], "to delete")
+		fmt.Fprintf(&b, "dry run, nothing was written: %d to create, %d to update, %s%d unchanged\n", count[Created], count[Updated], others, count[Unchanged])
 	default:
-		dropped := countIfAny(disabled, "disabled") + countIfAny(count[Deleted], "deleted")
-		fmt.Fprintf(&b, "%d created, %d updated, %s%d unchanged\n", count[Created], count[Updated], dropped, count[Unchanged])
+		others := countIfAny(adopted, "adopted") + countIfAny(disabled, "disabled") + countIfAny(count[Deleted], "deleted")
+		fmt.Fprintf(&b, "%d created, %d updated, %s%d unchanged\n", count[Created], count[Updated], others, count[Unchanged])
 	}
 	return b.String()
 }
