@@ -143,7 +143,7 @@ func (p *Pages) get(pattern string, show func(*call) (*page, error)) {
 }
 
 func (p *Pages) show(c *call, show func(*call) (*page, error)) {
-	if c.Method == http.MethodGet {
+	if c.Method == http.MethodGet && !c.isFetch() { // a script would drop the message
 		c.said = p.takeSaid(c)
 	}
 	page, err := show(c)
@@ -230,6 +230,9 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 		c.redirect(c.back())
 	}
 }
+
+// isFetch reports whether a script reads the page, as for a live update. Browsers say so only over HTTPS or to localhost.
+func (c *call) isFetch() bool { return c.Header.Get("Sec-Fetch-Dest") == "empty" }
 
 // here returns the address of the requested page, without %2F in its path.
 func (c *call) here() string { return pageAddress(c.URL.EscapedPath(), c.URL.RawQuery) }

@@ -152,3 +152,21 @@ func TestAPanelHasAChangeThatPrecedesTheReadOfItsBoard(t *testing.T) {
 	})
 	require.Contains(t, v.get(t, "/w/acme/cards/c1").Body, "Written meanwhile")
 }
+
+func TestALiveUpdateLeavesTheMessageToTheNextPage(t *testing.T) {
+	t.Parallel()
+	const board = "/w/acme/boards/work"
+	s := setup(t)
+	s.work(t)
+	v := s.as(t, trigger.RoleEditor)
+	v.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	require.Equal(t, http.StatusSeeOther, v.post(t, board+"/new-card", "column", "ready", "title", "Call Ana").Status)
+
+	update, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+board, http.NoBody)
+	require.NoError(t, err)
+	update.Header.Set("Sec-Fetch-Dest", "empty")
+	require.Equal(t, http.StatusOK, v.do(t, update).Status)
+
+	require.Contains(t, v.get(t, board).Body, "Created work-1.")
+	require.NotContains(t, v.get(t, board).Body, "Created work-1.")
+}

@@ -15,7 +15,7 @@ type sentTo struct {
 
 // sentToBots returns nothing for a live update, like workStats.
 func (c *call) sentToBots() (sent []sentTo, err error) {
-	if c.Header.Get("Sec-Fetch-Dest") == "empty" {
+	if c.isFetch() {
 		return nil, nil
 	}
 	bots, err := c.bots()

@@ -22,7 +22,7 @@ type workStats struct {
 // workStats returns nil if no bot reports its runs. It also does for a live update, which would read months of
 // runs every few seconds.
 func (c *call) workStats() (*workStats, error) {
-	if c.Header.Get("Sec-Fetch-Dest") == "empty" {
+	if c.isFetch() {
 		return nil, nil
 	}
 	w := &workStats{Since: cmp.Or(c.URL.Query().Get("since"), "30d")}
