@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -37,7 +38,7 @@ func (w *world) card(id string) *tracker.Card {
 
 func TestA2_EqualCardsEndAlike(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
-		const cards = 200
+		cards := tier.Count(50, 200)
 		w.apply(conflicting)
 		replicas := []*enginetest.Replica{w.Replica, enginetest.NewReplica(w.Store, "r2", enginetest.AcceptsAll)}
 		defer replicas[0].StartCore(t)()

@@ -36,6 +36,7 @@ func TestCompat_StoredBacklog(t *testing.T) {
 	for _, r := range backlogReleases {
 		for _, store := range []string{"file", "mongo"} {
 			t.Run(store+"/"+string(r), func(t *testing.T) {
+				r.soakIfBetween(t, backlogReleases)
 				t.Parallel()
 				b := &backlog{&installation{t: t}}
 				// At this age, the timers of 30 minutes are due, unless the upgrade restarts them.

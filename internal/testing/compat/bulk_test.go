@@ -56,6 +56,7 @@ func TestCompat_StoredBulkWork(t *testing.T) {
 	for _, r := range bulkReleases {
 		for _, store := range []string{"file", "mongo"} {
 			t.Run(store+"/"+string(r), func(t *testing.T) {
+				r.soakIfBetween(t, bulkReleases)
 				t.Parallel()
 				in := &installation{t: t}
 				left := restore(in, recording{r, "bulk", store}, 0, readBulkWork)

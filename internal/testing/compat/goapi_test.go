@@ -40,6 +40,12 @@ func (r release) since(first release) bool {
 	return slices.Index(supportedReleases, r) >= slices.Index(supportedReleases, first)
 }
 
+// soakIfBetween makes each release but the oldest and the latest of a list a further variant.
+func (r release) soakIfBetween(t *testing.T, releases []release) {
+	t.Helper()
+	tier.SoakUnless(t, r == releases[0] || r == releases[len(releases)-1])
+}
+
 // eachRelease runs a parallel subtest for each of supportedReleases.
 func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 	t.Helper()

@@ -46,6 +46,7 @@ func TestCompat_Runner(t *testing.T) {
 	buildBinary()
 	for _, r := range runnerReleases {
 		t.Run(string(r), func(t *testing.T) {
+			r.soakIfBetween(t, runnerReleases)
 			t.Parallel()
 			m := newMachine(t)
 			m.restore(r)
