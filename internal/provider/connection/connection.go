@@ -113,6 +113,9 @@ func (c *Checker) Connect(ctx context.Context, hook *trigger.Hook, base string) 
 	k.Fix = true
 	inspector.Ask(ctx)
 	c.Cache.forget(hook)
+	// A slow tracker may have used up the caller's time. The steps say so, and the store is not to blame.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
+	defer cancel()
 	err := errors.Join(k.addDenials(ctx), inspector.Activity(ctx))
 	return k.steps, err
 }

@@ -1,11 +1,15 @@
 package connection
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -52,4 +56,27 @@ func TestAnImportNamesOnlyAKnownTotal(t *testing.T) {
 		k.addImport(time.Now(), &trigger.HookFollow{Import: trigger.HookImport{BeganAt: time.Now(), Done: 20, Total: total}}, false)
 		require.Equal(t, want, k.steps[0].Text)
 	}
+}
+
+// hanging inspects a tracker that never responds.
+type hanging struct{ *Check }
+
+func (h hanging) Ask(ctx context.Context) {
+	<-ctx.Done()
+	h.Add("token", provider.Failed, "no response", "", "")
+}
+
+func (hanging) Activity(ctx context.Context) error { return ctx.Err() }
+
+func TestAHangingTrackerIsNoFailureOfTheStore(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		own := map[string]func(*Check) Inspector{"gitea": func(k *Check) Inspector { return hanging{k} }}
+		c := &Checker{Store: boardmem.New(), Cache: &Cache{}, Own: own}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		steps, err := c.Connect(ctx, &trigger.Hook{TenantID: "acme", ID: "gitea~1", HookSpec: trigger.HookSpec{Provider: "gitea"}}, "")
+		require.NoError(t, err)
+		require.Equal(t, []provider.Step{{Name: "token", State: provider.Failed, Text: "no response"}}, steps)
+	})
 }

@@ -127,6 +127,8 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 // followRenames replaces in hooks the earlier names of the repositories in spec, and reports whether there
 // were any. A repository that can't be asked keeps its name.
 func (a *API) followRenames(ctx context.Context, p provider.Translator, hooks []trigger.Hook, spec *trigger.HookSpec, in *TrackerBody) (found bool) {
+	ctx, cancel := provider.Share(ctx) // a tracker that hangs must leave time to store the connection
+	defer cancel()
 	for i := range hooks {
 		h := &hooks[i]
 		otherBoard := in.Board != "" && tracker.NameOf(h.BoardID) != in.Board

@@ -1,12 +1,17 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
+	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -82,4 +87,30 @@ func TestConnectTracker(t *testing.T) {
 	listening := connect(TrackerBody{Provider: "forgejo", Follow: []string{elsewhere.Page()}})
 	require.True(t, listening.NeedsWebhook())
 	require.Equal(t, []string{"token ok", "deliveries waits"}, states(listening.Steps))
+}
+
+// hangingTracker never responds, and counts its requests.
+type hangingTracker struct{ requests int }
+
+func (h *hangingTracker) RoundTrip(r *http.Request) (*http.Response, error) {
+	h.requests++
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+func TestTheSearchForRenamesLeavesTimeToConnect(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		transport := &hangingTracker{}
+		a := &API{}
+		a.Connections = &connection.Checker{Transport: transport}
+		gitea, _ := providers.ConnectableNamed("gitea")
+		spec := trigger.HookSpec{Provider: "gitea", Server: "https://git.example.com", Repositories: []string{"octo/hello"}}
+		ctx, cancel := context.WithTimeout(t.Context(), gitHubTimeout)
+		defer cancel()
+		in := &TrackerBody{Follow: []string{"octo/other"}, Token: "token"}
+		require.False(t, a.followRenames(ctx, gitea, []trigger.Hook{{HookSpec: spec}}, &spec, in))
+		require.Positive(t, transport.requests)
+		require.NoError(t, ctx.Err())
+	})
 }
