@@ -62,7 +62,7 @@ func TestARepairEndsItsWarning(t *testing.T) {
 		{whenCreated + `do: {unassign: ["*"]}`, whenCreated + `do: {unassign: ["${card.assignees}"]}`},
 		{whenCreated + `do: {remove_labels: ["a/*"]}`, whenCreated + `do: {remove_labels: ['${card.labels.filter(l, l.startsWith("a/"))}']}`},
 		{whenCreated + `do: {assign: [me]}`, whenCreated + `do: {assign: ["${actor.login}"]}`},
-		{state + `if: {labels_none: ["Type:*"]}`, state + `when: '!card.labels.exists(l, fold(l).startsWith(fold("Type:")))'`},
+		{state + `if: {labels_none: ["Type:*"]}`, state + `when: '!card.labels.exists(l, fold(l.trim()).startsWith(fold("Type:")))'`},
 		{state + `if: {labels_all: ["*"]}, when: 'has(card.due) || has(card.type)'`, state + `when: '(has(card.due) || has(card.type)) && has(card.labels)'`},
 		{state + `idle: 3m`, state + `idle: 90d`},
 		{agent + `on: {schedule: "0 9 * * *", zone: EST}`, agent + `on: {schedule: "0 9 * * *", zone: America/New_York}`},

@@ -156,7 +156,9 @@ var table = []Phrase{
 		Clause: Words{"it has the label {}", "it does not have the label {}"}, Attribute: Words{"with {}", "without {}"},
 	},
 	{
-		ID: LabelPrefix, Topic: "labels", Takes: Texts, Listed: true, needs: card, source: `card.labels.exists(l, fold(l).startsWith(TEXT))`,
+		// With trim, an evaluation pays for the real labels. The estimate for the largest card would reject three prefixes.
+		ID: LabelPrefix, Topic: "labels", Takes: Texts, Listed: true, needs: card,
+		source: `card.labels.exists(l, fold(l.trim()).startsWith(TEXT))`, simpler: `card.labels.exists(l, fold(l).startsWith(TEXT))`,
 		Clause: Words{"one of its labels starts with {}", "none of its labels starts with {}"}, Attribute: Words{"with a {} label", "without a {} label"},
 	},
 	{

@@ -210,6 +210,22 @@ func TestPhrases_ReadBackAndMeanWhatTheySay(t *testing.T) {
 	})
 }
 
+func TestPhrases_ManyPrefixesOfLabelsAreAffordable(t *testing.T) {
+	t.Parallel()
+	prefixes := phrasebook.Term{ID: phrasebook.LabelPrefix, Values: strings.Fields("area/ kind/ priority/ size/ team/ os/ lang/ status/ type/ needs/")}
+	sub := &trigger.Subscription{ID: "rule", SubscriptionSpec: trigger.SubscriptionSpec{BotID: "fixer", On: onEvents{To: "ready"}, When: prefixes.String()}}
+	require.Empty(t, match.Faults(sub))
+
+	largest := &tracker.Snapshot{ColumnID: "ready", Labels: slices.Repeat([]string{strings.Repeat("x", tracker.LabelMaxBytes)}, tracker.LabelsMax)}
+	largest.Labels[tracker.LabelsMax-1] = "Needs/review"
+	holds, err := match.Stored(sub).HoldsFor(&trigger.Event{}, largest)
+	require.NoError(t, err)
+	require.True(t, holds)
+
+	stored := opened(testWords(), trigger.SubscriptionSpec{On: onEvents{To: "ready"}, When: `card.labels.exists(l, fold(l).startsWith("area/"))`})
+	require.Contains(t, stored.Rule(&stored.Spec).Sentence().String(), "one of its labels starts with")
+}
+
 // In Berlin, the day after 27 March 2027 at 23:30 is not 24 hours later.
 func TestPhrases_DaysAreThoseOfTheCalendar(t *testing.T) {
 	t.Parallel()
