@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
@@ -39,6 +40,9 @@ type Conn struct {
 	Store trigger.Tables
 	// Pacer is nil for the few requests of a person who connects or checks the hook.
 	Pacer *pace.Pacer
+
+	// clockAhead is how far the tracker's clock is ahead of this process's, once a response has had a date.
+	clockAhead *atomic.Pointer[time.Duration]
 }
 
 // Follow returns what polls have stored about the hook's tracker.
@@ -66,6 +70,7 @@ func (c Conn) Open(t Tracker, sealer trigger.Sealer) (Client, error) {
 		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
 	c.Token = string(token)
+	c.clockAhead = new(atomic.Pointer[time.Duration])
 	return t.Client(c), nil
 }
 
@@ -98,6 +103,8 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	out.Header = resp.Header
 	if out.At, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
 		out.At = time.Now().Truncate(time.Second)
+	} else if c.clockAhead != nil {
+		c.clockAhead.Store(new(time.Until(out.At)))
 	}
 	out.Body, err = io.ReadAll(io.LimitReader(resp.Body, responseMaxBytes))
 	code := resp.StatusCode

@@ -39,6 +39,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	}
 	s.receiver = receiver
 	receiver.GitHub = s.access.Client
+	receiver.GitHubNow = s.access.Now
 	receiver.Columns = poller.Columns
 	s.sockets = socket.New(socket.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Name: p.Name, Transport: p.Trackers, Deliver: s.webhooks.Deliver,

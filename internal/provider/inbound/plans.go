@@ -57,6 +57,10 @@ func (a *applier) delivered(now *mirror.Change, card *tracker.Card, deleted time
 	return mirror.Delivered(a.deliveryID, now, r.Actions, card != nil)
 }
 
+// clockLag returns how far the tracker's clock is behind the database's. Without that correction, a snapshot that was
+// read between two quick changes would count as later than both.
+func (f Feed) clockLag() time.Duration { return provider.ClockLag(f.Reader, f.Store.Now()) }
+
 // found returns the plan for a report that was asked for at a time.
 func (a *applier) found(asked time.Time) plan {
 	r := a.report
@@ -74,7 +78,7 @@ func (a *applier) found(asked time.Time) plan {
 		if gone := deletion(r); gone != nil || (r.Partial && r.Project == nil) {
 			return gone
 		}
-		now.Asked = asked
+		now.Asked = asked.Add(-a.clockLag())
 		found := &mirror.Found{Now: now, Since: duration.Later(a.news.Since, deleted), Until: a.news.Until, InferMove: a.news.InferMove}
 		found.History = slices.DeleteFunc(slices.Clone(r.Actions), func(x provider.Action) bool { return x.At.Before(found.Since) })
 		unchanged := r.Issue.UpdatedAt.Before(found.Since)

@@ -46,7 +46,7 @@ func (a *applier) importAgain(ctx context.Context, card *tracker.Card, now *mirr
 		return nil, err
 	}
 	snapshot := *now
-	snapshot.Asked = a.asked
+	snapshot.Asked = a.asked.Add(-a.clockLag())
 	repair := a.guardLabels(ctx, a.Hook.ID, mirror.ImportAgain(a.m, &snapshot, a.oldUntil))
 	changed, err := a.Board.Edit(ctx, card.TenantID, card.ID, func(card *tracker.Card, at time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		next, event, err := repair(card, at)

@@ -37,7 +37,7 @@ func (a *applier) revise(ctx context.Context, card *tracker.Card) error {
 	if a.news != nil && card.CommentCount+len(card.Overflow) == 0 {
 		return nil
 	}
-	reviser := mirror.Reviser{Hook: a.Hook, Report: a.report, Asked: a.asked}
+	reviser := mirror.Reviser{Hook: a.Hook, Report: a.report, Asked: a.asked, ClockLag: a.clockLag()}
 	reviser.IsOutsider = func(editor tracker.Account) (bool, error) { return a.isOutsider(ctx, editor) }
 	_, err := a.Board.EditFrom(ctx, card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {

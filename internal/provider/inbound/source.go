@@ -91,7 +91,7 @@ func (s trackerSource) importIssue(ctx context.Context, issue *tracker.External)
 		if card != nil {
 			return nil
 		}
-		now.Asked = asked
+		now.Asked = asked.Add(-a.clockLag())
 		return []*mirror.Change{now}
 	})
 }

@@ -21,7 +21,8 @@ type Change struct {
 	Partial bool
 	// Status is nil if it is not reported.
 	Status *Status
-	// Asked is when the tracker was asked for the issue; zero if a webhook brought it.
+	// Asked is when the tracker was asked for the issue; zero if a webhook brought it. Merge compares Asked with
+	// the tracker's times, so subtract provider.ClockLag if the issue may have just changed.
 	Asked time.Time
 	// Polled is as in tracker.Entry.
 	Polled bool

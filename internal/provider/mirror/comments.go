@@ -22,6 +22,8 @@ type Reviser struct {
 	Report *provider.Report
 	// Asked is when the tracker was asked for the report; zero if a webhook brought it.
 	Asked time.Time
+	// ClockLag is how far the tracker's clock is behind the clock of Asked.
+	ClockLag time.Duration
 	// IsOutsider verifies an editor who is presumed to be an outsider.
 	IsOutsider func(tracker.Account) (bool, error)
 }
@@ -102,7 +104,7 @@ func (r Reviser) supersedes(text, have *tracker.Comment, from string) bool {
 	case r.Asked.IsZero():
 		return storedText(from) == have.Body
 	}
-	return r.Asked.After(writtenAt.Add(window.Skew))
+	return r.Asked.Add(-r.ClockLag).After(writtenAt.Add(window.Skew))
 }
 
 // conversation is one card whose comments are being revised.

@@ -22,6 +22,7 @@ type revising struct {
 	comment provider.Comment
 	card    tracker.Card
 	stored  []tracker.Comment
+	lag     time.Duration
 }
 
 func newRevising(t *testing.T) *revising {
@@ -45,7 +46,7 @@ func (r *revising) text(body string, second int) provider.Comment {
 // revise returns the texts of the card's comments. Only eve is an outsider.
 func (r *revising) revise(revisions *provider.Revisions, asked time.Time) string {
 	r.report.Revisions = revisions
-	reviser := Reviser{Hook: &trigger.Hook{HookSpec: trigger.HookSpec{Comments: true}}, Report: &r.report, Asked: asked}
+	reviser := Reviser{Hook: &trigger.Hook{HookSpec: trigger.HookSpec{Comments: true}}, Report: &r.report, Asked: asked, ClockLag: r.lag}
 	reviser.IsOutsider = func(a tracker.Account) (bool, error) { return a.Login == "eve", nil }
 	var err error
 	r.stored, _, err = reviser.Revise(&r.card, r.stored)
@@ -59,6 +60,15 @@ func (r *revising) revise(revisions *provider.Revisions, asked time.Time) string
 
 func (r *revising) edit(from, to string, second int, editor provider.Person) string {
 	return r.revise(provider.EditedComment(r.text(to, second), editor, from), time.Time{})
+}
+
+func TestASlowClockLetsNoOlderListReplaceAComment(t *testing.T) {
+	r := newRevising(t)
+	r.lag = 50 * time.Second
+	require.Equal(t, "c", r.edit("b", "c", 10, r.comment.By))
+	listed := provider.ListedComments([]provider.Comment{r.text("b", 10)})
+	require.Equal(t, "c", r.revise(listed, r.second(60)))
+	require.Equal(t, "b", r.revise(listed, r.second(70)))
 }
 
 func TestOnlyALaterTextReplacesAComment(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 )
 
 // InProcess returns a stand-in without a socket, for a test in virtual time. It is the transport that reaches it.
@@ -15,6 +16,7 @@ func InProcess(t *testing.T) *Server {
 // RoundTrip implements http.RoundTripper.
 func (s *Server) RoundTrip(r *http.Request) (*http.Response, error) {
 	response := httptest.NewRecorder()
+	response.Header().Set("Date", time.Now().UTC().Format(http.TimeFormat)) // as a server with a socket does
 	s.serve(response, r)
 	return response.Result(), nil
 }

@@ -39,6 +39,8 @@ type Params struct {
 	// GitHub returns a client for a hook and an owner of repositories. Without it, changes on
 	// projects are refused.
 	GitHub func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
+	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
+	GitHubNow func(hook *trigger.Hook) time.Time
 	// Columns, if set, gives the hook's board a column for each status of its project.
 	Columns func(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error)
 	// Tracer, if set, makes a span for each signed delivery.

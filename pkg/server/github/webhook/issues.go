@@ -95,7 +95,7 @@ func (h *Handler) feed(d *delivery, follow *trigger.HookFollow, at time.Time) in
 }
 
 func (h *Handler) reader(hook *trigger.Hook, delivered time.Time) lookup.Reader {
-	return lookup.Reader{Store: h.Store, Hook: hook, Client: h.client, Delivered: delivered}
+	return lookup.Reader{Store: h.Store, Hook: hook, Client: h.client, Delivered: delivered, GitHubNow: h.GitHubNow}
 }
 
 // deliver hands an issue's delivery to its feed, once. If something fails, the delivery is accepted when GitHub sends

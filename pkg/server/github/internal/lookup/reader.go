@@ -24,6 +24,16 @@ type Reader struct {
 	Client func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
 	// Delivered, if set, is the time of a webhook. Of an old issue without a card, nothing earlier is news.
 	Delivered time.Time
+	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
+	GitHubNow func(hook *trigger.Hook) time.Time
+}
+
+// TrackerNow implements provider.TrackerClock.
+func (r Reader) TrackerNow() time.Time {
+	if r.GitHubNow == nil {
+		return time.Time{}
+	}
+	return r.GitHubNow(r.Hook)
 }
 
 func (r Reader) client(ctx context.Context, issue *tracker.External) (*githubapi.Client, error) {
