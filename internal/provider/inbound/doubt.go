@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -114,7 +115,7 @@ func (a *applier) origin() (provider.Person, time.Time) {
 }
 
 // resolveDoubt applies the issue's history if the webhook is in doubt, and returns the card as it is then. If the
-// tracker fails, a card gets the webhook as it would without a token, and a poll finds the rest.
+// tracker keeps failing, a card gets the webhook as it would without a token, and a poll finds the rest.
 func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tracker.Card, deleted time.Time) (*tracker.Card, error) {
 	why := a.doubtOf(now, card, deleted)
 	if why == noDoubt {
@@ -125,7 +126,7 @@ func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tr
 	}
 	part, cancel := provider.Share(ctx)
 	defer cancel()
-	issue, err := a.lookUp(part, &a.report.Issue.External)
+	issue, err := a.lookUpWithRetries(part, card)
 	switch {
 	case issue == nil && card == nil:
 		return nil, err
@@ -159,4 +160,24 @@ func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tr
 	a.history = read.Actions
 	card, _, err = a.card(ctx)
 	return card, err
+}
+
+// These bound the delay of a webhook in doubt while the tracker is down.
+const (
+	doubtRetries    = 3
+	doubtRetryPause = 100 * time.Millisecond
+)
+
+// lookUpWithRetries is lookUp for a webhook in doubt, so that one failed request doesn't fire triggers on an incomplete
+// card. If card is nil, a failure applies nothing, and the webhook's row is retried instead.
+func (a *applier) lookUpWithRetries(ctx context.Context, card *tracker.Card) (*applier, error) {
+	issue, err := a.lookUp(ctx, &a.report.Issue.External)
+	for range doubtRetries {
+		mayBeBrief := issue == nil && err != nil && !provider.EndsPoll(ctx, err)
+		if card == nil || !mayBeBrief || retry.Sleep(ctx, doubtRetryPause) != nil {
+			break
+		}
+		issue, err = a.lookUp(ctx, &a.report.Issue.External)
+	}
+	return issue, err
 }

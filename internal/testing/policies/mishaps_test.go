@@ -112,6 +112,17 @@ var knownDrills = map[string]drill{
 		plots:     []plot{{acts: []act{{20 * time.Second, "+confirmed"}, {32 * time.Second, "+closed"}}}},
 		incidents: []incident{{kind: serverDown, at: 10 * time.Second, lasts: 45 * time.Second}},
 	},
+	"a brief 404 hides no label from a close": {
+		tracker: github, feed: webhooks, rules: twoTimers,
+		plots: []plot{
+			{acts: []act{{222180 * time.Millisecond, "+confirmed"}, {302180 * time.Millisecond, "+closed"}}},
+			{acts: []act{{310 * time.Second, opens}}}, // so that each tracker gets a write
+		},
+		incidents: []incident{
+			{kind: serverDown, at: 830 * time.Millisecond, lasts: 5 * time.Minute},
+			{kind: briefNotFound, at: 5 * time.Minute, lasts: 5 * time.Minute, requests: 4},
+		},
+	},
 	"a late action spares a later label": {
 		tracker: linear, feed: polls, rules: twoTimers,
 		plots:     []plot{{label: "needs info", acts: []act{{20 * time.Second, comments}, {32 * time.Second, "-needs info, +waiting"}}}},

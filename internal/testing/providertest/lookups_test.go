@@ -1,6 +1,8 @@
 package providertest
 
 import (
+	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,6 +56,35 @@ func TestT12_ACommentSeesAChangeThatItOvertakes(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		issue.comment("/after")
 		time.Sleep(soon)
+
+		require.Equal(t, map[string]int{"one: labeled": 1, "one: after": 1}, w.fired())
+	})
+}
+
+// The label's webhook is lost, and the tracker fails the first requests of the comment's look-up.
+func TestT12_ABriefFailureHidesNoEarlierChange(t *testing.T) {
+	t.Parallel()
+	onEachTracker(t, byWebhooks, func(t *testing.T, w *virtualWorld) {
+		issue := w.openOld("one")
+		w.subscribe("after", trigger.SubscriptionSpec{
+			BotID: servertest.BotID, On: trigger.EventFilter{Command: "after"}, If: trigger.Conditions{LabelsAll: []string{"agent"}},
+		})
+		var failuresLeft atomic.Int32
+		healthy := w.transport
+		w.transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+			if failuresLeft.Add(-1) >= 0 {
+				return emptyResponse(r, http.StatusBadGateway), nil
+			}
+			return healthy.RoundTrip(r)
+		})
+		w.timing.GitHubEvery = time.Hour // so that no poll meets the failures
+		w.connect()
+
+		w.courier.with(lost, func() { issue.label("agent") })
+		time.Sleep(3 * time.Second)
+		failuresLeft.Store(3)
+		issue.comment("/after")
+		time.Sleep(catchUp)
 
 		require.Equal(t, map[string]int{"one: labeled": 1, "one: after": 1}, w.fired())
 	})
