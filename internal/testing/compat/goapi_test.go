@@ -21,19 +21,20 @@ import (
 type release string
 
 const (
-	release010 release = "ced786f"
-	release020 release = "d13e297"
-	release030 release = "9640295"
-	release040 release = "ca4acbf0"
-	release050 release = "a9df64bb"
-	release060 release = "86d41fb7"
-	release070 release = "1b0bd069"
-	release080 release = "9661c3f9"
-	release090 release = "a062bd36"
+	release010  release = "ced786f"
+	release020  release = "d13e297"
+	release030  release = "9640295"
+	release040  release = "ca4acbf0"
+	release050  release = "a9df64bb"
+	release060  release = "86d41fb7"
+	release070  release = "1b0bd069"
+	release080  release = "9661c3f9"
+	release090  release = "a062bd36"
+	release0100 release = "c73e7325"
 )
 
 // supportedReleases must keep working without exceptions. The oldest is first.
-var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080, release090}
+var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080, release090, release0100}
 
 // since reports whether a supported release is the given one, or a later one.
 func (r release) since(first release) bool {

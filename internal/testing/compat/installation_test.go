@@ -30,6 +30,8 @@ type installation struct {
 	RecordedAt time.Time `json:"recorded_at"`
 	SealKey    string    `json:"seal_key"`
 	Token      string    `json:"token"`
+	// MemberToken is set if the installation has a member.
+	MemberToken string `json:"member_token,omitempty"`
 
 	t *testing.T
 	// Either mongo or the embedded store's file is set.
@@ -151,6 +153,21 @@ func (in *installation) run(binary string, args ...string) string {
 	out, stderr, code := chaos.RunBinary(in.t, binary, in.env(), slices.Concat(args, in.storeFlags())...)
 	require.Zero(in.t, code, "%v: %s%s", args, out, stderr)
 	return out
+}
+
+// command runs a command through the replica. It must succeed.
+func (in *installation) command(binary string, args ...string) string {
+	in.t.Helper()
+	env := append(in.env(), "TRIGGERD_SERVER=http://"+in.replica.Addr, "TRIGGERD_TOKEN="+in.Token)
+	out, stderr, code := chaos.RunBinary(in.t, binary, env, args...)
+	require.Zero(in.t, code, "%v: %s%s", args, out, stderr)
+	return out
+}
+
+// apply runs this version's `apply` through the replica. It must succeed.
+func (in *installation) apply(args ...string) {
+	in.t.Helper()
+	in.command(chaos.Binary, append([]string{"apply"}, args...)...)
 }
 
 // call calls an operation of the tenant, which must succeed. into may be nil.

@@ -18,7 +18,7 @@ import (
 )
 
 // policyReleases are those that have policies and dormant cards.
-var policyReleases = []release{release090}
+var policyReleases = []release{release090, release0100}
 
 // policy is an installation of testdata/policy.yaml with a paused policy and a dormant card.
 type policy struct {
@@ -127,14 +127,6 @@ func (p *policy) finish(left pausedPolicy) {
 	assert.ElementsMatch(t, want, p.results())
 	p.replica.Stop(t)
 	p.run(chaos.Binary, "fsck")
-}
-
-// apply runs this version's `apply` through the replica. It must succeed.
-func (p *policy) apply(args ...string) {
-	p.t.Helper()
-	env := append(p.env(), "TRIGGERD_SERVER=http://"+p.replica.Addr, "TRIGGERD_TOKEN="+p.Token)
-	out, stderr, code := chaos.RunBinary(p.t, chaos.Binary, env, append([]string{"apply"}, args...)...)
-	require.Zero(p.t, code, "%v: %s%s", args, out, stderr)
 }
 
 // stopped returns the names of the paused triggers, and of the disabled ones.
