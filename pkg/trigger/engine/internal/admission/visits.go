@@ -141,6 +141,9 @@ func (r *Round) Admit(lanes []trigger.Lane, access func(rows.Lane) rows.Access) 
 	s.sortLocked(lanes)
 	for _, lane := range lanes {
 		key := keyOf(lane)
+		if s.due[key] { // a read repeats a lane that is rescheduled meanwhile
+			continue
+		}
 		s.due[key] = true
 		if r.visited[key] || !s.mayVisitLocked(key) {
 			continue
