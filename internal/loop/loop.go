@@ -3,7 +3,6 @@ package loop
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 // restShare is the least ratio of the wait after a round to the duration of the round,
@@ -58,7 +58,9 @@ func (l *Loop) Wake() { l.wake.Nudge() }
 func (l *Loop) run(ctx context.Context) {
 	var rounds sync.WaitGroup
 	for _, round := range l.rounds { // concurrently: none waits for another
-		rounds.Go(func() { l.repeat(ctx, round) })
+		rounds.Go(func() {
+			task.Restart(ctx, &l.config.Logger, func(ctx context.Context) { l.repeat(ctx, round) })
+		})
 	}
 	rounds.Wait()
 	if l.config.Last != nil {
@@ -77,7 +79,7 @@ func (l *Loop) repeat(ctx context.Context, round func(ctx context.Context) error
 		interval := l.Interval
 		if l.config.Task == "" || l.config.Prefers(l.config.Task) {
 			began := time.Now()
-			err := Safely(func() error { return round(ctx) })
+			err := task.Run(&l.config.Logger, func() error { return round(ctx) })
 			if err != nil && ctx.Err() == nil {
 				l.config.Logger.Warn().Err(err).Msg(l.config.Failed)
 			}
@@ -99,15 +101,8 @@ func Jitter(d time.Duration) time.Duration {
 	return d*3/4 + rand.N(d/2+1) //nolint:gosec // jitter is no secret
 }
 
-// Safely calls f and turns a panic into an error.
-func Safely(f func() error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v", p)
-		}
-	}()
-	return f()
-}
+// Safely calls f and turns a panic into an error, which it also logs and counts. It is task.Run without a logger.
+func Safely(f func() error) error { return task.Run(nil, f) }
 
 // WallTime returns the time without the monotonic clock, which may stand still
 // while a machine is suspended.

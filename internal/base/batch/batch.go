@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 const (
@@ -138,7 +138,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 		if delay == 0 {
 			return q, f
 		}
-		f.timer = time.AfterFunc(delay, func() { g.next(q, f, 0) })
+		f.timer = time.AfterFunc(delay, task.Guard(nil, func() { g.next(q, f, 0) }))
 	} else if !f.patientUntil.IsZero() {
 		g.hasten(f, c)
 	}
@@ -151,7 +151,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	f.tenant = tenant
 	if f.timer == nil {
 		overtakes := f.overtakes + 1
-		f.timer = time.AfterFunc(g.waitLimit(f)-time.Since(f.began), func() { g.next(q, f, overtakes) })
+		f.timer = time.AfterFunc(g.waitLimit(f)-time.Since(f.began), task.Guard(nil, func() { g.next(q, f, overtakes) }))
 	}
 	return q, nil
 }
@@ -160,7 +160,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 // served join them with their next calls, which would otherwise wait for two commands.
 func (g *Group[In, Out]) finish(q queue, f *flight[In, Out]) {
 	if delay := g.delay(); delay > 0 {
-		time.AfterFunc(delay, func() { g.next(q, f, 0) })
+		time.AfterFunc(delay, task.Guard(nil, func() { g.next(q, f, 0) }))
 		return
 	}
 	g.next(q, f, 0)
@@ -187,17 +187,17 @@ func (g *Group[In, Out]) next(q queue, f *flight[In, Out], overtakes int) {
 	for calls := range slices.Chunk(waiting, MaxCalls) {
 		next := &flight[In, Out]{began: time.Now(), send: f.send, overtakes: overtakes, tenant: f.tenant}
 		g.flights[q] = next
-		go func() {
+		go task.Guard(nil, func() {
 			g.sendWaiting(calls, limit, next.send)
 			g.finish(q, next)
-		}()
+		})()
 	}
 }
 
 // sendWaiting sends calls that have waited, and wakes their callers. After a panic, each caller resends its
-// own call, so that a panic reaches the goroutine that can recover from it.
+// own call, so that only the call that causes it fails.
 func (g *Group[In, Out]) sendWaiting(calls []*Call[In, Out], limit time.Duration, send Send[In, Out]) {
-	err := loop.Safely(func() error {
+	err := task.Run(nil, func() error {
 		if c := calls[0]; len(calls) == 1 {
 			c.Out, c.Err = g.sendAlone(c, send)
 			return nil
@@ -260,14 +260,14 @@ func (g *Group[In, Out]) isolate(tenant string) (end func()) {
 	began := time.Now()
 	before := g.successes.Load()
 	var overtaken atomic.Bool
-	check := time.AfterFunc(StallAfter, func() { overtaken.Store(g.successes.Load() > before) })
+	check := time.AfterFunc(StallAfter, task.Guard(nil, func() { overtaken.Store(g.successes.Load() > before) }))
 	return func() {
 		check.Stop()
 		if time.Since(began) < g.stallLimit() || !overtaken.Load() {
 			add(-1)
 			return
 		}
-		time.AfterFunc(IsolateFor, func() { add(-1) })
+		time.AfterFunc(IsolateFor, task.Guard(nil, func() { add(-1) }))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 const (
@@ -121,10 +121,10 @@ func (r *Round) Wait() error {
 // Detach is Wait, but leaves slow jobs running. A later round returns their errors.
 func (r *Round) Detach() error {
 	ended := make(chan struct{})
-	go func() {
+	go task.Guard(nil, func() {
 		r.jobs.Wait()
 		close(ended)
-	}()
+	})()
 	select {
 	case <-ended:
 	case <-time.After(patience):
@@ -167,7 +167,7 @@ func (p *Pool) startLocked() {
 		}
 		t.running++
 		p.running++
-		go p.run(t, next)
+		go task.Guard(nil, func() { p.run(t, next) })()
 	}
 }
 
@@ -176,7 +176,7 @@ func (p *Pool) run(t *tenant, j job) {
 	defer j.round.jobs.Done()
 	err := j.round.ctx.Err()
 	if err == nil {
-		err = loop.Safely(j.do)
+		err = task.Run(nil, j.do)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

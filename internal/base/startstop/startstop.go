@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"sync"
+
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 // ErrRunning is returned by Start if the part was started before.
@@ -19,7 +21,7 @@ type Service struct {
 }
 
 // Start calls run in a new goroutine and returns immediately. The context that run gets
-// is cancelled by Stop, or when ctx ends.
+// is cancelled by Stop, or when ctx ends. After a panic, run is called again.
 func (s *Service) Start(ctx context.Context, run func(ctx context.Context)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,7 +34,7 @@ func (s *Service) Start(ctx context.Context, run func(ctx context.Context)) erro
 	go func() {
 		defer close(done)
 		defer cancel()
-		run(ctx)
+		task.Restart(ctx, nil, run)
 	}()
 	return nil
 }
