@@ -21,7 +21,7 @@ func unannounced(due time.Time) bson.D {
 
 // EffectsUnannounced implements trigger.EffectOutbox.
 func (s *Store) EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
-	rows, err := s.findRows(ctx, unannounced(due), options.Find().SetProjection(withoutBodies).SetLimit(int64(limit)))
+	rows, err := s.findDistinctRows(ctx, unannounced(due), limit, options.Find().SetProjection(withoutBodies))
 	if err != nil {
 		return nil, fmt.Errorf("rows to announce: %w", err)
 	}

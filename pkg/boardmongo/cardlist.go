@@ -24,9 +24,11 @@ func (s *Store) CardList(ctx context.Context, p tracker.CardListParams) (tracker
 // cardStep is how many cards are read at first: all of a normal page. The largest have 50 KB of text.
 const cardStep = 101
 
-// cardsRead reads the cards for a page in steps, which get larger while the cards are small.
+// cardsRead reads the cards for a page in steps, which get larger while the cards are small. A card that is
+// moved meanwhile may be read twice, and keeps its first place.
 func (s *Store) cardsRead(ctx context.Context, p tracker.CardListParams) iter.Seq2[tracker.Card, error] {
 	return func(yield func(tracker.Card, error) bool) {
+		listed := make(map[string]bool)
 		for left, step := p.ReadLimit(), cardStep; left > 0; {
 			n := min(step, left)
 			cards, err := s.cardsAfter(ctx, p, n)
@@ -36,6 +38,11 @@ func (s *Store) cardsRead(ctx context.Context, p tracker.CardListParams) iter.Se
 			}
 			bytes := 0
 			for i := range cards {
+				if listed[cards[i].ID] {
+					continue
+				}
+				listed[cards[i].ID] = true
+				left--
 				if !yield(cards[i], nil) {
 					return
 				}
@@ -44,7 +51,6 @@ func (s *Store) cardsRead(ctx context.Context, p tracker.CardListParams) iter.Se
 			if len(cards) < n {
 				return
 			}
-			left -= n
 			p.After = cards[n-1].Key()
 			if bytes < tracker.PageBytes {
 				step *= 2

@@ -28,7 +28,7 @@ func (s *Store) ChangesList(ctx context.Context, tenantID, subscriptionID string
 	}
 	latest := bson.D{{Key: "done_at", Value: -1}}
 	fields := asc(trigger.EffectQuery{}.Select(trigger.ViewStatus).Projection()...)
-	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexChanges).SetSort(latest).SetLimit(int64(limit)).SetProjection(fields))
+	rows, err := s.findDistinctRows(ctx, filter, limit, options.Find().SetHint(indexChanges).SetSort(latest).SetProjection(fields))
 	if err != nil {
 		return nil, fmt.Errorf("list the changes of trigger %s/%s: %w", tenantID, subscriptionID, err)
 	}

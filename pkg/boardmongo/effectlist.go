@@ -36,9 +36,9 @@ func (s *Store) EffectList(ctx context.Context, q trigger.EffectQuery) (rows []t
 	if err = q.Check(); err == nil {
 		filter, opts := effectsFind(q)
 		if q.SlotsOf != "" && !q.HeldForPause {
-			rows, err = s.findSlotted(ctx, filter, opts)
+			rows, err = s.findSlotted(ctx, filter, q.Limit, opts)
 		} else {
-			rows, err = s.findRows(ctx, filter, opts)
+			rows, err = s.findDistinctRows(ctx, filter, q.Limit, opts)
 		}
 	}
 	if err != nil {
@@ -48,20 +48,20 @@ func (s *Store) EffectList(ctx context.Context, q trigger.EffectQuery) (rows []t
 }
 
 // findSlotted reads rows by the index on slots, which Shard may replace while this store runs.
-func (s *Store) findSlotted(ctx context.Context, filter bson.D, opts *options.FindOptionsBuilder) ([]trigger.Effect, error) {
+func (s *Store) findSlotted(ctx context.Context, filter bson.D, limit int, opts *options.FindOptionsBuilder) ([]trigger.Effect, error) {
 	if !s.tenantSlots.Load() {
-		rows, err := s.findRows(ctx, filter, opts, options.Find().SetHint(indexSlot))
+		rows, err := s.findDistinctRows(ctx, filter, limit, opts, options.Find().SetHint(indexSlot))
 		if !hasCode(err, codeBadValue) { // of a hint without an index
 			return rows, err
 		}
 	}
-	rows, err := s.findRows(ctx, filter, opts, options.Find().SetHint(indexTenantSlot))
+	rows, err := s.findDistinctRows(ctx, filter, limit, opts, options.Find().SetHint(indexTenantSlot))
 	s.tenantSlots.Store(!hasCode(err, codeBadValue))
 	return rows, err
 }
 
 func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
-	opts := options.Find().SetProjection(withoutSnapshots).SetLimit(int64(q.Limit))
+	opts := options.Find().SetProjection(withoutSnapshots)
 	if fields := q.Projection(); fields != nil {
 		opts.SetProjection(asc(fields...))
 	}

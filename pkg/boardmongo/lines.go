@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -94,9 +95,11 @@ func (s *Store) readLines(ctx context.Context, tenantID string, orderKeys []stri
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(longLinesAtOnce)
 	for i, key := range rest {
-		reads.Go(func() (err error) {
-			found[i], err = s.EffectsInLine(ctx, tenantID, key, limit)
-			return err
+		reads.Go(func() error {
+			return task.Run(nil, func() (err error) {
+				found[i], err = s.EffectsInLine(ctx, tenantID, key, limit)
+				return err
+			})
 		})
 	}
 	if err := reads.Wait(); err != nil {
@@ -110,12 +113,12 @@ func (s *Store) readLines(ctx context.Context, tenantID string, orderKeys []stri
 
 // findInLines returns the first limit rows of some lines, by order key and id.
 func (s *Store) findInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) ([]trigger.Effect, error) {
-	rows, err := s.findRows(ctx, bson.D{
+	rows, err := s.findDistinctRows(ctx, bson.D{
 		{Key: "tenant_id", Value: tenantID},
 		{Key: "order_key", Value: slices.Concat(exists, oneOf(orderKeys))},
 		{Key: "state", Value: in(trigger.LineStates())},
 		{Key: "reason", Value: bson.D{{Key: "$nin", Value: trigger.OutOfLineReasons()}}},
-	}, options.Find().SetHint(indexLine).SetSort(asc("order_key", "_id")).SetLimit(int64(limit)).SetProjection(lineFields))
+	}, limit, options.Find().SetHint(indexLine).SetSort(asc("order_key", "_id")).SetProjection(lineFields))
 	if err != nil {
 		return nil, fmt.Errorf("list the ordered rows of %s: %w", tenantID, err)
 	}

@@ -95,12 +95,12 @@ func (s *Store) ordinaryCandidates(ctx context.Context, filter bson.D, limit int
 
 // EffectsInLine implements trigger.QueueIndex.
 func (s *Store) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
-	rows, err := s.findRows(ctx, bson.D{
+	rows, err := s.findDistinctRows(ctx, bson.D{
 		{Key: "tenant_id", Value: tenantID},
 		{Key: "order_key", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: orderKey}}},
 		{Key: "state", Value: in(trigger.LineStates())},
 		{Key: "reason", Value: bson.D{{Key: "$nin", Value: trigger.OutOfLineReasons()}}},
-	}, options.Find().SetHint(indexLine).SetSort(asc("_id")).SetLimit(int64(limit)).
+	}, limit, options.Find().SetHint(indexLine).SetSort(asc("_id")).
 		SetProjection(asc("tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at",
 			"kind", "subscription_id", "bot_id", "card_id", "slot", "bulk")))
 	if err != nil {

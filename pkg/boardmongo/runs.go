@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -71,16 +70,11 @@ func withUsage(tenantID, botID string, since time.Time) bson.D {
 
 // RunsWithUsage implements trigger.RunIndex.
 func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
-	rows, err := s.findRows(ctx, withUsage(tenantID, botID, since), options.Find().SetHint(indexUsage).SetProjection(recordFields()))
+	rows, err := s.findDistinctRows(ctx, withUsage(tenantID, botID, since), 0, options.Find().SetHint(indexUsage).SetProjection(recordFields()))
 	if err != nil {
 		return nil, fmt.Errorf("list the runs of %s with usage: %w", tenantID, err)
 	}
-	// A concurrent write moves its row ahead of the scan, which may then find it again.
-	latest := make(map[string]trigger.Effect, len(rows))
-	for i := range rows {
-		latest[rows[i].ID] = rows[i]
-	}
-	return slices.Collect(maps.Values(latest)), nil
+	return rows, nil
 }
 
 // CardLinksGet implements trigger.RunIndex.

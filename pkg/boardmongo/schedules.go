@@ -13,11 +13,14 @@ import (
 
 // SchedulesDue implements trigger.Schedules.
 func (s *Store) SchedulesDue(ctx context.Context, now time.Time, limit int) ([]trigger.SubscriptionKey, error) {
-	found, err := findAll[struct {
+	type storedKey struct {
 		TenantID string `json:"tenant_id"`
 		ID       string `json:"id"`
-	}](ctx, s, collSubscriptions, bson.D{{Key: "schedule.due_at", Value: upTo(now)}},
-		options.Find().SetSort(asc("schedule.due_at")).SetLimit(int64(limit)).SetProjection(asc("tenant_id", "id")).SetHint(indexSchedule))
+	}
+	found, err := distinct(limit, func(key *storedKey) storedKey { return *key }, func(limit int) ([]storedKey, error) {
+		return findAll[storedKey](ctx, s, collSubscriptions, bson.D{{Key: "schedule.due_at", Value: upTo(now)}},
+			options.Find().SetSort(asc("schedule.due_at")).SetLimit(int64(limit)).SetProjection(asc("tenant_id", "id")).SetHint(indexSchedule))
+	})
 	if err != nil {
 		return nil, fmt.Errorf("schedules due: %w", err)
 	}

@@ -16,6 +16,10 @@ import (
 //   - A method returns tracker.ErrNotFound or tracker.ErrConflict where its comment
 //     says so. Any other error is temporary. After such an error of a write, the
 //     caller does not know whether the write was applied.
+//   - A read need not be a snapshot. A list that is sorted by a changing field may miss
+//     a document that is written meanwhile. The lists of due work and SubscriptionRefs
+//     may also repeat such a document. Other lists have each document once, and are
+//     shorter than their limit only at their end.
 //   - All methods are safe for concurrent use, also by several replicas.
 
 // ErrEventExists says that the seq or the EID of an inserted event is taken. The
