@@ -12,6 +12,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	group "github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/bsondoc"
 )
 
@@ -115,15 +116,8 @@ func (s *store) write(b *batch) {
 	b.closed = true
 	s.mu.Unlock()
 	began := time.Now()
-	err := s.db.Update(func(tx *bbolt.Tx) error {
-		for k, c := range b.changes {
-			s.touch(tx)
-			if err := c.apply(tx, k); err != nil {
-				return fmt.Errorf("%s %s: %w", k.bucket, k.key, err)
-			}
-		}
-		return nil
-	})
+	// A caller would recover from a panic, such as bbolt's on a damaged page, and the batch would count as saved.
+	err := task.Run(nil, func() error { return s.save(b) })
 	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
 		select {} // Close was called
 	}
@@ -137,6 +131,18 @@ func (s *store) write(b *batch) {
 		c.written()
 	}
 	b.changes = nil
+}
+
+func (s *store) save(b *batch) error {
+	return s.db.Update(func(tx *bbolt.Tx) error {
+		for k, c := range b.changes {
+			s.touch(tx)
+			if err := c.apply(tx, k); err != nil {
+				return fmt.Errorf("%s %s: %w", k.bucket, k.key, err)
+			}
+		}
+		return nil
+	})
 }
 
 func (c *change) apply(tx *bbolt.Tx, k fileKey) (err error) {
