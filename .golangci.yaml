@@ -285,6 +285,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/signature
             - github.com/triggerd/triggerd/internal/githubapi$
             - github.com/rabbitmq/amqp091-go
+            - github.com/triggerd/triggerd/internal/base/task
             - github.com/triggerd/triggerd/internal/text
         server:
           files: ["**/pkg/server/**/*.go", "!$test"]

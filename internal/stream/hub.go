@@ -303,14 +303,14 @@ func (h *hub) follow(changes []Change) {
 	if len(changes) > 0 {
 		h.reads.recent.dueBy(now.Add(rowsLater))
 	}
-	h.mu.Lock()
 	for _, c := range changes {
 		var about trigger.EffectReport
 		if trigger.IsEffectEvent(c.Event.Kind) && json.Unmarshal([]byte(c.Event.Payload), &about) == nil && about.Effect != "" {
+			h.mu.Lock()
 			h.asked[about.Effect] = true
+			h.mu.Unlock()
 		}
 	}
-	h.mu.Unlock()
 	if now.Sub(h.recentAt) < newsFor {
 		return
 	}

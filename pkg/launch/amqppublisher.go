@@ -12,6 +12,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -52,7 +53,7 @@ func (b *broker) connect(ctx context.Context, login amqpLogin) (_ *publisher, er
 	if p.socket, err = dial(ctx, "tcp", login.address); err != nil {
 		return nil, err
 	}
-	defer context.AfterFunc(ctx, p.abort)()
+	defer context.AfterFunc(ctx, task.Guard(nil, p.abort))()
 	defer func() {
 		if err != nil {
 			p.abort()
@@ -67,7 +68,8 @@ func (b *broker) connect(ctx context.Context, login amqpLogin) (_ *publisher, er
 	if err != nil {
 		return nil, err
 	}
-	go p.watchBlocking(p.conn.NotifyBlocked(make(chan amqp.Blocking)))
+	notifications := p.conn.NotifyBlocked(make(chan amqp.Blocking))
+	go task.Guard(nil, func() { p.watchBlocking(notifications) })()
 	if p.channel, err = p.conn.Channel(); err != nil {
 		return nil, err
 	}
@@ -86,7 +88,7 @@ func (p *publisher) watchBlocking(notifications <-chan amqp.Blocking) {
 // publish sends a message, and waits for its confirmation.
 func (p *publisher) publish(ctx context.Context, to trigger.AMQPSpec, m amqp.Publishing) error {
 	// The client's writes ignore the context, and a broker that is short of memory stops reading.
-	stop := context.AfterFunc(ctx, p.abort)
+	stop := context.AfterFunc(ctx, task.Guard(nil, p.abort))
 	defer func() {
 		if !stop() {
 			p.close()
@@ -156,12 +158,12 @@ func (i *idlePublishers) put(login amqpLogin, p *publisher) {
 		i.of = make(map[amqpLogin][]*publisher)
 	}
 	i.of[login] = append(i.of[login], p)
-	p.expiry = time.AfterFunc(publisherIdleTimeout, func() {
+	p.expiry = time.AfterFunc(publisherIdleTimeout, task.Guard(nil, func() {
 		i.mu.Lock()
 		i.remove(login, p)
 		i.mu.Unlock()
 		p.close()
-	})
+	}))
 }
 
 func (i *idlePublishers) remove(login amqpLogin, p *publisher) {
@@ -182,7 +184,7 @@ func (i *idlePublishers) closeAll() {
 	for _, list := range all {
 		for _, p := range list {
 			p.expiry.Stop()
-			closing.Go(p.close)
+			closing.Go(task.Guard(nil, p.close))
 		}
 	}
 	closing.Wait()

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -120,7 +121,8 @@ func (s *Server) families() []family {
 			family{name: "triggerd_store_command_seconds", kind: kindHistogram, labels: []string{"command"}, histogram: s.meters.storeSeconds},
 			family{name: "triggerd_store_command_failures_total", kind: kindCounter, labels: []string{"command"}, histogram: s.meters.storeFailures})
 	}
-	return slices.Concat(s.tailFamilies(), s.workerFamilies(), histograms, s.gitHubFamilies(), s.fleetFamilies())
+	process := []family{counter("triggerd_panics_total", "Panics that ended a background task.", task.Panics)}
+	return slices.Concat(s.tailFamilies(), s.workerFamilies(), histograms, process, s.gitHubFamilies(), s.fleetFamilies())
 }
 
 func (s *Server) gitHubFamilies() []family {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -70,6 +71,15 @@ func (b *bundle) scraped(t *testing.T) scrape {
 	a := b.get(t, "", "/metrics")
 	require.Equal(t, http.StatusOK, a.Status)
 	return readScrape(t, a.Body)
+}
+
+// It is not parallel, because the count belongs to the process.
+func TestMetrics_APanicIsCountedAndLogged(t *testing.T) {
+	b := start(t)
+	before := b.scraped(t).samples["triggerd_panics_total"]
+	require.Error(t, loop.Safely(func() error { panic("injected") }))
+	require.InDelta(t, before+1, b.scraped(t).samples["triggerd_panics_total"], 0)
+	require.Contains(t, b.Logs.String(), `"panic":"injected"`)
 }
 
 // A replica has metrics about its work, also with the in-memory store.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -52,12 +53,12 @@ func (f debugFlags) serveDebug(ctx context.Context, log zerolog.Logger) (func(),
 	}
 	srv := &http.Server{Handler: profiles(), ReadHeaderTimeout: 10 * time.Second}
 	done := make(chan struct{})
-	go func() {
+	go task.Guard(nil, func() {
 		defer close(done)
 		if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
 			log.Error().Err(err).Msg("debug: stopped serving profiles")
 		}
-	}()
+	})()
 	log.Info().Str("listen", ln.Addr().String()).Msg("debug: serving profiles")
 	return func() {
 		_ = srv.Close() // a profile that is being taken is cut short

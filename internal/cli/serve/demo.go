@@ -19,6 +19,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
@@ -419,7 +420,7 @@ func startDemoBot(ctx context.Context, secret string) (*demoBot, error) {
 	routes := http.NewServeMux()
 	routes.HandleFunc("POST /launch", b.serve)
 	b.server = &http.Server{Handler: routes, ReadHeaderTimeout: 5 * time.Second}
-	go func() { _ = b.server.Serve(ln) }()
+	go task.Guard(nil, func() { _ = b.server.Serve(ln) })()
 	return b, nil
 }
 

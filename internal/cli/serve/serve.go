@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/ballast"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
@@ -162,7 +163,7 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	}
 	serving, stopServing := context.WithCancel(ctx)
 	defer stopServing()
-	go ballast.Hold(serving)
+	go task.Restart(serving, nil, ballast.Hold)
 	if c.MongoURI == "" {
 		err = firstToken(ctx, store, std) // not before: it is shown only once
 	} else {

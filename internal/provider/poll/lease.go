@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -31,7 +32,8 @@ func (t *Turn) keepLease(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-ticker.C:
-			_ = t.extendLease(ctx) // the turn's next save reports a lost lease or a failing store
+			// The turn's next save reports a lost lease or a failing store.
+			_ = task.Run(&t.scheduler.Logger, func() error { return t.extendLease(ctx) })
 		}
 	}
 }

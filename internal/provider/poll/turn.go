@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/providers"
@@ -179,7 +180,7 @@ func (t *Turn) poll(ctx context.Context) error {
 	var keeper sync.WaitGroup
 	defer keeper.Wait()
 	defer cancel()
-	keeper.Go(func() { t.keepLease(ctx) })
+	keeper.Go(task.Guard(&t.scheduler.Logger, func() { t.keepLease(ctx) }))
 	t.sharePace(ctx)
 	t.refreshAccess(ctx)
 	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {

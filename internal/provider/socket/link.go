@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -56,7 +57,7 @@ func (l *link) run(ctx context.Context) {
 	var wait time.Duration
 	for retry.Sleep(ctx, loop.Jitter(wait)) == nil {
 		began := time.Now()
-		err := l.connect(ctx, &open)
+		err := loop.Safely(func() error { return l.connect(ctx, &open) })
 		if err == nil && time.Since(began) > patience {
 			wait = 0
 			continue
@@ -85,14 +86,14 @@ func (l *link) connect(ctx context.Context, open *sync.WaitGroup) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	c := &connection{link: l, ws: ws, warning: warning, ending: make(chan error, 1)}
-	open.Go(func() { c.ping(ctx) })
+	open.Go(func() { task.Restart(ctx, &l.log, c.ping) })
 	open.Go(func() {
 		defer cancel()
 		defer func() { _ = ws.CloseNow() }()
 		c.end(loop.Safely(func() error { return c.read(ctx) }))
 	})
 	if warning != "" { // only another attempt shows whether it still applies
-		defer time.AfterFunc(waitMaxTicks*l.Tick, func() { c.end(nil) }).Stop()
+		defer time.AfterFunc(waitMaxTicks*l.Tick, task.Guard(nil, func() { c.end(nil) })).Stop()
 	}
 	err = <-c.ending
 	time.AfterFunc(replacedTimeout, cancel)
@@ -131,7 +132,7 @@ type message struct {
 // read handles the messages in order until the connection ends. It returns nil if that is routine.
 func (c *connection) read(ctx context.Context) error {
 	lost := errNoHello
-	silent := time.AfterFunc(helloTimeout, func() { _ = c.ws.CloseNow() })
+	silent := time.AfterFunc(helloTimeout, task.Guard(nil, func() { _ = c.ws.CloseNow() }))
 	defer silent.Stop()
 	for ctx.Err() == nil {
 		text, err := c.next(ctx)

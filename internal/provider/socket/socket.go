@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -82,7 +83,7 @@ func (s *Sockets) Stop() {
 	var stopping sync.WaitGroup
 	s.mu.Lock()
 	for _, service := range s.keepers {
-		stopping.Go(service.Stop)
+		stopping.Go(task.Guard(&s.Logger, service.Stop))
 	}
 	s.mu.Unlock()
 	stopping.Wait()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -78,7 +79,7 @@ func (c *cleanup) add(card *tracker.Card, eid string) bool {
 		t = &tenantCleanup{cards: make(map[string]*tracker.Card)}
 		c.tenants[tenantID] = t
 		c.running.Add(1)
-		t.timer = time.AfterFunc(loop.Jitter(cleanupDelay), func() { c.remove(store, tenantID) })
+		t.timer = time.AfterFunc(loop.Jitter(cleanupDelay), task.Guard(nil, func() { c.remove(store, tenantID) }))
 	}
 	if t.cards[card.ID] == nil {
 		t.cards[card.ID] = &tracker.Card{TenantID: card.TenantID, ID: card.ID}

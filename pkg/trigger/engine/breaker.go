@@ -91,7 +91,7 @@ func (w *EffectWorker) recordBusy(run *workerRun, lane rows.Lane, le *trigger.La
 		w.storePace(run, lane, func(ctx context.Context) error { return permits.Reject(ctx, r) })
 	}
 	pause := botPause{why: whyBusy + ": " + le.Message, until: now.Add(rest), cause: botpace.Busy}
-	w.inflight.Go(func() { w.pauseBot(run.attempts, lane, pause, log) })
+	w.background(func() { w.pauseBot(run.attempts, lane, pause, log) })
 }
 
 // recordFailure counts a failure. If that opens a bot's breaker, it pauses the bot for all replicas.
@@ -115,7 +115,7 @@ func (w *EffectWorker) recordFailure(run *workerRun, lane rows.Lane, le *trigger
 	if probes {
 		pause.cause = botpace.Errors
 	}
-	w.inflight.Go(func() { w.pauseBot(run.attempts, lane, pause, log) })
+	w.background(func() { w.pauseBot(run.attempts, lane, pause, log) })
 }
 
 // openBreaker records a failure, and returns for how long that has opened the lane's breaker, if at all.

@@ -108,7 +108,7 @@ func (w *EffectWorker) keepAdmitted(run *workerRun, key rows.Lane, claimed []tri
 		kept = max(0, len(claimed)+min(room, 0))
 	}
 	for _, row := range claimed[kept:] {
-		w.inflight.Go(func() { w.execute(run, attempt{lane: key, row: row, claimedAt: claimedAt, noSlot: true}) })
+		w.background(func() { w.execute(run, attempt{lane: key, row: row, claimedAt: claimedAt, noSlot: true}) })
 	}
 	return claimed[:kept]
 }

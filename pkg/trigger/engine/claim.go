@@ -45,20 +45,11 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 	}
 	p.Limit = reserved.Size()
 	claimedAt := time.Now()
-	// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
-	// could not be handed back (W10, clean stop).
-	ctx := context.WithoutCancel(run.loop)
 	var claimed []trigger.Effect
-	if limited {
-		claimed, full, err = w.claimSlots(ctx, p, bot)
-	} else {
-		claimed, full, err = w.claimPlain(ctx, p, bot)
-	}
-	w.stats.claimed.Add(int64(len(claimed)))
-	w.measureClaim(len(claimed), claimedAt)
-	if isPaced(p.Lane) {
-		claimed = w.keepAdmitted(run, key, claimed, claimedAt)
-	}
+	err = w.safely(func() (err error) {
+		claimed, full, err = w.claim(run, p, bot, claimedAt)
+		return err
+	})
 	more = len(claimed) == p.Limit
 	w.pool.RecordBacklog(key, more)
 	w.executeClaim(run, reserved, claimed, claimedAt, nil)
@@ -66,6 +57,24 @@ func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bo
 		w.releaseClaim(run, key, p.ClaimID, claimed)
 	}
 	return more, full, err
+}
+
+// claim returns the rows of a claim that are to be executed. bot may be nil.
+func (w *EffectWorker) claim(run *workerRun, p trigger.ClaimParams, bot *trigger.Bot, claimedAt time.Time) (claimed []trigger.Effect, full time.Time, err error) {
+	// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
+	// could not be handed back (W10, clean stop).
+	ctx := context.WithoutCancel(run.loop)
+	if bot != nil && bot.MaxRunning() > 0 {
+		claimed, full, err = w.claimSlots(ctx, p, bot)
+	} else {
+		claimed, full, err = w.claimPlain(ctx, p, bot)
+	}
+	w.stats.claimed.Add(int64(len(claimed)))
+	w.measureClaim(len(claimed), claimedAt)
+	if isPaced(p.Lane) {
+		claimed = w.keepAdmitted(run, rows.Lane{TenantID: p.TenantID, Name: p.Lane}, claimed, claimedAt)
+	}
+	return claimed, full, err
 }
 
 // claimPlain claims rows that need no slot. bot may be nil. If a daily limit is reached, it also returns when to look again.
@@ -131,7 +140,11 @@ func (w *EffectWorker) reclaim(run *workerRun, v *visit) (bool, error) {
 	if !known || w.Epochs.Epoch() != v.epoch { // after a failover, v.reclaimFrom is out of date
 		return false, nil
 	}
-	row, err := w.Outbox.EffectReclaim(context.WithoutCancel(run.loop), p)
+	var row *trigger.Effect
+	err := w.safely(func() (err error) {
+		row, err = w.Outbox.EffectReclaim(context.WithoutCancel(run.loop), p)
+		return err
+	})
 	if err == nil && row == nil {
 		w.takeover.FoundNone(key, claimedAt)
 	}
@@ -160,14 +173,14 @@ func (w *EffectWorker) reclaim(run *workerRun, v *visit) (bool, error) {
 	}
 	waits, ends := w.takeover.Begin(row)
 	v.TakeSlot()
-	w.inflight.Go(func() {
+	w.background(func() {
 		defer w.Wake()
 		defer ends()
-		evaluator := w.evaluator([]trigger.Effect{*row}, func() {
+		shared := w.prepare([]trigger.Effect{*row}, nil, false, func() {
 			waits()
 			w.Wake()
 		})
-		w.execute(run, attempt{lane: key, row: *row, evaluator: evaluator, claimedAt: claimedAt})
+		w.execute(run, attempt{lane: key, row: *row, evaluator: shared.evaluator, unprepared: shared.err, claimedAt: claimedAt})
 	})
 	return true, nil
 }
@@ -185,6 +198,33 @@ func (w *EffectWorker) evaluator(claimed []trigger.Effect, onWait func()) *Evalu
 	return v
 }
 
+// prepared is what the attempts of one claim share.
+type prepared struct {
+	evaluator *Evaluator
+	staleAt   time.Time // from then on, the evaluator's view is too old
+	queueWait time.Duration
+	// err is set after a panic. It fails the attempts, so that they release their slots and leases, and count.
+	err error
+}
+
+// prepare is evaluator with what the tail knows. k may be nil.
+func (w *EffectWorker) prepare(claimed []trigger.Effect, k *known, probe bool, onWait func()) (p prepared) {
+	p.err = w.safely(func() error {
+		p.queueWait = queueWait.On(w.Outbox)
+		v := w.evaluator(claimed, onWait)
+		v.lender.probe = probe
+		readAt := time.Now()
+		maxAge := viewMaxAge.On(w.Outbox)
+		if k != nil && time.Since(k.at) <= maxAge {
+			readAt = v.adopt(k, claimed, maxAge)
+		}
+		p.evaluator = v
+		p.staleAt = readAt.Add(maxAge)
+		return nil
+	})
+	return p
+}
+
 // executeClaim executes the rows of one claim. The first rows use the slots that were taken
 // for the claim. The others wait in the queue until slots become free, or are handed back.
 // Slots and room in the queue that the rows don't need are released. k may be nil.
@@ -196,29 +236,24 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	if len(rows) == 0 {
 		return
 	}
-	// The leases of waiting rows run already. Leave each attempt at least half of its time
-	// (W3, deadline before lease).
-	half := cmp.Or(w.AttemptDeadline, AttemptDeadlineDefault) / 2
-	until := time.Now().Add(min(queueWait.On(w.Outbox), half-time.Since(claimedAt)))
-	w.inflight.Go(func() {
-		v, readAt := w.evaluator(rows, w.Wake), time.Now()
-		v.lender.probe = reserved.Probe
-		maxAge := viewMaxAge.On(w.Outbox)
-		if k != nil && time.Since(k.at) <= maxAge {
-			readAt = v.adopt(k, rows, maxAge)
-		}
+	w.background(func() {
+		shared := w.prepare(rows, k, reserved.Probe, w.Wake)
+		// The leases of waiting rows run already. Leave each attempt at least half of its time
+		// (W3, deadline before lease).
+		half := cmp.Or(w.AttemptDeadline, AttemptDeadlineDefault) / 2
+		until := time.Now().Add(min(shared.queueWait, half-time.Since(claimedAt)))
 		execute := func(row trigger.Effect, noSlot bool) {
-			a := attempt{lane: lane, row: row, evaluator: v, claimedAt: claimedAt, noSlot: noSlot}
-			w.inflight.Go(func() { w.execute(run, a) })
+			a := attempt{lane: lane, row: row, evaluator: shared.evaluator, unprepared: shared.err, claimedAt: claimedAt, noSlot: noSlot}
+			w.background(func() { w.execute(run, a) })
 		}
 		for _, row := range rows[:first] {
 			execute(row, false)
 		}
 		for i, row := range waiting {
 			noSlot := !w.pool.Await(run.loop, lane, claimedAt, until)
-			if time.Since(readAt) > maxAge {
+			if time.Now().After(shared.staleAt) {
 				// The configuration may have changed since it was read (W6, conditions).
-				v, readAt = w.evaluator(waiting[i:], w.Wake), time.Now()
+				shared = w.prepare(waiting[i:], nil, false, w.Wake)
 			}
 			execute(row, noSlot)
 		}

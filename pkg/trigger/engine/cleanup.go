@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -30,12 +31,13 @@ func (w *EffectWorker) cleanUp(run *workerRun, try func(ctx context.Context) (do
 		w.cleanups.Add(-1)
 		return
 	}
-	w.inflight.Go(func() {
+	w.background(func() {
 		defer w.cleanups.Add(-1)
 		for began := time.Now(); time.Since(began) < cleanupFor; {
 			last := run.loop.Err() != nil
 			ctx, cancel := context.WithTimeout(run.attempts, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
-			done := try(ctx)
+			done := false
+			task.Guard(&w.Logger, func() { done = try(ctx) })()
 			cancel()
 			if done || last {
 				return
@@ -64,10 +66,9 @@ func (w *EffectWorker) releaseClaim(run *workerRun, lane rows.Lane, claimID stri
 				continue
 			}
 			w.stats.claimed.Add(1)
-			v := w.Evaluator.forClaim([]trigger.Effect{row})
-			settles.Go(func() {
-				w.execute(run, attempt{lane: lane, row: row, evaluator: v, claimedAt: time.Now(), noSlot: true})
-			})
+			settles.Go(task.Guard(&w.Logger, func() {
+				w.execute(run, attempt{lane: lane, row: row, claimedAt: time.Now(), noSlot: true})
+			}))
 		}
 		settles.Wait()
 		searches++

@@ -66,6 +66,8 @@ type Engine struct {
 	Events Events
 	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
 	EventOutbox *OutboxReader
+
+	panics *panicLog
 }
 
 // New wires an engine on a store. Nothing runs before Start.
@@ -130,6 +132,7 @@ func New(p Params) *Engine {
 	worker.restPoller = optional.RestPoller
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
+		panics:    &panicLog{log: log},
 		Events:    Events{Store: s, Board: cards},
 		Sweeper:   board.NewSweeper(cards),
 		Lanes:     waiting.NewLaneSweeper(s, members, releaser),
@@ -155,7 +158,7 @@ type part interface {
 // the streams and the outbox first, then the worker, which may need the grace period, and then the parts that it
 // uses.
 func (e *Engine) parts() []part {
-	return []part{e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.EventOutbox, e.Streams}
+	return []part{e.panics, e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.EventOutbox, e.Streams}
 }
 
 // Start starts all parts. They run until Stop, not until ctx ends.

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,6 +30,8 @@ type attempt struct {
 	wait      time.Duration // hand the row back for so long
 	bot       *trigger.Bot  // known for a launch that is fetched
 	within    time.Duration // the attempt's deadline, if it is not the worker's
+	// unprepared says why there is no evaluator.
+	unprepared error
 }
 
 // execute makes an attempt and settles its row. It releases the slot when the settle
@@ -58,11 +61,13 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	case row.Damaged != "":
 		log.Warn().Str("error", row.Damaged).Msg("worker: the stored row is damaged; it fails until an operator repairs it")
 		ev = permanent("the stored row is damaged")
+	case a.unprepared != nil:
+		ev = Evaluation{Err: a.unprepared}
 	default:
 		loop.Lag(ctx)
 		w.measureStart(row)
 		start := time.Now()
-		ev = evaluateSafely(ctx, a.evaluator, row)
+		ev = evaluateSafely(ctx, a.evaluator, row, &log)
 		ev.Took = time.Since(start) - ev.permitWait
 		w.pool.RecordDuration(a.lane, ev.Took)
 	}
@@ -71,7 +76,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	case a.bot != nil:
 		// Whoever fetches launches does not wait for the result. While the store fails, that can
 		// take minutes.
-		w.inflight.Go(func() { w.settle(run, a, ev, release, log) })
+		w.background(func() { w.settle(run, a, ev, release, log) })
 	default:
 		w.settle(run, a, ev, release, log)
 	}
@@ -144,8 +149,8 @@ func (w *EffectWorker) reportRunEnd(ctx context.Context, row *trigger.Effect, ev
 }
 
 // evaluateSafely turns a panic into a failed attempt.
-func evaluateSafely(ctx context.Context, v *Evaluator, row *trigger.Effect) (ev Evaluation) {
-	err := loop.Safely(func() error {
+func evaluateSafely(ctx context.Context, v *Evaluator, row *trigger.Effect, log *zerolog.Logger) (ev Evaluation) {
+	err := task.Run(log, func() error {
 		ev = v.Evaluate(ctx, row)
 		return nil
 	})

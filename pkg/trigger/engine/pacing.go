@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/botpace"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -140,7 +141,7 @@ func rateWait(row *trigger.Effect, bot *trigger.Bot, longestPause time.Duration)
 
 // storePace writes to a bot's pace, without delaying the settle.
 func (w *EffectWorker) storePace(run *workerRun, lane rows.Lane, write func(context.Context) error) {
-	w.inflight.Go(func() {
+	w.background(func() {
 		ctx, cancel := context.WithTimeout(run.attempts, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
 		defer cancel()
 		if err := write(ctx); err != nil {
@@ -170,10 +171,10 @@ func (a *alarms) set(lane rows.Lane, wait time.Duration, wake func()) {
 	if a.timers == nil {
 		a.timers = make(map[rows.Lane]*time.Timer)
 	}
-	a.timers[lane] = time.AfterFunc(wait, func() {
+	a.timers[lane] = time.AfterFunc(wait, task.Guard(nil, func() {
 		a.mu.Lock()
 		delete(a.timers, lane)
 		a.mu.Unlock()
 		wake()
-	})
+	}))
 }

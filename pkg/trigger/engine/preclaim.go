@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -40,14 +41,23 @@ type laneRows struct {
 // preclaim marks as many rows as claimed as it has room for; the result is nil if there is
 // no room. It also returns how many of the rows, from the first one on, the caller has to
 // insert now. After the insert, the caller calls begin with the store's result, or cancel.
-func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *known) (*preclaim, int) {
+func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *known) (claimed *preclaim, _ int) {
 	run := w.running.Load()
 	if run == nil || !run.enter() {
 		return nil, len(rows)
 	}
+	var lanes []*laneRows
+	defer func() { // also after a panic
+		if claimed == nil {
+			for _, l := range lanes {
+				w.pool.Release(l.reserved)
+			}
+			run.leave()
+		}
+	}()
 	p := &preclaim{worker: w, run: run, known: k}
 	rows = rows[:w.pool.InsertSize(rows)]
-	lanes := preclaimable(rows, w.Clock.Now(), run.pauses.Load())
+	lanes = preclaimable(rows, w.Clock.Now(), run.pauses.Load())
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(run.loop, cancel)() // a stop waits for preclaims: don't wait for room then
@@ -65,10 +75,7 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	if w.Epochs.Epoch() != run.epoch.Load() {
 		// The clock of the new primary is not measured yet, so no lease can be set (W11,
 		// clocks).
-		for _, l := range lanes {
-			w.pool.Release(l.reserved)
-		}
-		lanes = nil
+		return nil, len(rows)
 	}
 	for _, l := range lanes {
 		l.rows = l.rows[:l.reserved.Size()]
@@ -85,7 +92,6 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 		}
 	}
 	if len(p.lanes) == 0 {
-		p.cancel()
 		return nil, len(rows)
 	}
 	return p, len(rows)
@@ -116,7 +122,7 @@ func (w *EffectWorker) fitToBots(ctx context.Context, run *workerRun, lanes []*l
 			l.rows = nil
 		default:
 			reads.Go(func() {
-				l.slots = rows.SpareSlots(ctx, w.Outbox, w.Clock, bot)
+				task.Guard(&w.Logger, func() { l.slots = rows.SpareSlots(ctx, w.Outbox, w.Clock, bot) })()
 				rows.SortForSlots(l.rows)
 				l.rows = l.rows[:min(len(l.rows), len(l.slots))]
 			})

@@ -82,7 +82,7 @@ func (w *EffectWorker) rerouteSoon(run *workerRun, bot *trigger.Bot) {
 	if !due {
 		return
 	}
-	w.inflight.Go(func() {
+	w.background(func() {
 		ctx, cancel := context.WithTimeout(run.loop, rerouteTimeout)
 		defer cancel()
 		if err := w.reroute(ctx, bot); err != nil && run.loop.Err() == nil {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
@@ -64,13 +65,23 @@ func (w *EffectWorker) claimSuccessor(ctx context.Context, run *workerRun, next 
 			w.releaseClaim(run, lane, p.ClaimID, nil)
 		}
 	}
-	if n, err := w.Outbox.EffectUpdateMany(context.WithoutCancel(ctx), []trigger.Effect{*next}, p.ClaimWaiting()); err != nil || n == 0 {
+	n := 0
+	err := w.safely(func() (err error) {
+		n, err = w.Outbox.EffectUpdateMany(context.WithoutCancel(ctx), []trigger.Effect{*next}, p.ClaimWaiting())
+		return err
+	})
+	if err != nil || n == 0 {
 		abandon(err)
 		return false
 	}
-	w.inflight.Go(func() {
-		v := w.evaluator([]trigger.Effect{*next}, w.Wake)
-		row, err := v.readSuccessor(run.attempts, next)
+	w.background(func() {
+		var v *Evaluator
+		var row *trigger.Effect
+		err := w.safely(func() (err error) {
+			v = w.evaluator([]trigger.Effect{*next}, w.Wake)
+			row, err = v.readSuccessor(run.attempts, next)
+			return err
+		})
 		if err != nil || row.ClaimID != p.ClaimID || row.State != trigger.StateClaimed {
 			abandon(err)
 			return
@@ -87,12 +98,13 @@ func (w *EffectWorker) claimSuccessor(ctx context.Context, run *workerRun, next 
 func (v *Evaluator) readSuccessor(ctx context.Context, next *trigger.Effect) (*trigger.Effect, error) {
 	var reads sync.WaitGroup
 	defer reads.Wait()
-	reads.Go(func() { _, _ = v.view.subs.Get(ctx, next.TenantID, next.SubscriptionID) })
-	reads.Go(func() { _, _ = v.view.bots.Get(ctx, next.TenantID, next.BotID) })
-	reads.Go(func() { _, _ = v.card(ctx, next) })
-	reads.Go(func() { _, _ = v.tenant(ctx, next.TenantID) })
+	prefetch := func(read func()) { reads.Go(task.Guard(&v.Logger, read)) }
+	prefetch(func() { _, _ = v.view.subs.Get(ctx, next.TenantID, next.SubscriptionID) })
+	prefetch(func() { _, _ = v.view.bots.Get(ctx, next.TenantID, next.BotID) })
+	prefetch(func() { _, _ = v.card(ctx, next) })
+	prefetch(func() { _, _ = v.tenant(ctx, next.TenantID) })
 	if v.Tail != nil {
-		reads.Go(func() { v.view.head, _ = v.Tail.Heads.HeadGet(ctx, next.TenantID) })
+		prefetch(func() { v.view.head, _ = v.Tail.Heads.HeadGet(ctx, next.TenantID) })
 	}
 	return v.Outbox.EffectGet(context.WithoutCancel(ctx), next.TenantID, next.ID) // a stop has to hand it back
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -160,7 +160,7 @@ func (t *Tail) run(ctx context.Context) {
 			done()
 			return
 		}
-		drains.Go(func() {
+		drains.Go(task.Guard(&t.Logger, func() {
 			defer func() {
 				t.markIdle(tenant)
 				<-slots
@@ -168,7 +168,7 @@ func (t *Tail) run(ctx context.Context) {
 			}()
 			loop.Lag(ctx)
 			t.serve(ctx, tenant, why)
-		})
+		}))
 	}
 	// stepIn drains tenants of other replicas, unless an earlier list is still being worked through. It
 	// waits for its few slots in the background, so that they delay no tenant of this replica (T6).
@@ -178,7 +178,7 @@ func (t *Tail) run(ctx context.Context) {
 		if len(tenants) == 0 || steppingIn.Swap(true) {
 			return
 		}
-		drains.Go(func() {
+		drains.Go(task.Guard(&t.Logger, func() {
 			defer steppingIn.Store(false)
 			for _, tenant := range tenants {
 				select {
@@ -188,7 +188,7 @@ func (t *Tail) run(ctx context.Context) {
 					return
 				}
 			}
-		})
+		}))
 	}
 	pace := newPollPace(t.Poll)
 	var idle, busy time.Time // when to poll next, without and with events of other replicas
@@ -206,7 +206,12 @@ func (t *Tail) run(ctx context.Context) {
 			drain(tenant, causeWoken, func() {})
 		}
 		if began := time.Now(); !began.Before(next()) {
-			due, preferred, err := t.due(ctx)
+			var due []string
+			var preferred int
+			err := task.Run(&t.Logger, func() (err error) {
+				due, preferred, err = t.due(ctx)
+				return err
+			})
 			if err != nil && ctx.Err() == nil {
 				t.Logger.Warn().Err(err).Msg("tail: could not list tenants with work")
 			}
@@ -327,37 +332,14 @@ func (t *Tail) Serve(ctx context.Context, tenant string) { t.serve(ctx, tenant, 
 // serve implements Serve. It drains a tenant that prefers another replica only if it is still overdue.
 func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 	var head *trigger.Head
-	var retry time.Duration
-	defer func() {
-		if p := recover(); p != nil {
-			t.Logger.Error().Str("tenant", tenant).Interface("panic", p).Bytes("stack", debug.Stack()).Msg("tail: panic while draining")
-			retry = deferTenant
-		}
-		if retry > 0 && ctx.Err() == nil {
-			t.backOff(ctx, tenant, head, retry)
-		}
-	}()
-	var err error
-	began := time.Now()
-	if why == causeWoken {
-		head = t.handover.head(tenant, t.Epochs.Epoch())
-		if head == nil && t.turnWaits.has(tenant) {
-			return // it is woken again when its turn may have begun
-		}
-	}
-	if head == nil {
-		head, err = t.Heads.HeadGet(ctx, tenant)
-	}
-	if errors.Is(err, tracker.ErrNotFound) {
-		return // the tenant has no log
-	}
-	if err == nil && why == causeOverdue && !overdue(t.Clock.Now(), head.DrainAfter) {
-		return // its preferred replica has drained it meanwhile
-	}
 	var d Drained
-	if err == nil && !t.awaitsTurn(head, time.Since(began)) {
-		d, err = t.drain(ctx, head)
-	}
+	err := task.Run(&t.Logger, func() (err error) {
+		if head, err = t.headToDrain(ctx, tenant, why); head != nil {
+			d, err = t.drain(ctx, head)
+		}
+		return err
+	})
+	var retry time.Duration
 	if why != causeWoken && (d.Moved || d.Retry > 0) {
 		t.pollOften()
 	}
@@ -372,6 +354,34 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 	default:
 		retry = d.Retry
 	}
+	if retry > 0 && ctx.Err() == nil {
+		t.backOff(ctx, tenant, head, retry)
+	}
+}
+
+// headToDrain returns the tenant's head, or nil if this replica has nothing to drain now.
+func (t *Tail) headToDrain(ctx context.Context, tenant string, why drainCause) (head *trigger.Head, err error) {
+	began := time.Now()
+	if why == causeWoken {
+		head = t.handover.head(tenant, t.Epochs.Epoch())
+		if head == nil && t.turnWaits.has(tenant) {
+			return nil, nil // it is woken again when its turn may have begun
+		}
+	}
+	if head == nil {
+		head, err = t.Heads.HeadGet(ctx, tenant)
+	}
+	switch {
+	case errors.Is(err, tracker.ErrNotFound): // the tenant has no log
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case why == causeOverdue && !overdue(t.Clock.Now(), head.DrainAfter): // its preferred replica has drained it meanwhile
+		return nil, nil
+	case t.awaitsTurn(head, time.Since(began)):
+		return nil, nil
+	}
+	return head, nil
 }
 
 // backOff defers the tenant for all replicas. If its head could not be read, it defers

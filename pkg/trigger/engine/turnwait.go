@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 // turnStep is about how long another replica needs to finish a batch that it has begun.
@@ -43,7 +44,7 @@ func (w *turnWaits) add(tenantID string, cursor int64, step time.Duration, wake 
 	w.step = step
 	if !w.ticking {
 		w.ticking = true
-		time.AfterFunc(step, func() { w.tick(wake) })
+		time.AfterFunc(step, task.Guard(nil, func() { w.tick(wake) }))
 	}
 }
 
@@ -64,7 +65,7 @@ func (w *turnWaits) tick(wake func(tenantID string)) {
 		}
 	}
 	if w.ticking {
-		time.AfterFunc(w.step, func() { w.tick(wake) })
+		time.AfterFunc(w.step, task.Guard(nil, func() { w.tick(wake) }))
 	}
 }
 

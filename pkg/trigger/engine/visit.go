@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/botpace"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -60,14 +61,7 @@ func (w *EffectWorker) round(run *workerRun) (anyDue bool, err error) {
 	for _, admitted := range round.Admit(lanes, access) {
 		v := &visit{Visit: admitted, epoch: w.epoch, reclaimFrom: w.reclaimFrom}
 		v.pauseEnd, v.paused = pauses.Until(v.Key, now)
-		w.inflight.Go(func() {
-			outcome, err := w.serveLane(run, v)
-			if err != nil {
-				outcome = admission.Blocked
-				w.warnOfRound(run, fmt.Errorf("lane %s/%s: %w", v.Key.TenantID, v.Key.Name, err))
-			}
-			v.End(outcome)
-		})
+		w.background(func() { w.makeVisit(run, v) })
 	}
 	return len(lanes) > 0, nil
 }
@@ -81,7 +75,27 @@ type visit struct {
 	pauseEnd    time.Time // zero if the pause does not end by itself
 }
 
-// serveLane makes a visit. It reschedules a lane that is paused or stopped, so that the next round finds
+// makeVisit serves a lane, and ends its visit. After a panic it postpones the lane, which each round would
+// otherwise visit again (T6, fair between tenants).
+func (w *EffectWorker) makeVisit(run *workerRun, v *visit) {
+	outcome := admission.Blocked
+	defer func() { v.End(outcome) }()
+	err := w.safely(func() error {
+		result, err := w.serveLane(run, v)
+		if err == nil {
+			outcome = result
+		}
+		return err
+	})
+	if err != nil {
+		w.warnOfRound(run, fmt.Errorf("lane %s/%s: %w", v.Key.TenantID, v.Key.Name, err))
+	}
+	if errors.Is(err, task.ErrPanic) {
+		outcome, _ = w.reschedule(run.loop, v, w.Clock.Now().Add(task.Pause)) // after an error, the lane stays due
+	}
+}
+
+// serveLane does the work of a visit. It reschedules a lane that is paused or stopped, so that the next round finds
 // other lanes instead.
 func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, error) {
 	ctx := run.loop

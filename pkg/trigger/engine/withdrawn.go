@@ -38,7 +38,7 @@ func (w *EffectWorker) withdrawSoon(run *workerRun, lane rows.Lane, bot *trigger
 	}
 	latest.at = time.Now()
 	w.withdrawals.Put(lane, latest, recentMax)
-	w.inflight.Go(func() {
+	w.background(func() {
 		switches, err := w.withdraw(run.loop, bot, latest.switches)
 		w.warnOfRound(run, err)
 		w.withdrawals.Put(lane, withdrawal{at: time.Now(), switches: switches}, recentMax)

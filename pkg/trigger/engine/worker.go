@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -189,14 +192,10 @@ func (w *EffectWorker) run(ctx context.Context) {
 			settled = n
 			pace.worked()
 		}
-		if pace.resting() && w.staysAtRest(run) {
-			w.wake.Wait(ctx, pace.next())
-			continue
-		}
-		anyDue, err := w.round(run)
+		err := w.safely(func() error { return w.poll(run, pace) })
 		w.warnOfRound(run, err)
-		if anyDue {
-			pace.worked()
+		if errors.Is(err, task.ErrPanic) {
+			_ = retry.Sleep(ctx, task.Pause) // otherwise each wake-up would repeat the panic
 		}
 		w.wake.Wait(ctx, pace.next())
 	}
@@ -205,6 +204,24 @@ func (w *EffectWorker) run(ctx context.Context) {
 	run.close()
 	w.inflight.Wait()
 }
+
+// poll makes a round, unless the worker stays at rest.
+func (w *EffectWorker) poll(run *workerRun, pace *pollPace) error {
+	if pace.resting() && w.staysAtRest(run) {
+		return nil
+	}
+	anyDue, err := w.round(run)
+	if anyDue {
+		pace.worked()
+	}
+	return err
+}
+
+// background calls f in a goroutine that Stop waits for. A panic ends only f.
+func (w *EffectWorker) background(f func()) { w.inflight.Go(task.Guard(&w.Logger, f)) }
+
+// safely turns a panic of f into an error, for a caller that has something to release or to retry.
+func (w *EffectWorker) safely(f func() error) error { return task.Run(&w.Logger, f) }
 
 func (w *EffectWorker) warnOfRound(run *workerRun, err error) {
 	if err != nil && run.loop.Err() == nil {
@@ -248,9 +265,10 @@ type WorkerMeters struct {
 	ClaimSeconds Observer
 }
 
-func observe(o Observer, v float64) {
+// observe records a value. An observer's panic must not end the claim or the attempt that it measures.
+func (w *EffectWorker) observe(o Observer, v float64) {
 	if o != nil {
-		o.Observe(v)
+		task.Guard(&w.Logger, func() { o.Observe(v) })()
 	}
 }
 
@@ -285,15 +303,15 @@ func (w *EffectWorker) Ended() map[Ending]int64 { return w.stats.endings.Counts(
 
 // measureClaim records the size and the duration of a claim.
 func (w *EffectWorker) measureClaim(rows int, began time.Time) {
-	observe(w.Meters.ClaimRows, float64(rows))
-	observe(w.Meters.ClaimSeconds, time.Since(began).Seconds())
+	w.observe(w.Meters.ClaimRows, float64(rows))
+	w.observe(w.Meters.ClaimSeconds, time.Since(began).Seconds())
 }
 
 // measureStart records the start of an attempt.
 func (w *EffectWorker) measureStart(row *trigger.Effect) {
 	followsLaunch := row.Job() == trigger.JobThen || row.Job() == trigger.JobProgress
 	if row.Attempts == 1 && untouched(row) && !followsLaunch && w.Meters.ScheduleToStart != nil {
-		w.Meters.ScheduleToStart.Observe(max(0, w.Clock.Now().Sub(row.CreatedAt).Seconds()))
+		w.observe(w.Meters.ScheduleToStart, max(0, w.Clock.Now().Sub(row.CreatedAt).Seconds()))
 	}
 }
 
@@ -305,7 +323,7 @@ func (w *EffectWorker) measureEnd(row *trigger.Effect, s *trigger.Settle, heard 
 	}
 	acted := s.Heard != nil || s.Outcome.Launched() || s.Outcome == trigger.OutcomeProjected
 	if acted && untouched(row) && !row.Event.At.IsZero() {
-		observe(w.Meters.EmitToDone, max(0, s.At.Sub(row.Event.At).Seconds()))
+		w.observe(w.Meters.EmitToDone, max(0, s.At.Sub(row.Event.At).Seconds()))
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -268,8 +269,10 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 	p.mu.Lock()
 	p.addPlacesLocked(lane, places-1)
 	p.mu.Unlock()
-	timer := time.AfterFunc(slotWaitMax, func() {
+	timer := time.AfterFunc(slotWaitMax, task.Guard(nil, func() {
+		defer onWait()
 		p.mu.Lock()
+		defer p.mu.Unlock()
 		if lent = !over && p.waiting+places <= waitingMax; lent {
 			p.busy--
 			p.waiting += places
@@ -277,9 +280,7 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 			p.paceLocked(lane).recordRequest(slotWaitMax)
 			p.freed.Broadcast()
 		}
-		p.mu.Unlock()
-		onWait()
-	})
+	}))
 	return func() {
 		timer.Stop()
 		p.mu.Lock()

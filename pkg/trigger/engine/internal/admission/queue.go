@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -199,8 +200,8 @@ func (p *Pool) retry(ctx context.Context, until time.Time, try func(last bool) (
 		last = true
 		p.freed.Broadcast()
 	}
-	defer time.AfterFunc(time.Until(until), end).Stop()
-	defer context.AfterFunc(ctx, end)()
+	defer time.AfterFunc(time.Until(until), task.Guard(nil, end)).Stop()
+	defer context.AfterFunc(ctx, task.Guard(nil, end))()
 	for p.freed.Wait(); !try(last) && !last; p.freed.Wait() {
 	}
 }
