@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
+	"github.com/triggerd/triggerd/internal/testing/enginetest/scan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -27,6 +28,8 @@ type gate struct {
 	late []*lateWrite
 	// injected counts the calls that failed on purpose.
 	injected atomic.Int64
+	// scans makes the reads of due work repeat and miss what is written while they wait at the gate.
+	scans scan.Injector
 	// saved is when each subscription was last changed.
 	saved map[string]time.Time
 	// chains is nil unless the store chains writes.
@@ -216,6 +219,17 @@ func gatedCall[T any](ctx context.Context, v *view, name string, writes bool, do
 	return out, nil
 }
 
+// gatedScan is a read that begins when it arrives at the gate, and ends when it is let through.
+func gatedScan[T any](ctx context.Context, v *view, name string, index scan.Index[T], limit int, read func() ([]T, error)) ([]T, error) {
+	v.one.Lock()
+	first, _ := read() // the second read reports an error
+	v.one.Unlock()
+	return gatedCall(ctx, v, name, false, func() ([]T, error) {
+		last, err := read()
+		return index.Merge(&v.scans, first, last, limit), err
+	})
+}
+
 func (v *view) table(kind string) intercept.Do {
 	return func(ctx context.Context, call, id string, do func() error) error {
 		return v.call(ctx, strings.TrimSpace(kind+call+" "+id), call == "Save" || call == "Delete", do)
@@ -251,7 +265,7 @@ func (v *view) Replicas() trigger.Table[trigger.Replica] {
 }
 
 func (v *view) SubscriptionRefs(ctx context.Context, tenantID string) ([]trigger.SubscriptionRef, error) {
-	return gatedCall(ctx, v, "SubscriptionRefs", false, func() ([]trigger.SubscriptionRef, error) { return v.Store.SubscriptionRefs(ctx, tenantID) })
+	return gatedScan(ctx, v, "SubscriptionRefs", scan.Refs, 0, func() ([]trigger.SubscriptionRef, error) { return v.Store.SubscriptionRefs(ctx, tenantID) })
 }
 
 func (v *view) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
@@ -299,7 +313,7 @@ func (v *view) CardPendingRemove(ctx context.Context, tenantID string, cards []*
 }
 
 func (v *view) CardsPending(ctx context.Context, before time.Time, limit int) ([]tracker.PendingCard, error) {
-	return gatedCall(ctx, v, "CardsPending", false, func() ([]tracker.PendingCard, error) { return v.Store.CardsPending(ctx, before, limit) })
+	return gatedScan(ctx, v, "CardsPending", scan.PendingCards, limit, func() ([]tracker.PendingCard, error) { return v.Store.CardsPending(ctx, before, limit) })
 }
 
 func (v *view) CardPendingTouch(ctx context.Context, p tracker.PendingCard, now time.Time) (bool, error) {
@@ -338,7 +352,7 @@ func (v *view) HeadGet(ctx context.Context, tenantID string) (*trigger.Head, err
 }
 
 func (v *view) HeadsDirty(ctx context.Context, now time.Time, limit int) ([]trigger.Head, error) {
-	return gatedCall(ctx, v, "HeadsDirty", false, func() ([]trigger.Head, error) { return v.Store.HeadsDirty(ctx, now, limit) })
+	return gatedScan(ctx, v, "HeadsDirty", scan.Heads, limit, func() ([]trigger.Head, error) { return v.Store.HeadsDirty(ctx, now, limit) })
 }
 
 func (v *view) HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, error) {
@@ -421,17 +435,15 @@ func (v *view) EffectsHeld(ctx context.Context) ([]trigger.SubscriptionKey, erro
 }
 
 func (v *view) EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
-	return gatedCall(ctx, v, "EffectsUnannounced", false, func() ([]trigger.Effect, error) {
+	return gatedScan(ctx, v, "EffectsUnannounced", scan.Unannounced, limit, func() ([]trigger.Effect, error) {
 		return sorted(func(e trigger.Effect) string { return e.ID })(v.Store.EffectsUnannounced(ctx, due, limit))
 	})
 }
 
 func (v *view) EffectNextDue(ctx context.Context, tenantID, lane string) (due time.Time, ok bool, err error) {
-	err = v.call(ctx, "EffectNextDue "+lane, false, func() error {
-		due, ok, err = v.Store.EffectNextDue(ctx, tenantID, lane)
-		return err
-	})
-	return due, ok, err
+	return scan.NextDue(gatedScan(ctx, v, "EffectNextDue "+lane, scan.Live, 0, func() ([]trigger.Effect, error) {
+		return scan.LiveRows(ctx, v.Store, tenantID, lane)
+	}))
 }
 
 func (v *view) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) error {
@@ -444,7 +456,7 @@ func (v *view) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) error
 }
 
 func (v *view) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
-	return gatedCall(ctx, v, "LanesDue", false, func() ([]trigger.Lane, error) {
+	return gatedScan(ctx, v, "LanesDue", scan.Lanes, limit, func() ([]trigger.Lane, error) {
 		return sorted(func(l trigger.Lane) string { return l.DueAt.Format(time.RFC3339Nano) + l.Lane })(v.Store.LanesDue(ctx, now, limit))
 	})
 }

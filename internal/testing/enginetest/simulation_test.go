@@ -110,14 +110,14 @@ func ruleOf(err error) string {
 	return rule
 }
 
-// Replicas crash, stand still and are wrong about the time, calls fail, are slow and arrive late, bots
-// do what they want, and people go on working. In the end each guarantee holds.
+// Replicas crash, stand still and are wrong about the time, calls fail, are slow and arrive late, reads repeat
+// and miss documents, bots do what they want, and people go on working. In the end each guarantee holds.
 func TestSimulation(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
 	histories := random.Longer(uint64(40))
-	var injected int64
+	var injected, repeated, missed int64
 	done := make(map[string]bool)
 	outcomes := make(map[trigger.Outcome]int)
 	for seed := first; seed < first+histories; seed++ {
@@ -132,6 +132,8 @@ func TestSimulation(t *testing.T) {
 			t.Fatalf("TRIGGERD_TEST_SEED=%d breaks a guarantee: %v\nThese steps suffice:\n%s\n%v", seed, err, strings.Join(s.said, "\n"), broken)
 		}
 		injected += s.injected.Load()
+		repeated += s.scans.Repeated.Load()
+		missed += s.scans.Missed.Load()
 		rows, err := s.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: Tenant, Limit: 100_000})
 		require.NoError(t, err)
 		for i := range rows {
@@ -141,7 +143,9 @@ func TestSimulation(t *testing.T) {
 			done[h.steps[i].do] = done[h.steps[i].do] || said != ""
 		}
 	}
-	t.Logf("%d histories, %d injected faults, outcomes: %v", histories, injected, outcomes)
+	t.Logf("%d histories, %d injected faults, %d repeated and %d missed documents, outcomes: %v", histories, injected, repeated, missed, outcomes)
+	require.Positive(t, repeated, "no read repeated a document")
+	require.Positive(t, missed, "no read missed a document")
 	require.Positive(t, outcomes[trigger.OutcomeApplied], "no action was applied")
 	require.Positive(t, outcomes[trigger.OutcomeReceived], "no events piled up")
 	require.GreaterOrEqual(t, uint64(injected), histories, "too few faults were injected")
