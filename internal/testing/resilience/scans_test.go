@@ -24,13 +24,21 @@ import (
 // doubledLanes lists each due lane twice, as if it were rescheduled during each read.
 type doubledLanes struct {
 	*enginetest.Faults
-	doubled atomic.Int64
+	doubled, searches atomic.Int64
 }
 
 func (s *doubledLanes) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
 	lanes, err := s.Store.LanesDue(ctx, now, limit)
 	s.doubled.Add(int64(len(lanes)))
 	return slices.Repeat(lanes, 2), err
+}
+
+// EffectList delays each search for expired leases longer. So one of two visits would end before the other claims.
+func (s *doubledLanes) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+	if q.LanePrefix != "" {
+		time.Sleep(time.Duration(s.searches.Add(1)) * time.Millisecond)
+	}
+	return s.Store.EffectList(ctx, q)
 }
 
 func TestW9_ALaneThatIsListedTwiceHasOneVisit(t *testing.T) {
@@ -42,12 +50,6 @@ func TestW9_ALaneThatIsListedTwiceHasOneVisit(t *testing.T) {
 		}
 		w.people.Drain(t, tenant)
 		store := &doubledLanes{Faults: &enginetest.Faults{Store: w.people.Store}}
-		var claims atomic.Int64
-		store.SetHook(func(op string) {
-			if op == "EffectClaim" { // so that one of two visits ends first
-				time.Sleep(time.Duration(claims.Add(1)) * time.Millisecond)
-			}
-		})
 		e := w.start(t, "r1", store, engine.WorkerMeters{})
 		w.requireDone(t, cards, time.Minute, e)
 		require.Positive(t, store.doubled.Load())
