@@ -118,6 +118,7 @@ func runWork(t *testing.T, at func(point string)) string {
 		enginetest.Pass(3 * time.Second)
 		w.addCard(t, 1, true)
 		w.addCard(t, 2, true)
+		enginetest.Pass(backfillTime)
 		w.addCard(t, 3, false)
 		w.requireDone(t, cards, engine.LeaseDefault-20*time.Second, e)
 	})

@@ -98,20 +98,23 @@ func TestW9_ReadsAreNoSnapshots(t *testing.T) {
 		const cards = 40
 		w := newWork(t)
 		scans := new(scan.Injector)
-		faultsEnd := time.Now().Add(20 * time.Second)
+		faultsBegin := time.Now().Add(backfillTime)
+		faultsEnd := faultsBegin.Add(20 * time.Second)
 		var replicas []*engine.Engine
 		for i, name := range []string{"r1", "r2", "r3"} {
 			store := slowScans{&enginetest.Faults{Store: w.people.Store}, scans}
 			dice := rand.New(rand.NewPCG(seed, uint64(i)))
 			store.SetCut(enginetest.MustInject(t, name, func(point string) error {
 				writes := strings.HasPrefix(point, "Lane") || strings.HasPrefix(point, "Effect") || strings.HasPrefix(point, "Head")
-				if writes && time.Now().Before(faultsEnd) && dice.IntN(10) == 0 {
+				faulty := time.Now().After(faultsBegin) && time.Now().Before(faultsEnd)
+				if writes && faulty && dice.IntN(10) == 0 {
 					return enginetest.ErrCut
 				}
 				return nil
 			}))
 			replicas = append(replicas, w.start(t, name, store, engine.WorkerMeters{}))
 		}
+		enginetest.Pass(backfillTime)
 		for n := range cards {
 			w.addCard(t, n, n%5 != 0)
 			enginetest.Pass(130 * time.Millisecond)
