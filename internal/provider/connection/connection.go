@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/writestate"
@@ -166,7 +167,7 @@ func (k *Check) askCached(ctx context.Context, inspector Inspector) {
 		inspector.Ask(ctx)
 		r.steps = k.steps
 		cache, hook := k.Cache, *k.Hook // the timer must not keep the steps in memory
-		time.AfterFunc(time.Duration(k.Requests)*requestGap, func() { cache.forget(&hook) })
+		time.AfterFunc(time.Duration(k.Requests)*requestGap, task.Guard(nil, func() { cache.forget(&hook) }))
 	}
 	k.steps = slices.Clone(r.steps)
 }

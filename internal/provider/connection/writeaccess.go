@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -64,7 +65,11 @@ func (k *Check) probe(ctx context.Context, p Prober) ([]trigger.HookDenial, erro
 	group.SetLimit(probesAtOnce)
 	for i := range denials {
 		group.Go(func() error {
-			denied, err := p.DeniedWrites(ctx, repos[i])
+			var denied trigger.HookDenial
+			err := task.Run(nil, func() (err error) {
+				denied, err = p.DeniedWrites(ctx, repos[i])
+				return err
+			})
 			if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Permanent {
 				return nil // polls and other steps report a repository that can't be read
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -30,10 +31,10 @@ func SpareSlots(ctx context.Context, outbox trigger.EffectOutbox, clock trigger.
 	}
 	noneDue := false
 	var read sync.WaitGroup
-	read.Go(func() {
+	read.Go(task.Guard(nil, func() {
 		due, ok, err := outbox.EffectNextDue(ctx, bot.TenantID, trigger.LaneBot(bot.ID))
 		noneDue = err == nil && (!ok || due.After(clock.Now()))
-	})
+	}))
 	holders, err := outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewClaim))
 	read.Wait()
 	if err != nil || !noneDue {

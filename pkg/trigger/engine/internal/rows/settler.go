@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -110,11 +111,16 @@ func (s *Settler) send(ctx context.Context, requests []*SettleRequest) ([]bool, 
 	for i, r := range requests {
 		settles[i] = r.Settle
 	}
-	applied, err := s.outbox.EffectSettleMany(ctx, settles)
+	var applied []bool
+	err := task.Run(&s.log, func() (err error) { // the result of an attempt must survive a panic
+		if applied, err = s.outbox.EffectSettleMany(ctx, settles); err == nil {
+			s.markLanes(requests, applied)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	s.markLanes(requests, applied)
 	return applied, nil
 }
 

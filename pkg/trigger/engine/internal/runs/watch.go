@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -153,7 +154,7 @@ func (a *Announcer) poll(ctx context.Context, row trigger.Effect) bool {
 	if !a.polls.begin(row.TenantID) {
 		return false
 	}
-	a.polls.inFlight.Go(func() {
+	a.polls.inFlight.Go(task.Guard(&a.Logger, func() {
 		defer a.polls.end(row.TenantID)
 		limited, cancel := context.WithTimeout(ctx, pollTimeout)
 		defer cancel()
@@ -165,7 +166,7 @@ func (a *Announcer) poll(ctx context.Context, row trigger.Effect) bool {
 			err = errors.Join(err, a.endIfSilent(ctx, &row))
 		}
 		a.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("announcer: the state of a run could not be read; will retry")
-	})
+	}))
 	return true
 }
 
