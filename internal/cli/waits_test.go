@@ -48,9 +48,15 @@ type waitScene struct {
 
 func newWaitScene(t *testing.T) *waitScene {
 	t.Helper()
+	return newWaitSceneOn(t, func(b *servertest.Bundle) trigger.Store { return b.Store })
+}
+
+// newWaitSceneOn is newWaitScene with another store behind the API.
+func newWaitSceneOn(t *testing.T, store func(*servertest.Bundle) trigger.Store) *waitScene {
+	t.Helper()
 	s := &waitScene{Bundle: servertest.New(t), t: t}
 	s.now = s.Mem.Now()
-	handler := api.New(api.Params{Store: s.Store, Sealer: s.Sealer, Board: board.New(s.Mem, zerolog.Nop())})
+	handler := api.New(api.Params{Store: store(s.Bundle), Sealer: s.Sealer, Board: board.New(s.Mem, zerolog.Nop())})
 	pages := web.New(web.Params{API: handler})
 	for _, prefix := range web.Prefixes {
 		handler.Handle(prefix, pages.ServeHTTP)
@@ -287,6 +293,7 @@ func waitCases() map[waitcause.Code]waitCase {
 		"runner_absent":   {arrange: (*waitScene).loseRunner, says: "has stopped reporting", board: "Runner absent"},
 
 		"not_due":       {says: "is due", status: noProblem, board: "ship: due", runs: "Due <time"},
+		"card_changes":  {says: "changes that triggerd has yet to apply", status: noProblem, board: "for the card's changes"},
 		"order":         {arrange: func(s *waitScene) { s.sub.Order = trigger.OrderTrigger }, says: "earlier launch"},
 		"blocked":       {says: "the card is blocked", status: noProblem, board: "for its blockers"},
 		"blocker_cycle": {arrange: (*waitScene).blockInCycle, says: "blockers form a", board: "in a cycle"},

@@ -32,6 +32,9 @@ const (
 	BlockerCycle  Code = "blocker_cycle"
 )
 
+// CardChanges is the reason of a waiting timer, and the stored cause of a pending row.
+const CardChanges Code = "card_changes"
+
 const (
 	decide        = "Release or discard the launch."
 	readFirst     = "Read the card, then release or discard the launch."
@@ -224,6 +227,14 @@ var table = []Cause{
 		Text:   "it is due at {due}",
 		More:   "The conditions must hold until then without a break. Release the launch to start it now.",
 		Manual: "The conditions have not held [long enough](../time.md#wait-for-time). `not_before` is the due time",
+	},
+	{
+		Code: CardChanges, State: Waiting, EndedBy: ByCard, Stored: true, Remedy: AtCard,
+		Text:      "the card has changes that triggerd has yet to apply",
+		More:      "The trigger checks the card again once they are applied. If one is stuck in card_outbox, `triggerd cards show` says why.",
+		PlainMore: "The trigger checks the card again once they are applied.",
+		Tile:      "for the card's changes",
+		Manual:    "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes). A sweep's launch, or a delayed one, stays `pending`",
 	},
 	{
 		Code: "order", State: Waiting, EndedBy: ByQueue, Remedy: AtEarlierLaunch,

@@ -34,9 +34,10 @@ type Set struct {
 	Runs      trigger.RunIndex
 
 	// Only a database that other programs write to has these.
-	Outbox        trigger.EventOutbox
-	OutboxCounter trigger.OutboxCounter
-	CardOutbox    cardoutbox.Store
+	Outbox         trigger.EventOutbox
+	OutboxCounter  trigger.OutboxCounter
+	CardOutbox     cardoutbox.Store
+	PendingChanges cardoutbox.PendingReader
 
 	// These save commands, or measure them.
 	Alerts     trigger.AlertIndex
@@ -80,6 +81,7 @@ func Of(store any) (s Set) {
 	s.Outbox, _ = store.(trigger.EventOutbox)
 	s.OutboxCounter, _ = store.(trigger.OutboxCounter)
 	s.CardOutbox, _ = store.(cardoutbox.Store)
+	s.PendingChanges, _ = store.(cardoutbox.PendingReader)
 	s.Alerts, _ = store.(trigger.AlertIndex)
 	s.Backlog, _ = store.(BacklogIndex)
 	s.Changes, _ = store.(trigger.ChangeIndex)

@@ -42,6 +42,8 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
+	// For a sweep or a delayed timer: the keyed card's changes in the outbox are applied and matched.
+	{run: (*candidate).checkChanges},
 	// For a timer or a sweep: the card's tracker has a connection, and a `do` was claimed in that connection's lane.
 	{run: (*candidate).checkConnection},
 	// For a state trigger's action: an issue that a poll may have read inside an edit was read again.
@@ -104,6 +106,8 @@ type candidate struct {
 	eventRows []trigger.Effect
 	// acceptedText is set once the card's text has passed checkOutsiders.
 	acceptedText *outsiders.TextCheck
+	// awaited is set if checkChanges postpones the row.
+	awaited *trigger.Postponement
 }
 
 // firstObstacle runs the checks in order, and returns nil if all pass.

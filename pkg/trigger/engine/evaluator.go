@@ -122,10 +122,11 @@ type Evaluator struct {
 	usage    batch.Group[int, bool]
 	// dayFullSince has the tenants whose launches_per_day was found used up.
 	dayFullSince cache.Map[string, time.Time]
-	// parent is the evaluator that made this one for a claim, and view has what the claim's rows
-	// share. Both are nil for other evaluators.
-	parent *Evaluator
-	view   *claimView
+	// parent is the evaluator that made this one for a claim. view and changes have what the claim's rows
+	// share. All are nil for other evaluators.
+	parent  *Evaluator
+	view    *claimView
+	changes *claimChanges
 }
 
 // root returns the evaluator that has what all claims share.
@@ -171,7 +172,7 @@ func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 	view := newClaimView(v.Config, v.Board, rows)
 	return &Evaluator{
 		Board: v.Board, Outbox: v.Outbox, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, Reports: v.Reports,
-		Logger: v.Logger, parent: v, view: view,
+		Logger: v.Logger, parent: v, view: view, changes: newClaimChanges(rows),
 	}
 }
 
@@ -341,7 +342,9 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *rows.Obs
 		return Evaluation{Again: o.Wait()}
 	}
 	if o.State == trigger.StatePending {
-		return handBack(row, o)
+		ev := handBack(row, o)
+		ev.postponed = cmp.Or(c.awaited, ev.postponed)
+		return ev
 	}
 	if o.State != trigger.StateDone {
 		return v.close(ctx, row, Evaluation{To: o.State, Reason: o.Reason})

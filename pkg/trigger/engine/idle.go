@@ -7,7 +7,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -70,15 +69,6 @@ func (t *Tail) findTimers(ctx context.Context, s *trigger.Subscription, cards ma
 		}
 	}
 	return nil
-}
-
-// withIdleCard returns a copy of a row's event. That of an idle timer shows the card as it is now, because it may
-// precede months of work on the card. card may be nil.
-func withIdleCard(event trigger.Event, row *trigger.Effect, card *tracker.Card) *trigger.Event {
-	if row.Idle != "" && card != nil {
-		event.After = card.Snapshot()
-	}
-	return &event
 }
 
 // yetToBegin reports whether nothing has been done for the row yet, and no person has decided that it launches.

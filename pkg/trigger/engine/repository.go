@@ -39,7 +39,7 @@ func (c *candidate) repository() string {
 	}
 	var body trigger.LaunchBody
 	if json.Unmarshal([]byte(stored), &body) != nil {
-		return c.Matcher.Repository(withIdleCard(c.Row.Event, c.Row, c.Card), c.Card)
+		return c.Matcher.Repository(withCurrentCard(c.Row.Event, c.Row, c.Card), c.Card)
 	}
 	var issue *tracker.External
 	if body.Card != nil {

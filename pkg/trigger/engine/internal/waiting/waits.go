@@ -46,18 +46,25 @@ func (w *Waits) Decide(ctx context.Context, due []trigger.Effect) error {
 		return err
 	}
 	var errs []error
-	var groups rows.Groups[trigger.WaitResult]
+	type decision struct {
+		trigger.WaitResult
+		awaited Awaited // zero unless it has to be stored
+	}
+	var groups rows.Groups[decision]
 	for i := range due {
 		if v, err := w.check(ctx, &due[i], view); err != nil {
 			errs = append(errs, err)
 		} else {
-			groups.Add(view.withFiring(&due[i], v), &due[i])
+			groups.Add(decision{view.withFiring(&due[i], v), view.newlyAwaited[due[i].ID]}, &due[i])
 		}
 	}
 	marks := rows.LaneMarks{}
 	var changed []trigger.Effect // rows that may have left their lines
 	for v, alike := range groups.All() {
 		step := v.Step(view.now)
+		if v.awaited != (Awaited{}) {
+			step.Set["postponed"] = v.awaited.Postponement(unclaimed)
+		}
 		_, err := rows.UpdateAsRead(ctx, w.Store, alike, step)
 		errs = append(errs, err)
 		if v.State != trigger.StatePending && v.Reason != trigger.ReasonOrder {
@@ -99,8 +106,11 @@ type waitView struct {
 	// boards and rows are read for idle and retimed timers. rows has all rows of their cards, and is read after head.
 	boards map[string]*tracker.Board
 	rows   map[string][]trigger.Effect
-	// latePolls is read before the cards.
+	// latePolls and outbox are read before the cards.
 	latePolls []latePoll
+	outbox    outboxView
+	// newlyAwaited has the changes for which rows wait, by the row's id, unless the row has stored them.
+	newlyAwaited map[string]Awaited
 	// hooks is read for the timers and sweeps of issues.
 	hooks []trigger.Hook
 }
@@ -126,6 +136,8 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	if view.latePolls, err = w.readLatePolls(ctx, due, view.now); err != nil {
 		return nil, err
 	}
+	view.outbox = w.readOutbox(ctx, due, view.now)
+	view.newlyAwaited = make(map[string]Awaited)
 	cards, err := board.ReadCards(ctx, w.Store, tenantID, slices.Collect(maps.Keys(view.cards)))
 	if err != nil {
 		return nil, err
@@ -184,8 +196,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	case row.DueAt.After(view.now):
 		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt, Postponed: true}, nil
 	case row.Timer != "":
-		if seen, err := w.tailHasSeen(ctx, card, view.head); !seen {
-			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
+		if result, waits, err := w.checkChanges(ctx, row, card, view); waits {
+			return result, err
 		}
 		// After an error the row is released: the worker evaluates the conditions again, and reports it.
 		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card, view) {
@@ -261,10 +273,10 @@ func checkTurn(row *trigger.Effect, sub *trigger.Subscription, line []trigger.Ef
 
 // tailHasSeen reports whether the tail has handled all events of the card. If one of them was a break,
 // the tail has then ended the row.
-func (w *Waits) tailHasSeen(ctx context.Context, card *tracker.Card, head *trigger.Head) (bool, error) {
+func tailHasSeen(ctx context.Context, log trigger.EventLog, card *tracker.Card, head *trigger.Head) (bool, error) {
 	if len(card.Pending) > 0 || head.Cursor >= head.Seq {
 		return len(card.Pending) == 0, nil
 	}
-	latest, err := w.Store.EventListByCard(ctx, card.TenantID, card.ID, math.MaxInt64, 1)
+	latest, err := log.EventListByCard(ctx, card.TenantID, card.ID, math.MaxInt64, 1)
 	return err == nil && (len(latest) == 0 || latest[0].Seq <= head.Cursor), err
 }
