@@ -16,6 +16,7 @@ const (
 	WaitBotFull      = WaitCode(waitcause.BotFull)
 	WaitBudget       = WaitCode(waitcause.Budget)
 	WaitBulk         = WaitCode(waitcause.Bulk)
+	WaitCardChanges  = WaitCode(waitcause.CardChanges)
 	WaitDailyLimit   = WaitCode(waitcause.DailyLimit)
 	WaitDeferred     = WaitCode(waitcause.Deferred)
 	WaitLabel        = WaitCode(waitcause.Label)
@@ -45,8 +46,8 @@ func WaitOf(row *trigger.Effect) (w Wait) {
 		w.More = named.Next
 	case row.State == trigger.StateWaiting:
 		w.Entry = Explain(row, &trigger.Subscription{})
-		if row.AwaitsTurn() {
-			w.Code = WaitOrder
+		if code := WaitCode(row.Reason); code == WaitOrder || code == WaitCardChanges {
+			w.Code = code
 		}
 	}
 	return w

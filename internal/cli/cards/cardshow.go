@@ -53,6 +53,11 @@ func (c *CardsShowCmd) Run(ctx context.Context, std output.Streams) error {
 			return err
 		}
 		detail := output.ItemAs[api.CardDetail](card)
+		if change := detail.PendingChange; change != nil {
+			if _, err := fmt.Fprintf(a.Out, "\n%s\n", output.Plain(change.Text)); err != nil {
+				return err
+			}
+		}
 		if err := printWaits(ctx, a, c.Tenant, detail.Effects); err != nil {
 			return err
 		}

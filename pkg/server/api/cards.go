@@ -93,6 +93,8 @@ type CardDetail struct {
 	Effects     []Effect             `json:"effects" doc:"the latest 20 effects, newest first; …/effects lists all"`
 	Usage       *trigger.UsageSum    `json:"usage,omitempty" doc:"what the card's runs have used of their models; absent if none has reported it"`
 	Files       *tracker.PullFiles   `json:"files,omitempty" doc:"the paths that the card's pull request changes, if they have been read; not for bots and runs"`
+
+	PendingChange *ops.PendingChange `json:"pending_change,omitempty" doc:"a keyed card's first change that has yet to be applied; not for bots, runs and members"`
 }
 
 // cardEffects is the maximum number of effects in a CardDetail.
@@ -268,6 +270,9 @@ func (a *API) registerCards(api *routeTable) {
 			out.Blockers, err = a.blockers(ctx, card)
 			if err == nil {
 				out.Effects, err = a.completeEffects(ctx, in.Tenant, shown)
+			}
+			if err == nil {
+				out.PendingChange, err = ops.PendingChangeOf(ctx, a.Store, card)
 			}
 			if err != nil {
 				return nil, a.fail(err)

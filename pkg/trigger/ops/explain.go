@@ -131,6 +131,8 @@ type Explanation struct {
 	Latest *match.Verdict `json:"latest,omitempty"`
 	Notes  []string       `json:"notes,omitempty"`
 
+	PendingChange *PendingChange `json:"pending_change,omitempty" doc:"a keyed card's first change that has yet to be applied"`
+
 	Unrelated bool `json:"unrelated,omitempty" doc:"the card can't fire the trigger, and has not. A feed is unrelated unless its launch has failed"`
 	Stage     int  `json:"stage,omitempty" doc:"0 starts a bot, 1 a later round, and 2 an action"`
 	Distance  int  `json:"distance,omitempty" doc:"how far the card is from firing the trigger. Each page begins with the lowest"`
@@ -200,11 +202,15 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 	if err != nil {
 		return nil, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
 	}
+	pending, err := PendingChangeOf(ctx, x.store, h.card)
+	if err != nil {
+		return nil, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
+	}
 	changes := slices.DeleteFunc(slices.Clone(h.events), func(e trigger.Event) bool { return !changesCard(&e) })
 	out := make([]Explanation, len(subs))
 	for i := range subs {
 		s := &subs[i]
-		out[i] = Explanation{CardID: cardID, Subscription: s.Name(), Stage: Stage(s)}
+		out[i] = Explanation{CardID: cardID, Subscription: s.Name(), Stage: Stage(s), PendingChange: pending}
 		q := question{Explainer: x, h: h, events: changes, more: h.more, sub: s, rows: rows, until: until, out: &out[i]}
 		concerns := func(e trigger.Event) bool {
 			if e.ChangesOpenPulls() && !match.FiresOnEvent(s) && s.When != "" {

@@ -376,6 +376,9 @@ func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
 		q.out.Wait = string(wait.Code)
 		q.out.Next = wait.More
 		q.out.Taker = rivalOf(row, obstacle)
+		if change := q.out.PendingChange; change != nil && wait.Code == wording.WaitCardChanges {
+			entry.Sentence += " " + change.Text
+		}
 	case row.RunnerAbsent(q.store.Now()):
 		entry.Sentence += " " + wording.Capital(wording.AbsentWait(row.Worker).String()) + "."
 	case row.Outcome.Applied():

@@ -51,6 +51,9 @@ func (c *Cmd) Print(ctx context.Context, a *call.APIClient) error {
 	if !c.ForPeople() {
 		return c.OutputFlag.Print(a.Out, page)
 	}
+	if err := printPendingChange(a.Out, all); err != nil {
+		return err
+	}
 	if c.Subscription == "" {
 		if all = forCard(all); len(all) == 0 {
 			return a.Say("No trigger applies to %s.", c.Card)
@@ -87,6 +90,16 @@ To start %s:
 		}
 	}
 	return nil
+}
+
+// printPendingChange names a change that the card has yet to get, unless the sentence of a waiting launch does.
+func printPendingChange(w io.Writer, all []ops.Explanation) error {
+	awaitsIt := func(x ops.Explanation) bool { return x.Wait == string(wording.WaitCardChanges) }
+	if len(all) == 0 || all[0].PendingChange == nil || slices.ContainsFunc(all, awaitsIt) {
+		return nil
+	}
+	_, err := fmt.Fprintf(w, "%s\n\n", output.Plain(all[0].PendingChange.Text))
+	return err
 }
 
 // forCard returns the explanations of the triggers that the card can fire: those that have fired, and then the nearest.
