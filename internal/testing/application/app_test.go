@@ -31,6 +31,7 @@ type change struct {
 	Create       *wholeCard `json:"create,omitempty"`
 	Import       *wholeCard `json:"import,omitempty"`
 	Delete       bool       `json:"delete,omitempty"`
+	Board        string     `json:"board,omitempty"`
 	Move         string     `json:"move,omitempty"`
 	AddLabels    []string   `json:"add_labels,omitempty"`
 	RemoveLabels []string   `json:"remove_labels,omitempty"`
@@ -52,6 +53,7 @@ type state struct {
 
 type card struct {
 	state
+	board  string
 	title  string
 	exists bool
 }
@@ -103,11 +105,14 @@ func (a *app) commit(c change) change {
 	c.Version = max(c.Version, next.Version+1)
 	switch {
 	case c.Create != nil:
-		next = card{state: state{values: c.Create.values}, title: c.Create.Title}
+		next = card{state: state{values: c.Create.values}, board: c.Create.Board, title: c.Create.Title}
 	case c.Import != nil && next.Column == "":
-		next = card{state: state{values: c.Import.values}, title: c.Import.Title}
+		next = card{state: state{values: c.Import.values}, board: c.Import.Board, title: c.Import.Title}
 	case c.Import != nil:
-		c.Import = &wholeCard{Board: "work", Title: next.title, values: next.values}
+		c.Import = &wholeCard{Board: next.board, Title: next.title, values: next.values}
+	}
+	if c.Board != "" {
+		next.board = c.Board
 	}
 	if c.Move != "" {
 		next.Column = c.Move

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,11 +21,11 @@ import (
 )
 
 // history is a random run of people, rules and undos. The network between the copies delays, reorders and repeats.
+// Changes are rejected, and triggerd has outages.
 type history struct {
 	*world
 	random *rand.Rand
-	// changes and launches are on their way.
-	changes  []change
+	// launches are on their way.
 	launches []string
 	// versions has the version that triggerd must have of each key, and applied the changes that led there.
 	versions map[string]int64
@@ -38,7 +39,10 @@ func TestW39_TheCopiesAgree(t *testing.T) {
 	t.Parallel()
 	happened := &sync.Map{}
 	t.Cleanup(func() {
-		for _, what := range []string{"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported"} {
+		for _, what := range []string{
+			"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported",
+			"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait",
+		} {
 			_, ok := happened.Load(what)
 			assert.True(t, ok, "no history has: %s", what)
 		}
@@ -71,9 +75,13 @@ func (h *history) play(faults *rand.Rand) {
 		h.checkCopies(h.app)
 		h.checkApplied(h.applied, events)
 		h.checkComments(h.app, events)
+		h.checkTimers(events)
 		for _, e := range events {
 			h.happened.Store(string(e.Kind), true)
 			h.happened.Store(e.Actor.Name, true)
+			if e.Kind == tracker.KindMoved && e.Before.BoardID != e.After.BoardID {
+				h.happened.Store("move between boards", true)
+			}
 			if e.IsUndo() {
 				h.happened.Store("undo", true)
 			}
@@ -81,11 +89,16 @@ func (h *history) play(faults *rand.Rand) {
 	}
 }
 
+func (h *history) anyKey() string { return pick(h.random, "T-1", "17", "a/b c", "課題") }
+
 func (h *history) step() {
-	key := pick(h.random, "T-1", "17", "a/b c", "課題")
 	switch n := h.random.IntN(100); {
+	case n < 18:
+		h.work()
+	case n < 19:
+		h.outage()
 	case n < 22:
-		h.changes = append(h.changes, h.app.work(h.random, key))
+		h.resubmit()
 	case n < 55:
 		h.deliverChange()
 	case n < 80:
@@ -93,10 +106,39 @@ func (h *history) step() {
 	case n < 82:
 		h.undo(pick(h.random, "claim", "stale", "finish"))
 	case n < 86:
-		h.editInTriggerd(h.keyedCards()[key])
+		h.editInTriggerd(h.keyedCards()[h.anyKey()])
 	default:
 		time.Sleep(time.Duration(h.random.IntN(4000)) * time.Millisecond)
 	}
+}
+
+// work commits a change, which may be one that triggerd rejects.
+func (h *history) work() {
+	key := h.anyKey()
+	var c committed
+	switch have, n := h.app.card(key), h.random.IntN(10); {
+	case have.exists && have.board == "side" && n < 5:
+		c.change = h.app.commit(change{Key: key, Actor: "u1", Board: "work"})
+	case have.exists && n == 0:
+		c.change = h.app.commit(change{Key: key, Actor: "u1", Board: "side"})
+	default:
+		c.change = h.app.work(h.random, key)
+	}
+	n := h.random.IntN(20)
+	c.rejected = n < 2
+	c.unversioned = n == 0
+	h.enqueue(c)
+}
+
+// outage stops triggerd for longer than its timers run, while the application's users work.
+func (h *history) outage() {
+	h.happened.Store("outage", true)
+	h.stop()
+	for range 4 {
+		h.work()
+		time.Sleep(time.Duration(1000+h.random.IntN(5000)) * time.Millisecond)
+	}
+	h.start()
 }
 
 // editInTriggerd is an operator's change of the copy.
@@ -114,11 +156,15 @@ func (h *history) editInTriggerd(c *tracker.Card) {
 
 // deliverChange sends any change that is on its way. After a gap, and sometimes otherwise, the change is sent again.
 func (h *history) deliverChange() {
-	if len(h.changes) == 0 {
+	if len(h.queued) == 0 {
 		return
 	}
-	i := h.random.IntN(len(h.changes))
-	c := h.changes[i]
+	i := h.random.IntN(len(h.queued))
+	if h.queued[i].rejected {
+		h.reject(&h.queued[i])
+		return
+	}
+	c := h.queued[i].change
 	body := asJSON(h.t, c)
 	status, text := h.request("POST card-changes", body)
 	about := fmt.Sprintf("%s at version %d: %s", body, h.versions[c.Key], text)
@@ -139,8 +185,23 @@ func (h *history) deliverChange() {
 		h.applied = append(h.applied, c)
 	}
 	if h.random.IntN(4) > 0 {
-		h.changes = slices.Delete(h.changes, i, i+1)
+		h.dequeue(i)
 	}
+}
+
+// reject sends a change as it is before its correction.
+func (h *history) reject(c *committed) {
+	invalid := c.change
+	what := "unreadable version"
+	if c.unversioned {
+		invalid.Version = 0
+	} else {
+		what = "rejection"
+		invalid.Actor = strings.Repeat("u", 300)
+	}
+	status, text := h.request("POST card-changes", asJSON(h.t, invalid))
+	require.Equal(h.t, http.StatusUnprocessableEntity, status, text)
+	h.happened.Store(what, true)
 }
 
 func (h *history) deliverLaunch() {
@@ -163,7 +224,8 @@ func (h *history) storeLaunch(position float64, repeats bool) {
 
 func (h *history) comeToRest() {
 	h.failWith(nil)
-	for len(h.changes) > 0 {
+	h.resubmit()
+	for len(h.queued) > 0 {
 		h.deliverChange()
 	}
 	h.until("the server is at rest", h.atRest)

@@ -63,7 +63,9 @@ func (s *site) checkCopies(a *app) {
 	copies := make(map[string]card)
 	for key, c := range s.keyedCards() {
 		shared := values{Column: c.ColumnID, Labels: c.Labels, Assignees: c.Assignees, Due: c.Due}
-		copies[key] = card{state: state{Key: key, Version: c.Version, Locked: c.Locked, values: shared}, title: c.Title, exists: true}.normalized()
+		copies[key] = card{
+			state: state{Key: key, Version: c.Version, Locked: c.Locked, values: shared}, board: tracker.NameOf(c.BoardID), title: c.Title, exists: true,
+		}.normalized()
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -32,6 +33,7 @@ const (
 	baseConfig = `
 boards:
   - {name: work, columns: [{id: todo}, {id: ready}, {id: review}, {id: done, terminal: true}]}
+  - {name: side, columns: [{id: todo}, {id: ready}, {id: review}, {id: done, terminal: true}]}
 bots:
   - {name: app, url: %[1]q, secret: {env: SECRET}, retry_for: 10m}
   - {name: agent, url: %[1]q, secret: {env: SECRET}}
@@ -46,13 +48,18 @@ type site struct {
 	store      trigger.Store
 	client     *http.Client
 	url, admin string
+	sealer     trigger.Sealer
+	// stop stops the replica that serve has started last.
+	stop func()
 }
 
 func newSite(t *testing.T, store trigger.Store) *site {
 	t.Helper()
 	_, admin, err := api.TokenCreate(t.Context(), store, api.TokenParams{Name: "mona", Role: trigger.RoleAdmin})
 	require.NoError(t, err)
-	return &site{t: t, store: store, admin: admin, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	sealer, err := seal.New(seal.NewKey())
+	require.NoError(t, err)
+	return &site{t: t, store: store, admin: admin, sealer: sealer, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 }
 
 func asJSON[T any](t *testing.T, value T) string {
@@ -118,13 +125,19 @@ func (s *site) undo(name string) {
 // world is a server in virtual time, and an application.
 type world struct {
 	*site
-	app *app
+	app    *app
+	outbox *outboxStore
+	// queued has the changes in the outbox, and commits all that were ever there.
+	queued, commits []committed
 
 	mu sync.Mutex
 	// inbox has the feed's accepted launches that the application has yet to store.
 	inbox []string
 	// fail, if set, returns the error of a launch, or nil.
 	fail func() error
+	// agent has the bodies of all attempts to launch another bot than the application, and agentErr is their result.
+	agent    []string
+	agentErr error
 }
 
 func configWith(triggers string) string {
@@ -135,28 +148,33 @@ func virtual(t *testing.T, triggers string, test func(t *testing.T, w *world)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{site: newSite(t, boardmem.New()), app: newApp()}
+		store := &outboxStore{Store: boardmem.New()}
+		w := &world{site: newSite(t, store), app: newApp(), outbox: store}
 		w.url = "http://triggerd.example"
-		socket, transport := pipenet.Listen(t)
-		w.client.Transport = transport
-		w.serve(listener.With(t.Context(), socket), w)
+		w.start()
 		w.apply(configWith(triggers))
 		test(t, w)
 	})
 }
 
+func (w *world) start() {
+	w.t.Helper()
+	socket, transport := pipenet.Listen(w.t)
+	w.client.Transport = transport
+	w.serve(listener.With(w.t.Context(), socket), w)
+}
+
 // serve starts a replica in this process, and returns its address.
 func (s *site) serve(ctx context.Context, launcher trigger.Launcher) string {
 	s.t.Helper()
-	sealer, err := seal.New(seal.NewKey())
-	require.NoError(s.t, err)
 	replica, err := server.New(server.Params{
-		Store: s.store, Sealer: sealer, Launcher: launcher, Logger: zerolog.New(s.t.Output()).Level(zerolog.ErrorLevel),
+		Store: s.store, Sealer: s.sealer, Launcher: launcher, Logger: zerolog.New(s.t.Output()).Level(zerolog.ErrorLevel),
 		Listen: "127.0.0.1:0", Name: "one", Timing: server.TimingDefault(),
 	})
 	require.NoError(s.t, err)
 	require.NoError(s.t, replica.Start(ctx))
 	s.t.Cleanup(replica.Stop)
+	s.stop = replica.Stop
 	return replica.Addr()
 }
 
@@ -165,7 +183,8 @@ func (w *world) Launch(_ context.Context, r trigger.LaunchRequest) (_ trigger.La
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !strings.HasPrefix(r.BotID, "app") {
-		return trigger.Launched{}, nil
+		w.agent = append(w.agent, r.Body)
+		return trigger.Launched{}, w.agentErr
 	}
 	if w.fail != nil {
 		err = w.fail()
@@ -180,6 +199,18 @@ func (w *world) failWith(fail func() error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.fail = fail
+}
+
+func (w *world) failAgent(err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.agentErr = err
+}
+
+func (w *world) agentLaunches() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.agent)
 }
 
 func (w *world) takeInbox() []string {

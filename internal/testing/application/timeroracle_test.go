@@ -1,0 +1,85 @@
+package application
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// timerRule is a timer of rules, in the application's terms.
+type timerRule struct {
+	delay time.Duration
+	idle  bool
+	// holdsIn reports whether the timer runs in a column of the board work.
+	holdsIn func(column string) bool
+}
+
+var timerRules = map[string]timerRule{
+	"stale":  {delay: 8 * time.Second, idle: true, holdsIn: func(column string) bool { return column != "done" }},
+	"finish": {delay: 4 * time.Second, holdsIn: func(column string) bool { return column == "review" }},
+}
+
+// endedBy reports whether a change takes its card out of the timer's state.
+func (r timerRule) endedBy(c *change) bool {
+	if c.Import != nil {
+		return c.Import.Board != "work" || !r.holdsIn(c.Import.Column)
+	}
+	return c.Delete || c.Board == "side" || (c.Move != "" && !r.holdsIn(c.Move))
+}
+
+// checkTimers requires that no timer has acted on a card that had left its state, or was active, before the timer was
+// due. It goes by the times of the application's commits, and takes only the start of each timer from triggerd.
+func (h *history) checkTimers(events []trigger.Event) {
+	h.t.Helper()
+	for i := range events {
+		act := &events[i]
+		rule, timed := timerRules[act.Actor.Name]
+		if !timed || act.Action == nil || act.IsUndo() {
+			continue
+		}
+		row, err := h.store.EffectGet(h.t.Context(), tenant, act.Action.Effect)
+		require.NoError(h.t, err)
+		if row.Postponed != nil && row.Postponed.Cause == string(waitcause.CardChanges) {
+			h.happened.Store(act.Actor.Name+" after a wait", true)
+		}
+		due := row.Event.At.Add(rule.delay)
+		for _, c := range h.changesDuring(row, act, events) {
+			if !c.at.Before(due) {
+				break
+			}
+			assert.False(h.t, rule.endedBy(&c.change), "%s has acted, although its card had left: %s", row.ID, asJSON(h.t, c.change))
+			active := rule.idle && c.Actor != "" && !c.passesGaps()
+			if next := c.at.Add(rule.delay); active && next.After(due) {
+				due = next
+			}
+		}
+		assert.False(h.t, act.At.Before(due), "%s has acted at %s, but was due at %s", row.ID, act.At, due)
+	}
+}
+
+// changesDuring returns the commits that follow the start of a timer, without those that an import or a deletion had
+// removed from the outbox before the timer acted.
+func (h *history) changesDuring(row *trigger.Effect, act *trigger.Event, events []trigger.Event) []committed {
+	var atStart, atAct int64
+	applied := make(map[int64]bool)
+	for i := range events {
+		e := &events[i]
+		if e.CardID != row.CardID || !e.FromApplication() || e.Seq > act.Seq {
+			continue
+		}
+		applied[e.Change.Version] = true
+		atAct = e.Change.Version
+		if e.Seq <= row.EventSeq {
+			atStart = e.Change.Version
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(h.commits), func(c committed) bool {
+		removed := c.Version < atAct && !applied[c.Version]
+		return c.Key != act.After.AppKey || c.Version <= atStart || removed
+	})
+}
