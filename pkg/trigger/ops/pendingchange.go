@@ -22,10 +22,10 @@ type PendingChange struct {
 
 // PendingChangeOf returns the change for which a card's timers would wait, or nil. card may be nil. It sends no command
 // unless the card is keyed.
-func PendingChangeOf(ctx context.Context, store trigger.Store, card *tracker.Card) (change *PendingChange, _ error) {
+func PendingChangeOf(ctx context.Context, store trigger.Store, card *tracker.Card) (*PendingChange, error) {
 	outbox := capability.Of(store).PendingChanges
 	if outbox == nil || card == nil || card.AppKey == "" {
-		return change, nil
+		return nil, nil
 	}
 	byKey, err := outbox.PendingVersions(ctx, card.TenantID, []string{card.AppKey})
 	pending := byKey[card.AppKey]
@@ -36,13 +36,13 @@ func PendingChangeOf(ctx context.Context, store trigger.Store, card *tracker.Car
 	case pending.Unversioned: // it may be the change that the others lack
 		version = 0
 	case version == 0:
-		return change, nil
+		return nil, nil
 	}
 	doc, found, err := outbox.PendingDocument(ctx, card.TenantID, card.AppKey, version)
 	if err != nil || !found {
 		return nil, err
 	}
-	change = &PendingChange{Version: version, Cause: doc.Cause, Since: doc.Since, Document: doc.ID}
+	change := &PendingChange{Version: version, Cause: doc.Cause, Since: doc.Since, Document: doc.ID}
 	subject := "A change without a valid version"
 	if version > 0 {
 		subject = fmt.Sprintf("The change with version %d", version)
