@@ -121,7 +121,10 @@ func TestW17_APostponedIdleTimerLooksAtTheOutboxAgain(t *testing.T) {
 		time.Sleep(40 * time.Second)
 		w.commit(change{Key: "T-1", Comment: "Two."})
 		w.deliver(1)
+		w.stop() // so that no replica postpones the row
 		time.Sleep(time.Minute)
+		w.start()
+		time.Sleep(2 * moment)
 		assert.Equal(t, []string{"T-1"}, w.awaitingChanges())
 	})
 }
