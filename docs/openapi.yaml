@@ -1596,6 +1596,7 @@ components:
             - unwarned
             - answered
             - issue_open
+            - card_changes
             - exhausted
             - permanent
             - lease_exhausted
@@ -2259,6 +2260,9 @@ components:
           description: when the card's issue was created. In expressions, this is card.created_at
           format: date-time
           type: string
+        pending_change:
+          $ref: "#/components/schemas/PendingChange"
+          description: a keyed card's first change that has yet to be applied; not for bots, runs and members
         position:
           description: a column is sorted by position, compared as strings, then by id
           type: string
@@ -4086,6 +4090,9 @@ components:
           items:
             type: string
           type: array
+        pending_change:
+          $ref: "#/components/schemas/PendingChange"
+          description: a keyed card's first change that has yet to be applied
         relabel:
           type: string
         row:
@@ -7001,6 +7008,37 @@ components:
       required:
         - items
         - subscriptions
+      type: object
+    PendingChange:
+      additionalProperties: false
+      properties:
+        cause:
+          description: why the change waits or was rejected
+          type: string
+        document:
+          description: the _id of the change in card_outbox
+          type: string
+        since:
+          description: when the change began to wait
+          format: date-time
+          type: string
+        state:
+          enum:
+            - new
+            - waiting
+            - rejected
+          type: string
+        text:
+          description: all of this in a sentence
+          type: string
+        version:
+          description: absent if the version can't be read
+          format: int64
+          type: integer
+      required:
+        - state
+        - document
+        - text
       type: object
     Period:
       additionalProperties: false
@@ -11445,6 +11483,7 @@ paths:
               - unwarned
               - answered
               - issue_open
+              - card_changes
               - exhausted
               - permanent
               - lease_exhausted
@@ -14774,6 +14813,7 @@ paths:
               - unwarned
               - answered
               - issue_open
+              - card_changes
               - exhausted
               - permanent
               - lease_exhausted

@@ -367,6 +367,8 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
 		{"CardOutboxDeleteBelow", "card_outbox", []string{"tenant_key_version"}, func() error { return store.CardOutboxDeleteBelow(ctx, tenant, "17", 3) }},
 		{"CardOutboxStuck", "card_outbox", []string{"rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxStuck(ctx, nil, now); return err }},
+		{"PendingVersions", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.PendingVersions(ctx, tenant, []string{"17"}); return err }},
+		{"PendingDocument", "card_outbox", []string{"tenant_key_version"}, func() error { _, _, err := store.PendingDocument(ctx, tenant, "17", 0); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {
 		mon.reset()
