@@ -56,6 +56,7 @@ type findings struct {
 	version []int
 	set     replicaSet
 	indexes []SchemaIndex
+	foreign string        // a collection of another program
 	rows    int64         // documents in the main collections
 	sharded []string      // collections that are sharded in another way than by Shard
 	expired bool          // there are documents that should have been deleted an hour ago
@@ -96,6 +97,9 @@ func (s *Store) findings(ctx context.Context) (*findings, error) {
 	f.ahead = f.set.LocalTime.Sub(asked.Add(time.Since(asked) / 2))
 	var err error
 	if f.indexes, err = s.SchemaCheck(ctx); err != nil {
+		return nil, err
+	}
+	if f.foreign, err = s.foreignCollection(ctx); err != nil {
 		return nil, err
 	}
 	for _, coll := range []string{collCards, collEvents, collHeads, collLanes, collEffects} {
@@ -229,9 +233,10 @@ func (f *findings) problems() []Problem {
 	if f.partial != nil {
 		add(severe, true, "The server rejects an index that triggerd needs: "+f.partial.Error(), indexAdvice(f.partial))
 	}
+	add(severe, f.foreign != "", "The collection "+f.foreign+" belongs to another program.", foreignAdvice)
 	var missing []string
 	for _, ix := range f.indexes {
-		if ix.Status != SchemaReady {
+		if ix.Status != SchemaReady && f.foreign == "" {
 			missing = append(missing, ix.Collection+"."+ix.Index)
 		}
 	}

@@ -82,8 +82,15 @@ func (s *Store) checkFormat(ctx context.Context, command string) error {
 	return nil
 }
 
-// markFormat writes the format marker if the database has none.
+// markFormat writes the format marker if the database has none. It is the first write to a new database.
 func (s *Store) markFormat(ctx context.Context) error {
+	foreign, err := s.foreignCollection(ctx)
+	if err != nil {
+		return err
+	}
+	if foreign != "" {
+		return fmt.Errorf("the collection %s of the database %s belongs to another program, so nothing was changed. %s", foreign, s.db.Name(), foreignAdvice)
+	}
 	older, err := s.hasInstallation(ctx, s.db) // early versions wrote no marker
 	if err != nil {
 		return fmt.Errorf("write the format marker: %w", err)

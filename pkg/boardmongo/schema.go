@@ -75,6 +75,7 @@ const (
 	indexLinks        = "tenant_links"
 	indexDeleted      = "tenant_deleted"
 	indexToken        = "with_token"
+	indexEventID      = "tenant_eid"
 	// indexDeleting is read every few seconds. It has only the tenants that are being deleted.
 	indexDeleting = "deleting_at"
 )
@@ -128,7 +129,7 @@ func indexes() []index {
 		{coll: collCards, name: "tenant_open_pulls", keys: asc("tenant_id", "links.state"), partial: bson.D{{Key: "links.state", Value: tracker.PullOpen}}},
 		{coll: collCards, name: indexDeleted, keys: asc("tenant_id", "deleted"), partial: isDeleted},
 		{coll: collCards, name: "pending_at", keys: asc("pending_at"), partial: bson.D{{Key: "pending_at", Value: exists}}},
-		{coll: collEvents, name: "tenant_eid", keys: asc("tenant_id", "eid"), unique: true},
+		{coll: collEvents, name: indexEventID, keys: asc("tenant_id", "eid"), unique: true},
 		{coll: collEvents, name: "tenant_card_seq", keys: asc("tenant_id", "card_id", "seq")},
 		{coll: collHeads, name: indexDirty, keys: asc("drain_after"), partial: bson.D{{Key: "dirty", Value: true}}},
 		{coll: collLanes, name: "due_at", keys: asc("due_at"), partial: bson.D{{Key: "due_at", Value: exists}}},

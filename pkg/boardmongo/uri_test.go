@@ -54,6 +54,7 @@ func TestConnect_AnInstallationStaysInItsDatabase(t *testing.T) {
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0].Do, "--database "+fallback)
 
+	require.NoError(t, bare(t, named, nil).Database().Collection("tenants").Drop(t.Context()))
 	require.NoError(t, bare(t, named, nil).SchemaApplyTest(t.Context(), boardmongo.TestSchema{}, silent))
 	name, warnings = chosen()
 	require.Equal(t, named, name, "two installations")
