@@ -9,9 +9,9 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 const (
@@ -56,27 +56,30 @@ func (s *Store) OutboxesDue(ctx context.Context) (due cardoutbox.Due, err error)
 		{collCardOutbox, s.changesDue(false), &due.NewChanges},
 		{collCardOutbox, s.changesDue(true), &due.WaitingChanges},
 	}
+	noFields := bson.D{{Key: "_id", Value: 0}, {Key: "found", Value: bson.D{{Key: "$literal", Value: true}}}}
 	var stages mongo.Pipeline
 	for i, q := range queries {
-		first := mongo.Pipeline{{{Key: "$match", Value: q.filter}}, {{Key: "$limit", Value: 1}}, {{Key: "$project", Value: asc("_id")}}}
+		first := mongo.Pipeline{{{Key: "$match", Value: q.filter}}, {{Key: "$limit", Value: 1}}, {{Key: "$project", Value: noFields}}}
 		stages = append(stages, branch(i, q.coll, first)...)
 	}
-	docs, err := readEach(ctx, s, collOutbox, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
-		return c.Aggregate(ctx, stages)
-	})
+	docs, err := readOutbox(ctx, s, collOutbox, "", rawOf, stages)
 	for _, doc := range docs {
 		*queries[branchOf(doc, len(queries))].found = true
 	}
 	return due, err
 }
 
-func decodeChange(cur *mongo.Cursor) (cardoutbox.Entry, error) {
-	return changeEntry(slices.Clone(cur.Current)), nil
+// readChanges returns the first changes that match, with summaries in place of the large ones. sort may be nil.
+func (s *Store) readChanges(ctx context.Context, index string, filter, sort bson.D, units int) ([]cardoutbox.Entry, error) {
+	summary := bounded("tenant_id", "key", "version", "delete", fieldWaiting, fieldSince, fieldRetryAt, fieldCause)
+	summary = append(summary, bson.E{Key: "import", Value: bson.D{{Key: "$gt", Value: bson.A{"$import.board", nil}}}})
+	read := sizedRead{coll: collCardOutbox, index: index, filter: filter, sort: sort, units: units, inlineMax: cardoutbox.InlineMax, summary: summary}
+	return readSized(ctx, s, read, changeEntry)
 }
 
 // CardOutboxPage implements cardoutbox.Store.
 func (s *Store) CardOutboxPage(ctx context.Context, waiting bool, after *string, except []string) ([]cardoutbox.Entry, error) {
-	return findEach(ctx, s, collCardOutbox, append(s.changesDue(waiting), otherTenants(after, except)), decodeChange, outboxFind(indexChangesDue))
+	return s.readChanges(ctx, indexChangesDue, append(s.changesDue(waiting), otherTenants(after, except)), nil, outboxPage)
 }
 
 // CardOutboxCount implements cardoutbox.Store.
@@ -84,23 +87,20 @@ func (s *Store) CardOutboxCount(ctx context.Context, tenantID string) (int, erro
 	return s.countOutbox(ctx, collCardOutbox, indexChangesDue, append(s.changesDue(false), bson.E{Key: "tenant_id", Value: tenantID}))
 }
 
-// CardOutboxCounts implements cardoutbox.Store.
+// CardOutboxCounts implements cardoutbox.Store. It reads only the index, and counts the keys itself, because $group is
+// many times slower on a busy server.
 func (s *Store) CardOutboxCounts(ctx context.Context, tenantID string, keys []string) (map[string]int, error) {
-	groups, err := readEach(ctx, s, collCardOutbox, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
-		return c.Aggregate(ctx, mongo.Pipeline{
-			{{Key: "$match", Value: bson.D{{Key: "tenant_id", Value: tenantID}, keyForms(keys...)}}},
-			{{Key: "$limit", Value: changeCountsMax}},
-			{{Key: "$group", Value: bson.D{{Key: "_id", Value: "$key"}, {Key: "n", Value: bson.D{{Key: "$sum", Value: 1}}}}}},
-		}, options.Aggregate().SetBatchSize(findBatch).SetHint(indexChangesOfCard))
-	})
 	counts := make(map[string]int)
-	total := 0
-	for _, group := range groups {
-		n := int(group.Lookup("n").AsInt64())
-		counts[keyText(group.Lookup("_id"))] += n
-		total += n
+	count := func(cur *mongo.Cursor) (struct{}, error) {
+		counts[keyText(cur.Current.Lookup("key"))]++
+		return struct{}{}, nil
 	}
-	if err != nil || total == changeCountsMax {
+	counted, err := readOutbox(ctx, s, collCardOutbox, indexChangesOfCard, count, mongo.Pipeline{
+		{{Key: "$match", Value: bson.D{{Key: "tenant_id", Value: tenantID}, keyForms(keys...)}}},
+		{{Key: "$limit", Value: changeCountsMax}},
+		{{Key: "$project", Value: bson.D{{Key: "_id", Value: 0}, {Key: "key", Value: 1}}}},
+	})
+	if err != nil || len(counted) == changeCountsMax {
 		return nil, err
 	}
 	return counts, nil
@@ -111,7 +111,33 @@ func (s *Store) CardOutboxOfCard(ctx context.Context, tenantID, key string, afte
 	// An array that contains the tenant would match too, and its document must not be shown to that tenant.
 	tenant := bson.D{{Key: "$eq", Value: tenantID}, {Key: "$not", Value: bson.D{{Key: "$type", Value: "array"}}}}
 	filter := bson.D{{Key: "tenant_id", Value: tenant}, keyForms(key), {Key: "version", Value: bson.D{{Key: "$gt", Value: after}}}, notRejected}
-	return findEach(ctx, s, collCardOutbox, filter, decodeChange, options.Find().SetHint(indexChangesOfCard).SetSort(asc("version")).SetLimit(int64(limit)))
+	return s.readChanges(ctx, indexChangesOfCard, filter, asc("version"), limit)
+}
+
+// CardOutboxLoad implements cardoutbox.Store.
+func (s *Store) CardOutboxLoad(ctx context.Context, summary *cardoutbox.Entry) (cardoutbox.Entry, error) {
+	id := bson.D{{Key: "$eq", Value: bson.Raw(summary.Stored).Lookup("_id")}}
+	fits := bson.D{{Key: "$lte", Value: bson.A{rootSize, summary.Size + cardoutbox.MarksMax}}}
+	decode := func(cur *mongo.Cursor) (cardoutbox.Entry, error) { return changeEntry(slices.Clone(cur.Current)), nil }
+	found, err := readOutbox(ctx, s, collCardOutbox, indexID, decode, mongo.Pipeline{
+		{{Key: "$match", Value: bson.D{{Key: "_id", Value: id}, notRejected, {Key: "$expr", Value: fits}}}},
+	})
+	if err != nil {
+		return cardoutbox.Entry{}, err
+	}
+	if len(found) == 0 || !summarizes(summary, &found[0]) {
+		return cardoutbox.Entry{}, tracker.ErrNotFound
+	}
+	return found[0], nil
+}
+
+// summarizes reports whether a document has the place among its card's changes that its summary had.
+func summarizes(summary, doc *cardoutbox.Entry) bool {
+	if doc.TenantID != summary.TenantID {
+		return false
+	}
+	samePlace := doc.Change.Key == summary.Change.Key && doc.Change.Version == summary.Change.Version
+	return samePlace || doc.Invalid != nil
 }
 
 // CardOutboxDelete implements cardoutbox.Store.

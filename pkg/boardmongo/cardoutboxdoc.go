@@ -58,12 +58,19 @@ func changeDocument(tenantID string, change *tracker.CardChange) (bson.Raw, erro
 
 // changeEntry reads a document of card_outbox, which may have any form.
 func changeEntry(doc bson.Raw) cardoutbox.Entry {
-	e := cardoutbox.Entry{ID: doc.Lookup("_id").String(), TenantID: outboxTenant(doc), Stored: doc}
+	e := cardoutbox.Entry{ID: doc.Lookup("_id").String(), TenantID: outboxTenant(doc), Stored: doc, Size: summarizedSize(doc)}
+	sizeMax := changejson.MaxBytes
 	if textOf(doc, fieldWaiting) != "" {
+		sizeMax += cardoutbox.MarksMax
 		e.Wait = cardoutbox.Wait{Since: timeOf(doc, fieldSince), RetryAt: timeOf(doc, fieldRetryAt), Cause: textOf(doc, fieldCause)}
 	}
-	if len(doc) > changejson.MaxBytes {
+	if storedSize(doc) > sizeMax {
 		e.Invalid = errChangeTooLarge
+		return e
+	}
+	if e.IsSummary() {
+		e.Change = summarizedChange(doc)
+		e.Invalid = checkOutboxTenant(e.TenantID)
 		return e
 	}
 	elements, damaged := doc.Elements()
@@ -75,6 +82,17 @@ func changeEntry(doc bson.Raw) cardoutbox.Entry {
 		e.Invalid = tracker.Fieldf("key", "must be a string, an integer, an ObjectId or a standard UUID")
 	}
 	return e
+}
+
+// summarizedChange returns what a summary says about its change.
+func summarizedChange(summary bson.Raw) tracker.CardChange {
+	change := tracker.CardChange{Key: keyText(summary.Lookup("key"))}
+	change.Version, _ = summary.Lookup("version").AsInt64OK()
+	change.Delete, _ = summary.Lookup("delete").BooleanOK()
+	if imports, _ := summary.Lookup("import").BooleanOK(); imports {
+		change.Import = &tracker.CardContent{}
+	}
+	return change
 }
 
 func timeOf(doc bson.Raw, field string) time.Time {

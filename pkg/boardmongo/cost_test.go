@@ -153,6 +153,10 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			// The time between rounds is at least 3/4 of the pace. One more may have begun.
 			most := 2 + int(elapsed/(l.pace*3/4))
 			for kind, got := range sent {
+				if l.name == "outbox" && strings.HasPrefix(kind, "listIndexes ") { // not in each round
+					require.LessOrEqual(t, got, int(elapsed/(30*time.Second*3/4)), kind)
+					continue
+				}
 				require.Contains(t, l.perRound, kind, "%s over %d tenants", l.name, n)
 				require.LessOrEqual(t, got, l.perRound[kind]*most, "%s over %d tenants: %s", l.name, n, kind)
 			}

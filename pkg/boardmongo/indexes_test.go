@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/bench/explain"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -365,6 +366,13 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"CardOutboxCount", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxCount(ctx, tenant); return err }},
 		{"CardOutboxCounts", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxCounts(ctx, tenant, []string{"17"}); return err }},
 		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
+		{"CardOutboxLoad", "card_outbox", []string{"_id_"}, func() error {
+			stored, err := bson.Marshal(bson.M{"_id": "gone"})
+			require.NoError(t, err)
+			_, err = store.CardOutboxLoad(ctx, &cardoutbox.Entry{Stored: stored, Size: 1})
+			require.ErrorIs(t, err, tracker.ErrNotFound)
+			return nil
+		}},
 		{"CardOutboxDeleteBelow", "card_outbox", []string{"tenant_key_version"}, func() error { return store.CardOutboxDeleteBelow(ctx, tenant, "17", 3) }},
 		{"CardOutboxStuck", "card_outbox", []string{"rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxStuck(ctx, nil, now); return err }},
 		{"PendingVersions", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.PendingVersions(ctx, tenant, []string{"17"}); return err }},

@@ -9,7 +9,6 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,7 +22,7 @@ const (
 	fieldRejected = "_rejected"
 	fieldCause    = "_cause"
 
-	// outboxPage is how many documents one command reads.
+	// outboxPage is how many small documents one command reads.
 	outboxPage = 100
 	// outboxCountMax keeps OutboxCount from timing out.
 	outboxCountMax = 1_000_000
@@ -40,12 +39,6 @@ var (
 // notRejected matches the documents whose mark is no string, so that a wrong mark is rejected, not hidden.
 var notRejected = bson.E{Key: fieldRejected, Value: bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: ""}}}}}
 
-// outboxFind returns the options for one response, so at most 16 MiB, in the order of the index. A sort would
-// read the whole backlog once any document has had an array as its tenant_id.
-func outboxFind(index string) *options.FindOptionsBuilder {
-	return options.Find().SetHint(index).SetLimit(-outboxPage)
-}
-
 // otherTenants matches the tenants behind after, if that is set, without those in except.
 func otherTenants(after *string, except []string) bson.E {
 	tenants := bson.D{{Key: "$nin", Value: append([]string{}, except...)}}
@@ -58,9 +51,8 @@ func otherTenants(after *string, except []string) bson.E {
 // OutboxWaiting implements trigger.EventOutbox.
 func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
 	filter := bson.D{notRejected, otherTenants(after, except)}
-	return findEach(ctx, s, collOutbox, filter, func(cur *mongo.Cursor) (trigger.OutboxEntry, error) {
-		return outboxEntry(slices.Clone(cur.Current)), nil
-	}, outboxFind(indexOutbox))
+	page := sizedRead{coll: collOutbox, index: indexOutbox, filter: filter, units: outboxPage, inlineMax: outboxDocumentMax, summary: bounded("tenant_id")}
+	return readSized(ctx, s, page, outboxEntry)
 }
 
 // OutboxCount implements trigger.OutboxCounter.
@@ -69,10 +61,7 @@ func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
 }
 
 func (s *Store) countOutbox(ctx context.Context, coll, index string, filter bson.D) (int, error) {
-	type total struct {
-		N int `json:"n"`
-	}
-	totals, err := aggregate[total](ctx, s, coll, index, mongo.Pipeline{
+	totals, err := readOutbox(ctx, s, coll, index, rawOf, mongo.Pipeline{
 		{{Key: "$match", Value: filter}},
 		{{Key: "$limit", Value: outboxCountMax}},
 		{{Key: "$count", Value: "n"}},
@@ -80,15 +69,15 @@ func (s *Store) countOutbox(ctx context.Context, coll, index string, filter bson
 	if err != nil || len(totals) == 0 {
 		return 0, err
 	}
-	return totals[0].N, nil
+	return int(totals[0].Lookup("n").AsInt64()), nil
 }
 
 // asRead matches a document unless it has changed since it was read. Of a document that may not fit into
-// a command it compares only the size.
+// a command, or of a summary, it compares only the size.
 func asRead(stored bson.Raw) bson.D {
 	same := bson.A{"$$ROOT", bson.D{{Key: "$literal", Value: stored}}}
-	if len(stored) > outboxDocumentMax {
-		same = bson.A{bson.D{{Key: "$bsonSize", Value: "$$ROOT"}}, len(stored)}
+	if len(stored) > outboxDocumentMax || summarizedSize(stored) > 0 {
+		same = bson.A{rootSize, storedSize(stored)}
 	}
 	return bson.D{{Key: "_id", Value: bson.D{{Key: "$eq", Value: stored.Lookup("_id")}}}, {Key: "$expr", Value: bson.D{{Key: "$eq", Value: same}}}}
 }
@@ -165,8 +154,11 @@ func (s *Store) sampleOutbox(ctx context.Context, q outboxSample, tenantIDs []st
 		if tenantIDs != nil {
 			tenants = append(tenants, in(tenantIDs)...)
 		}
-		page, err := findEach(ctx, s, q.coll, append(bson.D{{Key: q.tenantField, Value: tenants}}, q.filter...), rawOf,
-			outboxFind(q.index).SetProjection(append(asc(q.tenantField), asc(q.fields...)...)))
+		page, err := readOutbox(ctx, s, q.coll, q.index, rawOf, mongo.Pipeline{
+			{{Key: "$match", Value: append(bson.D{{Key: q.tenantField, Value: tenants}}, q.filter...)}},
+			{{Key: "$limit", Value: outboxPage}},
+			{{Key: "$project", Value: append(bounded(q.tenantField), bounded(q.fields...)...)}},
+		})
 		if err != nil || len(page) == 0 {
 			return err
 		}

@@ -51,7 +51,9 @@ func (e *OutboxEvent) document() (bson.Raw, error) {
 // outboxEntry reads a document of the outbox, which may have any form.
 func outboxEntry(doc bson.Raw) trigger.OutboxEntry {
 	e := trigger.OutboxEntry{TenantID: outboxTenant(doc), Stored: doc}
-	e.Invalid = readOutboxEvent(&e, doc)
+	if e.Invalid = readOutboxEvent(&e, doc); e.Invalid != nil {
+		e.Event.Data = nil // as JSON, it may be several times as large as the document
+	}
 	return e
 }
 
@@ -71,7 +73,7 @@ func checkOutboxTenant(tenantID string) error {
 }
 
 func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
-	if len(doc) > outboxDocumentMax {
+	if storedSize(doc) > outboxDocumentMax {
 		return errOutboxTooLarge
 	}
 	fields, err := doc.Elements()

@@ -36,7 +36,8 @@ type SchemaIndex struct {
 // SchemaApply writes the format marker, creates the indexes that are missing, waits
 // until all of them are ready, and drops those that no version uses any more (ADR 12).
 // Any number of replicas of any version may call it concurrently. tell, if given,
-// receives progress messages.
+// receives progress messages. It changes nothing in a new database whose cards, boards
+// or tenants belong to another program.
 func (s *Store) SchemaApply(ctx context.Context, tell ...func(string)) error {
 	sc, err := s.layout(ctx)
 	if err == nil {
@@ -70,21 +71,10 @@ func (s *Store) schemaApply(ctx context.Context, sc schema, tell func(string)) e
 			missing = append(missing, ix.id())
 		}
 	}
-	opts := options.CreateIndexes()
-	if s.replicaSet.Load() || s.router.Load() {
-		// By default a build waits for all voting members, so one that is down
-		// would hold it up for ever. A standalone refuses the option.
-		opts.SetCommitQuorumMajority()
-	}
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(4)
 	for coll, list := range models {
-		g.Go(func() error { // without the timeout of an operation: a build takes as long as the data needs
-			if _, err := s.db.Collection(coll).Indexes().CreateMany(gctx, list, opts); err != nil {
-				return fmt.Errorf("create the indexes of %s: %w", coll, withAdvice(err))
-			}
-			return nil
-		})
+		g.Go(func() error { return s.indexesCreate(gctx, coll, list...) })
 	}
 	built := make(chan error, 1)
 	go func() { built <- g.Wait() }()
@@ -110,6 +100,41 @@ func (s *Store) schemaApply(ctx context.Context, sc schema, tell func(string)) e
 		tell("dropped the index " + ix.id() + ", which is no longer used")
 	}
 	return nil
+}
+
+// indexesCreate has no timeout: a build takes as long as the data needs.
+func (s *Store) indexesCreate(ctx context.Context, coll string, models ...mongo.IndexModel) error {
+	opts := options.CreateIndexes()
+	if s.replicaSet.Load() || s.router.Load() {
+		// By default a build waits for all voting members, so one that is down
+		// would hold it up for ever. A standalone refuses the option.
+		opts.SetCommitQuorumMajority()
+	}
+	if _, err := s.db.Collection(coll).Indexes().CreateMany(ctx, models, opts); err != nil {
+		return fmt.Errorf("create the indexes of %s: %w", coll, withAdvice(err))
+	}
+	return nil
+}
+
+// OutboxIndexesRestore implements cardoutbox.Store. Applications write to the outboxes, and their object mappers drop
+// the indexes that they don't know.
+func (s *Store) OutboxIndexesRestore(ctx context.Context) (created []string, err error) {
+	wanted := slices.DeleteFunc(indexes(), func(ix index) bool { return ix.coll != collOutbox && ix.coll != collCardOutbox })
+	there, err := s.indexNames(ctx, schema{indexes: wanted})
+	if err != nil {
+		return nil, err
+	}
+	for _, ix := range wanted {
+		if there[ix.id()] {
+			continue
+		}
+		if failed := s.indexesCreate(ctx, ix.coll, ix.model()); failed != nil {
+			err = errors.Join(err, failed)
+		} else {
+			created = append(created, ix.id())
+		}
+	}
+	return created, err
 }
 
 func (s *Store) indexDrop(ctx context.Context, ix index) error {

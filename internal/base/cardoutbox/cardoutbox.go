@@ -10,7 +10,10 @@ import (
 )
 
 // Store has the collection card_outbox. Its writes skip the documents that have changed since they were read.
+// A read of either outbox that lacks its index returns a *MissingIndexError.
 type Store interface {
+	// OutboxIndexesRestore creates the missing indexes of both outboxes, and returns their names once they are ready.
+	OutboxIndexesRestore(ctx context.Context) (created []string, err error)
 	// OutboxesDue says with one command which pages have documents, so that an idle poll costs no more.
 	OutboxesDue(ctx context.Context) (Due, error)
 	// CardOutboxPage returns a page of the new documents, or of the waiting ones whose RetryAt has come. after and
@@ -21,7 +24,11 @@ type Store interface {
 	// CardOutboxCounts counts all documents of some cards, by key. It returns nil if there are too many.
 	CardOutboxCounts(ctx context.Context, tenantID string, keys []string) (map[string]int, error)
 	// CardOutboxOfCard returns a card's documents with a version above after, the lowest first, without rejected ones.
+	// There may be more if their Units add up to limit.
 	CardOutboxOfCard(ctx context.Context, tenantID, key string, after int64, limit int) ([]Entry, error)
+	// CardOutboxLoad reads the document of a summary. It returns tracker.ErrNotFound if the document was deleted,
+	// rejected or replaced.
+	CardOutboxLoad(ctx context.Context, summary *Entry) (Entry, error)
 	// CardOutboxDelete deletes documents, and returns their number.
 	CardOutboxDelete(ctx context.Context, entries []Entry) (int, error)
 	// CardOutboxDeleteBelow deletes a card's documents with a lower version, or with none. That includes rejected ones.
@@ -33,6 +40,15 @@ type Store interface {
 	// CardOutboxStuck returns the rejected documents, and then each card's first document that began to wait before
 	// a time. tenantIDs is nil for all tenants. It reads a limited number for each.
 	CardOutboxStuck(ctx context.Context, tenantIDs []string, before time.Time) ([]Stuck, error)
+}
+
+// MissingIndexError says that an index of an outbox was dropped, is hidden, or is still being built.
+type MissingIndexError struct {
+	Collection, Index string
+}
+
+func (e *MissingIndexError) Error() string {
+	return "the index " + e.Index + " of " + e.Collection + " is missing or not ready"
 }
 
 // Due says where a poll would find documents.
@@ -54,14 +70,17 @@ type Entry struct {
 	// Invalid says why the change can never apply.
 	Invalid error
 	Wait    Wait
-	// Stored is the document as it was read.
+	// Stored is the document as it was read, or its summary.
 	Stored []byte
+	// Size is the size of the document if Stored is only its summary, and otherwise 0.
+	Size int
 }
 
 // Wait says why and how long a change waits. It is zero for a new document.
 type Wait struct {
+	// Since is zero for a document of a backlog that only waits for its turn.
 	Since, RetryAt time.Time
-	// Cause is empty if the change only waits behind an earlier document of its card.
+	// Cause is empty if the change only waits for its turn, or behind an earlier document of its card.
 	Cause string
 }
 

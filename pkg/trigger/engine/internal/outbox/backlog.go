@@ -20,15 +20,24 @@ type backlog struct {
 	// left is how many more documents belong to the backlog. It ends the backlog even if a loop keeps the
 	// outbox from ever being empty.
 	left int
+	// countFailed is set if the latest count has failed.
+	countFailed bool
 }
 
 // counter counts the documents that a tenant has yet to send.
 type counter func(ctx context.Context, tenantID string) (int, error)
 
-// measure counts the tenant's documents if an outage has ended at readAt. count may be nil.
+// measure counts the tenant's documents if an outage has ended at readAt. count may be nil. It returns only the first
+// of several errors in a row, so that a backlog that is too large to count is still sent.
 func (b *backlog) measure(ctx context.Context, count counter, tenantID string, readAt time.Time) (err error) {
-	if count != nil && readAt.Sub(b.servedAt) >= outageMin {
-		b.left, err = count(ctx, tenantID)
+	if count == nil || readAt.Sub(b.servedAt) < outageMin {
+		return nil
+	}
+	failedBefore := b.countFailed
+	b.left, err = count(ctx, tenantID)
+	b.countFailed = err != nil
+	if failedBefore {
+		return nil
 	}
 	return err
 }
@@ -36,10 +45,15 @@ func (b *backlog) measure(ctx context.Context, count counter, tenantID string, r
 // date says how the storm guard counts the event of the document at an index of its page. A new document's own
 // time is ignored: its _id may be that of an old order.
 func (b *backlog) date(index int, createdAt, now time.Time) (occurredAt time.Time, bulk string) {
-	switch {
-	case index >= b.left:
+	if index >= b.left {
 		return now, ""
-	case createdAt.Unix() > 0 && createdAt.Before(now.Add(time.Minute)):
+	}
+	return dateInBacklog(createdAt, now)
+}
+
+// dateInBacklog is date for a document that belongs to a backlog.
+func dateInBacklog(createdAt, now time.Time) (occurredAt time.Time, bulk string) {
+	if createdAt.Unix() > 0 && createdAt.Before(now.Add(time.Minute)) {
 		return createdAt, ""
 	}
 	return now, backlogBulk

@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// lineChunk is how many of a card's documents one command reads.
+	// lineChunk is how many of a card's documents one command reads, if they are small.
 	lineChunk = 25
+	// chunkBytes is the most that such a command returns.
+	chunkBytes = lineChunk*cardoutbox.UnitBytes + cardoutbox.InlineMax
 
 	// A waiting change is tried again after as long as it has waited, within these limits. A missing version that
 	// arrives in the outbox needs no retry, and neither do the changes behind a card's first one.
@@ -38,6 +40,14 @@ type cardLine struct {
 	blockedAt int64
 	// failed is set if that change may be valid, so that no import may pass it.
 	failed bool
+	// setAside is set once a large change has left the card to the queue of the waiting changes.
+	setAside bool
+	// overtaken is set if a large change was gone when its turn came. A later page reads the card again.
+	overtaken bool
+
+	// after is the highest version that was taken from a chunk, and taken is the number of those documents.
+	after int64
+	taken int
 	results
 }
 
@@ -47,48 +57,102 @@ func (l *cardLine) run(ctx context.Context) error {
 		l.page.saveLater(l.results)
 		return nil
 	}
-	defer func() { l.page.save(ctx, l.results) }()
-	for after := int64(0); ; {
-		chunk, more, err := l.readChunk(ctx, after)
-		if err != nil {
+	for {
+		if more, err := l.takeChunk(ctx); err != nil || !more {
 			return err
 		}
-		for i, e := range chunk {
-			if more && i == lineChunk-1 && l.blockedAt == 0 { // a later page continues here, so that other cards don't wait
-				e.Wait = cardoutbox.Wait{}
-				l.postponed = append(l.postponed, e)
-				return nil
-			}
-			l.take(ctx, e)
-			after = max(after, e.Change.Version)
-		}
-		// A blocked card is read on only up to an import or a deletion, before which other changes may apply.
-		if !more || l.failed || (l.blockedAt != 0 && !slices.ContainsFunc(l.onPage, supersedes)) {
-			l.takeRest(ctx)
-			return nil
-		}
-		l.page.save(ctx, l.results)
-		l.results = results{}
 	}
 }
+
+// takeChunk handles the card's next documents, and reports whether the line continues with further ones.
+func (l *cardLine) takeChunk(ctx context.Context) (continues bool, err error) {
+	held := l.page.chunks.take(l.page.tenantID, chunkBytes)
+	defer held.release()
+	chunk, more, err := l.readChunk(ctx)
+	if err != nil {
+		return false, err
+	}
+	size := 0
+	for i := range chunk {
+		size += len(chunk[i].Stored)
+	}
+	held.shrink(size)
+	defer l.saveNow(ctx)
+	for i, e := range chunk {
+		if more && i == len(chunk)-1 && l.mayPauseAt(e) { // so that other cards don't wait
+			l.continueLater(e)
+			return false, nil
+		}
+		l.take(ctx, e)
+		l.after = max(l.after, e.Change.Version)
+		l.taken++
+	}
+	ended := l.failed || l.setAside || l.overtaken
+	// A blocked card is read on only up to an import or a deletion, before which other changes may apply.
+	blocked := l.blockedAt != 0 && !slices.ContainsFunc(l.onPage, supersedes)
+	if !more || ended || blocked {
+		l.takeRest(ctx)
+		return false, nil
+	}
+	return true, nil
+}
+
+// mayPauseAt reports whether the line has made progress, and could apply a document that a later page can find.
+func (l *cardLine) mayPauseAt(e cardoutbox.Entry) bool {
+	if l.blockedAt != 0 || l.failed || l.setAside || l.overtaken {
+		return false
+	}
+	return l.taken > 0 && e.Invalid == nil
+}
+
+// continueLater makes a later page begin with a document.
+func (l *cardLine) continueLater(e cardoutbox.Entry) {
+	switch {
+	case e.IsSummary():
+		l.page.setAside(&l.results, e)
+	case !isOfBacklog(&e): // that one is due already, and would lose its date
+		e.Wait = cardoutbox.Wait{}
+		l.postponed = append(l.postponed, e)
+	}
+}
+
+// saveNow saves the results, and drops their documents.
+func (l *cardLine) saveNow(ctx context.Context) {
+	unsaved := l.results
+	l.results = results{}
+	l.page.save(ctx, unsaved)
+}
+
+// isOfBacklog reports whether a document was set aside as a part of a backlog.
+func isOfBacklog(e *cardoutbox.Entry) bool { return e.Wait.Since.IsZero() && !e.Wait.RetryAt.IsZero() }
 
 func supersedes(e cardoutbox.Entry) bool { return e.Change.Supersedes() }
 
 // readChunk reads the card's next documents. A read is no snapshot: it may show an import, and lack a change that
 // was committed just before. So only a second read is trusted to have all that precedes an import.
-func (l *cardLine) readChunk(ctx context.Context, after int64) (chunk []cardoutbox.Entry, more bool, err error) {
-	chunk, err = l.page.changes.CardOutboxOfCard(ctx, l.page.tenantID, l.key, after, lineChunk)
+func (l *cardLine) readChunk(ctx context.Context) (chunk []cardoutbox.Entry, more bool, err error) {
+	chunk, err = l.page.changes.CardOutboxOfCard(ctx, l.page.tenantID, l.key, l.after, lineChunk)
 	if err != nil || !slices.ContainsFunc(chunk, supersedes) {
-		return chunk, len(chunk) == lineChunk, err
+		return chunk, isFull(chunk), err
 	}
 	var highest int64
 	for i := range chunk {
 		highest = max(highest, chunk[i].Change.Version)
 	}
-	chunk, err = l.page.changes.CardOutboxOfCard(ctx, l.page.tenantID, l.key, after, lineChunk)
+	chunk, err = l.page.changes.CardOutboxOfCard(ctx, l.page.tenantID, l.key, l.after, lineChunk)
 	read := len(chunk)
+	full := isFull(chunk)
 	chunk = slices.DeleteFunc(chunk, func(e cardoutbox.Entry) bool { return e.Change.Version > highest })
-	return chunk, read == lineChunk || len(chunk) < read, err
+	return chunk, full || len(chunk) < read, err
+}
+
+// isFull reports whether a chunk has reached the limit of its read.
+func isFull(chunk []cardoutbox.Entry) bool {
+	units := 0
+	for i := range chunk {
+		units += chunk[i].Units()
+	}
+	return units >= lineChunk
 }
 
 func (l *cardLine) takeRest(ctx context.Context) {
@@ -104,16 +168,45 @@ func (l *cardLine) take(ctx context.Context, e cardoutbox.Entry) {
 	switch {
 	case e.Invalid != nil:
 		l.rejected = append(l.rejected, e)
+	case l.overtaken: // the document stays as it is
+	case l.setAside:
+		if e.Wait.RetryAt.IsZero() {
+			l.page.setAside(&l.results, e)
+		}
 	case l.failed || behind:
 		l.postpone(e, "", retryBehindMax)
+	case e.IsSummary() && l.page.isNew:
+		l.setAside = true
+		l.page.setAside(&l.results, e)
+	case e.IsSummary():
+		l.takeLarge(ctx, e)
 	default:
 		l.record(e, l.apply(ctx, &e))
+	}
+}
+
+// takeLarge loads the document of a summary, takes it, and saves the result before it releases the document's bytes.
+func (l *cardLine) takeLarge(ctx context.Context, summary cardoutbox.Entry) {
+	defer l.page.largeChanges.take(l.page.tenantID, summary.Size).release()
+	switch e, err := l.page.changes.CardOutboxLoad(ctx, &summary); {
+	case errors.Is(err, tracker.ErrNotFound):
+		l.overtaken = true
+		l.page.noteShared()
+	case err != nil:
+		l.record(summary, err)
+	default:
+		l.take(ctx, e)
+		l.saveNow(ctx)
 	}
 }
 
 func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
 	arrival := keyed.Arrival{Provisional: e.Wait.RetryAt.IsZero()}
 	arrival.At, arrival.Bulk = l.page.backlog.date(0, e.CreatedAt, cmp.Or(e.Wait.Since, l.page.events.Store.Now()))
+	if isOfBacklog(e) {
+		arrival.At, arrival.Bulk = dateInBacklog(e.CreatedAt, e.Wait.RetryAt)
+	}
+	defer l.page.cards.take(l.page.tenantID, tracker.BodyMaxBytes).release()
 	if _, err := l.page.applier.Apply(ctx, e.Change, arrival); err != nil {
 		return err
 	}

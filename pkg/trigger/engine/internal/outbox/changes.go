@@ -17,14 +17,22 @@ import (
 const cardsAtOnce = 25
 
 // changeQueue returns the queue of the new changes, or that of the waiting ones. They are separate, so that no
-// number of waiting changes delays a new one.
+// number of waiting changes delays a new one. A large change takes long, so it counts as waiting.
 func (r *Reader) changeQueue(waiting bool) *queue[cardoutbox.Entry] {
+	chunks := newBudget(changeReadLimit)
 	from := source[cardoutbox.Entry]{
 		read: func(ctx context.Context, after *string, except []string) ([]cardoutbox.Entry, error) {
 			return r.changes.CardOutboxPage(ctx, waiting, after, except)
 		},
 		tenantOf: func(e *cardoutbox.Entry) string { return e.TenantID },
-		send:     r.sendChanges,
+		sizeOf:   func(e *cardoutbox.Entry) int { return len(e.Stored) },
+		pages:    newBudget(changeReadLimit),
+		send: func(ctx context.Context, tenantID string, page []cardoutbox.Entry, waited *backlog) (bool, error) {
+			p := &changePage{Reader: r, tenantID: tenantID, isNew: !waiting, chunks: chunks, backlog: *waited}
+			p.fail(p.send(ctx, page))
+			waited.left -= p.passedOn
+			return !p.shared, p.err
+		},
 	}
 	if !waiting {
 		from.count = r.changes.CardOutboxCount
@@ -36,6 +44,10 @@ func (r *Reader) changeQueue(waiting bool) *queue[cardoutbox.Entry] {
 type changePage struct {
 	*Reader
 	tenantID string
+	// isNew is set in the queue of the new changes, which loads no large change.
+	isNew bool
+	// chunks limits the bytes that the queue has read for single cards.
+	chunks *budget
 	// viewer is the tenant that may see rejections.
 	viewer  string
 	applier *keyed.Applier
@@ -45,8 +57,8 @@ type changePage struct {
 	mu sync.Mutex
 	// unsaved has the results that are stored together at the end.
 	unsaved results
-	// deleted counts the documents that this replica has deleted.
-	deleted int
+	// passedOn counts the documents that this replica has deleted or set aside.
+	passedOn int
 	// shared is set if another replica has deleted one of the documents.
 	shared bool
 	err    error
@@ -57,37 +69,64 @@ type results struct {
 	done, postponed, rejected []cardoutbox.Entry
 }
 
-// sendChanges applies a page, each card's changes in the order of their versions.
-func (r *Reader) sendChanges(ctx context.Context, tenantID string, page []cardoutbox.Entry, waited *backlog) (alone bool, err error) {
-	viewer, unusable, err := r.checkTenant(ctx, tenantID)
-	if err != nil {
-		return false, err
-	}
-	p := &changePage{Reader: r, tenantID: tenantID, viewer: viewer, backlog: *waited}
-	p.applier = keyed.NewApplier(ctx, r.events.Store, r.events.Board, tenantID)
-	byKey := make(map[string][]cardoutbox.Entry)
-	var invalid results
-	for _, e := range page {
-		if e.Invalid = cmp.Or(e.Invalid, unusable); e.Invalid != nil {
-			invalid.rejected = append(invalid.rejected, e)
-		} else {
-			byKey[e.Change.Key] = append(byKey[e.Change.Key], e)
-		}
-	}
-	p.save(ctx, invalid)
-	if len(byKey) > 0 {
-		p.fail(p.applyAll(ctx, byKey))
-		p.save(ctx, p.unsaved)
-	}
-	waited.left -= p.deleted
-	return !p.shared, p.err
-}
-
-func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox.Entry) error {
-	counts, err := p.changes.CardOutboxCounts(ctx, p.tenantID, slices.Collect(maps.Keys(byKey)))
+// send applies a page, each card's changes in the order of their versions.
+func (p *changePage) send(ctx context.Context, page []cardoutbox.Entry) error {
+	viewer, unusable, err := p.checkTenant(ctx, p.tenantID)
 	if err != nil {
 		return err
 	}
+	p.viewer = viewer
+	p.applier = keyed.NewApplier(ctx, p.events.Store, p.events.Board, p.tenantID)
+	byKey := make(map[string][]cardoutbox.Entry)
+	var unapplied results
+	for _, e := range page {
+		switch e.Invalid = cmp.Or(e.Invalid, unusable); {
+		case e.Invalid != nil:
+			unapplied.rejected = append(unapplied.rejected, e)
+		case e.IsSummary() && p.isNew:
+			p.setAside(&unapplied, e)
+		default:
+			byKey[e.Change.Key] = append(byKey[e.Change.Key], e)
+		}
+	}
+	p.save(ctx, unapplied)
+	if len(byKey) > 0 {
+		p.applyAll(ctx, byKey)
+		p.save(ctx, p.unsaved)
+	}
+	return nil
+}
+
+// setAside makes a document due in the queue of the waiting changes, unless it already is.
+func (p *changePage) setAside(to *results, e cardoutbox.Entry) {
+	now := p.events.Store.Now()
+	switch {
+	case e.Wait.RetryAt.IsZero():
+		if p.backlog.left <= 0 {
+			e.Wait.Since = now
+		}
+		p.mu.Lock()
+		p.passedOn++
+		p.mu.Unlock()
+	case !e.Wait.RetryAt.After(now):
+		return
+	}
+	e.Wait.RetryAt = now
+	to.postponed = append(to.postponed, e)
+}
+
+// countAll returns how many documents each card has in the outbox. If it returns nil, each card's are read.
+func (p *changePage) countAll(ctx context.Context, keys []string) map[string]int {
+	defer p.chunks.take(p.tenantID, chunkBytes).release() // for the response
+	counts, err := p.changes.CardOutboxCounts(ctx, p.tenantID, keys)
+	if err != nil && ctx.Err() == nil {
+		p.logger.Warn().Err(err).Str("tenant", p.tenantID).Msg("outbox: changes could not be counted; reading those of each card")
+	}
+	return counts
+}
+
+func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox.Entry) {
+	counts := p.countAll(ctx, slices.Collect(maps.Keys(byKey)))
 	var cards sync.WaitGroup
 	running := make(chan struct{}, cardsAtOnce)
 	for key, entries := range byKey {
@@ -97,12 +136,11 @@ func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox
 		line := &cardLine{page: p, key: key, onPage: entries, hasOthers: counts[key] != len(entries) || mayHide}
 		running <- struct{}{}
 		cards.Go(func() {
+			defer func() { <-running }()
 			p.fail(loop.Safely(func() error { return line.run(ctx) }))
-			<-running
 		})
 	}
 	cards.Wait()
-	return nil
 }
 
 // saveLater adds a card's results to those of the page.
@@ -123,8 +161,15 @@ func (p *changePage) save(ctx context.Context, r results) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.deleted += deleted
+	p.passedOn += deleted
 	p.shared = p.shared || deleted < len(r.done)
+}
+
+// noteShared records that another replica works on the same documents.
+func (p *changePage) noteShared() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.shared = true
 }
 
 // fail keeps the first error. err may be nil.

@@ -24,6 +24,10 @@ const (
 	pollEvery = 1350 * time.Millisecond
 	// slots is how many tenants' pages a queue sends at once.
 	slots = 32
+	// indexCheckEvery is how often a replica looks for a dropped index that no read has missed yet.
+	indexCheckEvery = 30 * time.Second
+
+	roundFailed = "outbox: a round failed; will retry"
 )
 
 // Reader polls a store's outboxes. Each tenant's page is sent in the background, so that no tenant
@@ -39,6 +43,12 @@ type Reader struct {
 	newEvents                  *queue[trigger.OutboxEntry]
 	newChanges, waitingChanges *queue[cardoutbox.Entry]
 	senders                    sync.WaitGroup
+
+	// largeChanges and cards are shared by both queues of changes.
+	largeChanges, cards *budget
+	// waitingDue passes the latest poll's result to pollWaiting.
+	waitingDue   chan bool
+	indexMissing loop.Nudge
 }
 
 // New returns a reader for the store of events.
@@ -47,7 +57,13 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	r := &Reader{outbox: optional.Outbox, changes: optional.CardOutbox, events: events, logger: logger}
 	var rounds []func(context.Context) error
 	if r.outbox != nil {
-		from := source[trigger.OutboxEntry]{read: r.outbox.OutboxWaiting, tenantOf: func(e *trigger.OutboxEntry) string { return e.TenantID }, send: r.send}
+		from := source[trigger.OutboxEntry]{
+			read:     r.outbox.OutboxWaiting,
+			tenantOf: func(e *trigger.OutboxEntry) string { return e.TenantID },
+			sizeOf:   func(e *trigger.OutboxEntry) int { return len(e.Stored) },
+			pages:    newBudget(eventPageLimit),
+			send:     r.send,
+		}
 		if optional.OutboxCounter != nil {
 			from.count = optional.OutboxCounter.OutboxCount
 		}
@@ -57,9 +73,13 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	if r.changes != nil {
 		r.newChanges = r.changeQueue(false)
 		r.waitingChanges = r.changeQueue(true)
+		r.largeChanges = newBudget(largeChangeLimit)
+		r.cards = newBudget(cardLimit)
+		r.waitingDue = make(chan bool, 1)
+		rounds = append(rounds, r.untilStopped(r.pollWaiting), r.untilStopped(r.restoreIndexes))
 	}
 	r.Loop = loop.New(loop.Config{
-		Logger: logger, Interval: pollEvery, Failed: "outbox: a round failed; will retry",
+		Logger: logger, Interval: pollEvery, Failed: roundFailed,
 		Last: func(context.Context) { r.senders.Wait() },
 	}, rounds...)
 	return r
@@ -74,7 +94,59 @@ func (r *Reader) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.newChanges.poll(ctx, due.NewChanges), r.newEvents.poll(ctx, due.Events), r.waitingChanges.poll(ctx, due.WaitingChanges))
+	select {
+	case <-r.waitingDue: // outdated
+	default:
+	}
+	r.waitingDue <- due.WaitingChanges
+	err = errors.Join(r.newChanges.poll(ctx, due.NewChanges), r.newEvents.poll(ctx, due.Events))
+	r.noticeMissingIndex(err)
+	return err
+}
+
+// untilStopped returns a round that repeats a step, which waits for a signal of its own. The round never returns to the
+// loop, where it would take the wake-ups of poll.
+func (r *Reader) untilStopped(step func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for ctx.Err() == nil {
+			if err := loop.Safely(func() error { return step(ctx) }); err != nil && ctx.Err() == nil {
+				r.noticeMissingIndex(err)
+				r.logger.Warn().Err(err).Msg(roundFailed)
+				new(loop.Nudge).Wait(ctx, loop.Jitter(r.Interval))
+			}
+		}
+		return nil
+	}
+}
+
+// pollWaiting starts the pages of the waiting changes after the next poll. Those with large changes can occupy all
+// slots for long, so poll must not wait for them.
+func (r *Reader) pollWaiting(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case due := <-r.waitingDue:
+		return r.waitingChanges.poll(ctx, due)
+	}
+}
+
+// noticeMissingIndex wakes restoreIndexes if a read has lacked its index. err may be nil.
+func (r *Reader) noticeMissingIndex(err error) {
+	if _, missing := errors.AsType[*cardoutbox.MissingIndexError](err); missing {
+		r.indexMissing.Nudge()
+	}
+}
+
+// restoreIndexes waits until the next check is due, and creates the indexes that another program has dropped.
+func (r *Reader) restoreIndexes(ctx context.Context) error {
+	if r.indexMissing.Wait(ctx, loop.Jitter(indexCheckEvery)); ctx.Err() != nil {
+		return ctx.Err()
+	}
+	created, err := r.changes.OutboxIndexesRestore(ctx)
+	if len(created) > 0 {
+		r.logger.Warn().Strs("indexes", created).Msg("outbox: restored indexes that another program had dropped")
+	}
+	return err
 }
 
 // send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if

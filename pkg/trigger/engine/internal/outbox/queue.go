@@ -16,6 +16,9 @@ type source[E any] struct {
 	// read is as trigger.EventOutbox.OutboxWaiting.
 	read     func(ctx context.Context, after *string, except []string) ([]E, error)
 	tenantOf func(*E) string
+	sizeOf   func(*E) int
+	// pages limits the bytes of the pages that are being sent.
+	pages *budget
 	// count is nil if no backlog is measured.
 	count counter
 	// send handles a tenant's page. alone is false if another replica seems to work on it too.
@@ -87,18 +90,29 @@ func (q *queue[E]) pass(ctx context.Context, active map[string]bool) error {
 	}
 }
 
-// begin waits for a slot, and sends a page in the background.
+// begin waits for a slot and for the page's bytes, and sends the page in the background.
 func (q *queue[E]) begin(ctx context.Context, tenantID string, page []E) {
 	readAt := q.reader.events.Store.Now()
 	waited := cmp.Or(q.backlogs[tenantID], &backlog{servedAt: q.polledAt})
 	q.backlogs[tenantID] = waited
+	size := 0
+	for i := range page {
+		size += q.sizeOf(&page[i])
+	}
 	q.slots <- struct{}{}
+	held := q.pages.take(tenantID, size)
 	q.mu.Lock()
 	q.busy[tenantID] = true
 	q.mu.Unlock()
 	q.reader.senders.Go(func() {
+		defer q.end(tenantID)
 		var alone bool
 		err := loop.Safely(func() (err error) {
+			defer func() {
+				clear(page) // the pause below must not keep the documents
+				held.release()
+				<-q.slots
+			}()
 			if err := waited.measure(ctx, q.count, tenantID, readAt); err != nil {
 				return err
 			}
@@ -107,16 +121,20 @@ func (q *queue[E]) begin(ctx context.Context, tenantID string, page []E) {
 			}
 			return err
 		})
-		<-q.slots
 		if err != nil && ctx.Err() == nil {
+			q.reader.noticeMissingIndex(err)
 			q.reader.logger.Warn().Err(err).Str("tenant", tenantID).Msg("outbox: a tenant's events could not be sent; will retry")
 		}
 		if err != nil || !alone {
 			new(loop.Nudge).Wait(ctx, loop.Jitter(q.reader.Interval))
 		}
-		q.mu.Lock()
-		delete(q.busy, tenantID)
-		q.mu.Unlock()
-		q.reader.Wake()
 	})
+}
+
+// end lets polls read the tenant's documents again.
+func (q *queue[E]) end(tenantID string) {
+	q.mu.Lock()
+	delete(q.busy, tenantID)
+	q.mu.Unlock()
+	q.reader.Wake()
 }

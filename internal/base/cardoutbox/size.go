@@ -1,0 +1,23 @@
+package cardoutbox
+
+// A read of an outbox is limited in units, so that neither its response nor the database's work grows with the size
+// of the documents. A small document is one unit. A read ends with the document that reaches its limit.
+const (
+	// UnitBytes is how many bytes of a response count as one unit.
+	UnitBytes = 8 << 10
+	// UnitScanBytes is how many bytes of a document that is left in the database count as one unit.
+	UnitScanBytes = 160 << 10
+	// InlineMax is the size of the largest change that a page contains. Of a larger one, it has only a summary.
+	InlineMax = 128 << 10
+	// MarksMax is more than the bytes that a Wait adds to its document.
+	MarksMax = 4 << 10
+)
+
+// IsSummary reports whether the entry stands for a large document that was not read. Its Change has only the key, the
+// version, and whether it supersedes earlier changes.
+func (e *Entry) IsSummary() bool { return e.Size > 0 }
+
+// Units returns how much of a read's limit the entry has used.
+func (e *Entry) Units() int {
+	return max((len(e.Stored)+UnitBytes-1)/UnitBytes, (e.Size+UnitScanBytes-1)/UnitScanBytes)
+}
