@@ -22,6 +22,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
 	ops.TroubleCardChanges:        "docs/reference/card-changes.md#stuck-changes",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
+	ops.TroubleOutboxIndex:        "docs/event-outbox.md#dropped-indexes",
 	ops.TroublePayload:            "docs/reference/connections.md#omitted-payloads",
 	ops.TroubleReference:          "docs/ops/monitoring.md#problems",
 	ops.TroubleRepository:         "docs/trackers.md#a-rule-for-a-repository-that-is-not-connected",

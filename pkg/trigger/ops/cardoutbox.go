@@ -12,11 +12,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const (
-	// stuckCardsMax is how many of a tenant's cards are named. The last trouble counts the others too.
-	stuckCardsMax = 10
+// stuckCardsMax is how many of a tenant's cards are named. The last trouble counts the others too.
+const stuckCardsMax = 10
 
-	stuckChangeAdvice = "Fix the cause, or import the card with a higher version. To resubmit a rejected document, unset its field _rejected."
+// The advice puts those repairs first after which the card's later changes still fire their triggers.
+const (
+	rejectedChangeAdvice = "Correct the document, and unset its field _rejected. If the card already has that version, delete the document."
+	waitingChangeAdvice  = "Create the missing board or column, or insert the missing version. If version N is lost, insert an empty change"
+	importAdvice         = "Import the card only as a last resort: that discards its waiting changes, and they fire no trigger."
+
+	// stuckChangeAdvice is for all stuck changes together.
+	stuckChangeAdvice = "For a rejected change: " + rejectedChangeAdvice + " For a waiting one: " + waitingChangeAdvice +
+		" with only tenant_id, key and that version. " + importAdvice
 )
 
 // stuckCards returns one document for each card whose changes are rejected, or have waited since before a time.
@@ -57,7 +64,7 @@ func stuckCardTroubles(ctx context.Context, store trigger.Store, tenantIDs []str
 }
 
 func stuckCardTrouble(s cardoutbox.Stuck) Trouble {
-	t := Trouble{Kind: TroubleCardChanges, Severity: SeverityWarning, Tenant: s.TenantID, Cause: s.Cause, Count: 1, Document: s.ID, Next: stuckChangeAdvice}
+	t := Trouble{Kind: TroubleCardChanges, Severity: SeverityWarning, Tenant: s.TenantID, Cause: s.Cause, Count: 1, Document: s.ID, Next: stuckCardAdvice(s)}
 	if s.Key != "" {
 		t.Card = tracker.KeyPrefix + s.Key
 	}
@@ -65,6 +72,14 @@ func stuckCardTrouble(s cardoutbox.Stuck) Trouble {
 		t.Since = &s.Since
 	}
 	return t
+}
+
+// stuckCardAdvice returns the advice for one stuck change.
+func stuckCardAdvice(s cardoutbox.Stuck) string {
+	if s.Since.IsZero() {
+		return rejectedChangeAdvice + " " + importAdvice
+	}
+	return fmt.Sprintf("%s: db.card_outbox.insertOne({tenant_id: %q, key: %q, version: N}). %s", waitingChangeAdvice, s.TenantID, s.Key, importAdvice)
 }
 
 // stuckCardTitle is Title for TroubleCardChanges. least is empty, or "at least ".

@@ -2,14 +2,19 @@ package ops
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+const missingIndexAdvice = "A running replica restores the index if its MongoDB user may. Otherwise run `triggerd schema apply` as a user with the role readWrite."
+
 // OutboxTroubles returns the rejected documents of the event outbox, by cause, and the cards whose changes are stuck:
-// a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant.
+// a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant. A missing index of an
+// outbox is a trouble of every tenant.
 func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, admin bool) (out []Trouble, err error) {
 	outbox := capability.Of(store).Outbox
 	if outbox == nil {
@@ -23,7 +28,7 @@ func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, a
 		}
 	}
 	rejected, err := outbox.OutboxRejected(ctx, tenants)
-	if err != nil {
+	if out, err = withMissingIndex(out, err); err != nil {
 		return nil, fmt.Errorf("read the rejected documents of the outbox: %w", err)
 	}
 	for _, r := range rejected {
@@ -33,5 +38,29 @@ func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, a
 		})
 	}
 	cards, err := stuckCardTroubles(ctx, store, tenants)
-	return append(out, cards...), err
+	if out, err = withMissingIndex(append(out, cards...), err); err != nil {
+		return nil, err
+	}
+	return withMissingIndex(out, probeCardIndex(ctx, store))
+}
+
+// withMissingIndex turns the error of a read that lacks its index into a further trouble. It returns any other error.
+func withMissingIndex(troubles []Trouble, err error) ([]Trouble, error) {
+	missing, ok := errors.AsType[*cardoutbox.MissingIndexError](err)
+	if !ok {
+		return troubles, err
+	}
+	return append(troubles, Trouble{Kind: TroubleOutboxIndex, Severity: SeverityWarning, Cause: missing.Error(), Count: 1, Next: missingIndexAdvice}), nil
+}
+
+// probeCardIndex uses the index by which replicas find a card's changes. No other trouble needs that index.
+func probeCardIndex(ctx context.Context, store trigger.Store) error {
+	outbox := capability.Of(store).CardOutbox
+	if outbox == nil {
+		return nil
+	}
+	if _, err := outbox.CardOutboxCounts(ctx, "", []string{""}); err != nil {
+		return fmt.Errorf("check the index of card_outbox: %w", err)
+	}
+	return nil
 }

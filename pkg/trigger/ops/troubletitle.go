@@ -87,6 +87,8 @@ func (t *Trouble) Title() string {
 		return "the connection " + t.Hook + " can't sync with its tracker"
 	case TroubleWebhook:
 		return "the connection " + t.Hook + " rejected the latest webhook"
+	case TroubleOutboxIndex:
+		return "an outbox can't be read"
 	case TroubleCardChanges:
 		return t.stuckCardTitle(least)
 	case TroubleOutbox:
