@@ -8,15 +8,21 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/text/changejson"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
+
+// structureMax limits a change apart from its texts. No valid one comes near it, and lists take many times their size
+// once they are decoded.
+const structureMax = 1 << 20
 
 var errChangeTooLarge = tracker.Fieldf("body", "a change can have at most %d bytes in all", changejson.MaxBytes)
 
@@ -73,10 +79,18 @@ func changeEntry(doc bson.Raw) cardoutbox.Entry {
 		e.Invalid = checkOutboxTenant(e.TenantID)
 		return e
 	}
+	room := structureMax
+	if field := overflowingField("", doc, &room); field != "" {
+		e.Change = summarizedChange(doc)
+		e.Invalid = tracker.Fieldf(fmt.Sprintf("%.60q", field), "is too long: apart from its texts, a change can have at most %d bytes", structureMax)
+		return e
+	}
 	elements, damaged := doc.Elements()
 	e.CreatedAt = createdAt(doc.Lookup("_id"), elements)
-	fields, unreadable := changeFields("", elements)
+	long := make(changejson.LongTexts)
+	fields, unreadable := changeFields("", elements, long)
 	e.Change, e.Invalid = changejson.Read(fields)
+	long.Restore(&e.Change)
 	e.Invalid = cmp.Or(damaged, checkOutboxTenant(e.TenantID), unreadable, e.Invalid)
 	if e.Invalid == nil && keyText(doc.Lookup("key")) != e.Change.Key {
 		e.Invalid = tracker.Fieldf("key", "must be a string, an integer, an ObjectId or a standard UUID")
@@ -103,19 +117,65 @@ func timeOf(doc bson.Raw, field string) time.Time {
 // envelopeFields are the fields of a document that are no part of its change.
 var envelopeFields = []string{"_id", "tenant_id", fieldRejected, fieldCause, fieldWaiting, fieldSince, fieldRetryAt}
 
+// isSkipped reports whether a field is no part of the change. path is its name, after "create." or "import." in those.
+func isSkipped(name, path string) bool {
+	return slices.Contains(envelopeFields, name) || (isMapperField(name) && path != "version")
+}
+
+func isContent(path string, t bson.Type) bool {
+	return (path == "create" || path == "import") && t == bson.TypeEmbeddedDocument
+}
+
+func isText(name string, t bson.Type) bool {
+	return (name == "title" || name == "body" || name == "comment") && t == bson.TypeString
+}
+
+// overflowingField takes what changeFields would decode from room, and returns the field that does not fit, or "".
+func overflowingField(prefix string, doc bson.Raw, room *int) string {
+	if prefix == "" && len(doc) <= *room {
+		return ""
+	}
+	const lengthBytes = 4
+	for element, rest, ok := bsoncore.ReadElement(doc[lengthBytes:]); ok; element, rest, ok = bsoncore.ReadElement(rest) {
+		name, value := element.Key(), bson.RawElement(element).Value()
+		path := prefix + name
+		*room -= len(element) - len(value.Value)
+		switch {
+		case isSkipped(name, path), isText(name, value.Type):
+		case isContent(path, value.Type):
+			if field := overflowingField(path+".", value.Document(), room); field != "" {
+				return field
+			}
+		default:
+			*room -= len(value.Value)
+		}
+		if *room < 0 {
+			return path
+		}
+	}
+	return ""
+}
+
 // changeFields returns the fields of a change, or of its create or import, without what object mappers add.
-func changeFields(prefix string, elements []bson.RawElement) (_ changejson.Object, first error) {
+func changeFields(prefix string, elements []bson.RawElement, long changejson.LongTexts) (_ changejson.Object, first error) {
 	fields := make(changejson.Object)
 	for _, element := range elements {
 		name, value := element.Key(), element.Value()
 		path := prefix + name
 		var err error
 		switch {
-		case slices.Contains(envelopeFields, name), isMapperField(name) && path != "version":
+		case isSkipped(name, path):
+		case isText(name, value.Type):
+			text := value.StringValue()
+			if !utf8.ValidString(text) {
+				err = tracker.Fieldf(path, "%v", errNotUTF8)
+				break
+			}
+			fields[name], err = appendText(nil, long.Shorten(text))
 		case name == "due" && value.Type == bson.TypeDateTime:
 			fields[name], err = appendText(nil, value.Time().UTC().Format(time.DateOnly))
-		case (path == "create" || path == "import") && value.Type == bson.TypeEmbeddedDocument:
-			fields[name], err = contentJSON(path, value.Document())
+		case isContent(path, value.Type):
+			fields[name], err = contentJSON(path, value.Document(), long)
 		default:
 			if fields[name], err = appendJSON(nil, value); err != nil {
 				err = tracker.Fieldf(fmt.Sprintf("%.60s", path), "%v", err)
@@ -127,9 +187,9 @@ func changeFields(prefix string, elements []bson.RawElement) (_ changejson.Objec
 }
 
 // contentJSON returns a create or an import. Mongoose stores an unset one with only its empty lists: that is null.
-func contentJSON(path string, doc bson.Raw) (json.RawMessage, error) {
+func contentJSON(path string, doc bson.Raw, long changejson.LongTexts) (json.RawMessage, error) {
 	elements, damaged := doc.Elements()
-	fields, err := changeFields(path+".", elements)
+	fields, err := changeFields(path+".", elements, long)
 	if err = cmp.Or(damaged, err); err != nil {
 		return nil, err
 	}

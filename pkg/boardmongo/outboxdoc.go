@@ -24,7 +24,10 @@ const (
 	outboxTenantMax = 1024
 )
 
-var errOutboxTooLarge = tracker.Fieldf("data", "at most %d bytes", trigger.EventDataMaxBytes)
+var (
+	errOutboxTooLarge = tracker.Fieldf("data", "at most %d bytes", trigger.EventDataMaxBytes)
+	errNotUTF8        = errors.New("has a string that is not UTF-8")
+)
 
 // document returns the event as it is inserted, once it has passed the checks that a replica will make.
 func (e *OutboxEvent) document() (bson.Raw, error) {
@@ -181,7 +184,7 @@ func appendMembers(out []byte, v bson.RawValue) ([]byte, error) {
 
 func appendText(out []byte, text string) ([]byte, error) {
 	if !utf8.ValidString(text) {
-		return nil, errors.New("has a string that is not UTF-8")
+		return nil, errNotUTF8
 	}
 	return appendEncoded(out, text)
 }
