@@ -10885,6 +10885,7 @@ components:
             - hook_failing
             - webhook_refused
             - payload_omitted
+            - outbox_index_missing
             - outbox_rejected
             - card_changes_stuck
             - reference_broken
@@ -10906,7 +10907,7 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_rejected, card_changes_stuck, red_base: what to do"
+          description: "stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base: what to do"
           type: string
         partial:
           description: "hook_failing: only a repository or single issues are affected"

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/text/changejson"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -71,12 +71,11 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 		x.change.Import = new(*change.Import)
 		x.change.Import.ActiveAt = change.Import.ActiveAt.UTC().Truncate(time.Millisecond)
 	}
-	content, err := json.Marshal(x.change)
-	if err != nil { // nothing else can fail
+	digest := sha256.New()
+	if changejson.Write(digest, x.change) != nil { // nothing else can fail
 		return changed, tracker.Fieldf("import.active_at", "must have a year from 0 to 9999")
 	}
-	sum := sha256.Sum256(content)
-	x.digest = hex.EncodeToString(sum[:12])
+	x.digest = hex.EncodeToString(digest.Sum(nil)[:12])
 
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
