@@ -23,8 +23,7 @@ import (
 
 const tenant = enginetest.Tenant
 
-// backfillTime is enough to start the timers of existing cards. A card whose event is still unlogged meanwhile gets
-// a timer from both, and both can launch.
+// backfillTime is enough to start the timers of existing cards.
 const backfillTime = 5 * time.Second
 
 // labels are those of the triggers that launch a bot of the same name.

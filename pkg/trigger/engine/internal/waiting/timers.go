@@ -90,6 +90,9 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 	if err != nil {
 		return next, err
 	}
+	if err := w.relayPending(ctx, sub.TenantID, cards); err != nil {
+		return sub.Schedule.Backfill, err
+	}
 	var events []trigger.Event
 	undecided := undecidedFunc(ctx, w.Store, m)
 	for _, card := range cards {
@@ -112,6 +115,21 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 		err = nil // the card was on another board when its event was appended
 	}
 	return next, err
+}
+
+// relayPending logs the cards' pending events. If such an event followed the backfill's, both would start a timer.
+func (w *Waits) relayPending(ctx context.Context, tenantID string, cards []*tracker.Card) error {
+	var ids []string
+	for _, card := range cards {
+		if len(card.Pending) > 0 {
+			ids = append(ids, card.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	_, err := w.Relay.CardMany(ctx, tenantID, ids)
+	return err
 }
 
 // nextCards returns the cards of the next page that may match. It adds the cards that were moved since the

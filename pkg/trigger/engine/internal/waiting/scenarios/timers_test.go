@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -276,6 +277,33 @@ func TestW17_For(t *testing.T) {
 }
 
 // More cards than one page and than the storm guard allows, with each kind of write failing once.
+func TestW17_ACardWithAnUnloggedEventGetsOneTimer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWaitWorld(t)
+		w.save(forDays(3))
+		w.faults.SetCut(enginetest.MustInject(t, "the relay fails", func(point string) error {
+			if strings.HasPrefix(point, "Seq") || strings.HasPrefix(point, "Event") {
+				return enginetest.ErrCut
+			}
+			return nil
+		}))
+		_, err := w.Board.Change(t.Context(), enginetest.Tenant, "c", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			return &tracker.Card{BoardID: "b1", ColumnID: "ready"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: enginetest.Mona, ToColumn: "ready"}, nil
+		})
+		require.NoError(t, err)
+		_, err = w.Board.Relay.Card(t.Context(), enginetest.Tenant, "c")
+		require.ErrorIs(t, err, enginetest.ErrCut)
+		w.faults.SetCut(nil)
+		w.after(0)
+		_, err = w.Board.Relay.Card(t.Context(), enginetest.Tenant, "c")
+		require.NoError(t, err)
+		w.after(time.Minute)
+		w.after(3 * waitDay)
+		require.Equal(t, 1, w.States(t)[trigger.StatePending])
+	})
+}
+
 func TestW17_ExistingCardsSurviveFailures(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, existingCardsSurviveFailures)
