@@ -27,6 +27,9 @@ type AppliedChange struct {
 	Digest string `json:"digest"`
 	// ActiveAt is CardContent.ActiveAt.
 	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
+	// Discards is set for an import that has replaced unapplied changes in the outbox. The card's waiting timers then
+	// count from the import, because those changes may have ended them (W17, waits).
+	Discards bool `json:"discards,omitempty"`
 }
 
 // KeyedCardID returns the id of the card with an application's key.

@@ -1,7 +1,6 @@
 package application
 
 import (
-	"slices"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -48,23 +47,39 @@ func (h *history) checkTimers(events []trigger.Event) {
 			h.happened.Store(act.Actor.Name+" after a wait", true)
 		}
 		due := row.Event.At.Add(rule.delay)
+		left := false // by a change that an import has discarded
 		for _, c := range h.changesDuring(row, act, events) {
+			if left && c.Import != nil && !c.discarded {
+				left = rule.endedBy(&c.change)
+				due = c.at.Add(rule.delay)
+			}
+			if left {
+				continue
+			}
 			if !c.at.Before(due) {
 				break
 			}
-			assert.False(h.t, rule.endedBy(&c.change), "%s has acted, although its card had left: %s", row.ID, asJSON(h.t, c.change))
+			left = rule.endedBy(&c.change)
+			assert.False(h.t, left && !c.discarded, "%s has acted, although its card had left: %s", row.ID, asJSON(h.t, c.change))
 			active := rule.idle && c.Actor != "" && !c.passesGaps()
 			if next := c.at.Add(rule.delay); active && next.After(due) {
 				due = next
 			}
 		}
+		assert.False(h.t, left, "%s has acted, although its card had not returned", row.ID)
 		assert.False(h.t, act.At.Before(due), "%s has acted at %s, but was due at %s", row.ID, act.At, due)
 	}
 }
 
-// changesDuring returns the commits that follow the start of a timer, without those that an import or a deletion had
-// removed from the outbox before the timer acted.
-func (h *history) changesDuring(row *trigger.Effect, act *trigger.Event, events []trigger.Event) []committed {
+// commitDuring is a commit that follows the start of a timer.
+type commitDuring struct {
+	committed
+	// discarded is set if an import had removed the change from the outbox before the timer acted.
+	discarded bool
+}
+
+// changesDuring returns the commits that follow the start of a timer.
+func (h *history) changesDuring(row *trigger.Effect, act *trigger.Event, events []trigger.Event) (during []commitDuring) {
 	var atStart, atAct int64
 	applied := make(map[int64]bool)
 	for i := range events {
@@ -78,8 +93,10 @@ func (h *history) changesDuring(row *trigger.Effect, act *trigger.Event, events 
 			atStart = e.Change.Version
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(h.commits), func(c committed) bool {
-		removed := c.Version < atAct && !applied[c.Version]
-		return c.Key != act.After.AppKey || c.Version <= atStart || removed
-	})
+	for _, c := range h.commits {
+		if c.Key == act.After.AppKey && c.Version > atStart {
+			during = append(during, commitDuring{committed: c, discarded: c.Version < atAct && !applied[c.Version]})
+		}
+	}
+	return during
 }

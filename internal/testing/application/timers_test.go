@@ -86,6 +86,25 @@ func TestW17_TimersWaitForTheChangesOfAnOutage(t *testing.T) {
 	})
 }
 
+func TestW17_TimersCountFromAnImportThatDiscardsChanges(t *testing.T) {
+	virtual(t, closeIdle+pager, func(t *testing.T, w *world) {
+		w.send(change{Key: "active", Create: newCard("todo")})
+		w.send(change{Key: "returned", Create: newCard("ready")})
+		time.Sleep(moment)
+		w.enqueue(committed{change: w.app.commit(change{Key: "active", Comment: "Still working on it."}), rejected: true})
+		w.enqueue(committed{change: w.app.commit(change{Key: "returned", Move: "review"}), rejected: true})
+		time.Sleep(time.Minute)
+		w.send(change{Key: "active", Import: newCard("todo")})
+		w.send(change{Key: "returned", Import: newCard("ready")})
+		time.Sleep(28 * time.Second)
+		assert.Empty(t, w.paged())
+		assert.Equal(t, "todo", w.column("active"))
+		time.Sleep(10 * time.Second)
+		assert.Equal(t, []string{"returned"}, w.paged())
+		assert.Equal(t, "done", w.column("active"))
+	})
+}
+
 func TestW17_LaterChangesStarveNoTimer(t *testing.T) {
 	virtual(t, pager, func(t *testing.T, w *world) {
 		w.send(change{Key: "busy", Create: newCard("ready")})

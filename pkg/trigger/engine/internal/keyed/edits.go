@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
+	"github.com/triggerd/triggerd/internal/service/capability"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -42,7 +44,11 @@ func (x *application) deleted(card *tracker.Card) (*tracker.Card, *tracker.Board
 }
 
 // imported sets the whole card, which may be nil.
-func (x *application) imported(ctx context.Context, card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+func (x *application) imported(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	discards, err := x.discardsChanges(ctx, card)
+	if err != nil {
+		return nil, nil, err
+	}
 	card = cmp.Or(card, x.newCard())
 	before := card.Clone()
 	if err := x.setContent(ctx, card, x.change.Import); err != nil {
@@ -52,8 +58,24 @@ func (x *application) imported(ctx context.Context, card *tracker.Card) (*tracke
 	event.Contains = nil // they would fire triggers
 	event.Actor = itself
 	event.Change.ActiveAt = x.change.Import.ActiveAt
+	if discards { // they may have been activity
+		event.Change.Discards = true
+		event.Change.ActiveAt = cmp.Or(event.Change.ActiveAt, now)
+	}
 	noteBoardMove(event, before, card)
 	return card, event, nil
+}
+
+// discardsChanges reports whether the outbox has changes that lie between a card, which may be nil, and the import.
+func (x *application) discardsChanges(ctx context.Context, card *tracker.Card) (bool, error) {
+	outbox := capability.Of(x.store).PendingChanges
+	if outbox == nil || card == nil || x.change.Version == card.Version+1 {
+		return false, nil
+	}
+	byKey, err := outbox.PendingVersions(ctx, x.tenantID, []string{x.change.Key})
+	pending := byKey[x.change.Key]
+	next := pending.Next(card.Version)
+	return pending.Unversioned || (next != 0 && next < x.change.Version), err
 }
 
 // edited creates the card if it is nil, and applies the change's other fields.

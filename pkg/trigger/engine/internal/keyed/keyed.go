@@ -110,7 +110,7 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	case c.Delete:
 		card, event = x.deleted(card)
 	case c.Import != nil:
-		card, event, err = x.imported(ctx, card)
+		card, event, err = x.imported(ctx, card, now)
 	default:
 		card, event, err = x.edited(ctx, card)
 	}

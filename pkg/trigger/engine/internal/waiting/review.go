@@ -39,7 +39,7 @@ func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Ev
 		return err
 	}
 	// Of several changes for a row, the first applies.
-	changes := slices.Concat(timerChanges(events, subs, w.Store.Now()), unblocked)
+	changes := slices.Concat(timerChanges(events, subs, w.Store.Now()), restartsByImports(events, subs, w.Store.Now()), unblocked)
 	if err := changeRows(ctx, w.Store, tenantID, changes); err != nil {
 		return fmt.Errorf("review the rows of changed cards: %w", err)
 	}
@@ -114,6 +114,29 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 				change.step = gone
 			}
 			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+// restartsByImports lets waiting timers count from the latest import that has discarded changes of their card.
+func restartsByImports(events []trigger.Event, subs []*match.Matcher, now time.Time) (changes []rowChange) {
+	for i := range slices.Backward(events) {
+		e := &events[i]
+		if !e.Change.Discards {
+			continue
+		}
+		for _, m := range subs {
+			sub := m.Subscription()
+			if !sub.Timed() {
+				continue
+			}
+			delay, _ := sub.Delay() // it was validated when it was saved
+			due := e.At.Add(delay)
+			step := trigger.WaitResult{Fate: notDue, CheckAt: due, Postponed: true}.Step(now)
+			changes = append(changes, rowChange{cardID: e.CardID, step: &step, applies: func(row *trigger.Effect, _ []trigger.Effect) bool {
+				return row.SubscriptionID == sub.ID && row.Timer != "" && row.DueAt.Before(due)
+			}})
 		}
 	}
 	return changes
