@@ -6,22 +6,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/text/changejson"
 )
 
-const (
-	// pendingVersionsMax limits the index keys that one command of PendingVersions reads.
-	pendingVersionsMax = 2000
-	// pendingTimeLimit is how long the server may work on one of this file's queries.
-	pendingTimeLimit = 5 * time.Second
-)
+// pendingVersionsMax limits the index keys that one command of PendingVersions reads.
+const pendingVersionsMax = 2000
 
 var _ cardoutbox.PendingReader = (*Store)(nil)
 
@@ -70,7 +64,7 @@ func (s *Store) PendingDocument(ctx context.Context, tenantID, key string, versi
 		readable := bson.D{{Key: "version", Value: isCount}, {Key: "$expr", Value: isWhole}}
 		filter = bson.D{keyForms(key), {Key: "$nor", Value: bson.A{readable}}}
 	}
-	docs, _, err := s.readPending(ctx, tenantID, filter, asc("tenant_id", fieldRejected, fieldCause, fieldSince), limit)
+	docs, _, err := s.readPending(ctx, tenantID, filter, bounded("tenant_id", fieldRejected, fieldCause, fieldSince), limit)
 	if err != nil || len(docs) == 0 {
 		return cardoutbox.PendingDocument{}, false, err
 	}
@@ -93,10 +87,7 @@ func (s *Store) readPending(ctx context.Context, tenantID string, filter, fields
 	}
 	stages := matching(bson.E{Key: "tenant_id", Value: tenantID}, fields)
 	stages = append(stages, branch(1, collCardOutbox, matching(bson.E{Key: "tenant_id", Value: nil}, withMark))...)
-	docs, err = readEach(ctx, s, collCardOutbox, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
-		timeLimit := bson.M{"maxTimeMS": pendingTimeLimit.Milliseconds()} // the driver sends none for a cursor
-		return c.Aggregate(ctx, stages, options.Aggregate().SetBatchSize(findBatch).SetCustom(timeLimit))
-	})
+	docs, err = readOutbox(ctx, s, collCardOutbox, "", rawOf, stages)
 	if err != nil {
 		return nil, false, fmt.Errorf("read the pending changes of tenant %s: %w", tenantID, err)
 	}

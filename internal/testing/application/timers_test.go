@@ -96,6 +96,8 @@ func TestW17_TimersCountFromAnImportThatDiscardsChanges(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.send(change{Key: "active", Import: newCard("todo")})
 		w.send(change{Key: "returned", Import: newCard("ready")})
+		w.dequeue(0)
+		w.dequeue(0)
 		time.Sleep(28 * time.Second)
 		assert.Empty(t, w.paged())
 		assert.Equal(t, "todo", w.column("active"))

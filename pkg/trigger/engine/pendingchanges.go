@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -90,9 +91,13 @@ func newClaimChanges(claimed []trigger.Effect) *claimChanges {
 
 func (c *claimChanges) read(ctx context.Context, outbox cardoutbox.PendingReader, cards tracker.CardReader, tenantID string) error {
 	c.once.Do(func() {
-		if c.pending, c.err = outbox.PendingVersions(ctx, tenantID, c.keys); c.err == nil {
-			c.cards, c.err = board.ReadCards(ctx, cards, tenantID, c.cardIDs)
-		}
+		// After a panic, the claim's other rows must not take their cards for deleted.
+		c.err = task.Run(nil, func() (err error) {
+			if c.pending, err = outbox.PendingVersions(ctx, tenantID, c.keys); err == nil {
+				c.cards, err = board.ReadCards(ctx, cards, tenantID, c.cardIDs)
+			}
+			return err
+		})
 	})
 	return c.err
 }
