@@ -93,13 +93,19 @@ func (s *store) CardsNamed(_ context.Context, tenantID string, names []tracker.C
 }
 
 // CardsGet implements tracker.CardStore.
-func (s *store) CardsGet(_ context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
+func (s *store) CardsGet(ctx context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
 	defer s.lock()()
-	var out []*tracker.Card
-	for _, id := range cardIDs {
-		if card := s.cards.get(key{tenantID, id}); card != nil {
-			out = append(out, new(clone.Of(*card)))
+	stored := func(yield func(*tracker.Card) bool) {
+		for _, id := range cardIDs {
+			if card := s.cards.get(key{tenantID, id}); card != nil && !yield(card) {
+				return
+			}
 		}
+	}
+	cards := copiesWithin(ctx, stored, unlimited, stripCard)
+	var out []*tracker.Card
+	for i := range cards {
+		out = append(out, &cards[i])
 	}
 	return out, nil
 }

@@ -93,14 +93,14 @@ func (s *store) EventSeqsByEID(_ context.Context, tenantID string, eids []string
 }
 
 // EventList implements trigger.EventLog.
-func (s *store) EventList(_ context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
+func (s *store) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	defer s.lock()()
-	return copies(s.events.byKey.list(seqSpan(tenantID, after, upTo), unlimited)), nil
+	return copiesWithin(ctx, s.events.byKey.scan(seqSpan(tenantID, after, upTo), false), unlimited, stripEvent), nil
 }
 
 // EventListByCard implements trigger.EventLog.
-func (s *store) EventListByCard(_ context.Context, tenantID, cardID string, before int64, limit int) ([]trigger.Event, error) {
+func (s *store) EventListByCard(ctx context.Context, tenantID, cardID string, before int64, limit int) ([]trigger.Event, error) {
 	defer s.lock()()
 	earlier := ofTenant(tenantID, cardID).before(eventKey(tenantID, before).id)
-	return copies(take(s.events.byCard.scan(earlier, true), limit)), nil
+	return copiesWithin(ctx, s.events.byCard.scan(earlier, true), limit, stripEvent), nil
 }

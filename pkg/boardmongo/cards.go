@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -35,10 +36,15 @@ func (s *Store) CardsGet(ctx context.Context, tenantID string, cardIDs []string)
 	keys = slices.Compact(keys)
 	var cards []tracker.Card
 	var err error
-	if len(keys) > maxShared {
-		cards, err = findAll[tracker.Card](ctx, s, collCards, s.byID(collCards, tenantID, in(keys)), options.Find().SetProjection(withoutComments))
-	} else if len(keys) > 0 {
-		cards, err = decodeAll[tracker.Card](s.findShared(ctx, lookup{coll: collCards, field: "_id", projection: withoutComments}, tenantID, keys...))
+	if len(keys) > 0 && len(keys) <= maxShared {
+		cards, err = decodeAll[tracker.Card](s.findShared(ctx, lookup{coll: collCards, field: "_id", projection: withoutComments, limited: true}, tenantID, keys...))
+	}
+	if len(keys) > maxShared || errors.Is(err, errTooLarge) {
+		opts := options.Find().SetProjection(withoutComments)
+		if bytelimit.IsBare(ctx) {
+			opts.SetProjection(bareCard)
+		}
+		cards, err = findEach(ctx, s, collCards, s.byID(collCards, tenantID, in(keys)), withinLimit(ctx, decodeDoc[tracker.Card]), opts)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("get %d cards of %s: %w", len(cardIDs), tenantID, err)

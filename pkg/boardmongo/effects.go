@@ -107,7 +107,13 @@ func dueFilter(p trigger.ClaimParams, state trigger.State) bson.D {
 // findRows reads rows. It decodes each one separately, so that a damaged row does not hide
 // the others.
 func (s *Store) findRows(ctx context.Context, filter bson.D, opts ...options.Lister[options.FindOptions]) ([]trigger.Effect, error) {
-	return findEach(ctx, s, collEffects, filter, func(cur *mongo.Cursor) (trigger.Effect, error) { return decodeRow(cur.Current), nil }, opts...)
+	var previous trigger.Event
+	return findEach(ctx, s, collEffects, filter, func(cur *mongo.Cursor) (trigger.Effect, error) {
+		row := decodeRow(cur.Current)
+		shareTexts(&row.Event, &previous)
+		previous = row.Event
+		return row, nil
+	}, opts...)
 }
 
 // decodeRow decodes a row. Its id is only in the key.

@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/bsondoc"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -293,16 +294,23 @@ func (s *Store) EventList(ctx context.Context, tenantID string, after, upTo int6
 	return events, nil
 }
 
-// eventsBetween reads a few events by their keys, in a command that other tenants share, and more as a range.
+// eventsBetween reads a few events by their keys, in a command that other tenants share. It reads more, and large
+// ones, as a range.
 func (s *Store) eventsBetween(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
-	if after < 0 || upTo <= after || upTo-after > maxShared {
-		return s.eventsFind(ctx, tenantID, s.seqRange(tenantID, after, upTo), options.Find().SetSort(asc("_id")))
+	if after >= 0 && upTo > after && upTo-after <= maxShared {
+		if events, err := s.eventsShared(ctx, tenantID, after, upTo); !errors.Is(err, errTooLarge) {
+			return events, err
+		}
 	}
+	return s.eventsFind(ctx, tenantID, s.seqRange(tenantID, after, upTo), options.Find().SetSort(asc("_id")))
+}
+
+func (s *Store) eventsShared(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	keys := make([]string, upTo-after)
 	for i := range keys {
 		keys[i] = trigger.EventID(tenantID, after+1+int64(i))
 	}
-	docs, err := s.findShared(ctx, lookup{coll: collEvents, field: "_id"}, tenantID, keys...)
+	docs, err := s.findShared(ctx, lookup{coll: collEvents, field: "_id", limited: true}, tenantID, keys...)
 	if err != nil {
 		return nil, err
 	}
@@ -344,9 +352,11 @@ func (s *Store) EventListByCards(ctx context.Context, tenantID string, cardIDs [
 // eventsFind reads events. It decodes each separately. If it can't decode an event,
 // it returns the event with Undecodable set, and the others as usual (T5, poison events).
 func (s *Store) eventsFind(ctx context.Context, tenantID string, filter bson.D, opts *options.FindOptionsBuilder) ([]trigger.Event, error) {
-	return findEach(ctx, s, collEvents, filter, func(cur *mongo.Cursor) (trigger.Event, error) {
-		return decodeEvent(tenantID, cur.Current)
-	}, opts)
+	if bytelimit.IsBare(ctx) {
+		opts.SetProjection(bareEvent)
+	}
+	decode := func(cur *mongo.Cursor) (trigger.Event, error) { return decodeEvent(tenantID, cur.Current) }
+	return findEach(ctx, s, collEvents, filter, withinLimit(ctx, decode), opts)
 }
 
 func decodeEvent(tenantID string, raw bson.Raw) (trigger.Event, error) {

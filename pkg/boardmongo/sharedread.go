@@ -3,6 +3,7 @@ package boardmongo
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ type lookup struct {
 	and         bson.D // further conditions
 	projection  bson.D
 	unique      bool // no two documents have the same value
+	limited     bool // it returns errTooLarge beyond sharedBytesMax
 }
 
 // keyPrefix is the field of a lookup whose values are tenants. It finds all their documents, ordered by key.
@@ -71,6 +73,12 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 			}
 		}
 		found, err := s.lookUp(ctx, tenantID, merged)
+		if errors.Is(err, errTooLarge) { // repeating the lookup would not help
+			for _, c := range calls {
+				c.Err = errTooLarge
+			}
+			return nil
+		}
 		for _, c := range calls {
 			c.Out = make([][]bson.Raw, len(queries))
 			for i, q := range c.In {
@@ -88,7 +96,7 @@ type foundBy struct{ coll, value string }
 
 // lookUp sends the read, and returns the documents by value.
 func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (map[foundBy][]bson.Raw, error) {
-	docs, err := readEach(ctx, s, queries[0].coll, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+	docs, err := readEach(ctx, s, queries[0].coll, queries[0].reader(), func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
 		if len(queries) == 1 {
 			return c.Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
 		}

@@ -3,6 +3,7 @@ package boardmongo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -196,11 +197,13 @@ const findBatch = 10_000
 
 // findAll returns all documents that match the filter. Their number must be limited.
 func findAll[T any](ctx context.Context, s *Store, coll string, filter bson.D, opts ...options.Lister[options.FindOptions]) ([]T, error) {
-	return findEach(ctx, s, coll, filter, func(cur *mongo.Cursor) (T, error) {
-		var d doc[T]
-		err := cur.Decode(&d)
-		return d.V, err
-	}, opts...)
+	return findEach(ctx, s, coll, filter, decodeDoc[T], opts...)
+}
+
+func decodeDoc[T any](cur *mongo.Cursor) (T, error) {
+	var d doc[T]
+	err := cur.Decode(&d)
+	return d.V, err
 }
 
 // findEach is findAll with a function that decodes the cursor's current document.
@@ -218,7 +221,7 @@ func aggregate[T any](ctx context.Context, s *Store, coll, index string, stages 
 	}))
 }
 
-// readEach sends a read of a collection, and decodes all documents of its cursor.
+// readEach sends a read of a collection, and decodes the documents of its cursor until decode returns errEnough.
 func readEach[T any](ctx context.Context, s *Store, coll string, decode func(*mongo.Cursor) (T, error), send func(context.Context, *mongo.Collection) (*mongo.Cursor, error)) ([]T, error) {
 	ctx, cancel, err := s.readOp(ctx)
 	if err != nil {
@@ -233,6 +236,9 @@ func readEach[T any](ctx context.Context, s *Store, coll string, decode func(*mo
 	out := make([]T, 0, cur.RemainingBatchLength())
 	for cur.Next(ctx) {
 		v, err := decode(cur)
+		if errors.Is(err, errEnough) {
+			return out, nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", coll, err)
 		}
