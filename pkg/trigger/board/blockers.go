@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -46,7 +47,7 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 				}
 			}
 		}
-		cards, err = ReadCards(ctx, store, tenantID, ids)
+		cards, err = ReadCards(ctx, bytelimit.BareCards(store), tenantID, ids)
 		for _, c := range cards {
 			b.cards[c.ID] = c
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
@@ -72,17 +73,31 @@ func (r *Relay) CardMany(ctx context.Context, tenantID string, cardIDs []string)
 }
 
 func (r *Relay) cards(ctx context.Context, tenantID string, cardIDs []string, p *progress) (map[string]int64, error) {
+	for step := len(cardIDs); len(cardIDs) > 0; {
+		n, err := r.firstCards(ctx, tenantID, cardIDs[:min(step, len(cardIDs))], p)
+		if err != nil {
+			return p.seqs, err
+		}
+		cardIDs = cardIDs[n:]
+		step = 2 * n
+	}
+	return p.seqs, nil
+}
+
+// firstCards relays as many of the cards as fit into memory together, and returns their number.
+func (r *Relay) firstCards(ctx context.Context, tenantID string, cardIDs []string, p *progress) (int, error) {
 	for range retry.Attempts(ctx) {
 		p.readAt = loop.WallTime()
-		cards, err := r.Cards.CardsGet(ctx, tenantID, cardIDs)
+		cards, n, err := bytelimit.FirstCards(ctx, r.Cards, tenantID, cardIDs)
 		if err != nil {
-			return p.seqs, fmt.Errorf("relay cards of %s: %w", tenantID, err)
+			return 0, fmt.Errorf("relay cards of %s: %w", tenantID, err)
 		}
+		cardIDs = cardIDs[:n]
 		cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool {
 			return len(c.Pending) == 0 && !c.Deleted && c.PendingAt.IsZero()
 		})
 		if len(cards) == 0 {
-			return p.seqs, nil
+			return n, nil
 		}
 		slices.SortFunc(cards, func(a, b *tracker.Card) int {
 			return slices.Index(cardIDs, a.ID) - slices.Index(cardIDs, b.ID)
@@ -90,17 +105,17 @@ func (r *Relay) cards(ctx context.Context, tenantID string, cardIDs []string, p 
 		again := false
 		for some := range batches(cards) {
 			if again, err = r.batch(ctx, tenantID, some, p); err != nil {
-				return p.seqs, fmt.Errorf("relay %d cards of %s: %w", len(some), tenantID, err)
+				return 0, fmt.Errorf("relay %d cards of %s: %w", len(some), tenantID, err)
 			}
 			if again {
 				break
 			}
 		}
 		if !again {
-			return p.seqs, nil
+			return n, nil
 		}
 	}
-	return p.seqs, fmt.Errorf("relay cards of %s: still conflicts with other relays after %d attempts", tenantID, retry.Max)
+	return 0, fmt.Errorf("relay cards of %s: still conflicts with other relays after %d attempts", tenantID, retry.Max)
 }
 
 // progress is the state of one call of a relay. The maps are by eid.
