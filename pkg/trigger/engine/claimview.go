@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -24,6 +25,7 @@ type claimView struct {
 	cardIDs   []string // of the claim's rows
 	cardsOnce sync.Once
 	cards     map[string]*tracker.Card // by id; nil if reading them failed
+	cardsCut  bool                     // the cards that it lacks may exist
 
 	boardsMu sync.Mutex
 	boards   map[string]*tracker.Board // by id; nil until they are read
@@ -121,13 +123,19 @@ func newClaimView(config EvaluatorConfig, board *Board, rows []trigger.Effect) *
 	return c
 }
 
-// cardGet returns a card of the claim's rows. The first call reads all of their cards.
+// claimCardsBytes bounds the cards that a claim keeps while its rows wait for slots.
+const claimCardsBytes = 2 << 20
+
+// cardGet returns a card of the claim's rows. The first call reads their cards, up to claimCardsBytes.
 func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.Card, error) {
 	c.cardsOnce.Do(func() {
-		found, err := c.board.Cards.CardsGet(ctx, tenantID, c.cardIDs)
+		found, cut, err := bytelimit.Read(ctx, claimCardsBytes, func(ctx context.Context) ([]*tracker.Card, error) {
+			return c.board.Cards.CardsGet(ctx, tenantID, c.cardIDs)
+		})
 		if err != nil {
 			return
 		}
+		c.cardsCut = cut
 		c.cards = make(map[string]*tracker.Card, len(found))
 		for _, card := range found {
 			c.cards[card.ID] = card
@@ -137,6 +145,9 @@ func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.
 		return c.board.CardGet(ctx, tenantID, id)
 	}
 	card := c.cards[id]
+	if card == nil && c.cardsCut {
+		return c.board.CardGet(ctx, tenantID, id)
+	}
 	if card == nil || card.Deleted {
 		return nil, fmt.Errorf("card %s/%s: %w", tenantID, id, tracker.ErrNotFound)
 	}

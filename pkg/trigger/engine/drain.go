@@ -8,13 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
-
-// rowsPerInsert keeps one insert below the server's limit for a command.
-const rowsPerInsert = 1000
 
 // unmarkedLease is the least remaining lease with which a preclaimed row gets no lane mark. Most rows are
 // settled long before it ends, and the lane sweeper marks the lanes of the others (W4, lost leases).
@@ -35,7 +33,7 @@ type Drained struct {
 // Drain handles one batch of one tenant: it matches the events, writes their rows and
 // moves the cursor. An error leaves the cursor where it was. The next call finds the rows
 // that were already written, and repeats the rest (T1, no lost matches; T2, errors skip
-// nothing).
+// nothing). A batch ends at a limit of rows, bytes or time, but has at least one whole event.
 func (t *Tail) Drain(ctx context.Context, tenantID string) (Drained, error) {
 	head, err := t.Heads.HeadGet(ctx, tenantID)
 	if errors.Is(err, tracker.ErrNotFound) {
@@ -68,10 +66,14 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	if end <= head.Cursor {
 		return Drained{}, nil
 	}
+	room := t.batches.begin(ctx, tenantID)
+	defer room.end()
 	events := own.events[:min(int64(len(own.events)), size)]
+	cut := false // the log has more events than the batch has room for
 	if int64(len(events)) < end-head.Cursor {
-		rest, err := t.Log.EventList(ctx, tenantID, head.Cursor+int64(len(events)), end)
-		if err != nil {
+		var rest []trigger.Event
+		var err error
+		if rest, cut, err = t.readEvents(ctx, room, head.Cursor+int64(len(events)), end); err != nil {
 			return Drained{}, wrap(err)
 		}
 		events = contiguous(slices.Concat(events, rest), head.Cursor)
@@ -84,7 +86,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		return t.hole(ctx, head)
 	}
 	matchedAt := time.Now()
-	batch, err := t.matchBatch(ctx, head, events)
+	batch, err := t.matchBatch(ctx, head, events, room)
 	if err != nil {
 		return Drained{}, wrap(err)
 	}
@@ -109,7 +111,8 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		return Drained{}, wrap(err)
 	}
 	k := newKnown(&batch, matchedAt, own.cards, t.Clock.Now())
-	ending := &batchEnd{head: head, events: events[:batch.n], batch: &batch, full: int64(batch.n) == size}
+	full := int64(batch.n) == size || cut || batch.cut
+	ending := &batchEnd{head: head, events: events[:batch.n], batch: &batch, full: full}
 	if err := t.write(ctx, tenantID, batch.rows, k, ending); err != nil {
 		return Drained{}, wrap(t.writeFailed(ctx, head, events[:batch.n], single, err))
 	}
@@ -137,6 +140,15 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		t.flag(ctx, batch.failing)
 	}
 	return Drained{Moved: true, More: moved && (to < last || hole) || !moved && hold > 0}, nil
+}
+
+// readEvents reads the first of the events with after < seq <= upTo. cut says that the room has ended the read.
+func (t *Tail) readEvents(ctx context.Context, room *batchRoom, after, upTo int64) (events []trigger.Event, cut bool, err error) {
+	n, maxBytes := room.readLimit(upTo - after)
+	events, cut, err = bytelimit.Read(ctx, maxBytes, func(ctx context.Context) ([]trigger.Event, error) {
+		return t.Log.EventList(ctx, room.tenantID, after, after+n)
+	})
+	return events, cut || after+n < upTo, err
 }
 
 // advance moves the cursor. It returns false if another replica has moved it since the
@@ -176,7 +188,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 	}
 	var refs []trigger.EffectRef
 	for len(fresh) > 0 {
-		got, n, err := t.insert(ctx, tenantID, fresh[:min(len(fresh), rowsPerInsert)], k, end)
+		got, n, err := t.insert(ctx, tenantID, fresh[:insertSize(fresh)], k, end)
 		if err != nil {
 			return fmt.Errorf("write %d rows: %w", n, err)
 		}

@@ -6,14 +6,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
-	// handoverMax bounds the events and cards that wait for the tail. The tail reads the others.
-	handoverMax = 2000
+	// handoverMax bounds the events and cards that wait for the tail, as does handoverMaxBytes. The tail reads the others.
+	handoverMax      = 2000
+	handoverMaxBytes = 2 * bytelimit.Page
 	// handoverMaxAge is how long they are used. Their tenant may be deleted and created again.
 	handoverMaxAge = time.Second
 )
@@ -26,6 +28,7 @@ type handover struct {
 	open    bool // the tail runs
 	tenants cache.Map[string, *tenantHandover]
 	size    int // of all tenants' events and cards
+	bytes   int // likewise
 }
 
 type tenantHandover struct {
@@ -39,6 +42,7 @@ type tenantHandover struct {
 	since  time.Time // when the first of them began
 	events []trigger.Event
 	cards  []*tracker.Card
+	bytes  int // of events and cards
 }
 
 // handed is what the tail gets for one batch.
@@ -55,6 +59,7 @@ func (h *handover) reset(open bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.size = 0
+	h.bytes = 0
 	h.open = open
 	h.tenants = cache.Map[string, *tenantHandover]{}
 }
@@ -75,6 +80,7 @@ func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*
 	t.inserting++
 	began := time.Now()
 	return func(events []trigger.Event, cards []*tracker.Card) {
+		bytes := bytelimit.Size(&events) + bytelimit.Size(&cards)
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		t.inserting--
@@ -88,10 +94,13 @@ func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*
 		}
 		// Other events, and those whose store does not tell their LoggedAt, may differ from the stored ones.
 		exact := !slices.ContainsFunc(events, func(e trigger.Event) bool { return e.Source != trigger.SourceBoard || e.LoggedAt.IsZero() })
-		if exact && epoch == t.epoch && h.size+len(events)+len(cards) <= handoverMax {
+		fits := h.size+len(events)+len(cards) <= handoverMax && h.bytes+bytes <= handoverMaxBytes
+		if exact && epoch == t.epoch && fits {
 			t.events = append(t.events, events...)
 			t.cards = append(t.cards, cards...)
+			t.bytes += bytes
 			h.size += len(events) + len(cards)
+			h.bytes += bytes
 		}
 	}
 }
@@ -140,6 +149,8 @@ func (h *handover) take(tenantID string, cursor, epoch int64) handed {
 // drop forgets a tenant's events and cards.
 func (h *handover) drop(t *tenantHandover) {
 	h.size -= len(t.events) + len(t.cards)
+	h.bytes -= t.bytes
+	t.bytes = 0
 	t.events = nil
 	t.cards = nil
 }

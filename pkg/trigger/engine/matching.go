@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -37,18 +39,27 @@ type matchedBatch struct {
 	leaveApplied bool
 	// targets are what the events were matched against.
 	targets matchTargets
+	// room counts the rows while matchBatch builds them. cut says that a limit has left events to the next batch.
+	room *batchRoom
+	cut  bool
 }
 
-// matchBatch normalizes and matches the events of a batch. It stops before an event
-// whose card can't be read. If that is the first event, the failure is counted, and
+// add adds a row of the event that is being matched.
+func (b *matchedBatch) add(row trigger.Effect) {
+	b.room.addRows(1)
+	b.rows = append(b.rows, row)
+}
+
+// matchBatch normalizes and matches the events of a batch, until the room is full or the time is over. It stops
+// before an event whose card can't be read. If that is the first event, the failure is counted, and
 // the event becomes poison after too many of them (T5, poison events).
-func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trigger.Event) (matchedBatch, error) {
+func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trigger.Event, room *batchRoom) (matchedBatch, error) {
 	for i := range events {
 		if err := trigger.CheckFeatures("event "+events[i].ID(), events[i].Requires); err != nil {
 			return matchedBatch{}, err // not poison: newer replicas can match it
 		}
 	}
-	normalized := NormalizeBoardEvents(ctx, t.Cards, head.TenantID, events)
+	normalized := NormalizeBoardEvents(ctx, bytelimit.BareCards(t.Cards), head.TenantID, events)
 	var out matchedBatch
 	if cause := normalized[0].Err; cause != nil {
 		poisoned, err := t.countFailure(ctx, head)
@@ -71,9 +82,15 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 	if i := slices.IndexFunc(normalized, func(n Normalized) bool { return n.Err != nil }); i >= 0 {
 		events = events[:i]
 	}
-	out.n = len(events)
+	out.room = room
+	began := time.Now()
 	for i := range events {
+		if out.cut = i > 0 && (room.full() || time.Since(began) >= matchingMax); out.cut {
+			break
+		}
+		out.n++
 		e := &events[i]
+		room.addEvent(e, targets.subs)
 		if e.At.IsZero() { // its emitter set no time
 			e.At = e.LoggedAt
 		}
@@ -81,10 +98,11 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 			continue
 		}
 		if targets.cardAwaited = t.awaitsCard(ctx, e, out.rows, targets.subs); targets.cardAwaited {
-			out.rows = append(out.rows, awaitingRow(e, t.Clock.Now()))
+			out.add(awaitingRow(e, t.Clock.Now()))
 		}
 		t.matchEvent(&out, e, targets)
 	}
+	out.room = nil // it has counted the rows that are still to come
 	return out, nil
 }
 
@@ -165,14 +183,14 @@ func (t *Tail) matchEvent(out *matchedBatch, e *trigger.Event, targets matchTarg
 func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets) {
 	for i := range targets.Projections {
 		if p := &targets.Projections[i]; projections.Projects(p, e) {
-			out.rows = append(out.rows, projections.NewRow(p, e, t.Clock))
+			out.add(projections.NewRow(p, e, t.Clock))
 		}
 	}
 	hook := writeback.HookFor(targets.Hooks, e)
 	if hook != nil && writeback.WritesChange(hook, e) {
 		write := rows.NewWriteBack(hook.ID, e, t.Clock)
 		writeback.RequireFeatures(&write, hook, targets.subs.usesLocks)
-		out.rows = append(out.rows, write)
+		out.add(write)
 	}
 	f := match.NewFacts(e)
 	first := len(out.rows)
@@ -242,12 +260,12 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
 			if !row.State.Over() && !row.Reason.AwaitsTime() {
-				out.rows = append(out.rows, rows.NewProgress(&row, t.Clock))
+				out.add(rows.NewProgress(&row, t.Clock))
 			}
 		}
 		// A held row whose evaluation failed is kept: it is matched again after its
 		// release, against the subscription as it is then (W6, conditions).
-		out.rows = append(out.rows, row)
+		out.add(row)
 	})
 	actions.MarkPreceded(out.rows[first:])
 }

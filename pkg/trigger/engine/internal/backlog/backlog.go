@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -95,7 +96,7 @@ func unmatchedChanges(ctx context.Context, store trigger.Store, tenantID string)
 	if head.Seq-head.Cursor > eventsMax {
 		return WritesMax, nil
 	}
-	events, err := store.EventList(ctx, tenantID, head.Cursor, head.Seq)
+	events, err := store.EventList(bytelimit.Bare(ctx), tenantID, head.Cursor, head.Seq)
 	for i := range events {
 		e := &events[i]
 		ofIssue := e.After != nil && e.After.External != nil
