@@ -69,6 +69,7 @@ type API struct {
 	public  urlpath.Public
 	lookups lookups
 	gate    admit.Gate
+	bodies  bodyPools
 	// lastBoards has the board of each tenant's latest move.
 	lastBoards cache.Map[string, string]
 	// explainer has compiled subscriptions, so there is one for all calls.

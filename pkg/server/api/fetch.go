@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -203,7 +204,7 @@ func personKeys(names []string) (keys []string, err error) {
 
 // finishedCards returns the ids of those cards that are in a terminal column or do not exist.
 func (a *API) finishedCards(ctx context.Context, tenantID string, ids []string) ([]string, error) {
-	cards, err := board.ReadCards(ctx, a.Store, tenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(a.Store), tenantID, ids)
 	if err != nil {
 		return nil, err
 	}

@@ -96,11 +96,15 @@ func longLived(o *huma.Operation) { mark(o, "long_lived", true) }
 // the call, which has read and written nothing.
 func (a *API) enter(ctx huma.Context, share string) (leave func(), ok bool) {
 	if leave, ok = a.gate.Enter(ctx.Context(), share); !ok {
-		a.overloaded.Warn().Str("address", httpcall.Host(ctx.RemoteAddr())).Msg("API: the replica is overloaded and rejects calls")
-		_, w := humago.Unwrap(ctx)
-		httpcall.WriteOverloaded(w)
+		a.rejectOverloaded(ctx)
 	}
 	return leave, ok
+}
+
+func (a *API) rejectOverloaded(ctx huma.Context) {
+	a.overloaded.Warn().Str("address", httpcall.Host(ctx.RemoteAddr())).Msg("API: the replica is overloaded and rejects calls")
+	_, w := humago.Unwrap(ctx)
+	httpcall.WriteOverloaded(w)
 }
 
 // callLimit limits the concurrent calls of some operations, for each tenant on this

@@ -44,7 +44,13 @@ func (a *API) validate(api huma.API) func(huma.Context, func(huma.Context)) {
 			_ = huma.WriteErr(api, ctx, http.StatusUnsupportedMediaType, err.Error(), errEncoding)
 			return
 		}
-		body, rest, err := readAll(ctx, op, compression)
+		room := a.bodies.open(ctx)
+		defer room.release()
+		body, rest, err := room.read(compression)
+		if errors.Is(err, errNoRoom) {
+			a.rejectOverloaded(ctx)
+			return
+		}
 		if err != nil && compression != "" && !errors.Is(err, os.ErrDeadlineExceeded) {
 			_ = huma.WriteErr(api, ctx, http.StatusBadRequest, compression.Damaged())
 			return
@@ -66,13 +72,17 @@ func (a *API) validate(api huma.API) func(huma.Context, func(huma.Context)) {
 			if media := op.RequestBody.Content["application/json"]; media != nil {
 				schema = media.Schema
 			}
-			errs := checkJSON(body, api.OpenAPI().Components.Schemas, schema)
+			values, errs := checkJSON(body, api.OpenAPI().Components.Schemas, schema)
 			if slices.Contains(errs, errJSON) {
 				_ = huma.WriteErr(api, ctx, http.StatusBadRequest, "the body is not valid JSON", errs...)
 				return
 			}
 			if len(errs) > 0 {
 				_ = huma.WriteErr(api, ctx, http.StatusUnprocessableEntity, invalid, errs...)
+				return
+			}
+			if !room.fitValues(values) {
+				a.rejectOverloaded(ctx)
 				return
 			}
 		}
@@ -114,29 +124,6 @@ func (c bodyContext) SetReadDeadline(time.Time) error { return nil }
 
 // Unwrap returns the original call. humago.Unwrap needs it.
 func (c bodyContext) Unwrap() huma.Context { return c.humaContext }
-
-// readAll reads and decompresses the body up to the operation's limit. If the body may be longer, rest has
-// the remaining part.
-func readAll(ctx huma.Context, op *huma.Operation, compression httpcall.Compression) (body []byte, rest io.Reader, err error) {
-	if op.BodyReadTimeout > 0 {
-		_ = ctx.SetReadDeadline(time.Now().Add(op.BodyReadTimeout))
-	}
-	r := ctx.BodyReader()
-	if r == nil {
-		return nil, nil, nil
-	}
-	// Compression can enlarge a body a little, and a stream of empty blocks need never end.
-	if r, err = compression.Reader(io.LimitReader(r, 2*op.MaxBodyBytes)); err != nil {
-		return nil, nil, err
-	}
-	body, err = io.ReadAll(io.LimitReader(r, op.MaxBodyBytes))
-	if int64(len(body)) >= op.MaxBodyBytes {
-		rest = r
-	} else if err == nil {
-		_ = ctx.SetReadDeadline(time.Time{}) // the operation may take longer
-	}
-	return body, rest, err
-}
 
 // isJSON reports whether a content type is accepted. A missing one is, and means JSON. One
 // that can't be parsed is left to huma, which refuses most. huma alone would also accept

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -24,6 +25,8 @@ const (
 	jsonDepthMax = 32
 	// jsonErrorsMax is the maximum number of errors in one response.
 	jsonErrorsMax = 20
+	// valuesAfterError is how many further values are searched for errors.
+	valuesAfterError = 1000
 )
 
 // multiline is the schema format of texts that may have line breaks and tabs.
@@ -35,9 +38,8 @@ const verbatim = "verbatim"
 // errJSON means that a body is not valid JSON at all. Other errors are about its content.
 var errJSON = errors.New("not JSON")
 
-// errTooLong ends the check at a list that is too long. huma would go on and report each of
-// its entries.
-var errTooLong = errors.New("a list is too long")
+// errRejected ends the check of a body that has errors, so that a large one costs little.
+var errRejected = errors.New("the body is rejected")
 
 // fieldForm matches the names of the API's fields and parameters. An error repeats a name
 // from a request only if it matches, since the caller may have put a secret there.
@@ -48,12 +50,18 @@ var fieldForm = lazyregexp.MustCompile(`^[a-z_]{1,40}$`)
 // could read such a body differently. The schema, if there is one, says which fields exist
 // and which texts may have line breaks. The errors are *tracker.FieldErrors, and errJSON
 // if the body is not valid JSON.
-func checkJSON(data []byte, schemas huma.Registry, schema *huma.Schema) []error {
+//
+// The check ends at the first wrong type, and at a list or map that is too long. huma would decode all of the body
+// first, which takes fifty times its size. values is about how many values a body without errors has.
+func checkJSON(data []byte, schemas huma.Registry, schema *huma.Schema) (values int, errs []error) {
 	c := jsonCheck{dec: json.NewDecoder(bytes.NewReader(data)), data: data, schemas: schemas, path: []string{"body"}}
 	c.dec.UseNumber()
 	err := c.value(schema, 0)
-	if errors.Is(err, errTooLong) {
-		return c.errs
+	if errors.Is(err, errRejected) {
+		if json.Valid(data) {
+			return c.values, c.errs
+		}
+		err = c.broken("must be JSON")
 	}
 	if err == nil {
 		if _, more := c.dec.Token(); !errors.Is(more, io.EOF) {
@@ -61,9 +69,9 @@ func checkJSON(data []byte, schemas huma.Registry, schema *huma.Schema) []error 
 		}
 	}
 	if err != nil {
-		return append(c.errs, errJSON)
+		return c.values, append(c.errs, errJSON)
 	}
-	return c.errs
+	return c.values, c.errs
 }
 
 type jsonCheck struct {
@@ -72,6 +80,11 @@ type jsonCheck struct {
 	schemas huma.Registry
 	path    []string
 	errs    []error
+	values  int
+	// firstErrorAt is the number of values before the first error.
+	firstErrorAt int
+	// anyType is set inside a value that may be dropped before its type matters.
+	anyType bool
 }
 
 // broken adds an error after which the check can't continue.
@@ -83,6 +96,9 @@ func (c *jsonCheck) broken(want string) error {
 func (c *jsonCheck) at() string { return strings.Join(c.path, "") }
 
 func (c *jsonCheck) refuse(field, want string) {
+	if len(c.errs) == 0 {
+		c.firstErrorAt = c.values
+	}
 	if len(c.errs) < jsonErrorsMax {
 		c.errs = append(c.errs, tracker.Fieldf(field, "%s", want))
 	}
@@ -99,9 +115,17 @@ func (c *jsonCheck) token() (tok json.Token, raw []byte, err error) {
 }
 
 func (c *jsonCheck) value(schema *huma.Schema, depth int) error {
+	c.values++
+	if len(c.errs) > 0 && c.values > c.firstErrorAt+valuesAfterError {
+		return errRejected
+	}
 	if schema != nil && schema.Format == verbatim {
-		if c.dec.Decode(new(json.RawMessage)) != nil {
+		var raw json.RawMessage
+		if c.dec.Decode(&raw) != nil {
 			return c.broken("must be JSON")
+		}
+		for _, beforeValue := range []string{"[", ",", ":"} {
+			c.values += bytes.Count(raw, []byte(beforeValue))
 		}
 		return nil
 	}
@@ -110,6 +134,10 @@ func (c *jsonCheck) value(schema *huma.Schema, depth int) error {
 		return err
 	}
 	schema = resolve(c.schemas, schema)
+	if fault := typeFault(c.schemas, schema, tok); fault != "" && !c.anyType {
+		c.refuse(c.at(), fault)
+		return errRejected
+	}
 	switch tok := tok.(type) {
 	case json.Delim:
 		if depth == jsonDepthMax {
@@ -131,6 +159,36 @@ func (c *jsonCheck) value(schema *huma.Schema, depth int) error {
 		}
 	}
 	return nil
+}
+
+// typeFault returns huma's message if a value that begins with the token can't have the schema's type, or "".
+// It leaves null to huma, which accepts that for optional fields.
+func typeFault(schemas huma.Registry, schema *huma.Schema, tok json.Token) string {
+	if schema == nil || tok == nil {
+		return ""
+	}
+	fits := func(choice *huma.Schema) bool { return typeFault(schemas, resolve(schemas, choice), tok) == "" }
+	if schema.OneOf != nil && !slices.ContainsFunc(schema.OneOf, fits) {
+		return validation.MsgExpectedMatchExactlyOneSchema
+	}
+	_, isBool := tok.(bool)
+	_, isNumber := tok.(json.Number)
+	_, isString := tok.(string)
+	switch {
+	case schema.Type == huma.TypeBoolean && !isBool:
+		return validation.MsgExpectedBoolean
+	case schema.Type == huma.TypeInteger && !isNumber:
+		return validation.MsgExpectedInteger
+	case schema.Type == huma.TypeNumber && !isNumber:
+		return validation.MsgExpectedNumber
+	case schema.Type == huma.TypeString && !isString:
+		return validation.MsgExpectedString
+	case schema.Type == huma.TypeArray && tok != json.Delim('['):
+		return validation.MsgExpectedArray
+	case schema.Type == huma.TypeObject && tok != json.Delim('{'):
+		return validation.MsgExpectedObject
+	}
+	return ""
 }
 
 // numberFault returns what is wrong with a number, or "". The message of encoding/json
@@ -155,7 +213,7 @@ func (c *jsonCheck) array(schema *huma.Schema, depth int) error {
 	for i := 0; c.dec.More(); i++ {
 		if schema != nil && schema.MaxItems != nil && i == *schema.MaxItems {
 			c.refuse(c.at(), fmt.Sprintf(validation.MsgExpectedMaxItems, i))
-			return errTooLong
+			return errRejected
 		}
 		c.path = append(c.path, "["+strconv.Itoa(i)+"]")
 		if err := c.value(items, depth); err != nil {
@@ -169,7 +227,12 @@ func (c *jsonCheck) array(schema *huma.Schema, depth int) error {
 
 func (c *jsonCheck) object(schema *huma.Schema, depth int) error {
 	seen := make(map[string]bool)
+	anyType := c.anyType
 	for c.dec.More() {
+		if schema != nil && schema.MaxProperties != nil && len(seen) == *schema.MaxProperties {
+			c.refuse(c.at(), fmt.Sprintf(validation.MsgExpectedMaxProperties, len(seen)))
+			return errRejected
+		}
 		tok, raw, err := c.token()
 		if err != nil {
 			return err
@@ -192,13 +255,21 @@ func (c *jsonCheck) object(schema *huma.Schema, depth int) error {
 			c.refuse(name, "unknown field (allowed: "+legacy.CurrentFields(schema)+")")
 		}
 		c.path = append(c.path, strings.TrimPrefix(name, c.at()))
+		c.anyType = anyType || (known && mayBeDropped(schema, prop))
 		if err := c.value(prop, depth); err != nil {
 			return err
 		}
+		c.anyType = anyType
 		c.path = c.path[:len(c.path)-1]
 	}
 	_, _, err := c.token()
 	return err
+}
+
+// mayBeDropped reports whether a field is a deprecated one of a resource. If a client sends a response back, the
+// translation of deprecated fields may ignore that field, whatever its value.
+func mayBeDropped(object, field *huma.Schema) bool {
+	return field.Deprecated && (object.Properties["revision"] != nil || object.Properties["status"] != nil)
 }
 
 // property returns the schema of a key's value, and whether the key is a field of the
