@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -81,7 +82,7 @@ func (h *Handover) startTimers(ctx context.Context, heirs []*trigger.Subscriptio
 		return nil
 	}
 	read := loop.WallTime()
-	cards, err := board.ReadCards(ctx, h.store, h.tenantID, slices.Sorted(maps.Keys(cardIDs)))
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(h.store), h.tenantID, slices.Sorted(maps.Keys(cardIDs)))
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
@@ -55,7 +56,7 @@ func (j *Janitor) withoutRecords(ctx context.Context, tenantID string, ids []str
 // inReview returns those of the cards that may have an open pull request. If they can't be read, that is all of
 // them: a damaged card must not end the cleanup of its tenant.
 func (j *Janitor) inReview(ctx context.Context, tenantID string, cardIDs []string) (open []string) {
-	cards, err := board.ReadCards(ctx, j.Cards, tenantID, cardIDs)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(j.Cards), tenantID, cardIDs)
 	if err != nil {
 		j.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("janitor: a round failed; will retry")
 		return cardIDs

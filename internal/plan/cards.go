@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -138,13 +139,20 @@ func (t *tenant) readUnmatched(ctx context.Context, seeds map[string]*seed) erro
 	}
 	upTo := min(head.Seq, head.Cursor+unmatchedMax)
 	t.tailFarBehind = t.tailFarBehind || upTo < head.Seq
-	events, err := t.Store.EventList(ctx, t.TenantID, head.Cursor, upTo)
-	for i := range events {
-		if s := seeds[events[i].CardID]; s != nil && events[i].After != nil {
-			s.unmatched = append(s.unmatched, events[i])
+	for after := head.Cursor; ; {
+		events, cut, err := bytelimit.Read(ctx, bytelimit.Page, func(ctx context.Context) ([]trigger.Event, error) {
+			return t.Store.EventList(ctx, t.TenantID, after, upTo)
+		})
+		for i := range events {
+			if s := seeds[events[i].CardID]; s != nil && events[i].After != nil {
+				s.unmatched = append(s.unmatched, events[i])
+			}
 		}
+		if !cut {
+			return err
+		}
+		after = events[len(events)-1].Seq
 	}
-	return err
 }
 
 // readRows reads the rows of enabled and leaving triggers that have yet to act.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -267,9 +268,14 @@ func (h *hub) readLog(ctx context.Context) (time.Duration, error) {
 		return logEvery, nil
 	}
 	upTo := h.seq + eventsRead
-	events, err := h.store.EventList(ctx, h.tenantID, h.seq, upTo)
+	events, cut, err := bytelimit.Read(ctx, bytelimit.Page, func(ctx context.Context) ([]trigger.Event, error) {
+		return h.store.EventList(ctx, h.tenantID, h.seq, upTo)
+	})
 	if err != nil {
 		return 0, err
+	}
+	if cut {
+		upTo = events[len(events)-1].Seq
 	}
 	h.readAt = loop.WallTime()
 	seq, changes := h.seq, make([]Change, 0, len(events))

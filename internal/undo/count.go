@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -108,7 +109,7 @@ func (p *page) countReleased(ctx context.Context, out *Summary) error {
 	if err != nil {
 		return err
 	}
-	cards, err := board.ReadCards(ctx, p.Store, p.TenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(p.Store), p.TenantID, ids)
 	if err != nil {
 		return err
 	}

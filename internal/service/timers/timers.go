@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -19,7 +20,7 @@ func Restart(ctx context.Context, b *board.Board, sub *trigger.Subscription, seq
 	const pageSize = 200
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(seqs)), pageSize) {
 		read := loop.WallTime()
-		cards, err := board.ReadCards(ctx, b.Cards, sub.TenantID, ids)
+		cards, err := board.ReadCards(ctx, bytelimit.BareCards(b.Cards), sub.TenantID, ids)
 		if err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -34,7 +35,7 @@ func nameBlockers(ctx context.Context, store trigger.Store, tenantID string, dep
 			byCard[row.CardID] = append(byCard[row.CardID], row)
 		}
 	}
-	cards, err := board.ReadCards(ctx, store, tenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(store), tenantID, ids)
 	if err != nil {
 		return nil, nil, err
 	}

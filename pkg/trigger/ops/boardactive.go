@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
@@ -27,7 +28,7 @@ func (x *Explainer) addActive(ctx context.Context, v *BoardView, ofCard map[stri
 			ids = append(ids, id)
 		}
 	}
-	cards, err := board.ReadCards(ctx, x.store, v.Board.TenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(x.store), v.Board.TenantID, ids)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -132,7 +133,7 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 	switch {
 	case p.CardIDs != nil:
 		var cards []*tracker.Card
-		cards, err = x.store.CardsGet(ctx, p.TenantID, p.CardIDs)
+		cards, err = x.store.CardsGet(bytelimit.Bare(ctx), p.TenantID, p.CardIDs)
 		for _, c := range cards {
 			if c.BoardID == board.ID && !c.Deleted {
 				v.put(c.Listed())

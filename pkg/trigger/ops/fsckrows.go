@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -91,7 +92,7 @@ func (l *fsckLook) spent(ctx context.Context, tenantID string, rows []trigger.Ef
 		ids = append(ids, row.CardID)
 	}
 	slices.Sort(ids)
-	cards, err := l.CardsGet(ctx, tenantID, slices.Compact(ids))
+	cards, err := l.CardsGet(bytelimit.Bare(ctx), tenantID, slices.Compact(ids))
 	if err != nil {
 		return err
 	}

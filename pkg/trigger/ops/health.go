@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -291,7 +292,7 @@ func (h *health) unlogged(ctx context.Context, tenantID string) error {
 	}
 	for id, ids := range cardIDs {
 		t := Trouble{Kind: TroubleUnlogged, Tenant: id, AtLeast: h.fleet.Partial}
-		cards, err := h.CardsGet(ctx, id, ids)
+		cards, err := h.CardsGet(bytelimit.Bare(ctx), id, ids)
 		if err != nil { // a damaged card must not hide the other problems
 			t.Cause = err.Error()
 			t.Count = len(ids)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -27,7 +28,7 @@ func StrandedWork(ctx context.Context, store trigger.Store, tenantID string) (ou
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	cards, err := board.ReadCards(ctx, store, tenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(store), tenantID, ids)
 	if err != nil {
 		return nil, fmt.Errorf("read the cards of stranded work: %w", err)
 	}
