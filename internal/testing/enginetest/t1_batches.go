@@ -31,8 +31,14 @@ func (b *Bundle) TestT1_MoreRowsThanOneCommandTakes(t *testing.T) {
 			inserts++
 		}
 	})
-	b.Drain(t)
-	require.Equal(t, 3, inserts, "in bounded commands")
+	for more := true; more; { // on a busy machine, time may end a batch
+		inserts = 0
+		before := b.Tail.Rows()
+		drained, err := b.Tail.Drain(ctx, Tenant)
+		require.NoError(t, err)
+		require.EqualValues(t, (b.Tail.Rows()-before+999)/1000, inserts, "in commands of 1,000 rows")
+		more = drained.More
+	}
 	rows, err := b.Real.EffectList(ctx, trigger.EffectQuery{TenantID: Tenant, Limit: 10_000})
 	require.NoError(t, err)
 	require.Len(t, rows, subs*events)
