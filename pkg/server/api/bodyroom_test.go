@@ -20,6 +20,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
+// padded returns a body that is too large to leave its types to huma.
+func padded(body string) []byte { return []byte(body + strings.Repeat(" ", cheapBodyBytes)) }
+
 func TestTheCheckOfJSONEndsEarly(t *testing.T) {
 	t.Parallel()
 	doc := New(Params{}).document()
@@ -61,7 +64,7 @@ func TestTheCheckOfJSONEndsEarly(t *testing.T) {
 		changes:  `{"key":17,"version":1,"title":null,"assign":["a",7],"create":null}`,
 		triggers: `{"revision":1,"bot":"new","bot_id":7}`, // a response that is sent back
 	} {
-		_, errs := checkJSON([]byte(body), doc.Components.Schemas, doc.Paths[path].Post.RequestBody.Content["application/json"].Schema)
+		_, errs := checkJSON(padded(body), doc.Components.Schemas, doc.Paths[path].Post.RequestBody.Content["application/json"].Schema)
 		require.Empty(t, errs, body)
 	}
 }
@@ -82,7 +85,7 @@ func TestTypeFaultsAreThoseOfHuma(t *testing.T) {
 			require.NoError(t, json.Unmarshal([]byte(text), &value))
 			var result huma.ValidateResult
 			huma.Validate(schemas, schema, huma.NewPathBuffer([]byte("body"), len("body")), huma.ModeWriteToServer, value, &result)
-			_, errs := checkJSON([]byte(text), schemas, schema)
+			_, errs := checkJSON(padded(text), schemas, schema)
 			require.Equal(t, fieldErrors(result.Errors), fieldErrors(errs), "%s for %s", text, schema.Type)
 		}
 	}

@@ -117,7 +117,7 @@ func TestStrictBodies(t *testing.T) {
 		"too long by a reference":       {`{"name":"x","deep":{"parts":[{"title":"` + strings.Repeat("x", textMaxDefault+1) + `"}]}}`, 422, "body.deep.parts[0].title"},
 		"long in several lines":         {`{"name":"x","text":"` + strings.Repeat("x", 10*textMaxDefault) + `"}`, 204, ""},
 		"too many in a list":            {`{"name":"x","labels":[` + strings.Repeat(`"x",`, itemsMaxDefault) + `"x"]}`, 422, "body.labels"},
-		"too many, all of them wrong":   {`{"name":"x","labels":[` + strings.Repeat(`1,`, itemsMaxDefault) + `1]}`, 422, "body.labels[0]"},
+		"too many, all of them wrong":   {`{"name":"x","labels":[` + strings.Repeat(`1,`, itemsMaxDefault) + `1]}`, 422, "body.labels"},
 		"as long as may be, not a byte": {`{"name":"` + strings.Repeat("ä", textMaxDefault) + `"}`, 204, ""},
 	} {
 		for _, contentType := range []string{"application/json", "application/json; charset=utf-8", "application/x+json", ""} {

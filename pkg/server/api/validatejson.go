@@ -27,6 +27,8 @@ const (
 	jsonErrorsMax = 20
 	// valuesAfterError is how many further values are searched for errors.
 	valuesAfterError = 1000
+	// cheapBodyBytes is the largest body whose types are left to huma. That reports all wrong ones, in an audited call.
+	cheapBodyBytes = 16 << 10
 )
 
 // multiline is the schema format of texts that may have line breaks and tabs.
@@ -51,11 +53,12 @@ var fieldForm = lazyregexp.MustCompile(`^[a-z_]{1,40}$`)
 // and which texts may have line breaks. The errors are *tracker.FieldErrors, and errJSON
 // if the body is not valid JSON.
 //
-// The check ends at the first wrong type, and at a list or map that is too long. huma would decode all of the body
-// first, which takes fifty times its size. values is about how many values a body without errors has.
+// The check ends at a list or map that is too long, and at the first wrong type of a large body. huma would decode all
+// of that first, which takes fifty times its size. values is about how many values a body without errors has.
 func checkJSON(data []byte, schemas huma.Registry, schema *huma.Schema) (values int, errs []error) {
 	c := jsonCheck{dec: json.NewDecoder(bytes.NewReader(data)), data: data, schemas: schemas, path: []string{"body"}}
 	c.dec.UseNumber()
+	c.anyType = len(data) <= cheapBodyBytes
 	err := c.value(schema, 0)
 	if errors.Is(err, errRejected) {
 		if json.Valid(data) {
@@ -83,7 +86,7 @@ type jsonCheck struct {
 	values  int
 	// firstErrorAt is the number of values before the first error.
 	firstErrorAt int
-	// anyType is set inside a value that may be dropped before its type matters.
+	// anyType is set for a cheap body, and inside a value that may be dropped before its type matters.
 	anyType bool
 }
 
