@@ -108,6 +108,8 @@ func (s *memoryScene) kill() {
 func (s *memoryScene) seedMoves(moves int) (first int) {
 	ctx := s.b.Context()
 	board := engine.New(engine.Params{Store: s.store, Logger: zerolog.Nop()}).Board
+	work, err := s.store.Boards().Get(ctx, "acme", "work")
+	require.NoError(s.b, err)
 	ids := make([]string, moves)
 	changeAll := func(change func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error)) {
 		for i := range ids {
@@ -125,7 +127,7 @@ func (s *memoryScene) seedMoves(moves int) (first int) {
 		require.NoError(s.b, err)
 	}
 	changeAll(func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
-		return &tracker.Card{BoardID: "work", ColumnID: "todo", Title: "A card"}, &tracker.BoardEvent{Kind: tracker.KindCreated, ToColumn: "todo"}, nil
+		return &tracker.Card{BoardID: work.ID, ColumnID: "todo", Title: "A card"}, &tracker.BoardEvent{Kind: tracker.KindCreated, ToColumn: "todo"}, nil
 	})
 	changeAll(func(card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
 		event, err := tracker.Edit{Column: "ready"}.Apply(card)
