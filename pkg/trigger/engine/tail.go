@@ -106,6 +106,7 @@ type Tail struct {
 	closed  cache.Map[string, int64]           // the highest hole that was closed, by tenant
 	boards  recent[trigger.Key, tracker.Board] // see mayFinish
 	meter   tailMeter
+	batches batchLimits
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
 	handover  handover
 	busyUntil time.Time

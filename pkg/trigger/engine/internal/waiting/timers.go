@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -66,11 +68,8 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 	now := store.Now()
 	recheck := trigger.RecheckStep(now, uuid.NewString())
 	q := trigger.EffectQuery{TenantID: key.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting, SubscriptionID: key.SubscriptionID}}
-	return rows.UpdateEach(ctx, store, q, func(row *trigger.Effect, _ []trigger.Effect) *trigger.Step {
-		if dueLater(row, now) && !row.WaitFate(sub).State.Over() && !awaitsRetiming(row, sub) {
-			return nil
-		}
-		return &recheck
+	return rows.UpdateInPages(ctx, store, q, recheck, func(row *trigger.Effect) bool {
+		return !dueLater(row, now) || row.WaitFate(sub).State.Over() || awaitsRetiming(row, sub)
 	})
 }
 
@@ -152,14 +151,18 @@ func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at tr
 	if next.Seq, err = logEnd(ctx, store, sub.TenantID); err != nil {
 		return nil, next, err
 	}
-	var ids []string
-	for i := range page.Cards {
-		if m.MayHold(&page.Cards[i]) {
-			ids = append(ids, page.Cards[i].ID)
-		}
+	// A list has no labelings, which one-shot labels need, and no bodies.
+	cards, last, err := readListed(ctx, store, m, page.Cards)
+	if err != nil {
+		return nil, next, err
 	}
+	if last != nil {
+		next.Done = false
+		next.After = *last.Key()
+	}
+	var ids []string
 	for from := at.Seq; from < next.Seq; from += rows.PageSize {
-		events, err := store.EventList(ctx, sub.TenantID, from, min(from+rows.PageSize, next.Seq))
+		events, err := store.EventList(bytelimit.Bare(ctx), sub.TenantID, from, min(from+rows.PageSize, next.Seq))
 		if err != nil {
 			return nil, next, err
 		}
@@ -170,9 +173,30 @@ func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at tr
 		}
 	}
 	slices.Sort(ids)
-	// A list has no labelings, which one-shot labels need.
-	cards, err = board.ReadCards(ctx, store, sub.TenantID, slices.Compact(ids))
+	ids = slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+		return slices.ContainsFunc(cards, func(c *tracker.Card) bool { return c.ID == id })
+	})
+	moved, err := board.ReadCards(ctx, store, sub.TenantID, ids)
+	cards = append(cards, moved...)
+	slices.SortFunc(cards, func(a, b *tracker.Card) int { return cmp.Compare(a.ID, b.ID) })
 	return cards, next, err
+}
+
+// readListed reads the listed cards that may match. If they are too large for one page, last is the one at which it ends.
+func readListed(ctx context.Context, store trigger.Store, m *match.Matcher, listed []tracker.Card) (cards []*tracker.Card, last *tracker.Card, err error) {
+	listed = slices.DeleteFunc(slices.Clone(listed), func(c tracker.Card) bool { return !m.MayHold(&c) })
+	if len(listed) == 0 {
+		return nil, nil, nil
+	}
+	ids := make([]string, len(listed))
+	for i := range listed {
+		ids[i] = listed[i].ID
+	}
+	cards, n, err := bytelimit.FirstCards(ctx, store, m.Subscription().TenantID, ids)
+	if n < len(ids) {
+		last = &listed[n-1]
+	}
+	return slices.DeleteFunc(cards, func(c *tracker.Card) bool { return c.Deleted }), last, err
 }
 
 // logEnd returns the newest seq of the tenant's log, 0 if it has none.
