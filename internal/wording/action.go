@@ -93,7 +93,15 @@ func skipped(s *trigger.SkippedMove) string {
 	case s.Reason == trigger.SkipLaterRun:
 		return "the move to " + s.To + " was skipped because a later run has started"
 	}
-	return "the move to " + s.To + " was skipped because " + actor(s.By) + " moved the card to " + s.Column
+	return "the move to " + s.To + " was skipped because " + actor(s.By) + " moved the card to " + Place(s.Column, s.Board)
+}
+
+// Place names a column, and its board unless that is "".
+func Place(column, board string) string {
+	if board == "" {
+		return column
+	}
+	return column + " on the board " + board
 }
 
 func actor(a tracker.Actor) string {
@@ -106,7 +114,7 @@ func Left(d *trigger.Departure) string {
 	case d == nil:
 		return "the card was taken back"
 	case d.How == trigger.LeftByMove:
-		return actor(d.By) + " moved the card to " + d.Column
+		return actor(d.By) + " moved the card to " + Place(d.Column, d.Board)
 	case d.How == trigger.LeftByDeletion:
 		return actor(d.By) + " deleted the card"
 	}

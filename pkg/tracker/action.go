@@ -1,6 +1,7 @@
 package tracker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -53,6 +54,8 @@ type Move struct {
 	Actor  Actor     `json:"actor"`
 	// ByPerson is also set if a projection copied a move that no trigger had caused.
 	ByPerson bool `json:"by_person,omitempty"`
+	// BoardID is the board of Column. It is set when the card leaves that board, so an empty one means the card's.
+	BoardID string `json:"board_id,omitempty"`
 }
 
 // ByPerson reports whether a person made the change, or a projection copied one that no trigger had
@@ -66,12 +69,25 @@ func (e *BoardEvent) Moved() bool {
 	return e.Before != nil && e.After != nil && (e.Before.ColumnID != e.After.ColumnID || e.Before.BoardID != e.After.BoardID)
 }
 
+// FromBoardID returns the board that the event has taken its card from, which has FromColumn. It returns "" if the
+// card has stayed on its board.
+func (e *BoardEvent) FromBoardID() string {
+	if e.Before == nil || e.After == nil || e.Before.BoardID == e.After.BoardID {
+		return ""
+	}
+	return e.Before.BoardID
+}
+
 // TrackMove adds the event that moved the card to Moves. It replaces the earlier move into the same
-// column by the same kind of actor.
+// column of the same board by the same kind of actor.
 func (c *Card) TrackMove(e *BoardEvent) {
+	for i := range c.Moves {
+		c.Moves[i].BoardID = cmp.Or(c.Moves[i].BoardID, e.FromBoardID())
+	}
 	move := Move{Column: c.ColumnID, Rev: c.Rev, At: e.At, Actor: e.Actor, ByPerson: e.ByPerson()}
 	sameKind := func(m Move) bool { return m.ByPerson == move.ByPerson }
-	c.Moves = slices.DeleteFunc(c.Moves, func(m Move) bool { return sameKind(m) && m.Column == move.Column })
+	samePlace := func(m Move) bool { return m.Column == move.Column && cmp.Or(m.BoardID, c.BoardID) == c.BoardID }
+	c.Moves = slices.DeleteFunc(c.Moves, func(m Move) bool { return sameKind(m) && samePlace(m) })
 	if len(slices.DeleteFunc(slices.Clone(c.Moves), func(m Move) bool { return !sameKind(m) })) >= movesKept {
 		oldest := slices.IndexFunc(c.Moves, sameKind)
 		c.Moves = slices.Delete(c.Moves, oldest, oldest+1)

@@ -152,15 +152,18 @@ const (
 	SkipFinished MoveSkip = "finished"
 	// SkipLaterRun: a later run of the same trigger and card has started.
 	SkipLaterRun MoveSkip = "later_run"
+	// SkipOtherBoard: the card has left the board of the action's column, and no other reason applies.
+	SkipOtherBoard MoveSkip = "other_board"
 )
 
 // SkippedMove describes a move that an action did not make.
 type SkippedMove struct {
 	To     string   `json:"to" doc:"the name of the action's column"`
-	Reason MoveSkip `json:"reason" enum:"person_moved,finished,later_run"`
+	Reason MoveSkip `json:"reason" enum:"person_moved,finished,later_run,other_board"`
 	// By moved the card to Column, unless the reason is SkipLaterRun.
 	By     tracker.Actor `json:"by,omitempty,omitzero" doc:"who moved the card"`
 	Column string        `json:"column,omitempty" doc:"the name of the column that they moved it to"`
+	Board  string        `json:"board,omitempty" doc:"the board of that column, if the card has changed boards"`
 }
 
 // Since is the point in a card's history after which moves override an action's.
@@ -213,7 +216,7 @@ func byRerun(e *Effect) bool {
 }
 
 // OverridingMove returns the latest move of the card that overrides a move by the row's action,
-// or nil (A3, people win).
+// or nil (A3, people win). board is the card's.
 func (s *Subscription) OverridingMove(row *Effect, card *tracker.Card, board *tracker.Board) *tracker.Move {
 	since := row.Since()
 	moves := card.Moves
@@ -225,12 +228,16 @@ func (s *Subscription) OverridingMove(row *Effect, card *tracker.Card, board *tr
 	if s.Then.Started != nil {
 		expected = append(expected, s.Then.Started.Move)
 	}
+	ownBoardID := cmp.Or(s.On.BoardID, row.Event.BoardID, card.BoardID)
 	for i, m := range slices.Backward(moves) {
+		boardID := cmp.Or(m.BoardID, card.BoardID)
+		isExpected := boardID == ownBoardID && slices.Contains(expected, m.Column)
 		column := board.Column(m.Column)
+		finishes := boardID == card.BoardID && column != nil && column.Terminal
 		own := m.Actor.Kind == tracker.ActorSystem && m.Actor.ID == s.ID
 		switch {
 		case !row.follows(since, m.Rev, m.At):
-		case m.ByPerson && !slices.Contains(expected, m.Column), !m.ByPerson && !own && column != nil && column.Terminal:
+		case m.ByPerson && !isExpected, !m.ByPerson && !own && finishes:
 			return &moves[i]
 		}
 	}

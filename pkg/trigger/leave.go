@@ -52,6 +52,7 @@ type Departure struct {
 	By     tracker.Actor `json:"by" doc:"who changed the card"`
 	At     time.Time     `json:"at"`
 	Column string        `json:"column,omitempty" doc:"the name of the column that it was moved to"`
+	Board  string        `json:"board,omitempty" doc:"the board of that column, if the card has changed boards"`
 	Stops  bool          `json:"stops,omitempty" doc:"the change also stops the launch's run"`
 }
 

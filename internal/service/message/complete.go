@@ -41,8 +41,14 @@ func Complete(ctx context.Context, body *trigger.LaunchBody, from Sources) error
 		return err
 	}
 	event.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
-	if event.FromColumn != "" {
-		event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
+	if event.FromColumn == "" || event.FromColumn == event.ToColumn {
+		return nil
 	}
+	if left := event.FromBoardID(); left != "" {
+		if board, err = from.Boards.Get(ctx, from.Row.TenantID, left); err != nil && !errors.Is(err, tracker.ErrNotFound) {
+			return err
+		}
+	}
+	event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
 	return nil
 }

@@ -170,7 +170,7 @@ func happened(body *trigger.LaunchBody) string {
 		return "had " + wording.PullChange(notice)
 	}
 	return strings.NewReplacer(
-		"{from}", column(e.FromColumn), "{to}", column(e.ToColumn),
+		"{from}", wording.Place(column(e.FromColumn), tracker.NameOf(e.FromBoardID())), "{to}", column(e.ToColumn),
 		"{added}", strings.Join(e.Added, ", "), "{removed}", strings.Join(e.Removed, ", "),
 		"{notice}", notice.Name, "{result}", strings.ReplaceAll(notice.Result, "_", " "),
 	).Replace(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Card, string(e.Kind)))

@@ -285,13 +285,13 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		if live == nil || moved {
 			next.ColumnBy = tracker.ColumnBy{EID: event.EID, Seq: event.ProjectedSeq, At: now, Cause: event.Cause}
 		}
-		if moved {
-			next.TrackMove(event)
-		}
 		event.BoardID, event.CardID, event.Card, event.CardRev = next.BoardID, cardID, next.Name(), next.Rev
 		event.After = next.Snapshot()
 		if live != nil && event.Before == nil { // f may have set it
 			event.Before = live.Snapshot()
+		}
+		if moved {
+			next.TrackMove(event)
 		}
 		event.TakeBody(live, next)
 		event.TakeWebhook(ctx, next)

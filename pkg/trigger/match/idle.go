@@ -43,12 +43,17 @@ func (m *Matcher) namesColumn(id string) bool {
 	return m.when != nil && slices.Contains(m.when.columnTexts, id)
 }
 
-// holdsPlace reports whether the card is where a subscription with timers requires it to be.
+// holdsPlace reports whether the card is where the subscription requires it to be. For an event trigger, on.board and
+// on.to describe the event instead.
 func (m *Matcher) holdsPlace(s *tracker.Snapshot) bool {
 	if m.sub.IdleTimed() && m.Finished(s) {
 		return false
 	}
-	return !m.sub.Timed() || m.inPlace(s)
+	if m.sub.Timed() {
+		return m.inPlace(s)
+	}
+	boardIsState := !m.onEvent || m.sub.Type().SelectsCards()
+	return !boardIsState || m.isOwnBoard(s.BoardID)
 }
 
 // Restarts reports whether the event starts an idle timer for its card, provided that none is waiting.

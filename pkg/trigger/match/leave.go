@@ -59,6 +59,9 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 	case takenBack, e.Moved() && !begun && (m.inColumn(e.Before) && !m.inColumn(e.After) || m.breaksConditions(row, e)):
 		left.How = trigger.LeftByMove
 		left.Column = board.ColumnTitle(e.After.ColumnID)
+		if e.FromBoardID() != "" {
+			left.Board = tracker.NameOf(e.After.BoardID)
+		}
 	case e.Moved() || !m.breaksConditions(row, e):
 		return nil
 	}
@@ -84,8 +87,11 @@ func ownChange(row *trigger.Effect, e *tracker.BoardEvent) bool {
 
 // takesBack reports whether a move finishes the card, or is a person's move back to a column before
 // the subscription's: the one that it names, or else its workingColumn. A round that moves no card is also
-// taken back by a move to the first column.
+// taken back by a move to the first column. Any move off the subscription's board takes the card back.
 func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
+	if e.FromBoardID() != "" && !m.isOwnBoard(e.After.BoardID) {
+		return true
+	}
 	if board == nil {
 		return false
 	}
@@ -96,7 +102,8 @@ func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 	own := slices.IndexFunc(board.Columns, func(c tracker.Column) bool {
 		return c.ID == m.sub.On.To || m.sub.On.To == "" && slices.Contains(m.sub.If.Columns, c.ID)
 	})
-	movedBack := to >= 0 && e.ByPerson() && to < index(e.Before.ColumnID)
+	// The columns of two boards have no order.
+	movedBack := to >= 0 && e.ByPerson() && e.FromBoardID() == "" && to < index(e.Before.ColumnID)
 	isRound := m.sub.Type() == ruletype.Command || m.sub.Rounds > 0
 	working := m.workingColumn(board)
 	worksInPlace := isRound && working == "" && m.sub.On.To == ""

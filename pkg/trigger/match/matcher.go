@@ -199,16 +199,8 @@ func (m *Matcher) acceptsKind(e *trigger.Event) bool {
 	return slices.Contains(m.Kinds, e.Kind)
 }
 
-func (m *Matcher) acceptsFrom(e *trigger.Event) bool {
-	return m.sub.On.From == "" || m.sub.On.From == e.FromColumn
-}
-
 func (m *Matcher) acceptsTo(e *trigger.Event) bool {
 	return m.sub.On.To == "" || m.sub.On.To == m.entered(e)
-}
-
-func (m *Matcher) acceptsBoard(e *trigger.Event) bool {
-	return m.sub.On.BoardID == "" || m.sub.On.BoardID == e.BoardID
 }
 
 func (m *Matcher) acceptsSource(e *trigger.Event) bool {
@@ -274,7 +266,7 @@ func (m *Matcher) holds(c *cardFacts) bool {
 }
 
 func (m *Matcher) holdsColumns(c *cardFacts) bool {
-	return len(m.sub.If.Columns) == 0 || slices.Contains(m.sub.If.Columns, c.s.ColumnID)
+	return len(m.sub.If.Columns) == 0 || (m.isOwnBoard(c.s.BoardID) && slices.Contains(m.sub.If.Columns, c.s.ColumnID))
 }
 
 func (m *Matcher) holdsAll(c *cardFacts) bool {

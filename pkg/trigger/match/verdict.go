@@ -178,8 +178,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		v.add("on.command", m.acceptsCommand(f), "a comment with the command "+wanted, found, "it has no command "+wanted)
 	}
 	if on.From != "" {
-		from := boards[e.BoardID].ColumnTitle(e.FromColumn)
-		v.add("on.from", m.acceptsFrom(e), "a move from the column "+quote(boards[on.BoardID].ColumnTitle(on.From)), column(from, "no move from a column", "from "), moveWords("it came from ", from))
+		m.describeFrom(v, e, boards)
 	}
 	if on.To != "" {
 		to := boards[e.BoardID].ColumnTitle(m.entered(e))
@@ -191,7 +190,11 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		}
 	}
 	if on.BoardID != "" {
-		v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), column(tracker.NameOf(e.BoardID), "no board", "the board "), "it is on the board "+tracker.NameOf(e.BoardID))
+		found := tracker.NameOf(e.BoardID)
+		if m.acceptsBoard(e) { // the card may have left it
+			found = tracker.NameOf(on.BoardID)
+		}
+		v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), column(found, "no board", "the board "), "it is on the board "+found)
 	}
 	if len(on.Sources) > 0 {
 		sources := make([]string, len(on.Sources))
@@ -253,7 +256,11 @@ func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker
 	for i, id := range cond.Columns {
 		columns[i] = boards[m.sub.On.BoardID].ColumnTitle(id)
 	}
-	add("if.columns", columns, m.holdsColumns(is), "in the column "+eitherOf("", quoted(columns)), column(in, "in no column", "in the column "), "it is in "+orNone(in, "no column")).Has = []string{in}
+	where := ""
+	if !m.isOwnBoard(is.s.BoardID) {
+		where = " on the board " + tracker.NameOf(is.s.BoardID)
+	}
+	add("if.columns", columns, m.holdsColumns(is), "in the column "+eitherOf("", quoted(columns)), column(in, "in no column", "in the column ")+where, "it is in "+orNone(in, "no column")+where).Has = []string{in}
 	all := add("if.labels_all", cond.LabelsAll, m.holdsAll(is), "all of the labels "+list(cond.LabelsAll, ""), labels, "it has no "+strings.Join(lacks, " and no "))
 	all.Lacks = lacks
 	all.Has = is.s.Labels

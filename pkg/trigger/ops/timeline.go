@@ -46,6 +46,7 @@ type TimelineEntry struct {
 	EventBrief
 	FromColumn  string             `json:"from_column,omitempty"`
 	ToColumn    string             `json:"to_column,omitempty"`
+	FromBoard   string             `json:"from_board,omitempty" doc:"the board of from_column, if the card changed boards"`
 	Added       []string           `json:"added,omitempty" doc:"labels or assignees"`
 	Removed     []string           `json:"removed,omitempty" doc:"labels or assignees"`
 	Action      *tracker.ActionRef `json:"action,omitempty" doc:"the action that made the change"`
@@ -308,6 +309,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		EventBrief: *briefOf(e), FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: e.Added, Removed: e.Removed,
 		Unread: e.Seq == 0 || e.Seq > t.head.Cursor,
 	}
+	out.FromBoard = tracker.NameOf(e.FromBoardID())
 	out.Action = e.Action
 	out.Lock = wording.NewLock(&e.BoardEvent)
 	out.Write = t.writes[e]

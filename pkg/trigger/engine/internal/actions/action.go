@@ -148,12 +148,20 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 
 // editOf returns the effective edit of an evaluated action. Its Column is empty if the card stays.
 func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (edit tracker.Edit, skipped *trigger.SkippedMove, _ error) {
+	offBoard, err := x.skipOffBoard(ctx, row, sub, action, card)
+	if err != nil {
+		return edit, nil, err
+	}
+	if offBoard != nil {
+		action = action.Clone()
+		action.Move = ""
+	}
 	planner, err := x.plannerFor(ctx, action, card)
 	if err != nil {
 		return edit, nil, err
 	}
 	if edit, err = planner.EditOf(card, action); err != nil || edit.Column == "" {
-		return edit, nil, err
+		return edit, offBoard, err
 	}
 	board := planner.Boards[card.BoardID]
 	edit.Column, skipped, err = x.planMove(ctx, row, sub, board.Column(edit.Column), card, board)
@@ -187,11 +195,8 @@ func (x *Executor) planMove(ctx context.Context, row *trigger.Effect, sub *trigg
 		}
 	}
 	if m != nil {
-		skipped := &trigger.SkippedMove{To: column.Title(), Reason: trigger.SkipFinished, By: m.Actor, Column: board.ColumnTitle(m.Column)}
-		if m.ByPerson {
-			skipped.Reason = trigger.SkipPersonMoved
-		}
-		return "", skipped, nil
+		skipped, err := x.skippedFor(ctx, m, column.Title(), board)
+		return "", skipped, err
 	}
 	if later, err := x.laterRunStarted(ctx, row); later || err != nil {
 		return "", &trigger.SkippedMove{To: column.Title(), Reason: trigger.SkipLaterRun}, err

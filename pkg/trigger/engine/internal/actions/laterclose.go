@@ -16,8 +16,10 @@ import (
 
 // finishes reports whether a change has brought its card into the terminal columns.
 func finishes(board *tracker.Board, e *trigger.Event) bool {
-	wasFinished := e.Before != nil && rows.IsTerminal(board, e.Before.ColumnID)
-	return !wasFinished && e.After != nil && rows.IsTerminal(board, e.After.ColumnID)
+	finished := func(s *tracker.Snapshot) bool {
+		return s != nil && s.BoardID == board.ID && rows.IsTerminal(board, s.ColumnID)
+	}
+	return !finished(e.Before) && finished(e.After)
 }
 
 // laterClose returns the move that has finished a card, if that was made after the row's event; otherwise nil.

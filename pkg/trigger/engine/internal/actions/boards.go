@@ -1,0 +1,77 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// A trigger's columns are those of its board. This file keeps an action from moving a card that is on another board
+// by now, whether or not that board has a column with the same id (A3, people win).
+
+// leftOwnBoard reports whether the card was on the subscription's board at the row's event, and no longer is.
+// sub may be nil.
+func leftOwnBoard(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) bool {
+	if sub == nil || sub.On.BoardID == "" || sub.On.BoardID == card.BoardID {
+		return false
+	}
+	return sub.On.BoardID == row.Event.BoardID || sub.On.BoardID == row.Event.FromBoardID()
+}
+
+// skipOffBoard returns why an evaluated action doesn't move a card that has changed boards, or nil. A trigger without
+// a board follows the card, unless a move overrides its own.
+func (x *Executor) skipOffBoard(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.SkippedMove, error) {
+	left := leftOwnBoard(row, sub, card)
+	changedBoards := left || cmp.Or(row.Event.BoardID, card.BoardID) != card.BoardID
+	if action.Move == "" || !changedBoards {
+		return nil, nil
+	}
+	board, err := x.board(ctx, row.TenantID, card.BoardID)
+	if err != nil {
+		return nil, err
+	}
+	overriding := sub.OverridingMove(row, card, board)
+	if overriding == nil && !left {
+		return nil, nil
+	}
+	to, err := x.columnTitle(ctx, row.TenantID, cmp.Or(sub.On.BoardID, row.Event.BoardID), action.Move)
+	if err != nil {
+		return nil, err
+	}
+	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipOtherBoard, Column: board.ColumnTitle(card.ColumnID)}
+	if overriding != nil {
+		if skipped, err = x.skippedFor(ctx, overriding, to, board); err != nil {
+			return nil, err
+		}
+	} else if n := len(card.Moves); n > 0 {
+		skipped.By = card.Moves[n-1].Actor
+	}
+	skipped.Board = cmp.Or(skipped.Board, board.Name())
+	return skipped, nil
+}
+
+// skippedFor describes a move to the column with the title to, which an earlier move overrides. board is the card's.
+func (x *Executor) skippedFor(ctx context.Context, m *tracker.Move, to string, board *tracker.Board) (_ *trigger.SkippedMove, err error) {
+	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipFinished, By: m.Actor, Column: board.ColumnTitle(m.Column)}
+	if m.ByPerson {
+		skipped.Reason = trigger.SkipPersonMoved
+	}
+	if m.BoardID != "" && m.BoardID != board.ID {
+		skipped.Board = tracker.NameOf(m.BoardID)
+		skipped.Column, err = x.columnTitle(ctx, board.TenantID, m.BoardID, m.Column)
+	}
+	return skipped, err
+}
+
+// columnTitle returns the title of a column, or its id if the column or its board was deleted.
+func (x *Executor) columnTitle(ctx context.Context, tenantID, boardID, columnID string) (string, error) {
+	board, err := x.Config.Boards().Get(ctx, tenantID, boardID)
+	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
+		return "", rows.Lookup(err)
+	}
+	return board.ColumnTitle(columnID), nil
+}
