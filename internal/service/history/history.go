@@ -3,8 +3,6 @@ package history
 
 import (
 	"context"
-	"fmt"
-	"math"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -19,11 +17,8 @@ type Changes []trigger.Event
 
 // Read returns the latest changes that have led to a card. Those that are still pending on the card have no Seq.
 func Read(ctx context.Context, log trigger.EventLog, card *tracker.Card) (Changes, error) {
-	events, err := log.EventListByCard(ctx, card.TenantID, card.ID, math.MaxInt64, eventsMax)
-	if err != nil {
-		return nil, fmt.Errorf("read the changes of card %s: %w", card.ID, err)
-	}
-	return changesOf(card, events), nil
+	recent, err := ReadRecent(ctx, log, card, eventsMax)
+	return recent.Changes, err
 }
 
 // changesOf returns the changes among a card's pending events and its logged ones, which are newest first and were

@@ -25,7 +25,21 @@ func (v *Evaluator) actions() *actions.Executor {
 		x.Finder = v.Tail.finder
 		x.Heads = v.Tail.Heads
 	}
+	if v.view != nil { // a preview or a plan shares nothing with the worker's attempts
+		x.Queues = &v.root().queues
+	}
 	return x
+}
+
+// wakeNextAction wakes the action that follows a settled one on its card (A2, in order).
+func (w *EffectWorker) wakeNextAction(ctx context.Context, row *trigger.Effect, s *trigger.Settle) {
+	postponed := s.HandBack && s.Error == nil
+	if row.Job() != trigger.JobDo || postponed {
+		return
+	}
+	w.waker().Follower(ctx, row, func(ctx context.Context) (*trigger.Effect, error) {
+		return w.Evaluator.queues.Next(ctx, w.Outbox, row, w.Clock.Now())
+	})
 }
 
 // forDo returns a check that applies only to the rows of `do`.

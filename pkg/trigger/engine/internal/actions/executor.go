@@ -5,7 +5,7 @@
 //
 //   - action.go plans an edit or a new card, newissue.go a new issue, and promote.go a promotion.
 //   - once.go makes each write (A1, exactly once).
-//   - then.go, siblings.go, opposed.go and overtaken.go order the actions of a card (A2, in order).
+//   - then.go, siblings.go, opposed.go, queue.go and overtaken.go order the actions of a card (A2, in order).
 //   - later.go, laterclose.go and boards.go keep what people have decided since (A3, people win).
 //   - state.go and guard.go test the conditions within the write (A4, while the state holds).
 //   - duplicates.go finds an existing card (E8, one card for a link).
@@ -44,6 +44,8 @@ type Executor struct {
 	// Finder and Heads keep actions from creating two cards for one link. Both are zero without a tail.
 	Finder links.Finder
 	Heads  trigger.Heads
+	// Queues is the replica's cache, or nil.
+	Queues *Queues
 }
 
 // Config is the configuration as the rows of a claim share it.

@@ -10,7 +10,6 @@ import (
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -53,11 +52,11 @@ func (x *Executor) guardEnded(ctx context.Context, row *trigger.Effect, sub *tri
 	if err != nil || !g.failsOn(card.Snapshot()) {
 		return false, nil //nolint:nilerr // the action reports its error, if it fails on the current card too
 	}
-	all, err := history.Read(ctx, x.Board.Log, card)
+	recent, err := x.changes(ctx, row, card)
 	if err != nil {
-		return false, rows.Lookup(err)
+		return false, err
 	}
-	_, since := all.Split(row.CardRev)
+	_, since := recent.Changes.Split(row.CardRev)
 	caused := consequences(row, card, since)
 	unaffected, _ := since.Rewind(card.Snapshot(), func(e *trigger.Event) bool { return caused[e.EID] })
 	return g.failsOn(unaffected), nil

@@ -56,10 +56,11 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 	if row.Job() != trigger.JobDo || !mayBeDecided(row, action, card) {
 		return action, nil
 	}
-	changes, err := history.Read(ctx, x.Board.Log, card)
+	recent, err := x.changes(ctx, row, card)
 	if err != nil {
-		return nil, rows.Lookup(err)
+		return nil, err
 	}
+	changes := recent.Changes
 	// Such a trigger may have fired because of a change that arrived first.
 	needsArrival := sub.Type() == ruletype.State || row.Event.Action != nil
 	for i := range changes {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -29,12 +28,13 @@ func (x *Executor) laterClose(ctx context.Context, row *trigger.Effect, sub *tri
 	}
 	closing := &row.Event
 	if !x.revealedByClose(row, sub, board) {
-		changes, err := history.Read(ctx, x.Board.Log, card)
+		recent, err := x.changes(ctx, row, card)
+		changes := recent.Changes
 		i := slices.IndexFunc(changes, func(e trigger.Event) bool {
 			return finishes(board, &e) && e.Actor.ID != sub.ID && madeAfter(row, &e)
 		})
 		if i < 0 {
-			return nil, rows.Lookup(err)
+			return nil, err
 		}
 		closing = &changes[i]
 	}

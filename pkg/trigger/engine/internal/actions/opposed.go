@@ -2,8 +2,10 @@ package actions
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
+	"unique"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
@@ -20,12 +22,18 @@ import (
 // One poll can find a question and its reply. Workers execute rows concurrently, so the action that adds a label could
 // follow the action that removes it. This file orders such actions by their events (A2, in order).
 
-// opposedStep is about how long an action takes. An action waits that long for each one ahead of it, so that a card's
-// actions become due one after the other. With equal waits, only the first would proceed each time.
-const opposedStep = 50 * time.Millisecond
-
-// policyResumeMax is how long ending all pauses of a policy may take.
-const policyResumeMax = 10 * time.Second
+const (
+	// opposedStep is about how long an action takes. An action waits that long for each one ahead of it, so that a card's
+	// actions become due one after the other. With equal waits, only the first would proceed each time.
+	opposedStep = 50 * time.Millisecond
+	// slowStepMax limits what a slow queue adds to opposedStep.
+	slowStepMax = time.Second
+	// queuedWaitMax is the longest wait for earlier actions. It is well below window.Opposed, so that all replicas count
+	// the waiting action as about to be applied.
+	queuedWaitMax = time.Minute
+	// policyResumeMax is how long ending all pauses of a policy may take.
+	policyResumeMax = 10 * time.Second
+)
 
 // CheckOpposed lets a `do` wait for its earlier siblings, and for the opposing actions of the card's earlier events.
 func (c *Checks) CheckOpposed(ctx context.Context) (*rows.Obstacle, error) {
@@ -36,7 +44,6 @@ func (c *Checks) CheckOpposed(ctx context.Context) (*rows.Obstacle, error) {
 	if !c.Row.Preceded && !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
 	}
-	now := c.Board.Clock.Now()
 	if c.Row.Preceded && c.Heads != nil {
 		// The rows of an event are inserted in any order, so they are complete only up to the cursor.
 		head, err := c.Heads.HeadGet(ctx, c.Row.TenantID)
@@ -44,82 +51,132 @@ func (c *Checks) CheckOpposed(ctx context.Context) (*rows.Obstacle, error) {
 			return nil, rows.Lookup(err)
 		}
 		if head.Cursor < c.Row.EventSeq {
-			return rows.AwaitEarlier(c.Row, now), nil
+			return rows.AwaitEarlier(c.Row, c.Board.Clock.Now()), nil
 		}
 	}
-	ahead, err := c.actionsAhead(ctx, now)
+	q, err := c.Queues.lock(ctx, c.Row)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
+	defer c.Queues.unlock(q)
+	now := c.Board.Clock.Now()
+	other, err := c.awaitedAction(ctx, q, now)
+	if other == nil || err != nil {
+		return nil, err
+	}
+	return rows.Postpone(waitcause.EarlierWork, q.waitBehind(other, c.Row, now)), nil
+}
+
+// awaitedAction returns an action that the candidate has to wait for, or nil.
+func (c *Checks) awaitedAction(ctx context.Context, q *queue, now time.Time) (*trigger.Effect, error) {
+	if q.isOutdatedFor(c.Candidate, now) {
+		q.listing = listing{began: now, actions: make(map[string]*trigger.CardAction)}
+	}
+	upTo := c.Row.EventSeq - 1
+	if c.Row.Preceded {
+		upTo++
+	}
+	if err := q.list(ctx, c.Outbox, upTo); err != nil {
+		return nil, err
+	}
+	earlier, _ := q.find(entry{seq: c.Row.EventSeq, rank: math.MinInt, subID: unique.Make("")})
+	if c.Row.Preceded {
+		ahead, _ := q.find(entryOf(c.Row))
+		if sibling, err := c.firstToAct(ctx, q, q.entries[earlier:ahead], now); sibling != nil || err != nil {
+			return sibling, err
+		}
+	}
+	opposing, err := c.opposing(ctx, q, q.entries[:earlier])
 	if err != nil {
 		return nil, err
 	}
-	queued := min(time.Duration(len(ahead))*opposedStep, rows.TurnWaitMax)
-	reader := writestate.NewReader(c.Tables, c.Row.TenantID)
-	for _, other := range ahead {
-		switch follows, err := c.follows(ctx, reader, other); {
-		case err != nil:
-			return nil, err
-		case follows:
-			return rows.Postpone(waitcause.EarlierWork, min(waitFor(other, now)+queued, window.Opposed)), nil
-		}
-	}
-	return nil, nil
+	return c.firstToAct(ctx, q, opposing, now)
 }
 
-// actionsAhead returns the card's actions that come before the candidate's, and are about to be applied.
-func (c *Checks) actionsAhead(ctx context.Context, now time.Time) (ahead []*trigger.Effect, _ error) {
-	states := []trigger.State{trigger.StateHeld, trigger.StatePending, trigger.StateClaimed}
-	q := trigger.EffectQuery{TenantID: c.Row.TenantID, CardIDs: []string{c.Row.CardID}, States: states}
-	for other, err := range rows.Each(ctx, c.Outbox, q.Select(trigger.ViewSummary)) {
-		if err != nil {
-			return nil, rows.Lookup(err)
+// firstToAct returns the first row of some entries that is about to be applied, or nil. It drops the entries before
+// that row from the queue.
+func (c *Checks) firstToAct(ctx context.Context, q *queue, entries []entry, now time.Time) (*trigger.Effect, error) {
+	first, passed, err := q.first(ctx, c.Outbox, entries, func(row *trigger.Effect) (bool, error) {
+		if isHeldByPause(row) {
+			return c.awaitsRelease(ctx, q, row, now)
 		}
-		if compareActions(other, c.Row) >= 0 || !isOrdinaryDo(other) {
-			continue
-		}
-		resumed, err := c.awaitsRelease(ctx, other, now)
-		if err != nil {
-			return nil, err
-		}
-		if resumed || isAboutToAct(other, now) {
-			ahead = append(ahead, new(*other))
-		}
+		return isAboutToAct(row, now), nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	return ahead, nil
+	q.drop(passed...)
+	return first, nil
 }
 
-// awaitsRelease reports whether a row is still held although its pause has ended. A resume releases the rows of one
-// trigger after the other.
-func (c *Checks) awaitsRelease(ctx context.Context, row *trigger.Effect, now time.Time) (bool, error) {
-	if row.State != trigger.StateHeld || !slices.Contains(trigger.PauseReasons(), row.Reason) {
-		return false, nil
-	}
+func isHeldByPause(row *trigger.Effect) bool {
+	return row.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), row.Reason)
+}
+
+// awaitsRelease reports whether the pause that holds a row has ended. A resume releases the rows of one trigger after
+// the other.
+func (c *Checks) awaitsRelease(ctx context.Context, q *queue, row *trigger.Effect, now time.Time) (bool, error) {
 	sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), row)
 	if sub == nil || err != nil {
 		return false, err
 	}
-	if pausedby.IsPolicy(sub.PausedBy) && sub.Policy == c.Sub.Policy {
-		// The candidate's trigger is running, so a resume of the policy may be about to reach this one.
-		return now.Sub(c.Sub.UpdatedAt) < policyResumeMax, nil
+	if !pausedby.IsPolicy(sub.PausedBy) {
+		return !sub.Paused && row.Fate(sub).State == trigger.StatePending, nil
 	}
-	return !sub.Paused && row.Fate(sub).State == trigger.StatePending, nil
-}
-
-// follows reports whether the candidate has to wait for an action that is ahead of it.
-func (c *Checks) follows(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
-	switch {
-	case other.EventSeq == c.Row.EventSeq:
-		return c.Row.Preceded, nil
-	case other.SubscriptionID == c.Sub.ID && guardsCreation(c.Sub):
+	if sub.Policy == c.Sub.Policy && mayBeResuming(c.Sub, now) {
 		return true, nil
 	}
-	return c.isOpposedBy(ctx, reader, other)
+	if !slices.Contains(q.pausedPolicies, sub.Policy) {
+		q.pausedPolicies = append(q.pausedPolicies, sub.Policy)
+	}
+	return false, nil
 }
 
-// isOpposedBy reports whether the action of another row opposes the candidate's, as written or through status labels.
-func (c *Checks) isOpposedBy(ctx context.Context, reader *writestate.Reader, other *trigger.Effect) (bool, error) {
-	sub, err := rows.Subscription(ctx, c.Config.Subscriptions(), other)
+// mayBeResuming reports whether a resume of a running trigger's policy may be about to reach its other triggers.
+func mayBeResuming(running *trigger.Subscription, now time.Time) bool {
+	return now.Sub(running.UpdatedAt) < policyResumeMax
+}
+
+// opposing returns those entries of earlier events that the candidate must follow.
+func (c *Checks) opposing(ctx context.Context, q *queue, earlier []entry) (found []entry, err error) {
+	if len(earlier) == 0 || !c.mayBeOpposed(c.Sub, c.Card) {
+		return nil, nil
+	}
+	reader := writestate.NewReader(c.Tables, c.Row.TenantID)
+	bySub := make(map[unique.Handle[string]]bool)
+	for _, e := range earlier {
+		opposes, known := bySub[e.subID]
+		if !known {
+			if opposes, err = c.isOpposedBy(ctx, q, reader, e.subID.Value()); err != nil {
+				return nil, err
+			}
+			bySub[e.subID] = opposes
+		}
+		if opposes {
+			found = append(found, e)
+		}
+	}
+	return found, nil
+}
+
+// isOpposedBy reports whether a trigger's action opposes the candidate's, as written or through status labels.
+func (c *Checks) isOpposedBy(ctx context.Context, q *queue, reader *writestate.Reader, subID string) (bool, error) {
+	if subID == c.Sub.ID && guardsCreation(c.Sub) {
+		return true, nil
+	}
+	sub := &trigger.Subscription{TenantID: c.Row.TenantID, ID: subID}
+	var known bool
+	if sub.Do, known = q.actions[subID]; !known {
+		stored, err := rows.Subscription(ctx, c.Config.Subscriptions(), &trigger.Effect{TenantID: c.Row.TenantID, SubscriptionID: subID})
+		if err != nil {
+			return false, err
+		}
+		if stored != nil {
+			sub.Do = stored.Do
+		}
+		q.actions[subID] = sub.Do
+	}
 	switch {
-	case sub == nil || err != nil:
-		return false, err
 	case oppose(sub.Do, c.Sub.Do):
 		return true, nil
 	case c.Tables == nil || !c.mayOpposeByLabel(c.Card, c.Sub, sub):
@@ -127,6 +184,17 @@ func (c *Checks) isOpposedBy(ctx context.Context, reader *writestate.Reader, oth
 	}
 	n, err := reader.LabelConnection(ctx, c.Card)
 	return oppose(n.Rewrite(sub.Do).CardAction, n.Rewrite(c.Sub.Do).CardAction), rows.Lookup(err)
+}
+
+// waitBehind returns when a row checks again whether it is its turn, unless the action before it wakes it earlier.
+// The wait follows the queue's pace, so that a busy replica makes no more checks than an idle one.
+func (q *queue) waitBehind(awaited, row *trigger.Effect, now time.Time) time.Duration {
+	from, _ := q.find(entryOf(awaited))
+	to, _ := q.find(entryOf(row))
+	between := time.Duration(max(to-from-1, 0))
+	pace := now.Sub(q.began) / time.Duration(q.dropped+1)
+	step := opposedStep + min(2*pace, slowStepMax)
+	return min(waitFor(awaited, now)+opposedStep+between*step, queuedWaitMax)
 }
 
 // mayOpposeByLabel reports whether two triggers may both move a card, at least one of them with a status label.
@@ -179,10 +247,11 @@ func (x *Executor) mayBeOpposed(sub *trigger.Subscription, card *tracker.Card) b
 	if sub == nil || !sub.Do.EditsCard() {
 		return false
 	}
+	setsValue := slices.ContainsFunc(actionfield.Of(sub.Do), func(f actionfield.Field) bool { return f.Sets != "" && len(f.Values()) > 0 })
 	opposes := func(other *trigger.Subscription) bool {
 		return oppose(sub.Do, other.Do) || x.mayOpposeByLabel(card, sub, other)
 	}
-	return guardsCreation(sub) || x.Evaluator.MayHaveTrigger(sub, opposes)
+	return guardsCreation(sub) || (setsValue && x.Evaluator.MayHaveTrigger(sub, opposes))
 }
 
 // oppose reports whether the result of two actions on one card can depend on their order. Either may be nil.

@@ -1,10 +1,8 @@
 package actions
 
 import (
-	"cmp"
 	"time"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -36,7 +34,4 @@ func MarkPreceded(ofEvent []trigger.Effect) {
 }
 
 // compareActions orders the actions of a card by event, rank and name.
-func compareActions(a, b *trigger.Effect) int {
-	byName := cmp.Compare(tracker.NameOf(a.SubscriptionID), tracker.NameOf(b.SubscriptionID))
-	return cmp.Or(cmp.Compare(a.EventSeq, b.EventSeq), cmp.Compare(a.Rank, b.Rank), byName)
-}
+func compareActions(a, b *trigger.Effect) int { return entryOf(a).compare(entryOf(b)) }

@@ -88,16 +88,19 @@ func (x *Executor) StateEnded(ctx context.Context, row *trigger.Effect, sub *tri
 	if !NeedsState(row, sub) || card == nil || card.Rev <= row.CardRev {
 		return false, nil
 	}
-	all, err := history.Read(ctx, x.Board.Log, card)
-	if err != nil {
-		return false, rows.Lookup(err)
-	}
-	_, since := all.Split(row.CardRev)
 	m, err := x.Evaluator.Conditions(ctx, sub)
 	if err != nil {
 		return false, err
 	}
 	mayBePiece := comesInPieces(&row.Event) && len(row.Consume) == 0
+	if holds, _, err := m.StillHolds(row, card); holds && err == nil && !mayBePiece {
+		return false, nil
+	}
+	recent, err := x.changes(ctx, row, card)
+	if err != nil {
+		return false, err
+	}
+	_, since := recent.Changes.Split(row.CardRev)
 	if mayBePiece && endedAndResumed(m, since) {
 		return true, nil
 	}

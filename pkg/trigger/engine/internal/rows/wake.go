@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -38,9 +39,29 @@ func (w Waker) Outranked(ctx context.Context, row *trigger.Effect) {
 	if len(row.Consume) == 0 {
 		return
 	}
-	if err := w.wake(ctx, func(ctx context.Context) (bool, error) {
+	w.wakeBehind(ctx, row, func(ctx context.Context) (bool, error) {
 		return WakeOutranked(ctx, w.Outbox, w.Lanes, w.Config.Subscriptions(), w.Clock, row)
-	}); err != nil {
+	})
+}
+
+// Follower wakes the postponed row that find returns, if any. That row gets its first place in the lane back, so that
+// work which has begun ends before a backlog begins.
+func (w Waker) Follower(ctx context.Context, row *trigger.Effect, find func(context.Context) (*trigger.Effect, error)) {
+	w.wakeBehind(ctx, row, func(ctx context.Context) (bool, error) {
+		next, err := find(ctx)
+		if next == nil || err != nil {
+			return false, err
+		}
+		due := duration.Later(next.CreatedAt, next.DueAt)
+		// The update may be applied even if it returns an error, so the lane is marked in any case.
+		_, err = w.Outbox.EffectUpdateMany(ctx, []trigger.Effect{*next}, trigger.DueStep(due))
+		return true, errors.Join(err, MarkLanes(ctx, w.Lanes, trigger.LaneMark{TenantID: next.TenantID, Lane: next.Lane, Due: w.Clock.Now()}))
+	})
+}
+
+// wakeBehind is wake for the rows that have waited for a row. It logs an error.
+func (w Waker) wakeBehind(ctx context.Context, row *trigger.Effect, wake func(context.Context) (woke bool, err error)) {
+	if err := w.wake(ctx, wake); err != nil {
 		w.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: effects that waited for this one could not be woken; will retry")
 	}
 }
