@@ -118,6 +118,12 @@ func (s *sandbox) EventListByCard(ctx context.Context, tenantID, cardID string, 
 	return append(events, stored...), s.failed(err)
 }
 
+// EventRefs returns stored events only. An action asks for the oldest.
+func (s *sandbox) EventRefs(ctx context.Context, tenantID string, after, upTo int64, limit int) ([]trigger.EventRef, error) {
+	refs, err := s.source.EventRefs(ctx, tenantID, after, upTo, limit)
+	return refs, s.failed(err)
+}
+
 func (s *sandbox) find(id string) (int, bool) {
 	return slices.BinarySearchFunc(s.rows, id, func(row *trigger.Effect, id string) int { return cmp.Compare(row.ID, id) })
 }

@@ -6,7 +6,7 @@
 //   - action.go plans an edit or a new card, newissue.go a new issue, and promote.go a promotion.
 //   - once.go makes each write (A1, exactly once).
 //   - then.go, siblings.go, opposed.go, queue.go and overtaken.go order the actions of a card (A2, in order).
-//   - later.go, laterclose.go and boards.go keep what people have decided since (A3, people win).
+//   - later.go, expired.go, laterclose.go and boards.go keep what people have decided since (A3, people win).
 //   - state.go and guard.go test the conditions within the write (A4, while the state holds).
 //   - duplicates.go finds an existing card (E8, one card for a link).
 //   - closing.go, confirmissue.go and answers.go have the checks before a close or a lock (W33, a mishap closes nothing).

@@ -60,7 +60,10 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 	if err != nil {
 		return nil, err
 	}
-	changes := recent.Changes
+	action, changes, err := x.withoutUnexplained(ctx, row, action, card, recent)
+	if err != nil {
+		return nil, err
+	}
 	// Such a trigger may have fired because of a change that arrived first.
 	needsArrival := sub.Type() == ruletype.State || row.Event.Action != nil
 	for i := range changes {
