@@ -13,8 +13,9 @@ import (
 // Recent are the latest changes that have led to a card. Nobody may modify them.
 type Recent struct {
 	Changes Changes
-	// Truncated is set if the log may have earlier ones.
-	Truncated bool
+	// UnreadUpTo is the revision up to which the log may have more changes; 0 if it has none. Later ones are left out
+	// only by Shortened.
+	UnreadUpTo int64
 }
 
 // ReadRecent is Read for up to limit events.
@@ -23,7 +24,15 @@ func ReadRecent(ctx context.Context, log trigger.EventLog, card *tracker.Card, l
 	if err != nil {
 		return Recent{}, fmt.Errorf("read the changes of card %s: %w", card.ID, err)
 	}
-	return Recent{Changes: changesOf(card, events), Truncated: len(events) == limit}, nil
+	r := Recent{Changes: changesOf(card, events)}
+	switch {
+	case len(events) < limit:
+	case len(r.Changes) == 0:
+		r.UnreadUpTo = card.Rev
+	default:
+		r.UnreadUpTo = r.Changes[0].CardRev - 1
+	}
+	return r, nil
 }
 
 // Update returns the latest changes of a newer state of the card, and reads only the events that r lacks. On the zero
@@ -51,8 +60,26 @@ func (r Recent) Update(ctx context.Context, log trigger.EventLog, card *tracker.
 	if len(known) == 0 {
 		return ReadRecent(ctx, log, card, eventsMax)
 	}
-	excess := max(len(logged)+len(added)-eventsMax, 0)
-	return Recent{Changes: slices.Concat(logged, added)[excess:], Truncated: r.Truncated || excess > 0}, nil
+	return Recent{Changes: slices.Concat(logged, added), UnreadUpTo: r.UnreadUpTo}, nil
+}
+
+// Shortened returns as many of the latest changes as Read does, and as many of the earlier ones that no action has made.
+func (r Recent) Shortened() Recent {
+	excess := len(r.Changes) - eventsMax
+	if excess <= 0 {
+		return r
+	}
+	var earlier Changes
+	for i := range r.Changes[:excess] {
+		if e := &r.Changes[i]; e.Action == nil || e.ByPerson() {
+			earlier = append(earlier, *e)
+		}
+	}
+	if dropped := len(earlier) - eventsMax; dropped > 0 {
+		r.UnreadUpTo = earlier[dropped-1].CardRev
+		earlier = earlier[dropped:]
+	}
+	return Recent{Changes: slices.Concat(earlier, r.Changes[excess:]), UnreadUpTo: r.UnreadUpTo}
 }
 
 // Bytes estimates the memory that the changes take.

@@ -59,14 +59,14 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 	case takenBack, e.Moved() && !begun && (m.inColumn(e.Before) && !m.inColumn(e.After) || m.breaksConditions(row, e)):
 		left.How = trigger.LeftByMove
 		left.Column = board.ColumnTitle(e.After.ColumnID)
-		if e.FromBoardID() != "" {
-			left.Board = tracker.NameOf(e.After.BoardID)
-		}
 	case e.Moved() || !m.breaksConditions(row, e):
 		return nil
 	}
 	// An open question whose process has exited is only a launch that waits for the answer.
 	left.Stops = takenBack && !e.IsUndo() && (m.sub.LeavePolicy() == trigger.LeaveStop || row.LatestRun().Exited)
+	if e.FromBoardID() != "" {
+		left.Board = tracker.NameOf(e.After.BoardID)
+	}
 	return left
 }
 

@@ -22,28 +22,21 @@ func leftOwnBoard(row *trigger.Effect, sub *trigger.Subscription, card *tracker.
 	return sub.On.BoardID == row.Event.BoardID || sub.On.BoardID == row.Event.FromBoardID()
 }
 
-// skipOffBoard returns why an evaluated action doesn't move a card that has changed boards, or nil. A trigger without
-// a board follows the card, unless a move overrides its own.
+// skipOffBoard returns why an evaluated action doesn't move a card that has left the subscription's board, or nil.
 func (x *Executor) skipOffBoard(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.SkippedMove, error) {
-	left := leftOwnBoard(row, sub, card)
-	changedBoards := left || cmp.Or(row.Event.BoardID, card.BoardID) != card.BoardID
-	if action.Move == "" || !changedBoards {
+	if action.Move == "" || !leftOwnBoard(row, sub, card) {
 		return nil, nil
 	}
 	board, err := x.board(ctx, row.TenantID, card.BoardID)
 	if err != nil {
 		return nil, err
 	}
-	overriding := sub.OverridingMove(row, card, board)
-	if overriding == nil && !left {
-		return nil, nil
-	}
-	to, err := x.columnTitle(ctx, row.TenantID, cmp.Or(sub.On.BoardID, row.Event.BoardID), action.Move)
+	to, err := x.columnTitle(ctx, row.TenantID, sub.On.BoardID, action.Move)
 	if err != nil {
 		return nil, err
 	}
 	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipOtherBoard, Column: board.ColumnTitle(card.ColumnID)}
-	if overriding != nil {
+	if overriding := sub.OverridingMove(row, card, board); overriding != nil {
 		if skipped, err = x.skippedFor(ctx, overriding, to, board); err != nil {
 			return nil, err
 		}

@@ -18,16 +18,27 @@ const (
 // changes returns the latest changes of the row's card. Each of an event's actions adds one, so a sibling reads only
 // those that the one before it has not.
 func (x *Executor) changes(ctx context.Context, row *trigger.Effect, card *tracker.Card) (history.Recent, error) {
-	key := cardKeyOf(row)
-	queued := false
 	var known history.Recent
 	if x.Queues != nil {
-		_, queued = x.Queues.byCard.Get(key)
-		known, _ = x.Queues.histories.Get(key)
+		known, _ = x.Queues.histories.Get(cardKeyOf(row))
 	}
 	recent, err := known.Update(ctx, x.Board.Log, card)
-	if err == nil && queued && recent.Bytes() <= historyBytesMax {
-		x.Queues.histories.Put(key, recent, historiesMax)
+	if err != nil {
+		return recent, rows.Lookup(err)
 	}
-	return recent, rows.Lookup(err)
+	x.Queues.keepChanges(row, recent)
+	return recent, nil
+}
+
+// keepChanges caches the changes of the row's card, if that has a queue.
+func (qs *Queues) keepChanges(row *trigger.Effect, recent history.Recent) {
+	if qs == nil {
+		return
+	}
+	if _, queued := qs.byCard.Get(cardKeyOf(row)); !queued {
+		return
+	}
+	if recent = recent.Shortened(); recent.Bytes() <= historyBytesMax {
+		qs.histories.Put(cardKeyOf(row), recent, historiesMax)
+	}
 }

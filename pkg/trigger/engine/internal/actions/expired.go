@@ -25,12 +25,13 @@ func (x *Executor) withoutUnexplained(ctx context.Context, row *trigger.Effect, 
 	if !differs {
 		return action, recent.Changes, nil
 	}
-	if recent.Truncated && card.LastActive().After(row.Event.At) {
+	if recent.UnreadUpTo > row.CardRev && card.LastActive().After(row.Event.At) {
 		if recent, err = history.ReadRecent(ctx, x.Board.Log, card, deepHistoryMax); err != nil {
 			return nil, nil, rows.Lookup(err)
 		}
+		x.Queues.keepChanges(row, recent)
 		rest, differs = withoutValues(action, unexplained(row, card, recent.Changes))
-		if !differs || recent.Truncated {
+		if !differs || recent.UnreadUpTo > row.CardRev {
 			return rest, recent.Changes, nil
 		}
 	}
@@ -89,7 +90,7 @@ func changesCountFrom(row *trigger.Effect) time.Time {
 // historyExpired reports whether the log may have lost a change that counts against the row. The janitor removes the
 // oldest events first (R4, retention).
 func (x *Executor) historyExpired(ctx context.Context, row *trigger.Effect) (bool, error) {
-	oldest, err := x.Board.Log.EventRefs(ctx, row.TenantID, 0, rows.LaterSeq-1, 1)
+	oldest, err := x.Board.Log.EventRefs(ctx, row.TenantID, 0, rows.LaterSeq, 1)
 	switch {
 	case err != nil:
 		return false, rows.Lookup(err)

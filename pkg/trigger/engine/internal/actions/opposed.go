@@ -72,6 +72,7 @@ func (c *Checks) awaitedAction(ctx context.Context, q *queue, now time.Time) (*t
 	if q.isOutdatedFor(c.Candidate, now) {
 		q.listing = listing{began: now, actions: make(map[string]*trigger.CardAction)}
 	}
+	q.checked = now
 	upTo := c.Row.EventSeq - 1
 	if c.Row.Preceded {
 		upTo++

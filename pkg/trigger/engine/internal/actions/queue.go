@@ -25,10 +25,10 @@ const (
 	queuesMax = 2000
 	// queueRowsMin is how many rows a queue must have listed to be kept. Fewer are listed for each check.
 	queueRowsMin = 8
-	// queueAgePerRow is how long a queue is used for each row that it has listed, up to queueAgeMax. Until then, it can
-	// miss a row that was released after a check had passed it.
-	queueAgePerRow = 100 * time.Millisecond
-	queueAgeMax    = 10 * time.Minute
+	// A queue can miss a row that was released after a check had passed it. So it expires after queueAgeMax, or when
+	// it has been idle for queueIdlePerRow times the rows that it has listed.
+	queueIdlePerRow = 100 * time.Millisecond
+	queueAgeMax     = 10 * time.Minute
 	// firstListPage is small, because the rows of later events follow those that a check needs.
 	firstListPage = 32
 )
@@ -53,7 +53,8 @@ type queue struct {
 
 // listing is the content of a queue.
 type listing struct {
-	began time.Time
+	// began is the time of the first check, and checked that of the latest.
+	began, checked time.Time
 	// upTo is the seq of the last event whose rows were listed.
 	upTo int64
 	// entries are in the order of compareActions.
@@ -78,8 +79,10 @@ func entryOf(row *trigger.Effect) entry {
 }
 
 func (e entry) compare(other entry) int {
-	byName := cmp.Compare(tracker.NameOf(e.subID.Value()), tracker.NameOf(other.subID.Value()))
-	return cmp.Or(cmp.Compare(e.seq, other.seq), cmp.Compare(e.rank, other.rank), byName)
+	id := e.subID.Value()
+	otherID := other.subID.Value()
+	byName := cmp.Compare(tracker.NameOf(id), tracker.NameOf(otherID))
+	return cmp.Or(cmp.Compare(e.seq, other.seq), cmp.Compare(e.rank, other.rank), byName, cmp.Compare(id, otherID))
 }
 
 // lock returns the queue of the row's card, which may be empty. Call unlock afterwards.
@@ -117,8 +120,8 @@ func (qs *Queues) unlock(q *queue) {
 // queue had passed them.
 func (q *queue) isOutdatedFor(c *rows.Candidate, now time.Time) bool {
 	row := c.Row
-	maxAge := min(time.Duration(q.listed)*queueAgePerRow, queueAgeMax)
-	if now.Sub(q.began) >= maxAge || c.Sub.UpdatedAt.After(q.began) {
+	idle := now.Sub(q.checked) >= time.Duration(q.listed)*queueIdlePerRow
+	if idle || now.Sub(q.began) >= queueAgeMax || c.Sub.UpdatedAt.After(q.began) {
 		return true
 	}
 	if n := len(row.History); n > 0 && row.History[n-1].At.After(q.began) {
@@ -193,6 +196,10 @@ func (q *queue) drop(passed ...entry) {
 			q.entries = slices.Delete(q.entries, i, i+1)
 		}
 		q.dropped++
+	}
+	if len(q.entries) == 0 { // an idle queue holds no memory
+		q.entries = nil
+		clear(q.actions)
 	}
 }
 
