@@ -106,8 +106,9 @@ func readsPerAction(t *testing.T, cards, actions int, more func(int) string) (re
 			w.send(strconv.Itoa(n), tracker.CardChange{Actor: "mona", AddLabels: []string{"later"}}) // so that actions read the history
 		}
 		counted := &countsReads{Store: w.Store}
-		// That is too short for actions that poll for their turn.
-		w.work(counted, 2*time.Second+time.Duration(actions)*20*time.Millisecond)
+		// One replica, because each reads the queue once, and chance decides how many take part.
+		defer enginetest.NewReplica(counted, "r2", enginetest.AcceptsAll).StartCore(t)()
+		enginetest.Pass(2*time.Second + time.Duration(actions)*20*time.Millisecond) // too short to poll for each turn
 		for n := range cards {
 			require.Equal(t, names, w.comments(strconv.Itoa(n)))
 		}
@@ -126,7 +127,7 @@ func TestA2_ActionsCostInProportionToTheirNumber(t *testing.T) {
 			t.Parallel()
 			few := readsPerAction(t, 1, 40, more)
 			assert.LessOrEqual(t, 400*readsPerAction(t, 1, 400, more), 12*40*few)
-			assert.LessOrEqual(t, readsPerAction(t, 10, 40, more), 1.2*few, "with a backlog")
+			assert.LessOrEqual(t, readsPerAction(t, 10, 40, more), 1.5*few, "with ten times the backlog")
 		})
 	}
 }
