@@ -3057,6 +3057,9 @@ components:
         at:
           format: date-time
           type: string
+        board:
+          description: the board of that column, if the card has changed boards
+          type: string
         by:
           $ref: "#/components/schemas/Actor"
           description: who changed the card
@@ -8852,6 +8855,9 @@ components:
     SkippedMove:
       additionalProperties: false
       properties:
+        board:
+          description: the board of that column, if the card has changed boards
+          type: string
         by:
           $ref: "#/components/schemas/Actor"
           description: who moved the card
@@ -8863,6 +8869,7 @@ components:
             - person_moved
             - finished
             - later_run
+            - other_board
           type: string
         to:
           description: the name of the action's column
@@ -10570,6 +10577,9 @@ components:
           items:
             $ref: "#/components/schemas/TimelineEffect"
           type: array
+        from_board:
+          description: the board of from_column, if the card changed boards
+          type: string
         from_column:
           type: string
         kind:

@@ -248,6 +248,9 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return phrase{"added ", names(e.Added), " and removed ", names(e.Removed)}
 	}
 	parts := map[string]phrase{"from": {string(column(e.FromColumn))}, "to": {column(e.ToColumn)}, "added": names(e.Added), "removed": names(e.Removed)}
+	if e.FromBoard != "" {
+		parts["from"] = phrase{wording.Place(e.FromColumn, e.FromBoard)} // column knows only the card's present board
+	}
 	var out phrase
 	for piece := range strings.SplitSeq(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Actor, "changed it"), "}") {
 		text, name, _ := strings.Cut(piece, "{")
@@ -265,6 +268,7 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		}
 		one := ops.TimelineEntry{EventBrief: ops.EventBrief{Kind: c.Kind}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: c.Added, Removed: c.Removed}
 		one.Actor = e.Actor
+		one.FromBoard = e.FromBoard
 		one.PullRequest = e.PullRequest
 		one.Title = e.Title
 		one.Due = e.Due

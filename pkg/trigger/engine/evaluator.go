@@ -117,6 +117,7 @@ type Evaluator struct {
 	resolveOnce sync.Once
 
 	matchers Matchers
+	queues   actions.Queues
 	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
 	usage    batch.Group[int, bool]

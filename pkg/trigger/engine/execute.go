@@ -350,6 +350,7 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effe
 		w.Wake()
 	}
 	w.wakeForSibling(row, &s)
+	w.wakeNextAction(ctx, row, &s)
 	if (s.To != trigger.StatePending || s.Error == nil) && (!unrivaled || !row.ConsumeMarked) {
 		// A rival that has ended meanwhile could not wake the row, which was still claimed.
 		w.waker().Outranked(ctx, cmp.Or(rival, row))

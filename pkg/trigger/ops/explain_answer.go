@@ -166,6 +166,13 @@ func asksFor(s *trigger.Subscription, e *trigger.Event) bool {
 	if asksForActivity(s, e) {
 		return true
 	}
+	if left := e.FromBoardID(); left != "" && s.On.BoardID != "" {
+		leftOtherBoard := s.On.From != "" && left != s.On.BoardID
+		enteredOtherBoard := s.On.To != "" && e.BoardID != s.On.BoardID
+		if leftOtherBoard || enteredOtherBoard {
+			return false
+		}
+	}
 	named := func(change tracker.BoardEvent) bool { return slices.Contains(match.KindsOf(s), change.Kind) }
 	return slices.ContainsFunc(append(e.Also(), e.BoardEvent), named) &&
 		(s.On.From == "" || s.On.From == e.FromColumn) && (s.On.To == "" || s.On.To == e.ToColumn)
