@@ -29,7 +29,9 @@ func (s *Store) settleModels(settles []trigger.Settle) []mongo.WriteModel {
 	var models []mongo.WriteModel
 	groups := make(map[alike][]trigger.Settle)
 	for _, st := range settles {
-		if st.To != trigger.StateDone || st.Error != nil || st.Rendered != "" || st.HandBack || st.Heard != nil || st.FreesSlot || !st.DoubtUntil.IsZero() {
+		changesSlot := st.FreesSlot || !st.DoubtUntil.IsZero()
+		storesAttempt := st.Error != nil || st.Rendered != "" || st.Heard != nil || st.Busy != nil
+		if st.To != trigger.StateDone || st.HandBack || storesAttempt || changesSlot {
 			models = append(models, mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, st.Step())).SetUpdate(update(st.Step())))
 			continue
 		}

@@ -214,6 +214,8 @@ type Settle struct {
 	Exchanges *[]Exchange
 	// FailingSince is the row's new Effect.FailingSince.
 	FailingSince time.Time
+	// Busy, if set, is the row's new Effect.Busy.
+	Busy *BusyStreak
 	// Rendered, if set, is stored on the row for later attempts.
 	Rendered string
 	// ArgsDigest, if set, is the row's new Effect.ArgsDigest.

@@ -245,6 +245,9 @@ func (s *Settle) Step() Step {
 	if s.MaybeSent {
 		step.Set["maybe_sent"] = true
 	}
+	if s.Busy != nil {
+		step.Set["busy"] = *s.Busy
+	}
 	if s.Heard != nil {
 		s.Heard.set(step.Set, s.At)
 		if s.Announce {

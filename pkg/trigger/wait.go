@@ -57,6 +57,14 @@ type Postponement struct {
 	ClaimID string `json:"claim_id"`
 }
 
+// BusyStreak describes the latest responses to a launch, all of which said that the bot is busy. Such a response
+// is no attempt, so the launch has no error for it.
+type BusyStreak struct {
+	// Since is the time of the first response.
+	Since time.Time `json:"since,omitempty,omitzero"`
+	Count int       `json:"count,omitempty"`
+}
+
 // Wait describes what a row waits for, where its state and reason don't say so.
 type Wait struct {
 	Code string `json:"code" doc:"the cause, such as no_worker"`

@@ -39,3 +39,19 @@ func (b *suite) TestW17_ASettleStoresItsCause(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, cause, listed[0].Postponed)
 }
+
+func (b *suite) TestW35_ASettleStoresAndClearsTheBusyStreak(t *testing.T) {
+	now := b.store.Now()
+	b.materialize(t, effect(1, lane, now))
+	row := b.claimOne(t, lane, time.Minute)
+	streak := trigger.BusyStreak{Since: now, Count: 2}
+	require.True(t, b.settle(t, trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StatePending, NotBefore: now, Uncount: true, Busy: &streak}))
+	row = b.claimOne(t, lane, time.Minute)
+	require.Equal(t, 2, row.Busy.Count)
+	require.WithinDuration(t, now, row.Busy.Since, time.Millisecond)
+
+	require.True(t, b.settle(t, trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StateDone, Outcome: trigger.OutcomeLaunched, Busy: &trigger.BusyStreak{}}))
+	stored, err := b.store.EffectGet(t.Context(), row.TenantID, row.ID)
+	require.NoError(t, err)
+	require.Zero(t, stored.Busy)
+}
