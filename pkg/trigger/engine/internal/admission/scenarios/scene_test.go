@@ -210,6 +210,8 @@ func (s *scene) awaitOpenBreaker() {
 type countingStore struct {
 	*boardmem.Store
 	claimed, paceCommands atomic.Int64
+	// successors counts the rows that were claimed as the next in their line.
+	successors atomic.Int64
 	// writeTime is the mean duration of the worker's writes.
 	writeTime atomic.Int64
 }
@@ -228,6 +230,14 @@ func (s *countingStore) EffectClaim(ctx context.Context, p trigger.ClaimParams) 
 	claimed, err := s.Store.EffectClaim(ctx, p)
 	s.claimed.Add(int64(len(claimed)))
 	return claimed, err
+}
+
+func (s *countingStore) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error) {
+	n, err := s.Store.EffectUpdateMany(ctx, rows, step)
+	if step.To() == trigger.StateClaimed {
+		s.successors.Add(int64(n))
+	}
+	return n, err
 }
 
 func (s *countingStore) HookStates() trigger.Table[trigger.HookState] {
