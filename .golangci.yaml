@@ -172,6 +172,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
@@ -200,6 +201,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/text/rate
             - github.com/triggerd/triggerd/internal/text/exprtext
             - github.com/triggerd/triggerd/pkg/tracker

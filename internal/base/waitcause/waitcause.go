@@ -1,5 +1,5 @@
-// Package waitcause lists each cause for which an unfinished launch isn't sent, and decides which limit stops a bot's
-// lane. The engine and all views use it. It does no I/O.
+// Package waitcause lists each cause for which an unfinished launch isn't sent.
+// The engine and all views use it. It does no I/O.
 package waitcause
 
 import (

@@ -16,7 +16,7 @@ func botWith(slots int) *trigger.Bot {
 
 func TestCapacity(t *testing.T) {
 	t.Parallel()
-	reached := Snapshot{Bot: botWith(2), Spent: &trigger.RunUsage{Cost: 1}, PerDay: 5, UsedToday: 6}
+	reached := Snapshot{Bot: botWith(2), Spent: &trigger.RunUsage{Cost: new(1.0)}, PerDay: 5, UsedToday: 6}
 	exempt := Launch{Begun: true, Counted: true, HasSlot: true}
 	for name, c := range map[string]struct {
 		snapshot Snapshot

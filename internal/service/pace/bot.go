@@ -31,7 +31,7 @@ const (
 // claimLead is how long before its permit a row is claimed, so that the claim and the checks don't delay the request.
 var claimLead = batch.Limit{Commands: 14, Min: 500 * time.Millisecond, Max: 2 * time.Second}
 
-// Bot is a replica's side of a bot's botpace.State. A lane asks for its Room before a claim, so a launch that waits
+// Bot is a replica's side of a bot's botpace.State. A lane asks for its Capacity before a claim, so a launch that waits
 // costs no command. Await is the guard. Bot is safe for concurrent use.
 type Bot struct {
 	store   Store
@@ -80,8 +80,8 @@ func (b *Bot) WasBusy() bool {
 	return b.known.Learns(now) || now.Before(b.restUntil)
 }
 
-// Room returns how many rows to claim now, up to most. If none, it returns when to ask again.
-func (b *Bot) Room(ctx context.Context, r botpace.Request, most int) (n int, again time.Time, err error) {
+// Capacity returns how many rows to claim now, up to most. If none, it returns when to ask again.
+func (b *Bot) Capacity(ctx context.Context, r botpace.Request, most int) (n int, again time.Time, err error) {
 	if n, again = b.knownRoom(r, most); n == 0 && !r.Probe { // other replicas only use up room, except that of probes
 		return 0, again, nil
 	}
@@ -127,7 +127,7 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 	return n, time.Time{}
 }
 
-// Claimed records that a claim has used all Room. It returns when to ask again.
+// Claimed records that a claim has used all Capacity. It returns when to ask again.
 func (b *Bot) Claimed() time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -222,8 +222,8 @@ func (b *Bot) Flush(ctx context.Context) error {
 	return b.update(ctx, func(*botpace.State, time.Time) {})
 }
 
-// Rest stops this replica's requests at once. Call Reject next.
-func (b *Bot) Rest(r botpace.Rejection) {
+// BackOff stops this replica's requests at once. Call Reject next.
+func (b *Bot) BackOff(r botpace.Rejection) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.restUntil = duration.Later(b.restUntil, r.RestUntil)

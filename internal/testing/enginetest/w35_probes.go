@@ -37,7 +37,7 @@ func (b *Bundle) TestW36_OneReplicaGetsAPermit(t *testing.T) {
 	request := botpace.Request{Rate: rate.Rate{Count: 1, Unit: time.Hour}}
 	replicas := []*pace.Bot{pace.NewBot(b.Real, Tenant, trigger.LaneBot("bot1")), pace.NewBot(b.Real, Tenant, trigger.LaneBot("bot1"))}
 	for _, replica := range replicas {
-		room, _, err := replica.Room(t.Context(), request, 10)
+		room, _, err := replica.Capacity(t.Context(), request, 10)
 		require.NoError(t, err)
 		require.Equal(t, 1, room)
 	}

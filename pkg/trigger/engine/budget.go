@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -13,11 +12,6 @@ import (
 
 // Once a bot has reached its daily budget, claims leave its new launches pending. Nothing is written to those,
 // so they keep their place, their label and their attempts (W28, budget).
-
-func overBudget(ctx context.Context, outbox trigger.EffectOutbox, bot *trigger.Bot, now time.Time) (bool, error) {
-	used, err := bot.BudgetUsed(ctx, outbox, now)
-	return bot.DailyBudget.ReachedBy(used), err
-}
 
 // withCurrentBudget returns the bot with the budget that is stored now, because a fetch waits for up to a minute.
 func (w *EffectWorker) withCurrentBudget(ctx context.Context, bot *trigger.Bot) (*trigger.Bot, error) {
@@ -38,7 +32,8 @@ func (c *candidate) checkBudget(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || c.Row.Begun() || c.Row.Job() != trigger.JobLaunch {
 		return nil, nil
 	}
-	if over, err := overBudget(ctx, c.v.Outbox, c.Bot, c.v.Board.Clock.Now()); err != nil || !over {
+	used, err := c.Bot.BudgetUsed(ctx, c.v.Outbox, c.v.Board.Clock.Now())
+	if err != nil || !c.Bot.DailyBudget.ReachedBy(used) {
 		return nil, rows.Lookup(err)
 	}
 	obstacle := rows.Postpone(waitcause.Budget, recentFor)

@@ -13,27 +13,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-func TestW31_BulkRowsComeLastButAreNotStarved(t *testing.T) {
-	t.Parallel()
-	store := boardmem.New()
-	for n := range int64(22) {
-		_, err := store.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
-			ID: trigger.EventID("acme", n), TenantID: "acme", Lane: "bot:b", State: trigger.StatePending, NotBefore: store.Now(), Bulk: n < 3,
-		}})
-		require.NoError(t, err)
-	}
-	w := &EffectWorker{Outbox: store}
-	var places []int
-	for place := range 22 {
-		claimed, err := w.claimRows(t.Context(), trigger.ClaimParams{TenantID: "acme", Lane: "bot:b", Now: store.Now(), Limit: 1})
-		require.NoError(t, err)
-		if claimed[0].Bulk {
-			places = append(places, place)
-		}
-	}
-	require.Equal(t, []int{9, 19, 21}, places)
-}
-
 func TestW31_WhatIsBulkWork(t *testing.T) {
 	t.Parallel()
 	clock := boardmem.New()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,15 +11,8 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-)
-
-const (
-	// fullWait is how long a lane whose bot has no free slot is skipped at most. Usually the end of a run
-	// wakes it earlier.
-	fullWait = time.Minute
-	// slotsPerClaim is how many rows of a bot with slots are claimed together. Each takes a statement of its own.
-	slotsPerClaim = 16
 )
 
 // queueWait is how long the rows of one claim wait for slots. Then their attempts have become slow, and they
@@ -34,74 +26,49 @@ var viewMaxAge = batch.Limit{Commands: 12, Min: 200 * time.Millisecond, Max: 2 *
 // errNoSlot says that a lane has no room for a claim.
 var errNoSlot = errors.New("no slot is free")
 
-// claimAndExecute claims and executes up to p.Limit rows, and with queue also those that fit into the queue. It reports
-// whether the lane may have more due rows. If the bot, which may be nil, can take no more, it returns when to look again.
-func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bot *trigger.Bot, queue bool) (more bool, full time.Time, err error) {
-	key := rows.Lane{TenantID: p.TenantID, Name: p.Lane}
-	limited := bot != nil && bot.MaxRunning() > 0
-	reserved := run.visits.Reserve(key, p.Limit, queue && !limited)
+// claim claims the rows that the gate admits, as far as the worker has slots or may queue them, and executes them in
+// the background. bot may be nil.
+func (w *EffectWorker) claim(run *workerRun, v *visit, bot *trigger.Bot, path gate.Path) (claimed gate.Claimed, err error) {
+	if bot != nil && bot.Kind == trigger.BotPull { // it fetches its launches
+		w.pulls.Send(v.Key)
+		return gate.Claimed{RetryAt: w.Clock.Now().Add(gate.FullWait)}, nil
+	}
+	admitted, err := run.gate.Admit(run.loop, gate.Request{Path: path, Lane: v.Key, Bot: bot, Rows: v.Share, Visit: v.Visit})
+	switch {
+	case err != nil:
+		return claimed, err
+	case admitted.Rows == 0 && admitted.Cause == "":
+		return claimed, errNoSlot
+	case admitted.Rows == 0:
+		return gate.Claimed{RetryAt: admitted.RetryAt}, nil
+	}
+	claimedAt := time.Now()
+	p, known := w.claimParams(v.Lane)
+	if !known {
+		return claimed, nil
+	}
+	reserved := run.visits.Reserve(v.Key, admitted.Rows, admitted.MayQueue)
 	if reserved.Slots == 0 {
-		return false, full, errNoSlot
+		return claimed, errNoSlot
 	}
 	p.Limit = reserved.Size()
-	claimedAt := time.Now()
-	var claimed []trigger.Effect
 	err = w.safely(func() (err error) {
-		claimed, full, err = w.claim(run, p, bot, claimedAt)
+		// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
+		// could not be handed back (W10, clean stop).
+		claimed, err = run.gate.Claim(context.WithoutCancel(run.loop), admitted, p)
 		return err
 	})
-	more = len(claimed) == p.Limit
-	w.pool.RecordBacklog(key, more)
-	w.executeClaim(run, reserved, claimed, claimedAt, nil)
+	n := len(claimed.Rows) + len(claimed.Surplus)
+	w.stats.claimed.Add(int64(n))
+	w.measureClaim(n, claimedAt)
+	for _, row := range claimed.Surplus {
+		w.background(func() { w.execute(run, attempt{lane: v.Key, row: row, claimedAt: claimedAt, noSlot: true}) })
+	}
+	w.executeClaim(run, reserved, claimed.Rows, claimedAt, nil)
 	if err != nil {
-		w.releaseClaim(run, key, p.ClaimID, claimed)
+		w.releaseClaim(run, v.Key, p.ClaimID, claimed.Rows)
 	}
-	return more, full, err
-}
-
-// claim returns the rows of a claim that are to be executed. bot may be nil.
-func (w *EffectWorker) claim(run *workerRun, p trigger.ClaimParams, bot *trigger.Bot, claimedAt time.Time) (claimed []trigger.Effect, full time.Time, err error) {
-	// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
-	// could not be handed back (W10, clean stop).
-	ctx := context.WithoutCancel(run.loop)
-	if bot != nil && bot.MaxRunning() > 0 {
-		claimed, full, err = w.claimSlots(ctx, p, bot)
-	} else {
-		claimed, full, err = w.claimPlain(ctx, p, bot)
-	}
-	w.stats.claimed.Add(int64(len(claimed)))
-	w.measureClaim(len(claimed), claimedAt)
-	if isPaced(p.Lane) {
-		claimed = w.keepAdmitted(run, rows.Lane{TenantID: p.TenantID, Name: p.Lane}, claimed, claimedAt)
-	}
-	return claimed, full, err
-}
-
-// claimPlain claims rows that need no slot. bot may be nil. If a daily limit is reached, it also returns when to look again.
-func (w *EffectWorker) claimPlain(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
-	if bot != nil {
-		switch limited, err := w.narrowClaim(ctx, &p, bot); {
-		case err != nil:
-			return nil, again, err
-		case limited:
-			again = p.Now.Add(limitWait)
-		}
-	}
-	claimed, err = w.claimNext(ctx, p)
-	return claimed, again, err
-}
-
-// claimNext is claimRows, but after a bot's failures it may claim the untried launches first.
-func (w *EffectWorker) claimNext(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
-	lane := rows.Lane{TenantID: p.TenantID, Name: p.Lane}
-	if !p.Untried && isBotLane(lane) && w.pool.UntriedFirst(lane) {
-		untried := p
-		untried.Untried = true
-		if claimed, err := w.claimRows(ctx, untried); err != nil || len(claimed) > 0 {
-			return claimed, err
-		}
-	}
-	return w.claimRows(ctx, p)
+	return claimed, err
 }
 
 // claimParams returns the parameters of a claim of one row that begins now. It returns
@@ -258,52 +225,4 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 			execute(row, noSlot)
 		}
 	})
-}
-
-// claimSlots claims rows of a bot that runs a limited number of launches. Each row gets a slot
-// (W13, limits). If none is free, or a daily limit is reached, it also returns when to look again.
-func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
-	slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, p.Now)
-	if err != nil {
-		return nil, time.Time{}, err
-	}
-	limited := false
-	if len(slots.Free) > 0 || slots.Waiting {
-		if limited, err = w.narrowClaim(ctx, &p, bot); err != nil {
-			return nil, time.Time{}, err
-		}
-	}
-	limit := p.Limit
-	if slots.Waiting { // their bot may have started already
-		slotted := p
-		slotted.Slotted = true
-		if claimed, err = w.Outbox.EffectClaim(ctx, slotted); err != nil {
-			return claimed, time.Time{}, err
-		}
-	}
-	for free := slots.Free; len(free) > 0; {
-		if len(claimed) >= limit {
-			return claimed, time.Time{}, nil
-		}
-		p.Slot = free[0]
-		p.MoreSlots = slices.Clone(free[1:min(len(free), limit-len(claimed))])
-		got, err := w.claimNext(ctx, p)
-		if errors.Is(err, trigger.ErrSlotTaken) {
-			free = free[1:]
-			slices.Reverse(free) // another replica is taking them from the front
-			continue
-		}
-		free = slices.DeleteFunc(free, func(slot string) bool {
-			return slices.ContainsFunc(got, func(row trigger.Effect) bool { return row.Slot == slot })
-		})
-		claimed = append(claimed, got...)
-		if limited && len(got) == 0 {
-			return claimed, p.Now.Add(limitWait), err
-		}
-		if err != nil || len(got) == 0 {
-			return claimed, time.Time{}, err
-		}
-	}
-	// If a slot should be free already, its row waits for a takeover.
-	return claimed, p.Now.Add(min(fullWait, max(admission.SearchEvery, slots.Next.Sub(p.Now)))), nil
 }

@@ -10,11 +10,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/base/botpace"
-	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -66,11 +65,9 @@ type Evaluation struct {
 	postponed *trigger.Postponement
 	// keepsPlace hands the row back to the front of its lane, which waits as a whole.
 	keepsPlace bool
-	// permit is that of the request, for which the attempt has waited for permitWait.
-	permit     botpace.Permit
-	permitWait time.Duration
-	// probe is set if the request has passed an open circuit breaker.
-	probe bool
+	// token is that of the request, for which the attempt has waited for tokenWait.
+	token     gate.Token
+	tokenWait time.Duration
 }
 
 // retryFor returns how long after the first failed attempt the row is tried again.
@@ -121,8 +118,7 @@ type Evaluator struct {
 	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
 	usage    batch.Group[int, bool]
-	// dayFullSince has the tenants whose launches_per_day was found used up.
-	dayFullSince cache.Map[string, time.Time]
+	daily    gate.DailyLimits
 	// parent is the evaluator that made this one for a claim. view and changes have what the claim's rows
 	// share. All are nil for other evaluators.
 	parent  *Evaluator

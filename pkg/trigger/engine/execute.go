@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
@@ -68,7 +69,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 		w.measureStart(row)
 		start := time.Now()
 		ev = evaluateSafely(ctx, a.evaluator, row, &log)
-		ev.Took = time.Since(start) - ev.permitWait
+		ev.Took = time.Since(start) - ev.tokenWait
 		w.pool.RecordDuration(a.lane, ev.Took)
 	}
 	switch {
@@ -91,9 +92,8 @@ func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release 
 		log.Warn().Msg("effect write rejected, claim no longer held")
 		return
 	}
-	w.recordResponse(run, a.lane, ev, log)
-	s := w.settleFor(row, ev)
-	w.yieldSlot(run.attempts, row, ev.Bot, &s)
+	run.gate.Record(ev.response(a.lane, row, &log))
+	s := w.settleFor(run, row, ev)
 	w.settles <- struct{}{}
 	defer func() { <-w.settles }()
 	release()
@@ -162,7 +162,7 @@ func evaluateSafely(ctx context.Context, v *Evaluator, row *trigger.Effect, log 
 
 // settleFor returns the settle that follows from the result of an attempt (W5, retries; W8,
 // unsafe bots).
-func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Settle {
+func (w *EffectWorker) settleFor(run *workerRun, row *trigger.Effect, ev Evaluation) trigger.Settle {
 	now := w.Clock.Now()
 	s := trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StateDone, Outcome: ev.Outcome, RunID: ev.RunID}
 	if ev.Said == nil && ev.Outcome == trigger.OutcomeLaunched && row.ResumesDeferred() { // the deferral is over
@@ -201,7 +201,7 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 		if ev.Bot == nil {
 			ev.Bot = w.bots.of(context.Background(), w.Evaluator, rows.LaneOf(row))
 		}
-		settleSlot(row, ev, &s)
+		run.gate.SettleSlot(run.attempts, gate.Response{Row: row, Bot: ev.Bot, Err: ev.Err}, mayHaveBegun(row, ev, &s), &s)
 	}
 	if s.Heard != nil || !s.To.Over() { // a launch that ends without a run neither fails nor makes a failure good
 		s.ArgsDigest = row.ArgsDigest
@@ -222,46 +222,6 @@ func mayHaveBegun(row *trigger.Effect, ev Evaluation, s *trigger.Settle) bool {
 	return s.To == trigger.StateReconcile || row.Lost > 0 || ev.Err != nil && !ev.Uncounted && (!errors.As(ev.Err, &le) || !le.Definite)
 }
 
-// settleSlot says whether the row keeps its slot (W13, limits): while its run lasts, and for a
-// while if the bot may have started.
-func settleSlot(row *trigger.Effect, ev Evaluation, s *trigger.Settle) {
-	until := row.DoubtUntil
-	if mayHaveBegun(row, ev, s) {
-		var spec trigger.BotSpec
-		if ev.Bot != nil {
-			spec = ev.Bot.BotSpec
-		}
-		if ev.Err != nil || until.IsZero() { // an attempt that sent nothing does not extend it
-			until = s.At.Add(spec.SilentFor())
-		}
-	}
-	switch {
-	case s.To == trigger.StateRunning:
-	case s.Heard != nil, !until.After(s.At):
-		s.FreesSlot = true
-	default:
-		s.DoubtUntil = until
-	}
-}
-
-// slotPatience is how long a launch without a clear response is retried while others wait for its slot.
-const slotPatience = 10 * time.Minute
-
-// yieldSlot postpones the next attempt of a launch until its slot is free, if others wait for that (W13,
-// limits). Each attempt without a clear response may have started the bot, and keeps the slot for longer.
-// So a launch that always times out would hold up the others for as long as it is tried.
-func (w *EffectWorker) yieldSlot(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, s *trigger.Settle) {
-	if bot == nil || s.Error == nil || s.To != trigger.StatePending || !s.NotBefore.Before(s.DoubtUntil) || s.At.Sub(s.FailingSince) < slotPatience {
-		return
-	}
-	if slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, s.At); err != nil || len(slots.Free) > 0 {
-		return
-	}
-	if due, ok, err := w.Outbox.EffectNextDue(ctx, row.TenantID, row.Lane); err == nil && ok && !due.After(s.At) {
-		s.NotBefore = s.DoubtUntil
-	}
-}
-
 // settleFailure completes the settle of a failed attempt: retry the row, fail it, or have
 // it reconciled.
 func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trigger.Settle) {
@@ -278,7 +238,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 		Status: le.Status, Said: le.Said, Host: le.Host, TookMS: ev.Took.Milliseconds(),
 	}
 	if le.Busy { // no failure
-		s.To, s.Uncount, s.Error, s.NotBefore = trigger.StatePending, true, nil, s.At.Add(max(time.Second, min(le.RetryAfter, retryAfterMax)))
+		s.To, s.Uncount, s.Error, s.NotBefore = trigger.StatePending, true, nil, s.At.Add(max(time.Second, min(le.RetryAfter, gate.RetryAfterMax)))
 		return
 	}
 	wait := backoff(row.Attempts, base, limit)
@@ -288,7 +248,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	started := !row.DeliveryStartedAt.IsZero()
 	if s.FailingSince = row.FailingSince; s.FailingSince.IsZero() || row.Attempts <= 1 && !ev.Uncounted {
 		s.FailingSince = s.At
-	} else if down := w.downtimeSinceFailure(row); down >= rows.DowntimeMin {
+	} else if down := w.running.Load().gate.DowntimeSinceFailure(row); down >= rows.DowntimeMin {
 		s.FailingSince = s.FailingSince.Add(down)
 	} else {
 		s.FailingSince = s.FailingSince.Add(rateWait(row, ev.Bot, backoffMax(row.Attempts-1, base, limit)))
@@ -308,17 +268,8 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	case row.Attempts >= trigger.AttemptsMin && s.At.Sub(s.FailingSince) >= ev.retryFor(row):
 		s.To, s.Reason = trigger.StateFailed, trigger.ReasonExhausted
 	default:
-		s.To, s.NotBefore = trigger.StatePending, s.At.Add(max(wait, min(le.RetryAfter, retryAfterMax)))
+		s.To, s.NotBefore = trigger.StatePending, s.At.Add(max(wait, min(le.RetryAfter, gate.RetryAfterMax)))
 	}
-}
-
-// downtimeSinceFailure returns how much downtime the row has had since its latest failure.
-func (w *EffectWorker) downtimeSinceFailure(row *trigger.Effect) time.Duration {
-	run, n := w.running.Load(), len(row.Errors)
-	if run == nil || run.pauses.Load() == nil || n == 0 {
-		return 0
-	}
-	return run.pauses.Load().DowntimeSince(rows.LaneOf(row), row.Errors[n-1].At, w.Clock.Now())
 }
 
 // afterSettle logs an applied settle, and wakes the rows and loops that waited for it. They

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
@@ -185,17 +186,19 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if len(f.Repositories) > 0 {
 		w.rerouteSoon(run, bot)
 	}
-	if w.pool.Holds(key) { // the pauses that were last read may not say so yet
-		return nil, nil
+	bot, err := w.withCurrentBudget(ctx, bot)
+	if err != nil {
+		return nil, err
 	}
-	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
+	admitted, err := run.gate.Admit(ctx, gate.Request{Path: gate.ByFetch, Lane: key, Bot: bot, Rows: f.Max})
+	if err != nil || admitted.Paused || (admitted.Rows == 0 && !*repeated) {
 		return nil, err
 	}
 	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewStatus))
 	if err != nil {
 		return nil, err
 	}
-	p.Worker, p.ClaimID, p.Limit, p.LeaseEnd = f.Instance, runs.FetchClaim(f.ID), f.Max, p.Now.Add(fetchLease)
+	p.Worker, p.ClaimID, p.Limit, p.LeaseEnd = f.Instance, runs.FetchClaim(f.ID), admitted.Rows, p.Now.Add(fetchLease)
 	var claimed []trigger.Effect
 	// Of a fetch that is not repeated, what is claimed has had its attempt, whose result is being saved.
 	for i := range holders {
@@ -212,14 +215,16 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if err := w.route(ctx, bot, f, &p); err != nil {
 		return nil, err
 	}
-	if len(claimed) == 0 {
+	if len(claimed) == 0 && admitted.Rows > 0 {
 		delete(p.NotCards, "") // launches without a card may run at the same time
-		if bot, err = w.withCurrentBudget(ctx, bot); err != nil {
+		result, err := run.gate.Claim(ctx, admitted, p)
+		if err != nil {
 			return nil, err
 		}
-		if claimed, _, err = w.claimSlots(ctx, p, bot); err != nil || len(claimed) == 0 {
-			return nil, err
-		}
+		claimed = result.Rows
+	}
+	if len(claimed) == 0 {
+		return nil, nil
 	}
 	return w.handOut(ctx, run, bot, p.Routing, claimed, began)
 }
@@ -269,18 +274,4 @@ func (w *EffectWorker) handOut(ctx context.Context, run *workerRun, bot *trigger
 		w.execute(run, a)
 	}
 	return out, nil
-}
-
-// isPaused reports whether a lane is paused. It reads the pauses if the loop has not done so lately.
-func (w *EffectWorker) isPaused(ctx context.Context, run *workerRun, lane rows.Lane, now time.Time) (_ bool, err error) {
-	pauses := run.pauses.Load()
-	if pauses == nil {
-		return true, nil // nothing is claimed before the first round
-	}
-	if pauses.Stale(now) {
-		if pauses, err = rows.ReadPauses(ctx, w.Pauses, w.Clock, nil); err != nil {
-			return false, err
-		}
-	}
-	return pauses.Covers(lane, now), nil
 }

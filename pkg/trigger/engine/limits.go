@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 )
 
 // These limits count launches: max_per_card those of a card, and launches_per_day those of a tenant.
@@ -58,6 +59,13 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (allow
 	// than not at all.
 	row.CountedOn = day
 	return true, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
+}
+
+// awaitDailyLimit hands back a launch that countForDay has not counted, and stops the tenant's lanes. The launch keeps
+// its place, unless it was claimed despite that stop: its store then ignores ClaimParams.CountedOn.
+func (v *Evaluator) awaitDailyLimit(row *trigger.Effect, bot *trigger.Bot) Evaluation {
+	since := v.root().daily.Reach(row.TenantID, v.Board.Clock.Now)
+	return Evaluation{Wait: gate.FullWait, keepsPlace: row.ClaimedAt.Sub(since) < recentFor, Bot: bot}
 }
 
 // countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // After restAfter without work, a loop polls every restPoll. An interval below the default never backs off, because
@@ -51,7 +50,7 @@ func (w *EffectWorker) staysAtRest(run *workerRun) bool {
 	if err != nil || due {
 		return false
 	}
-	run.pauses.Store(rows.NewPauses(pauses, began, w.Clock.Now(), run.pauses.Load()))
+	run.gate.SetPauses(pauses, began)
 	w.stats.rounds.Add(1)
 	return true
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -57,11 +58,11 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	}()
 	p := &preclaim{worker: w, run: run, known: k}
 	rows = rows[:w.pool.InsertSize(rows)]
-	lanes = preclaimable(rows, w.Clock.Now(), run.pauses.Load())
+	lanes = preclaimable(rows, w.Clock.Now())
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(run.loop, cancel)() // a stop waits for preclaims: don't wait for room then
-	w.fitToBots(ctx, run, lanes, k)
+	w.keepAdmitted(ctx, run, lanes, k)
 	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool { return len(l.rows) == 0 })
 	demands := make([]admission.Demand, len(lanes))
 	for i, l := range lanes {
@@ -97,8 +98,8 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 	return p, len(rows)
 }
 
-// fitToBots keeps those rows of each lane that its bot can take now (W13, limits). k may be nil.
-func (w *EffectWorker) fitToBots(ctx context.Context, run *workerRun, lanes []*laneRows, k *known) {
+// keepAdmitted keeps those rows of each lane that the gate admits. k may be nil.
+func (w *EffectWorker) keepAdmitted(ctx context.Context, run *workerRun, lanes []*laneRows, k *known) {
 	// If its slot is taken, a row is inserted after its rivals, which could then consume its label (W7, one-shot labels).
 	hasRival := func(row *trigger.Effect) bool {
 		return len(row.Consume) > 0 && (k == nil || k.rivals[row.EventSeq] > 1)
@@ -110,24 +111,34 @@ func (w *EffectWorker) fitToBots(ctx context.Context, run *workerRun, lanes []*l
 		if bot == nil {
 			bot = w.bots.of(ctx, w.Evaluator, l.lane)
 		}
-		if pacesMessages(bot) {
-			l.rows = slices.DeleteFunc(l.rows, func(row *trigger.Effect) bool { return row.Bulk })
-		}
-		permits, _ := w.permitsFor(run, l.lane, bot, false)
+		admit := func() { l.keepAdmitted(ctx, run.gate, bot) }
 		switch {
-		case isPaced(l.lane.Name), permits != nil, bot != nil && w.Evaluator.reachedDailyLimit(l.lane.TenantID):
-			l.rows = nil
 		case bot == nil || bot.MaxRunning() == 0:
+			admit()
 		case !rows.InsertsWithSlots(w.Outbox) || slices.ContainsFunc(l.rows, hasRival):
 			l.rows = nil
 		default:
-			reads.Go(func() {
-				task.Guard(&w.Logger, func() { l.slots = rows.SpareSlots(ctx, w.Outbox, w.Clock, bot) })()
-				rows.SortForSlots(l.rows)
-				l.rows = l.rows[:min(len(l.rows), len(l.slots))]
-			})
+			reads.Go(task.Guard(&w.Logger, admit))
 		}
 	}
+}
+
+// keepAdmitted keeps no row after an error: a visit then claims the rows, and reports the error. bot may be nil.
+func (l *laneRows) keepAdmitted(ctx context.Context, g *gate.Gate, bot *trigger.Bot) {
+	wanted := l.rows
+	l.rows = nil
+	admitted, err := g.Admit(ctx, gate.Request{Path: gate.Direct, Lane: l.lane, Bot: bot, Rows: len(wanted)})
+	if err != nil {
+		return
+	}
+	if admitted.NoBulk {
+		wanted = slices.DeleteFunc(wanted, func(row *trigger.Effect) bool { return row.Bulk })
+	}
+	if admitted.Slots != nil {
+		l.slots = admitted.Slots.Free
+		rows.SortForSlots(wanted)
+	}
+	l.rows = wanted[:min(len(wanted), admitted.Rows)]
 }
 
 // withdrawSlots makes the caller's rows that have a slot pending again, for the next insert after a failed one.
@@ -142,18 +153,14 @@ func (p *preclaim) withdrawSlots() {
 	}
 }
 
-// preclaimable returns the rows that may be inserted as claimed, by lane. It returns none
-// without recent knowledge of the pauses. Rows that write to a tracker are not among them: the
-// insert waits for room in each lane, so a slow tracker would hold up launches.
-func preclaimable(fresh []trigger.Effect, now time.Time, pauses *rows.Pauses) (lanes []*laneRows) {
-	if pauses == nil || pauses.Stale(now) {
-		return nil
-	}
+// preclaimable returns the rows that may be inserted as claimed, by lane. Rows that write to a tracker are not among
+// them: the insert waits for room in each lane, so a slow tracker would hold up launches.
+func preclaimable(fresh []trigger.Effect, now time.Time) (lanes []*laneRows) {
 	byLane := make(map[rows.Lane]*laneRows)
 	for i := range fresh {
 		row := &fresh[i]
 		key := rows.LaneOf(row)
-		if row.State != trigger.StatePending || row.Job() == trigger.JobUnknown || row.Job().ForHook() || row.NotBefore.After(now) || pauses.Covers(key, now) {
+		if row.State != trigger.StatePending || row.Job() == trigger.JobUnknown || row.Job().ForHook() || row.NotBefore.After(now) {
 			continue
 		}
 		l := byLane[key]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -28,13 +29,11 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 			pool.Release(admission.Reservation{Lane: lane, Slots: pool.Reserve(lane, 1, true).Slots})
 		}
 		loop, stop := context.WithCancel(t.Context())
-		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, pool: pool}
+		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, Evaluator: &Evaluator{Config: boardmem.New()}, pool: pool}
 		_, err := w.bots.get(lane, recentFor, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
 		require.NoError(t, err)
-		run := &workerRun{loop: loop, attempts: t.Context()}
-		pauses, err := rows.ReadPauses(t.Context(), noPauses{}, w.Clock, nil)
-		require.NoError(t, err)
-		run.pauses.Store(pauses)
+		run := &workerRun{loop: loop, attempts: t.Context(), gate: w.newGate(t.Context())}
+		run.gate.SetPauses(nil, time.Now())
 		w.running.Store(run)
 		fresh := slices.Repeat([]trigger.Effect{{TenantID: lane.TenantID, Lane: lane.Name, State: trigger.StatePending}}, 100)
 		time.AfterFunc(time.Millisecond, func() {
@@ -52,10 +51,6 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 type wallClock struct{}
 
 func (wallClock) Now() time.Time { return time.Now() }
-
-type noPauses struct{ trigger.Table[trigger.Pause] }
-
-func (noPauses) List(context.Context, string) ([]trigger.Pause, error) { return nil, nil }
 
 type noEpochs struct{}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 )
 
 // A served lane asks for another round. If that round finds the lane again, the worker spins.
@@ -25,7 +26,7 @@ func TestW9_ALaneThatStaysDueIsNotServed(t *testing.T) {
 			}
 			require.NoError(t, store.LaneMarkMany(t.Context(), []trigger.LaneMark{{TenantID: "acme", Lane: "bot", Due: store.Now()}}))
 			w := &EffectWorker{Lanes: store, Clock: store, Epochs: store}
-			got, err := w.reschedule(t.Context(), &visit{Visit: &admission.Visit{Lane: dueLanes()[0]}}, store.Now().Add(delay))
+			got, err := w.reschedule(t.Context(), &visit{Visit: gate.Visit{Visit: &admission.Visit{Lane: dueLanes()[0]}}}, store.Now().Add(delay))
 			require.NoError(t, err)
 			require.Equal(t, want == admission.Served, len(dueLanes()) == 0, delay)
 			require.Equal(t, want, got, delay)

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -24,11 +25,11 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 	defer run.leave()
 	lane := rows.LaneOf(left)
 	index := capability.Of(w.Outbox).Queues
-	if index == nil || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease || !run.mayClaim(lane, w.Clock.Now()) {
+	if index == nil || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease {
 		return false
 	}
 	bot := w.bots.of(ctx, w.Evaluator, lane)
-	if bot == nil || bot.Kind == trigger.BotPull || w.Evaluator.reachedDailyLimit(lane.TenantID) {
+	if bot == nil || run.gate.NeedsVisit(lane, bot) {
 		return false
 	}
 	next, err := rows.Successor(ctx, w.Outbox, index, left, w.Clock.Now())
@@ -37,8 +38,7 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 	}
 	// A store that omits the optional fields of a line's rows returns no bot.
 	launchesBot := next.Lane == lane.Name && next.BotID == bot.ID && next.Job() == trigger.JobLaunch
-	paced := next.Bulk && pacesMessages(bot)
-	if !launchesBot || paced || next.Slot != "" {
+	if !launchesBot || next.Slot != "" {
 		return false
 	}
 	return w.claimSuccessor(ctx, run, next, bot)
@@ -47,14 +47,14 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 // claimSuccessor reports whether it has claimed the row, which must be as it was read (W1, one worker at a time).
 func (w *EffectWorker) claimSuccessor(ctx context.Context, run *workerRun, next *trigger.Effect, bot *trigger.Bot) bool {
 	lane := rows.LaneOf(next)
+	admitted, err := run.gate.Admit(ctx, gate.Request{Path: gate.Direct, Lane: lane, Bot: bot, Rows: 1})
+	if err != nil || admitted.Rows == 0 || (admitted.NoBulk && next.Bulk) {
+		return false
+	}
 	claimedAt := time.Now()
 	p, known := w.claimParams(trigger.Lane{TenantID: lane.TenantID, Lane: lane.Name})
-	if bot.MaxRunning() > 0 {
-		spare := rows.SpareSlots(ctx, w.Outbox, w.Clock, bot)
-		if len(spare) == 0 {
-			return false
-		}
-		p.Slot = spare[0]
+	if admitted.Slots != nil {
+		p.Slot = admitted.Slots.Free[0]
 	}
 	if !known || !w.pool.TakeSpare(lane) {
 		return false
@@ -66,7 +66,7 @@ func (w *EffectWorker) claimSuccessor(ctx context.Context, run *workerRun, next 
 		}
 	}
 	n := 0
-	err := w.safely(func() (err error) {
+	err = w.safely(func() (err error) {
 		n, err = w.Outbox.EffectUpdateMany(context.WithoutCancel(ctx), []trigger.Effect{*next}, p.ClaimWaiting())
 		return err
 	})

@@ -5,13 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -47,32 +46,19 @@ func (w *EffectWorker) round(run *workerRun) (anyDue bool, err error) {
 		return false, err
 	}
 	w.stats.rounds.Add(1)
-	// A lane that seems paused may have been resumed: read the pauses again. If it is
-	// resumed after that, the resume marks it anew, and rescheduling it has no effect.
-	pauses, now := run.pauses.Load(), w.Clock.Now()
-	isPaused := func(l trigger.Lane) bool { return pauses.Covers(rows.Lane{TenantID: l.TenantID, Name: l.Lane}, now) }
-	if pauses == nil || pauses.Due(now) || slices.ContainsFunc(lanes, isPaused) {
-		if pauses, err = rows.ReadPauses(ctx, w.Pauses, w.Clock, pauses); err != nil {
-			return len(lanes) > 0, err
-		}
-		run.pauses.Store(pauses)
-	}
-	access := func(lane rows.Lane) rows.Access { return pauses.Access(lane, now) }
-	for _, admitted := range round.Admit(lanes, access) {
-		v := &visit{Visit: admitted, epoch: w.epoch, reclaimFrom: w.reclaimFrom}
-		v.pauseEnd, v.paused = pauses.Until(v.Key, now)
+	visits, err := run.gate.BeginVisits(ctx, round, lanes)
+	for _, begun := range visits {
+		v := &visit{Visit: begun, epoch: w.epoch, reclaimFrom: w.reclaimFrom}
 		w.background(func() { w.makeVisit(run, v) })
 	}
-	return len(lanes) > 0, nil
+	return len(lanes) > 0, err
 }
 
 // visit is the visit of a lane, with what its round knew. Later rounds run meanwhile.
 type visit struct {
-	*admission.Visit
+	gate.Visit
 	epoch       int64 // of the primary from which the lane was read
 	reclaimFrom time.Time
-	paused      bool
-	pauseEnd    time.Time // zero if the pause does not end by itself
 }
 
 // makeVisit serves a lane, and ends its visit. After a panic it postpones the lane, which each round would
@@ -87,7 +73,7 @@ func (w *EffectWorker) makeVisit(run *workerRun, v *visit) {
 		}
 		return err
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, errNoSlot) { // the next free slot wakes the loop
 		w.warnOfRound(run, fmt.Errorf("lane %s/%s: %w", v.Key.TenantID, v.Key.Name, err))
 	}
 	if errors.Is(err, task.ErrPanic) {
@@ -95,22 +81,24 @@ func (w *EffectWorker) makeVisit(run *workerRun, v *visit) {
 	}
 }
 
-// serveLane does the work of a visit. It reschedules a lane that is paused or stopped, so that the next round finds
-// other lanes instead.
+// serveLane claims and executes the lane's share of rows, and perhaps a row whose lease has expired. Then it
+// reschedules the lane, also a stopped one, so that the next round finds other lanes instead.
 func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, error) {
 	ctx := run.loop
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return admission.Blocked, ctx.Err()
-	case v.Probe:
-		return w.probeLane(run, v)
-	case v.paused: // without an end, take it off the list: the resume marks it again
-		run.alarms.set(v.Key, v.pauseEnd.Sub(w.Clock.Now()), w.Wake)
-		return w.reschedule(ctx, v, v.pauseEnd)
-	case !v.StoppedUntil.IsZero():
-		return w.reschedule(ctx, v, w.Clock.Now().Add(time.Until(v.StoppedUntil)))
+	}
+	if until, stopped := run.gate.Stopped(v.Visit); stopped {
+		return w.reschedule(ctx, v, until)
 	}
 	bot := w.bots.of(ctx, w.Evaluator, v.Key)
+	if v.Probe { // (W35, good launches keep flowing)
+		probe, err := w.claim(run, v, bot, gate.ByVisit)
+		if err != nil {
+			return admission.Blocked, err
+		}
+		return w.reschedule(ctx, v, run.gate.AfterProbe(v.Visit, probe.RetryAt))
+	}
 	w.withdrawSoon(run, v.Key, bot)
 	if bot != nil && bot.Kind != trigger.BotPull && bot.MaxRunning() > 0 {
 		if !w.prefers(v.Key) && v.Leave() { // replicas would compete for the same rows and slots
@@ -125,31 +113,49 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 			return w.reschedule(ctx, v, due)
 		}
 	}
-	outcome, err := w.claimLane(run, v, bot)
-	if errors.Is(err, errNoSlot) {
-		return admission.Blocked, nil // the next free slot wakes the loop
-	}
-	return outcome, err
-}
-
-// probeLane claims the newest untried launch of a lane whose breaker is open, if a probe is due (W35, good launches
-// keep flowing).
-func (w *EffectWorker) probeLane(run *workerRun, v *visit) (admission.Outcome, error) {
-	_, nextProbe, err := w.claimShare(run, v, w.bots.of(run.loop, w.Evaluator, v.Key))
+	reclaimed, err := w.reclaim(run, v)
 	if err != nil {
 		return admission.Blocked, err
 	}
-	due := v.pauseEnd
-	if !v.paused {
-		due = w.Clock.Now().Add(max(0, time.Until(v.StoppedUntil)))
+	claimed, err := w.claim(run, v, bot, gate.ByVisit)
+	if err != nil {
+		return admission.Blocked, err
 	}
-	if nextProbe.IsZero() { // an untried row may become due without a new mark
-		nextProbe = w.Clock.Now().Add(botpace.ProbeEvery)
+	if claimed.More || reclaimed {
+		// Put the lane behind the lanes that are due already, so that single free slots are
+		// shared too (W9, fair shares).
+		_, err := w.reschedule(ctx, v, w.Clock.Now())
+		return admission.More, err
 	}
-	if nextProbe.Before(due) {
-		due = nextProbe
+	due, err := w.nextDue(ctx, v)
+	if err != nil {
+		return admission.Blocked, err
 	}
-	return w.reschedule(run.loop, v, due)
+	now := w.Clock.Now()
+	if onlyBulkLeft := !due.IsZero() && !due.After(now) && claimed.RetryAt.IsZero(); onlyBulkLeft && gate.PacesMessages(bot) {
+		if claimed, err = w.claim(run, v, bot, gate.ByBulkMessage); err != nil {
+			return admission.Blocked, err
+		}
+	}
+	return w.reschedule(ctx, v, v.next(due, claimed.RetryAt, now))
+}
+
+// next returns when to visit the lane again. due is the time of its next row, and retryAt that of the gate.
+func (v *visit) next(due, retryAt, now time.Time) time.Time {
+	switch untilReclaim := time.Until(v.reclaimFrom); {
+	case due.IsZero():
+	case due.Before(retryAt):
+		return retryAt
+	case due.Before(now) && untilReclaim > 0:
+		// The next row has an expired lease and can't be reclaimed yet (W11, clocks). Look
+		// again soon, because new rows may come first.
+		return now.Add(min(untilReclaim, admission.SearchEvery))
+	case due.Before(now):
+		// Rows with expired leases wait for a takeover in flight, whose end wakes the loop.
+		// Meanwhile other lanes go first (W9, fair shares).
+		return now
+	}
+	return due
 }
 
 // prefers reports whether this replica serves a lane first. If polls are rare, every replica does.
@@ -182,77 +188,4 @@ func (w *EffectWorker) reschedule(ctx context.Context, v *visit, due time.Time) 
 		return admission.Served, err
 	}
 	return admission.Blocked, err
-}
-
-// claimLane claims and executes the lane's share of rows, and perhaps a row whose lease has expired.
-// Then it reschedules the lane to the time of its next row. bot may be nil.
-func (w *EffectWorker) claimLane(run *workerRun, v *visit, bot *trigger.Bot) (admission.Outcome, error) {
-	ctx := run.loop
-	reclaimed, err := w.reclaim(run, v)
-	if err != nil {
-		return admission.Blocked, err
-	}
-	more, full, err := w.claimShare(run, v, bot)
-	if err != nil {
-		return admission.Blocked, err
-	}
-	if more || reclaimed {
-		// Put the lane behind the lanes that are due already, so that single free slots are
-		// shared too (W9, fair shares).
-		_, err := w.reschedule(ctx, v, w.Clock.Now())
-		return admission.More, err
-	}
-	due, err := w.nextDue(ctx, v)
-	if err != nil {
-		return admission.Blocked, err
-	}
-	now := w.Clock.Now()
-	if onlyBulkLeft := !due.IsZero() && !due.After(now) && full.IsZero(); onlyBulkLeft && pacesMessages(bot) {
-		if full, err = w.claimMessage(run, v.Lane, bot); err != nil {
-			return admission.Blocked, err
-		}
-	}
-	switch untilReclaim := time.Until(v.reclaimFrom); {
-	case due.IsZero():
-	case due.Before(full):
-		due = full
-	case due.Before(now) && untilReclaim > 0:
-		// The next row has an expired lease and can't be reclaimed yet (W11, clocks). Look
-		// again soon, because new rows may come first.
-		due = now.Add(min(untilReclaim, admission.SearchEvery))
-	case due.Before(now):
-		// Rows with expired leases wait for a takeover in flight, whose end wakes the loop.
-		// Meanwhile other lanes go first (W9, fair shares).
-		due = now
-	}
-	return w.reschedule(ctx, v, due)
-}
-
-// claimShare is claimAndExecute for as many rows as the lane's share, its pace and its bot allow.
-func (w *EffectWorker) claimShare(run *workerRun, v *visit, bot *trigger.Bot) (more bool, full time.Time, err error) {
-	share := v.Share
-	switch {
-	case isPaced(v.Key.Name):
-		// An admission uses up the connection's allowance, so ask only for rows that have room.
-		if share = v.Room(); share == 0 {
-			return false, full, errNoSlot
-		}
-		if share, full, err = w.admitBulk(run.loop, v.Key, share); err != nil || share == 0 {
-			return false, full, err
-		}
-	case bot == nil:
-	case bot.Kind == trigger.BotPull: // it fetches its launches
-		w.pulls.Send(v.Key)
-		return false, w.Clock.Now().Add(fullWait), nil
-	case bot.MaxRunning() > 0:
-		share = min(share, slotsPerClaim, bot.MaxRunning()+1) // one more shows that the bot is full
-	}
-	p, known := w.claimParams(v.Lane)
-	if !known {
-		return false, time.Time{}, nil
-	}
-	p.Limit = share
-	p.NoBulk = pacesMessages(bot)
-	p.Untried = v.Probe
-	return w.claimPaced(run, v, p, bot, !isPaced(v.Key.Name))
 }

@@ -31,7 +31,7 @@ type withdrawal struct {
 
 // withdrawSoon calls withdraw in the background, if a limit applies to the lane and that was not done lately.
 func (w *EffectWorker) withdrawSoon(run *workerRun, lane rows.Lane, bot *trigger.Bot) {
-	limited := bot != nil && (bot.Rate != "" || w.Evaluator.reachedDailyLimit(lane.TenantID))
+	limited := bot != nil && run.gate.NeedsVisit(lane, bot)
 	latest, _ := w.withdrawals.Get(lane)
 	if !limited || time.Since(latest.at) < withdrawEvery {
 		return

@@ -17,18 +17,15 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// retryAfterMax bounds the wait that a bot may ask for.
-const retryAfterMax = 24 * time.Hour
-
 // EffectWorker executes rows. Each round it reads the due lanes, and visits them concurrently. A visit:
 //
-//  1. claims some of its rows, with a lease and a new claim id;
+//  1. claims the rows that the gate admits, with a lease and a new claim id;
 //  2. has the Evaluator check and execute each row;
 //  3. settles the row: stores the result, or schedules a retry.
 //
@@ -80,9 +77,7 @@ type EffectWorker struct {
 	whole     trigger.Store
 	wholeOnce sync.Once
 
-	paces       cache.Map[rows.Lane, *pace.Bot]
 	withdrawals cache.Map[rows.Lane, withdrawal]
-	passed      cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
 	rerouteAt   cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
 	epoch       int64     // the primary's epoch whose clock was measured
@@ -97,9 +92,8 @@ type workerRun struct {
 	attempts context.Context // ends after the grace period
 	pool     *admission.Pool // for callers that don't enter the run: a restart replaces the worker's pool
 	visits   *admission.Visits
-	alarms   alarms
+	gate     *gate.Gate
 	epoch    atomic.Int64
-	pauses   atomic.Pointer[rows.Pauses]
 
 	mu        sync.Mutex
 	closed    bool
@@ -119,12 +113,6 @@ func (r *workerRun) enter() bool {
 }
 
 func (r *workerRun) leave() { r.preclaims.Done() }
-
-// mayClaim reports whether a recent reading of the pauses allows claims in a lane.
-func (r *workerRun) mayClaim(lane rows.Lane, now time.Time) bool {
-	pauses := r.pauses.Load()
-	return pauses != nil && !pauses.Stale(now) && !pauses.Covers(lane, now)
-}
 
 // close refuses new preclaims and waits for those in flight.
 func (r *workerRun) close() {
@@ -183,7 +171,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	w.takeover = admission.NewTakeover()
 	attempts, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool, visits: admission.NewVisits(w.pool, w.wake.Nudge)}
+	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool, visits: admission.NewVisits(w.pool, w.wake.Nudge), gate: w.newGate(attempts)}
 	w.running.Store(run)
 	pace := newPollPace(w.Poll)
 	var settled int64
@@ -352,7 +340,12 @@ func (p workerPort) Running() context.Context {
 }
 
 func (p workerPort) RecordRun(lane rows.Lane, report trigger.Report) bool {
-	return p.w.recordRun(lane, report)
+	run := p.w.running.Load()
+	if run == nil || !run.enter() {
+		return false
+	}
+	defer run.leave()
+	return run.gate.RecordRun(lane, report)
 }
 
 func (p workerPort) ContinueLine(ctx context.Context, left *trigger.Effect) bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/limits"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -164,13 +165,13 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 	if err != nil {
 		return nil, err
 	}
-	pace := c.room(front, queue{}).Pace
+	pace := c.allows(front, queue{}).Pace
 	if pace.AtOnce == 0 {
 		if pace.AtOnce, err = r.requestsAtOnce(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if c.permits.Learned { // its rests lower the pace
+	if c.snapshot.Tokens.Learned { // its rests lower the pace
 		pace.Rate = ""
 		pace.Spacing = max(pace.Spacing, seen.spacing)
 	}
@@ -191,7 +192,7 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 }
 
 // estimate sets the backlog's limits, and its expected end if launches proceed.
-func (b *Backlog) estimate(pace waitcause.Pace, seen observedPace, now time.Time) {
+func (b *Backlog) estimate(pace limits.Pace, seen observedPace, now time.Time) {
 	b.Rate = pace.Rate
 	spacing := pace.Spacing
 	onlyPaced := spacing > 0 && seen.each-permitWaitMax <= spacing*time.Duration(pace.AtOnce)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/limits"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -29,13 +30,8 @@ type capacity struct {
 	workers []trigger.Instance
 	// routings has the routing of each, by name.
 	routings map[string]*trigger.Routing
-	// perDay is the tenant's daily limit, or 0. usedToday is how much of it is used.
-	perDay    int
-	usedToday int
-	// spent is what the bot's runs have reported today, if it has a budget.
-	spent *trigger.RunUsage
-	// permits is the bot's rate or learned pace.
-	permits botpace.Limit
+	// snapshot has the bot's limits. It lacks the pause and the free slots, which depend on the row.
+	snapshot limits.Snapshot
 	// outage is set for a bulk action whose tracker rejects every write.
 	outage wording.Wait
 }
@@ -62,14 +58,14 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 		return c, ignoreNotFound(err)
 	}
 	c.bot = bot
-	if c.spent, err = bot.BudgetUsed(ctx, store, c.now); err != nil {
+	if c.snapshot, err = limits.Read(ctx, limitSource(store), bot, c.now); err != nil {
 		return nil, err
 	}
 	paced, err := pace.ReadBot(ctx, store, bot)
 	if err != nil {
 		return nil, err
 	}
-	c.permits = paced.Limit(rate.Stored(bot.Rate), c.now)
+	c.snapshot.Tokens = paced.Limit(rate.Stored(bot.Rate), c.now)
 	if bot.MaxRunning() > 0 {
 		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
 		if err != nil {
@@ -89,17 +85,18 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 			c.routings[c.workers[i].Name] = bot.RoutingFor(&c.workers[i], c.workers, c.now)
 		}
 	}
-	tenant, err := store.Tenants().Get(ctx, "", row.TenantID)
-	if err != nil || tenant.LaunchesPerDay == 0 {
-		return c, ignoreNotFound(err)
-	}
-	c.perDay = tenant.LaunchesPerDay
-	used, err := store.Usage().Get(ctx, row.TenantID, c.now.Format(time.DateOnly))
-	if err != nil {
-		return c, ignoreNotFound(err)
-	}
-	c.usedToday = used.Launches
 	return c, nil
+}
+
+func limitSource(store trigger.Store) limits.Source {
+	readTenant := func(ctx context.Context, id string) (*trigger.Tenant, error) {
+		tenant, err := store.Tenants().Get(ctx, "", id)
+		if err != nil {
+			return &trigger.Tenant{}, ignoreNotFound(err)
+		}
+		return tenant, nil
+	}
+	return limits.Source{Outbox: store, Tables: store, Tenant: readTenant}
 }
 
 // wait says why a pending row does not start now, in the worker's order: the claim, the checks, and the count
@@ -141,14 +138,13 @@ func (c *capacity) limits(row *trigger.Effect) bool {
 	return c.bot != nil && row.Lane != trigger.LanePromotions
 }
 
-// room returns what the limits of its bot's lane allow a row.
-func (c *capacity) room(row *trigger.Effect, q queue) waitcause.Room {
-	limits := waitcause.Limits{
-		Pause: waitcause.Code(pauseWait(c.pauses, row).Code), Bot: c.bot, FreeSlots: c.free - q.ofBot,
-		OverBudget: c.bot.DailyBudget.ReachedBy(c.spent), PerDay: c.perDay, UsedToday: c.usedToday + q.ofTenant, Permits: c.permits,
-	}
-	counted := row.CountedFor(c.now.Format(time.DateOnly))
-	return limits.Room(waitcause.Launch{Begun: row.Begun(), HasSlot: row.Slot != "", Counted: counted})
+// allows returns what the limits of its bot's lane allow a row.
+func (c *capacity) allows(row *trigger.Effect, q queue) limits.Capacity {
+	s := c.snapshot
+	s.Pause = waitcause.Code(pauseWait(c.pauses, row).Code)
+	s.FreeSlots = c.free - q.ofBot
+	s.UsedToday += q.ofTenant
+	return s.Capacity(limits.Launch{Begun: row.Begun(), HasSlot: row.Slot != "", Counted: row.CountedFor(s.Day())})
 }
 
 // limitWait returns the pause or the limit that leaves no room for the row.
@@ -157,12 +153,12 @@ func (c *capacity) limitWait(row *trigger.Effect, q queue) wording.Wait {
 	if !c.limits(row) {
 		return paused
 	}
-	room := c.room(row, q)
-	if room.Cause == waitcause.Code(paused.Code) { // also if there is neither
+	allowed := c.allows(row, q)
+	if allowed.Cause == waitcause.Code(paused.Code) { // also if there is neither
 		return paused
 	}
 	budget := c.bot.DailyBudget
-	return wording.NewWait(room.Cause, "limit", room.Limit, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.spent))
+	return wording.NewWait(allowed.Cause, "limit", allowed.Limit, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.snapshot.Spent))
 }
 
 // isBriefRest reports whether a pause is only a part of a busy bot's pace, and so no problem.

@@ -26,9 +26,6 @@ func InsertsWithSlots(outbox trigger.EffectOutbox) bool {
 // SpareSlots returns the slots of a bot that a direct claim may take. There are none while rows of its lane are
 // due, because those go first. It also returns none after an error, which a visit of the lane then reports.
 func SpareSlots(ctx context.Context, outbox trigger.EffectOutbox, clock trigger.Clock, bot *trigger.Bot) []string {
-	if bot.Kind == trigger.BotPull || !bot.DailyBudget.IsZero() {
-		return nil
-	}
 	noneDue := false
 	var read sync.WaitGroup
 	read.Go(task.Guard(nil, func() {

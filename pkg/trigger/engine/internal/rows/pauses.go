@@ -55,24 +55,29 @@ func (s *Pauses) Stale(now time.Time) bool {
 }
 
 // Covers reports whether a lane is paused.
-func (s *Pauses) Covers(lane Lane, now time.Time) bool {
-	_, paused := s.Until(lane, now)
-	return paused
-}
+func (s *Pauses) Covers(lane Lane, now time.Time) bool { return s.Covering(lane, now) != nil }
 
 // Until reports whether a lane is paused, and when that ends by itself; zero if it does not.
 func (s *Pauses) Until(lane Lane, now time.Time) (end time.Time, paused bool) {
+	if p := s.Covering(lane, now); p != nil {
+		return p.Until, true
+	}
+	return time.Time{}, false
+}
+
+// Covering returns the pause that stops a lane, or nil. It prefers a pause that does not end by itself.
+func (s *Pauses) Covering(lane Lane, now time.Time) (covering *trigger.Pause) {
 	for i := range s.pauses {
 		p := &s.pauses[i]
 		if p.Ended(now) || !p.Covers(lane.TenantID, lane.Name) {
 			continue
 		}
 		if p.Until.IsZero() {
-			return time.Time{}, true
+			return p
 		}
-		end, paused = p.Until, true
+		covering = p
 	}
-	return end, paused
+	return covering
 }
 
 // Automatic returns the pause that triggerd created for a lane's bot, also if it has ended; nil if there
