@@ -10,6 +10,7 @@ const (
 	Budget        Code = "daily_budget"
 	DailyLimit    Code = "daily_limit"
 	BotFull       Code = "bot_full"
+	SlotsInDoubt  Code = "slots_in_doubt"
 	Rate          Code = "rate"
 	BotBusy       Code = "bot_busy"
 	SameCard      Code = "same_card"
@@ -97,6 +98,15 @@ var table = []Cause{
 		PlainMore: "It starts when a run ends, or when an editor allows the bot more runs at once.",
 		Tile:      "{bot} has no free slot",
 		Manual:    "The bot has reached [`max_running`](../launch-control.md#limits)",
+	},
+	{
+		Code: SlotsInDoubt, State: Pending, EndedBy: ByClock, Remedy: AtBot,
+		Text:       "the bot's slots are kept by launches that it may have started: {launches}",
+		More:       "Each keeps its slot after a timeout, a 502 or a 504, until it succeeds or silent_after has passed. Discard a launch to free its slot now.",
+		PublicText: "the bot has no free slot",
+		PlainMore:  "The bot did not respond clearly to them. Discard one of them to free its slot now.",
+		Tile:       "{bot} has no free slot",
+		Manual:     "The bot has reached `max_running`, and some slots belong to launches with an [unclear response](../http-bots.md#responses-and-retries). The text names those launches",
 	},
 	{
 		Code: Rate, State: Pending, EndedBy: ByQueue,

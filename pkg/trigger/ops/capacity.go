@@ -154,11 +154,35 @@ func (c *capacity) limitWait(row *trigger.Effect, q queue) wording.Wait {
 		return paused
 	}
 	allowed := c.allows(row, q)
+	mayLackSlot := allowed.Cause == waitcause.BotFull || allowed.Cause == waitcause.CircuitOpen // a resume frees no slot
+	if holders := c.unclearHolders(); mayLackSlot && row.Slot == "" && holders != "" {
+		return wording.NewWait(waitcause.SlotsInDoubt, "launches", holders)
+	}
 	if allowed.Cause == waitcause.Code(paused.Code) { // also if there is neither
 		return paused
 	}
 	budget := c.bot.DailyBudget
 	return wording.NewWait(allowed.Cause, "limit", allowed.Limit, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.snapshot.Spent))
+}
+
+// holdersNamed is how many of the launches that keep a bot's slots a text names.
+const holdersNamed = 3
+
+// unclearHolders names the launches that keep a slot after an unclear response, if the bot has no free slot.
+func (c *capacity) unclearHolders() string {
+	var ids []string
+	for i := range c.holders {
+		if h := &c.holders[i]; h.State != trigger.StateRunning && h.DoubtUntil.After(c.now) {
+			ids = append(ids, trigger.ShortID(h.ID))
+		}
+	}
+	switch {
+	case c.free > 0:
+		return ""
+	case len(ids) > holdersNamed:
+		return strings.Join(ids[:holdersNamed], ", ") + " and " + wording.Grouped(len(ids)-holdersNamed) + " more"
+	}
+	return strings.Join(ids, ", ")
 }
 
 // isBriefRest reports whether a pause is only a part of a busy bot's pace, and so no problem.

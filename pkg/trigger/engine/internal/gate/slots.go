@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
@@ -46,7 +47,13 @@ func (g *Gate) SettleSlot(ctx context.Context, r Response, mayHaveBegun bool, s 
 		spec = r.Bot.BotSpec
 	}
 	until := r.Row.DoubtUntil
-	if mayHaveBegun && (r.Err != nil || until.IsZero()) { // an attempt that sent nothing does not extend it
+	switch {
+	case !mayHaveBegun:
+	case r.isClearError(): // only the earlier attempts count
+		if r.Row.Lost > 0 && until.IsZero() {
+			until = s.At.Add(spec.SilentFor())
+		}
+	case r.Err != nil || until.IsZero(): // an attempt that sent nothing does not extend it
 		until = s.At.Add(spec.SilentFor())
 	}
 	switch {
@@ -57,6 +64,13 @@ func (g *Gate) SettleSlot(ctx context.Context, r Response, mayHaveBegun bool, s 
 		s.DoubtUntil = until
 		g.yieldSlot(ctx, r.Row, r.Bot, s)
 	}
+}
+
+// isClearError reports whether a bot that can be called twice has itself responded that the request has failed. After
+// a timeout, a 502 or a 504, the bot may still be working.
+func (r *Response) isClearError() bool {
+	failure, failed := errors.AsType[*trigger.LaunchError](r.Err)
+	return failed && failure.Status == rows.StatusFreesSlot && r.Bot != nil && !r.Bot.Unsafe()
 }
 
 // yieldSlot postpones the next attempt of a launch until its slot is free, if others wait for that. Each attempt

@@ -266,7 +266,11 @@ func (r *Runs) apply(ctx context.Context, row *trigger.Effect, step trigger.Step
 			return n, err
 		}
 	}
-	return 0, trigger.ErrStop // the run was lost, and others have taken its slot
+	if !rows.MayOverflow(row) {
+		return 0, trigger.ErrStop // the run was lost, and others have taken its slot
+	}
+	step.TakeSlot(rows.OverflowSlot(bot, row))
+	return r.Outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, step)
 }
 
 // updateBreaker updates the circuit breaker of a bot whose run has started or ended. That proves that the
