@@ -25,6 +25,8 @@ type Pause struct {
 	AdminOnly bool `json:"admin_only,omitempty"`
 	// Cause may be set for a pause by PausedByTriggerd.
 	Cause botpace.PauseCause `json:"cause,omitempty"`
+	// ProbesFrom may be set if the bot is busy. From then on, untried launches pass the pause.
+	ProbesFrom time.Time `json:"probes_from,omitempty,omitzero"`
 }
 
 // PausedByTriggerd is the By of pauses of bots that fail or are busy. Their At is when that began.

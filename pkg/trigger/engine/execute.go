@@ -190,6 +190,9 @@ func (w *EffectWorker) settleFor(run *workerRun, row *trigger.Effect, ev Evaluat
 	case ev.Err != nil:
 		w.settleFailure(row, ev, &s)
 	}
+	if hasResponse := s.Error != nil || ev.Outcome == trigger.OutcomeLaunched; hasResponse && row.Busy.Count > 0 {
+		s.Busy = &trigger.BusyStreak{}
+	}
 	if row.Damaged != "" {
 		s.Error = nil // the list of errors may be what is damaged
 	}
@@ -237,8 +240,8 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 		At: s.At, Attempt: row.Attempts, Message: tracker.Clip(ev.Err.Error(), 1024),
 		Status: le.Status, Said: le.Said, Host: le.Host, TookMS: ev.Took.Milliseconds(),
 	}
-	if le.Busy { // no failure
-		s.To, s.Uncount, s.Error, s.NotBefore = trigger.StatePending, true, nil, s.At.Add(max(time.Second, min(le.RetryAfter, gate.RetryAfterMax)))
+	if le.Busy {
+		gate.SettleBusy(row, le, s)
 		return
 	}
 	wait := backoff(row.Attempts, base, limit)

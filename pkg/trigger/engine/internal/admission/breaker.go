@@ -35,6 +35,25 @@ type Failure struct {
 	HoldMax time.Duration
 	// Probes says that the failure may be due to its row, so that untried rows may probe while the breaker is open.
 	Probes bool
+	// BusySince is set for a response that the bot is busy. It is when the bot's present run of such responses began.
+	BusySince time.Time
+	// Spread lengthens the time for which the breaker opens by that share.
+	Spread float64
+}
+
+// busyShare is for which share of the time that a bot has been busy its breaker opens. Tenants that share a host
+// leave about that share of its limit unused.
+const busyShare = 4
+
+// nextOpenFor returns for how long a failure opens a breaker that was open for previous, without the limit and the spread.
+func (p *Pool) nextOpenFor(f Failure, previous time.Duration, now time.Time) time.Duration {
+	switch {
+	case f.BusySince.IsZero():
+		return max(2*previous, p.openMin)
+	case f.RetryAfter > 0:
+		return max(now.Sub(f.BusySince)/busyShare, f.RetryAfter)
+	}
+	return max(now.Sub(f.BusySince)/busyShare, p.openMin)
 }
 
 // RecordSuccess records that a lane's bot has accepted a request.
@@ -78,8 +97,9 @@ func (p *Pool) RecordFailure(lane rows.Lane, f Failure) (openFor time.Duration, 
 	again = b.limit > 0
 	b.limit = 1
 	b.latest = f
-	b.openFor = min(max(2*b.openFor, p.openMin), p.openMax)
-	openFor = max(b.openFor, min(f.RetryAfter, p.openMax))
+	b.openFor = min(p.nextOpenFor(f, b.openFor, now), p.openMax)
+	openFor = max(b.openFor, f.RetryAfter)
+	openFor = min(openFor+time.Duration(f.Spread*float64(openFor)), p.openMax)
 	b.openUntil = now.Add(openFor)
 	b.heldUntil = now.Add(min(openFor, cmp.Or(f.HoldMax, openFor)))
 	return openFor, again
@@ -111,13 +131,17 @@ func (p *Pool) Holds(lane rows.Lane) bool {
 }
 
 // UntriedFirst reports whether a lane's untried rows go before its retries, which may be what has opened the breaker.
-// After a success they always do, and before it every other time, unless they have their probes.
+// After a success they always do, and before it every other time, unless they have their probes. For a busy bot, they
+// go first until a success.
 func (p *Pool) UntriedFirst(lane rows.Lane) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	b := p.breakers[lane]
-	if b == nil || b.limit == 0 || b.latest.Busy {
+	if b == nil || b.limit == 0 {
 		return false
+	}
+	if b.latest.Busy {
+		return b.limit == 1 && !b.latest.BusySince.IsZero()
 	}
 	if b.limit > 1 {
 		return true

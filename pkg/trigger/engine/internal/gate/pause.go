@@ -25,6 +25,8 @@ type botPause struct {
 	why   string
 	until time.Time
 	cause botpace.PauseCause
+	// probesFrom is trigger.Pause.ProbesFrom.
+	probesFrom time.Time
 }
 
 // automaticPause returns the automatic pause of a lane's bot as it was last read, or nil.
@@ -71,7 +73,8 @@ func (g *Gate) savePause(ctx context.Context, lane rows.Lane, pause botPause, lo
 	}
 	backsOff := p.Cause == botpace.Busy && !p.Ended(now)
 	extends := pause.cause == botpace.Busy && pause.until.Sub(p.Until) > sameBackOffWithin
-	if backsOff && !extends {
+	stopsProbes := pause.cause == botpace.Busy && pause.probesFrom.IsZero() && !p.ProbesFrom.IsZero()
+	if backsOff && !extends && !stopsProbes {
 		return nil
 	}
 	if uncalledSince := now.Sub(p.Until) > 24*time.Hour; uncalledSince || p.Cause == botpace.Recovered {
@@ -81,6 +84,7 @@ func (g *Gate) savePause(ctx context.Context, lane rows.Lane, pause botPause, lo
 		p.Note = tracker.Clip(pause.why, 500)
 		p.Until = pause.until
 		p.Cause = pause.cause
+		p.ProbesFrom = pause.probesFrom
 	}
 	if now.Sub(p.At) >= unavailableMax {
 		p.Until = time.Time{}

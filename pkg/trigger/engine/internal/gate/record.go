@@ -87,31 +87,6 @@ func (g *Gate) recordSuccess(lane rows.Lane, probe bool) {
 	})
 }
 
-// recordBusy backs off for as long as a bot asks (W35, good launches keep flowing). If the bot names no time, or is
-// still busy afterwards, the breaker opens and lengthens the back-off.
-func (g *Gate) recordBusy(r Response, failure *trigger.LaunchError) {
-	if !isBotLane(r.Lane) { // after a tracker's rate limit, the pacer holds the connection
-		return
-	}
-	tokens := g.paceOf(r.Lane)
-	backOff := min(failure.RetryAfter, RetryAfterMax)
-	if backOff <= 0 || r.Token.permit.AfterRest || tokens == nil {
-		backOff = max(backOff, g.openBreaker(r, admission.Failure{Busy: true, RetryAfter: backOff, HoldMax: rows.PausesMaxAge}, whyBusy))
-	}
-	if backOff <= 0 { // the request began before the breaker opened
-		return
-	}
-	now := g.p.Clock.Now()
-	if tokens != nil {
-		// The pause covers the remainder, so that a person can end it.
-		rejection := botpace.Rejection{Permit: r.Token.permit, RestUntil: now.Add(min(backOff, rows.PausesMaxAge)), PausedUntil: now.Add(backOff)}
-		tokens.BackOff(rejection)
-		g.storePace(r.Lane, func(ctx context.Context) error { return tokens.Reject(ctx, rejection) })
-	}
-	pause := botPause{why: whyBusy + ": " + failure.Message, until: now.Add(backOff), cause: botpace.Busy}
-	g.p.Background(func() { g.pauseBot(r.Lane, pause, r.Logger) })
-}
-
 // recordFailure counts a failure. If that opens a bot's breaker, it pauses the bot for all replicas.
 func (g *Gate) recordFailure(r Response, failure *trigger.LaunchError, probes bool) {
 	isBot := isBotLane(r.Lane)
@@ -122,7 +97,7 @@ func (g *Gate) recordFailure(r Response, failure *trigger.LaunchError, probes bo
 		counted.HoldMax = rows.PausesMaxAge
 	}
 	openFor := g.openBreaker(r, counted, whyFailing)
-	wait := max(openFor, min(failure.RetryAfter, RetryAfterMax))
+	wait := max(openFor, askedFor(failure))
 	if openFor == 0 || !isBot || wait < automaticPauseMin {
 		return
 	}
@@ -138,6 +113,7 @@ func (g *Gate) recordFailure(r Response, failure *trigger.LaunchError, probes bo
 
 // openBreaker records a failure, and returns for how long that has opened the lane's breaker, if at all.
 func (g *Gate) openBreaker(r Response, failure admission.Failure, why string) time.Duration {
+	failure.Spread = spread()
 	openFor, again := g.p.Pool.RecordFailure(r.Lane, failure)
 	if isBotLane(r.Lane) && openFor > 0 && !again {
 		r.Logger.Warn().Str("lane", r.Lane.Name).Str("why", why).Msg("worker: a bot's circuit breaker is open; its launches are attempted one at a time")

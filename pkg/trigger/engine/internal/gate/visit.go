@@ -35,6 +35,9 @@ func (g *Gate) BeginVisits(ctx context.Context, round *admission.Round, lanes []
 	for _, admitted := range round.Admit(lanes, access) {
 		v := Visit{Visit: admitted}
 		v.pauseEnd, v.paused = pauses.Until(v.Key, now)
+		if p := pauses.Automatic(v.Key); p != nil && !v.pauseEnd.IsZero() && p.ProbesFrom.After(now) {
+			v.pauseEnd = p.ProbesFrom
+		}
 		visits = append(visits, v)
 	}
 	return visits, nil

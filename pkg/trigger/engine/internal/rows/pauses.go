@@ -108,10 +108,15 @@ func (s *Pauses) Access(lane Lane, now time.Time) Access {
 	if !paused {
 		return Unpaused
 	}
-	if p := s.Automatic(lane); p != nil && p.Cause == botpace.Errors && !end.IsZero() {
+	if p := s.Automatic(lane); p != nil && !end.IsZero() && (p.Cause == botpace.Errors || probesPassBusy(p, now)) {
 		return ProbesOnly
 	}
 	return Paused
+}
+
+// probesPassBusy reports whether the pause of a busy bot only stops the launches that the bot has rejected before.
+func probesPassBusy(p *trigger.Pause, now time.Time) bool {
+	return p.Cause == botpace.Busy && !p.ProbesFrom.IsZero() && !now.Before(p.ProbesFrom)
 }
 
 // WasBusy reports whether an automatic pause, which may be nil, shows that its bot has a learned pace.
@@ -126,7 +131,7 @@ func SuccessChanges(p *trigger.Pause, now time.Time) bool {
 	if p == nil || p.By != trigger.PausedByTriggerd || p.Until.IsZero() {
 		return false
 	}
-	return !WasBusy(p, now) || (p.Cause == botpace.Busy && p.Ended(now))
+	return !WasBusy(p, now) || (p.Cause == botpace.Busy && p.Ended(now)) || probesPassBusy(p, now)
 }
 
 // EndAutomaticPause ends the pause of a bot's open circuit breaker, because the bot has accepted a launch. A recent
@@ -139,10 +144,14 @@ func EndAutomaticPause(ctx context.Context, pauses trigger.Table[trigger.Pause],
 	}
 	// After an error the pause ends by itself, and the next launch repeats the write.
 	if WasBusy(have, now) {
+		resumed = !have.Ended(now)
+		if resumed {
+			have.Until = now
+		}
 		have.Cause = botpace.Recovered
+		have.ProbesFrom = time.Time{}
 		have.Revision++
-		_ = pauses.Save(ctx, have)
-		return false
+		return pauses.Save(ctx, have) == nil && resumed
 	}
 	return pauses.Delete(ctx, "", id, have.Revision) == nil && !have.Ended(now)
 }

@@ -1,0 +1,126 @@
+package scenarios_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func busyForBad(retryAfter time.Duration) behavior {
+	return func(card string) error {
+		if rejectsBad(card) == nil {
+			return nil
+		}
+		return busy(retryAfter)
+	}
+}
+
+func TestW35_AGoodLaunchPassesOnesThatAreAlwaysBusy(t *testing.T) {
+	t.Parallel()
+	for _, retryAfter := range []time.Duration{0, time.Second} {
+		for _, gap := range []time.Duration{0, 7 * time.Second, 4 * time.Minute} {
+			t.Run(fmt.Sprintf("Retry-After %s, a launch every %s", retryAfter, gap), func(t *testing.T) {
+				play(t, 2, busyForBad(retryAfter), func(t *testing.T, s *scene) {
+					for range 3 {
+						s.send("bad", 1)
+						enginetest.Pass(50 * time.Millisecond)
+					}
+					var longest time.Duration
+					for range 4 {
+						enginetest.Pass(gap)
+						longest = max(longest, s.await(10*time.Second, s.send("good", 1)...))
+					}
+					t.Logf("a good launch waited for up to %s", longest)
+				})
+			})
+		}
+	}
+}
+
+func TestW35_ALaunchThatIsAlwaysBusyDelaysOnlyItself(t *testing.T) {
+	tier.Slow(t)
+	play(t, 1, busyForBad(20*time.Second), func(t *testing.T, s *scene) {
+		s.editBot(func(b *trigger.Bot) { b.RetryFor = "1m" })
+		bad := s.send("bad", 1)[0]
+		began := time.Now()
+		enginetest.Pass(2 * time.Minute)
+		s.await(31*time.Second, s.send("good", 1)...)
+		for range 40 {
+			enginetest.Pass(11 * time.Second)
+			s.await(time.Second, s.send("good", 1)...)
+		}
+		enginetest.Pass(time.Hour)
+
+		requests := slices.DeleteFunc(s.all(), func(r request) bool { return r.card != bad })
+		last := len(requests) - 1
+		require.InDelta(t, 10, requests[last].at.Sub(requests[last-1].at).Minutes(), 0.1)
+		row := s.rowOf(bad)
+		require.Equal(t, trigger.StatePending, row.State, "it uses no retry_for")
+		require.Zero(t, row.Attempts)
+		require.Len(t, requests, row.Busy.Count)
+		require.WithinDuration(t, began, row.Busy.Since, time.Second)
+
+		s.behave(accepts, 0)
+		s.await(10*time.Minute+time.Second, bad)
+		enginetest.Pass(time.Second)
+		require.Zero(t, s.rowOf(bad).Busy)
+	})
+}
+
+// sendInTenants gives each of n further tenants the scene's bot, and one launch.
+func (s *scene) sendInTenants(n int) (cards []string) {
+	for i := range n {
+		r := s.replicas[i%len(s.replicas)]
+		id := fmt.Sprint("t", i)
+		r.Bot(s.t, id, "bot")
+		r.Subscribe(s.t, id, "s1", "bot", "go")
+		s.created[id] = time.Now()
+		r.CreateCard(s.t, id, id, "go")
+		cards = append(cards, id)
+	}
+	return cards
+}
+
+func TestW35_TenantsShareABusyHost(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const tenants, limit = 200, 5
+	for _, retryAfter := range []time.Duration{time.Second, 0} {
+		t.Run(fmt.Sprint("Retry-After ", retryAfter), func(t *testing.T) {
+			limited := window(limit)
+			host := func(card string) error {
+				if limited(card) != nil {
+					return busy(retryAfter)
+				}
+				return nil
+			}
+			play(t, 2, host, func(t *testing.T, s *scene) {
+				share := tenants / limit / s.await(10*time.Minute, s.sendInTenants(tenants)...).Seconds()
+				t.Logf("%.2f of the limit, with %d requests", share, len(s.all()))
+				require.GreaterOrEqual(t, share, 0.5)
+			})
+		})
+	}
+}
+
+func TestW35_BackOffsAreSpreadAndNeverShorterThanAsked(t *testing.T) {
+	const asked = 30 * time.Second
+	play(t, 1, func(string) error { return busy(asked) }, func(t *testing.T, s *scene) {
+		cards := s.sendInTenants(30)
+		enginetest.Pass(time.Second)
+		first := s.all()
+		require.Len(t, first, len(cards))
+		s.behave(accepts, 0)
+		s.await(time.Minute, cards...)
+		retries := s.all()[len(first):]
+		require.GreaterOrEqual(t, retries[0].at.Sub(first[0].at), asked)
+		require.Greater(t, retries[len(retries)-1].at.Sub(retries[0].at), 5*time.Second)
+	})
+}
