@@ -198,6 +198,14 @@ func (s *waitScene) useSlots() {
 	s.other(trigger.StateRunning).Slot = trigger.SlotID("acme", "crm", 1)
 }
 
+func (s *waitScene) keepSlotInDoubt() {
+	s.bot.Reports = true
+	s.bot.RunningMax = 1
+	holder := s.other(trigger.StateDone)
+	holder.Slot = trigger.SlotID("acme", "crm", 1)
+	holder.DoubtUntil = s.now.Add(time.Hour)
+}
+
 func (s *waitScene) useRate() {
 	s.bot.Rate = "1/h"
 	_, ok, err := pace.NewBot(s.Mem, "acme", s.row.Lane).Await(s.t.Context(), botpace.Request{Rate: rate.Stored(s.bot.Rate)})
@@ -272,6 +280,7 @@ func waitCases() map[waitcause.Code]waitCase {
 		"daily_budget":    {arrange: (*waitScene).useBudget, says: "reached its (daily )?budget"},
 		"daily_limit":     {arrange: func(s *waitScene) { s.useDailyLimit(1, 1) }, says: "daily launch limit"},
 		"bot_full":        {arrange: (*waitScene).useSlots, says: "has no free slot"},
+		"slots_in_doubt":  {arrange: (*waitScene).keepSlotInDoubt, says: `may have started: \d+/`, board: "has no free slot", comment: "has no free slot"},
 		"rate":            {arrange: (*waitScene).useRate, says: "rate allows no request", board: "for the rate of crm"},
 		"bot_busy":        {arrange: (*waitScene).slowDown, says: "the bot is busy", board: "crm is busy"},
 		"worker_busy":     {arrange: fetchedBy("", "", trigger.Instance{Busy: true}), says: "runner is busy"},

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -274,7 +275,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	w := c.wait(row, q)
 	r.delay(w.Entry)
 	r.Wait = string(w.Code)
-	if w.Code != wording.WaitBotFull {
+	if w.Code != wording.WaitBotFull && w.Code != wording.WaitCode(waitcause.SlotsInDoubt) {
 		return nil
 	}
 	line, err := f.store.EffectList(ctx, trigger.EffectQuery{

@@ -41,9 +41,9 @@ type Failure struct {
 	Spread float64
 }
 
-// busyShare is for which share of the time that a bot has been busy its breaker opens. Tenants that share a host
-// leave about that share of its limit unused.
-const busyShare = 4
+// busyShare divides the time for which a bot has been busy, which gives the time for which its breaker opens. With a
+// faster growth, the last of many tenants that share a host would leave the host idle for long.
+const busyShare = 6
 
 // nextOpenFor returns for how long a failure opens a breaker that was open for previous, without the limit and the spread.
 func (p *Pool) nextOpenFor(f Failure, previous time.Duration, now time.Time) time.Duration {

@@ -58,7 +58,7 @@ func laneLimits() []laneLimit {
 				b.DailyBudget.Tokens = 10
 			}),
 			reach: func(s *scene) {
-				s.report(s.replicas[0].Rows(s.t, tenant)[0], trigger.Report{Usage: &trigger.RunUsage{InputTokens: new(int64(10))}})
+				s.report(s.replicas[0].Rows(s.t, tenant)[0], &trigger.RunUsage{InputTokens: new(int64(10))})
 			},
 			lift: editsBot(func(b *trigger.Bot) { b.DailyBudget.Tokens = 0 }),
 		},
@@ -72,12 +72,18 @@ func laneLimits() []laneLimit {
 	}
 }
 
-func (s *scene) report(row trigger.Effect, report trigger.Report) {
+// report says that a row's run is going. usage may be nil.
+func (s *scene) report(row trigger.Effect, usage *trigger.RunUsage) {
 	s.t.Helper()
-	report.State = trigger.RunGoing
+	report := trigger.Report{State: trigger.RunGoing, Usage: usage}
+	if row.Worker == runner {
+		report.Claim = row.ClaimID
+	}
 	_, err := s.replicas[0].Runs.Report(s.t.Context(), tenant, row.ID, row.Generation, &report)
 	require.NoError(s.t, err)
 }
+
+const runner = "runner"
 
 // claimPath is a way in which the second launch would get claimed.
 type claimPath int
@@ -97,11 +103,11 @@ func (s *scene) pass(path claimPath, d time.Duration) {
 	}
 	r := s.replicas[0]
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		r.Fetch(s.t, "runner", fmt.Sprint(time.Now().UnixNano()))
+		r.Fetch(s.t, runner, fmt.Sprint(time.Now().UnixNano()))
 		enginetest.Pass(100 * time.Millisecond)
 		for _, row := range r.Rows(s.t, tenant) {
 			if row.State == trigger.StateClaimed {
-				s.report(row, trigger.Report{Claim: row.ClaimID})
+				s.report(row, nil)
 				s.requests = append(s.requests, request{card: row.CardID, at: time.Now()})
 			}
 		}

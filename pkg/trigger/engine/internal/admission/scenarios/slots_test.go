@@ -105,7 +105,7 @@ func TestW13_AReportAfterA500ExceedsTheLimit(t *testing.T) {
 		s.await(time.Second, good[0])
 		enginetest.Pass(time.Second)
 		for _, card := range bad {
-			s.report(s.rowOf(card), trigger.Report{})
+			s.report(s.rowOf(card), nil)
 		}
 		require.Equal(t, 3, s.replicas[0].Count(t, trigger.StateRunning))
 
