@@ -21,8 +21,8 @@ import (
 // checks lists what must hold before a launch, a promotion or a `do`. The first check that fails decides.
 // The worker stores its obstacle, a preview predicts it, and explain reports it.
 //
-// Checks only read, apart from storing what a tracker responds. Two limits need a write, and are therefore not listed: the claim that precedes the
-// checks enforces pauses and max_running, and the count that follows them launches_per_day.
+// Checks only read, apart from storing what a tracker responds. The limits that need a write are therefore not listed. The claim
+// that precedes the checks enforces pauses and max_running. The token and the count that follow them enforce rate and launches_per_day.
 var checks = []check{
 	// With actor.trusted: `when` holds for the access that the tracker confirms.
 	{run: (*candidate).checkTrust},

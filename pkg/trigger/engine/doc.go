@@ -142,6 +142,9 @@
 //   - projections: The rows that move and create mirrors.
 //   - writeback: Which events are written to a tracker, and the rows that call one.
 //   - rows: Creating, writing and waking rows; lanes, pauses and causes.
+//   - gate: Whether a lane may claim: pauses, limits, tokens and back-off.
+//   - backlog: How many bulk actions may begin while their writes wait.
+//   - keyed: The changes of an application's cards.
 //   - admission: How many rows of a lane may begin: slots, the queue and circuit breakers. No I/O.
 //   - waiting: Waits, the end of pauses, schedules and the lane sweep.
 //   - links: Pull requests on cards, and custom events.
