@@ -11,7 +11,9 @@ import (
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/backlog"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -41,8 +43,13 @@ func TestW31_AWrappedOutboxKeepsThePace(t *testing.T) {
 	w.Outbox = struct{ trigger.EffectOutbox }{store}
 	w.Lanes = struct{ trigger.Lanes }{store}
 	lane := rows.Lane{TenantID: "acme", Name: bulkwork.Lane{Kind: bulkwork.Actions, HookID: "hook"}.Name()}
-	admitted, _, err := w.admitBulk(t.Context(), lane, 2*backlog.WritesMax)
+	w.pool = admission.NewPool(8*backlog.WritesMax, 0, 0)
+	g := w.newGate(t.Context())
+	visits, err := g.BeginVisits(t.Context(), admission.NewVisits(w.pool, w.Wake).BeginRound(), []trigger.Lane{{TenantID: lane.TenantID, Lane: lane.Name}})
 	require.NoError(t, err)
-	require.Positive(t, admitted)
-	require.LessOrEqual(t, admitted, backlog.WritesMax)
+	require.Greater(t, visits[0].Room(), backlog.WritesMax)
+	admitted, err := g.Admit(t.Context(), gate.Request{Lane: lane, Rows: visits[0].Share, Visit: visits[0]})
+	require.NoError(t, err)
+	require.Positive(t, admitted.Rows)
+	require.LessOrEqual(t, admitted.Rows, backlog.WritesMax)
 }
