@@ -190,7 +190,32 @@ const (
 // They have their present names. Repositories whose issues the token can't read are among them, so that
 // the next request for one tells why. So are those whose pull requests it can't read, if needPulls is set.
 // It sends a request for each 100 repositories.
-func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool, since time.Time) (changed []Repository, err error) {
+func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool, since time.Time) (changed []Repository, _ error) {
+	all, err := c.Latest(ctx, repos, needPulls)
+	for i := range all {
+		if all[i].MayHaveChanged(since) {
+			changed = append(changed, all[i].Repository)
+		}
+	}
+	return changed, err
+}
+
+// LatestUpdate says when an issue or pull request of a repository was last updated.
+type LatestUpdate struct {
+	Repository
+	// At is zero if there is none.
+	At time.Time
+	// Incomplete is set if the token can't read the issues, or the pull requests that are needed.
+	Incomplete bool
+}
+
+// MayHaveChanged reports whether Changed returns the repository.
+func (u *LatestUpdate) MayHaveChanged(since time.Time) bool {
+	return u.Incomplete || !u.At.Before(since.Truncate(time.Second))
+}
+
+// Latest returns the latest update of each repository. Its requests are those of Changed.
+func (c *Client) Latest(ctx context.Context, repos []Repository, needPulls bool) (all []LatestUpdate, _ error) {
 	type latest struct {
 		Nodes [1]struct{ UpdatedAt time.Time }
 	}
@@ -200,7 +225,6 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool
 		Issues, PullRequests latest
 	}
 	type response struct{ Nodes, Pulls [100]*repository }
-	since = since.Truncate(time.Second)
 	for some := range slices.Chunk(repos, 100) {
 		ids := make([]string, len(some))
 		for i := range some {
@@ -224,12 +248,17 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool
 			pulls := got.Pulls[i]
 			unknown := needPulls && is != nil && pulls == nil
 			r.PullsDenied = unknown && !pullsFailed
-			if is == nil || unknown || !is.Issues.Nodes[0].UpdatedAt.Before(since) || pulls != nil && !pulls.PullRequests.Nodes[0].UpdatedAt.Before(since) {
-				changed = append(changed, r)
+			update := LatestUpdate{Repository: r, Incomplete: is == nil || unknown}
+			if is != nil {
+				update.At = is.Issues.Nodes[0].UpdatedAt
 			}
+			if pulls != nil && pulls.PullRequests.Nodes[0].UpdatedAt.After(update.At) {
+				update.At = pulls.PullRequests.Nodes[0].UpdatedAt
+			}
+			all = append(all, update)
 		}
 	}
-	return changed, nil
+	return all, nil
 }
 
 // MayTriage reports whether a user has triage or write access to a repository.

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
@@ -40,9 +39,8 @@ type Conn struct {
 	Store trigger.Tables
 	// Pacer is nil for the few requests of a person who connects or checks the hook.
 	Pacer *pace.Pacer
-
-	// clockAhead is how far the tracker's clock is ahead of this process's, once a response has had a date.
-	clockAhead *atomic.Pointer[time.Duration]
+	// Clock outlives the client, if it is set.
+	Clock *Clock
 }
 
 // Follow returns what polls have stored about the hook's tracker.
@@ -70,7 +68,7 @@ func (c Conn) Open(t Tracker, sealer trigger.Sealer) (Client, error) {
 		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
 	c.Token = string(token)
-	c.clockAhead = new(atomic.Pointer[time.Duration])
+	c.Clock = cmp.Or(c.Clock, new(Clock))
 	return t.Client(c), nil
 }
 
@@ -78,7 +76,7 @@ func (c Conn) Open(t Tracker, sealer trigger.Sealer) (Client, error) {
 type Response struct {
 	Header http.Header
 	Body   []byte
-	// At is the time of the response on the tracker's clock, in whole seconds.
+	// At is the response's Date header, which a proxy may have replaced. Don't derive a cursor from it.
 	At time.Time
 }
 
@@ -103,8 +101,8 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	out.Header = resp.Header
 	if out.At, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
 		out.At = time.Now().Truncate(time.Second)
-	} else if c.clockAhead != nil {
-		c.clockAhead.Store(new(time.Until(out.At)))
+	} else {
+		c.Clock.NoteDate(out.At)
 	}
 	out.Body, err = io.ReadAll(io.LimitReader(resp.Body, responseMaxBytes))
 	code := resp.StatusCode

@@ -239,7 +239,7 @@ type Query struct {
 	SkipImport bool
 }
 
-// Page is a part of what has changed. Reports may repeat, so let polls overlap by a few seconds.
+// Page is a part of what has changed. Reports may repeat, so let polls overlap, as Cursor does.
 type Page struct {
 	// Reports have snapshots with their histories. Read the snapshot first.
 	Reports []Report
@@ -249,8 +249,19 @@ type Page struct {
 	Cursor string
 	// More is set if the next page can be read at once.
 	More bool
+	// NewsSince, unless it is zero, is a time from which on all changes have followed the previous poll. It replaces a
+	// later Query.Since, which was ahead of the tracker's clock.
+	NewsSince time.Time
 	// Remaining is about how many issues the later pages have; 0 if the tracker does not say.
 	Remaining int
+}
+
+// Start returns from when on the page's changes are news.
+func (p *Page) Start(q Query) time.Time {
+	if p.NewsSince.IsZero() || p.NewsSince.After(q.Since) {
+		return q.Since
+	}
+	return p.NewsSince
 }
 
 // Writer changes issues. Each call may be repeated.

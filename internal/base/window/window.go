@@ -42,6 +42,8 @@ const (
 	// LinearOverlap and GiteaOverlap cover changes that become visible later than their time says.
 	LinearOverlap = 30 * time.Second
 	GiteaOverlap  = 10 * time.Second
+	// ClockError is how far a new cursor, or one of an earlier release, may be ahead of the tracker's clock.
+	ClockError = 2 * time.Hour
 	// Webhook is the longest time for which a catch-up leaves a change to its webhook, which has the payload.
 	Webhook = time.Minute
 	// History replaces Webhook in GitHub's frequent polls, which await only the entry that says who made a change.

@@ -66,6 +66,7 @@ type fixture struct {
 	token    string
 	address  string
 	webhooks chan webhook
+	clock    *provider.Clock // optional
 }
 
 func newFixture(t *testing.T, s *giteatest.Server) *fixture {
@@ -85,7 +86,7 @@ func newFixture(t *testing.T, s *giteatest.Server) *fixture {
 }
 
 func (f *fixture) client() provider.Client {
-	return gitea.Gitea.Client(provider.Conn{Hook: f.hook, Token: f.token, Transport: http.DefaultTransport})
+	return gitea.Gitea.Client(provider.Conn{Hook: f.hook, Token: f.token, Transport: http.DefaultTransport, Clock: f.clock})
 }
 
 func (f *fixture) external(i *giteatest.Issue) *tracker.External {

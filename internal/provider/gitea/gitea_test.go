@@ -132,19 +132,23 @@ func TestLaterEdits(t *testing.T) {
 	require.True(t, after.Comments[0].Edited)
 }
 
-// A poll reads only what has changed since shortly before the previous one.
+// A poll reads only what has changed since shortly before the newest change that the previous one found.
 func TestPollsMoveOn(t *testing.T) {
 	t.Parallel()
 	clock := newClock()
 	f := newFixture(t, giteatest.StandIn(t, clock.Now))
+	f.clock = &provider.Clock{Database: clock}
 	q := &provider.Query{Repository: f.Name, Since: clock.Now()}
 	i := f.Open(t, mona, "One")
 	i.Label(t, mona, "agent")
 	clock.Advance(time.Hour)
+	i.Comment(t, mona, "The newest change")
 	require.Len(t, f.poll(t, q, func() {}), 1)
 	i.Label(t, mona, "bug") // in the second of that poll
 	clock.Advance(time.Hour)
 	require.Equal(t, []string{"mona labeled >bug"}, actions(new(f.poll(t, q, func() {})[i.Number])))
+	clock.Advance(time.Minute)
+	f.poll(t, q, func() {})
 	require.Empty(t, f.poll(t, q, func() {}))
 }
 

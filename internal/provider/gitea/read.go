@@ -26,11 +26,9 @@ const (
 // cursor is a position in a list of issues. Lists have the newest issue first, and can't be sorted by
 // the time of the change. So all pages of one poll have the same filter.
 type cursor struct {
-	// Since selects the issues that have changed. It is zero for the import, which lists the open ones.
-	Since time.Time `json:"since,omitzero"`
-	// Began is when the first page was read, and Pages how many have been.
-	Began time.Time `json:"began,omitzero"`
-	Pages int       `json:"pages,omitempty"`
+	provider.Cursor
+	// Pages is how many pages have been read.
+	Pages int `json:"pages,omitempty"`
 	// Total is the length of the list when the last page was read, and Size that of its first page.
 	Total int `json:"total,omitempty"`
 	Size  int `json:"size,omitempty"`
@@ -43,7 +41,8 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (provider.Page, 
 
 // ChangedIssues implements provider.IssueLister.
 func (c *client) ChangedIssues(ctx context.Context, q provider.Query) ([]provider.Report, error) {
-	page, err := c.changed(ctx, q, cursor{Since: cursorOf(q).Since}, false)
+	begun := provider.Cursor{Since: cursorOf(q).Since, Began: c.Clock.Now()} // only a stored cursor follows the items
+	page, err := c.changed(ctx, q, cursor{Cursor: begun}, false)
 	return page.Reports, err
 }
 
@@ -53,13 +52,18 @@ func positionOf(q provider.Query) position {
 	at := position{Read: make(readings)}
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
 	if q.SkipImport && q.Cursor == "" {
-		at.Since = q.Since.Add(-window.GiteaOverlap)
+		at.Cursor = provider.FirstCursor(q, window.GiteaOverlap)
+	}
+	if at.Mark.Newest.IsZero() { // an earlier release has dated its readings by the Date header
+		clear(at.Read)
 	}
 	return at
 }
 
 // changed returns the page at a cursor, with or without pull requests.
 func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls bool) (out provider.Page, _ error) {
+	isFirstPage := at.Began.IsZero()
+	at.Begin(c.Clock.Now())
 	filter := "state=open"
 	if !at.Since.IsZero() {
 		filter = "state=all&" + sinceParam(at.Since)
@@ -70,23 +74,26 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 		filter += "&type=pulls"
 	}
 	var issues []issue
-	asked := time.Now()
 	resp, err := c.shortening().call(ctx, http.MethodGet, fmt.Sprintf("/repos/%s/issues?%s&limit=%d&page=%d", q.Repository, filter, issuesPerPage, at.Pages+1), nil, &issues)
 	if err != nil {
 		return out, err
 	}
-	if at.Began.IsZero() {
-		at.Began = resp.At.Add(-time.Since(asked).Truncate(time.Second))
+	if isFirstPage {
 		at.Size = len(issues)
 	}
+	out.NewsSince = at.Note(c.Clock, updateTimes(issues))
+	q.Since = out.Start(q)
 	// Timelines are read from before the poll's own window, for an entry whose issue was updated late.
 	since := duration.Later(q.Since, at.Since.Add(-window.GiteaOverlap))
-	listed := listing{repo: q.Repository, at: resp.At, received: time.Now(), since: since, known: positionOf(q).Read}
+	listed := c.listing(q, resp, since)
 	importing := at.Since.IsZero()
 	if !importing {
 		clear(c.access) // people's access must be no older than their changes
 	}
 	for _, i := range slices.Backward(issues) {
+		if !importing && i.UpdatedAt.Before(q.Since.Add(-window.GiteaOverlap)) { // only its time was needed
+			continue
+		}
 		part, cancel := provider.Share(ctx)
 		r, err := c.readListed(part, listed, &i)
 		cancel()
@@ -99,15 +106,23 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 			out.Reports = append(out.Reports, *r)
 		}
 	}
-	listed.known.keepSince(at.Began.Add(-window.GiteaOverlap))
+	at, out.More = at.next(q, resp, len(issues))
+	listed.known.keepSince(at.Since)
 	if importing { // a pull request may have preceded the card of the issue that it closes
 		clear(listed.known)
 	}
-	at, out.More = at.next(q, resp, len(issues))
 	out.Remaining = max(0, at.Total-at.Pages*at.Size)
 	text, err := json.Marshal(position{at, listed.known})
 	out.Cursor = string(text)
 	return out, err
+}
+
+func updateTimes(issues []issue) []time.Time {
+	times := make([]time.Time, len(issues))
+	for n := range issues {
+		times[n] = issues[n].UpdatedAt
+	}
+	return times
 }
 
 // next returns the cursor after a page with count issues, and whether it can be read at once.
@@ -123,9 +138,9 @@ func (at cursor) next(q provider.Query, resp provider.Response, count int) (_ cu
 		at.Pages++
 		return at, true
 	case at.Since.IsZero():
-		return cursor{Since: q.Since.Add(-window.GiteaOverlap)}, true
+		return cursor{Cursor: provider.FirstCursor(q, window.GiteaOverlap)}, true
 	}
-	return cursor{Since: duration.Later(at.Since, at.Began.Add(-window.GiteaOverlap))}, false
+	return cursor{Cursor: at.Next(q, window.GiteaOverlap)}, false
 }
 
 // Read implements provider.Client.

@@ -30,7 +30,7 @@ type readings map[int64]reading
 
 // reading is what polls have read of an issue.
 type reading struct {
-	// Snapshot is the digest of the listed issue, which has looked so since SeenAt.
+	// Snapshot is the digest of the listed issue, which has looked so since SeenAt on the database's clock.
 	Snapshot  uint64    `json:"snapshot"`
 	SeenAt    time.Time `json:"seen_at"`
 	UpdatedAt time.Time `json:"updated_at"`
@@ -57,18 +57,30 @@ func (known readings) keepSince(since time.Time) {
 // listing is a page of changed issues.
 type listing struct {
 	repo string
-	// at is when the server has listed them, and since is where their timelines begin.
+	// at is a time that the server's clock had reached when it listed them, and since is where their timelines begin.
 	at, since time.Time
-	// received is at, on the clock of this process.
+	// received is when the list arrived, on the database's clock.
 	received time.Time
 	known    readings
+}
+
+// listing describes a response that has just arrived. A Date header that is ahead must not make an update look settled.
+func (c *client) listing(q provider.Query, resp provider.Response, since time.Time) listing {
+	l := listing{repo: q.Repository, at: resp.At, since: since, received: c.Clock.Now(), known: positionOf(q).Read}
+	if latest := l.received.Add(-provider.ClockLag(c, l.received)); l.at.After(latest) {
+		l.at = latest
+	}
+	return l
 }
 
 // readListed returns the report of a listed issue; nil if earlier polls have read all of it. It updates l.known.
 func (c *client) readListed(ctx context.Context, l listing, i *issue) (*provider.Report, error) {
 	last, listedBefore := l.known[i.ID]
-	next := reading{Snapshot: digestOf(i), SeenAt: l.at, UpdatedAt: i.UpdatedAt}
+	next := reading{Snapshot: digestOf(i), SeenAt: l.received, UpdatedAt: i.UpdatedAt}
 	age := l.at.Sub(i.UpdatedAt)
+	if last.Snapshot == next.Snapshot { // the Date header may be behind
+		age = max(age, l.received.Sub(last.SeenAt))
+	}
 	switch {
 	case last.Snapshot != next.Snapshot:
 	case last.Settled:
@@ -84,12 +96,12 @@ func (c *client) readListed(ctx context.Context, l listing, i *issue) (*provider
 	switch {
 	case err != nil, c.Hook.ReadsComments() && !h.complete:
 	case listedBefore: // a card takes a contradicting report only if that is clearly later
-		next.Settled = age >= window.GiteaUpdate && l.at.Sub(next.SeenAt) > window.Skew
+		next.Settled = age >= window.GiteaUpdate && l.received.Sub(next.SeenAt) > window.Skew
 	case h.isOnlyComments(i):
 		next.Comments = digestOf(h.comments)
 		next.Settled = age > window.Skew
 		if i.Pull != nil && age < time.Second { // an inline reply in that second shows only in the reviews, which are read next
-			if retry.Sleep(ctx, time.Second-time.Since(l.received)) != nil {
+			if retry.Sleep(ctx, time.Second-c.Clock.Now().Sub(l.received)) != nil {
 				next.Comments = 0
 			}
 		}

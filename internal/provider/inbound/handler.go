@@ -76,14 +76,15 @@ type Handler struct {
 	// No place is held while a body is read, so slow senders can't keep signed deliveries out.
 	lookups, signed admit.Gate
 
-	pacers      cache.Map[trigger.Key, *pace.Pacer] // by hook and revision
+	pacers      cache.Map[trigger.Key, *pace.Pacer]     // by hook and revision
+	clocks      cache.Map[trigger.Key, *provider.Clock] // likewise
 	interrupted InterruptedFiles
 
 	arriving sync.Mutex
 	arrived  time.Time // the latest result of arrival
 }
 
-// pacersMax is for how many hooks a replica remembers the rate limits.
+// pacersMax is for how many hooks a replica remembers the rate limits and the clocks.
 const pacersMax = 10_000
 
 // New returns a handler for Route.

@@ -201,6 +201,7 @@ func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.Hook
 		q := provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second), OnlyPulls: onlyPulls}
 		page, err := t.client.Changed(ctx, q)
 		if err == nil {
+			t.backdateCursor(cursor, page.NewsSince)
 			err = h.applyPage(ctx, t, &page, asked, !cursor.Imported)
 		}
 		if err != nil {

@@ -140,7 +140,8 @@ func (h *Handler) Client(hook *trigger.Hook) (provider.Client, error) {
 		return nil, &trigger.LaunchError{Message: "this replica can't call " + hook.Title(), Definite: true}
 	}
 	pacer := h.pacers.GetOrCreate(trigger.KeyOf(hook), pacersMax, func() *pace.Pacer { return pace.New(h.Store, hook, "", h.Logger) })
-	return provider.Conn{Hook: hook, Transport: h.Transport, Store: h.Store, Pacer: pacer}.Open(t, h.Sealer)
+	clock := h.clocks.GetOrCreate(trigger.KeyOf(hook), pacersMax, func() *provider.Clock { return &provider.Clock{Database: h.Store} })
+	return provider.Conn{Hook: hook, Transport: h.Transport, Store: h.Store, Pacer: pacer, Clock: clock}.Open(t, h.Sealer)
 }
 
 func digest(parts ...[]byte) string {

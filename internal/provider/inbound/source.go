@@ -6,9 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -106,7 +108,18 @@ func (s trackerSource) snapshot(r *provider.Report, asked time.Time) Snapshot {
 	change.Asked = asked
 	out.Change = change
 	if !isUnread(s.Follow, &r.Issue.External) {
-		out.PolledUntil = s.client.PolledUntil(s.cursorOf(r.Issue.Repo).Cursor)
+		out.PolledUntil = s.polledUntil(&r.Issue)
 	}
 	return out
+}
+
+// polledUntil returns Snapshot.PolledUntil. The cursor of a quiet repository stays at its newest change, although polls
+// have since found that an earlier issue is unchanged.
+func (s trackerSource) polledUntil(issue *provider.Issue) time.Time {
+	cursor := s.cursorOf(issue.Repo)
+	until := s.client.PolledUntil(cursor.Cursor)
+	if issue.UpdatedAt.Before(until) {
+		return duration.Later(until, cursor.ReadAt.Add(-window.Late))
+	}
+	return until
 }

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -39,9 +38,6 @@ type result struct {
 	IssueCreate      struct{ Issue issue }
 	IssueUpdate      struct{ Issue issue }
 	IssueLabelCreate struct{ IssueLabel label }
-
-	// at is the time of the response on Linear's clock.
-	at time.Time
 }
 
 // graphQLError is an entry of a response's errors.
@@ -98,7 +94,6 @@ func (c *client) call(ctx context.Context, document string, v vars) (out result,
 			return out, &trigger.LaunchError{Message: "Linear reported that " + name + " did not succeed"}
 		}
 	}
-	data.Data.at = resp.At
 	return *data.Data, nil
 }
 

@@ -58,7 +58,7 @@ const (
       {comments: {some: {createdAt: {gte: $since}}}}
       {attachments: {some: {updatedAt: {gte: $since}}}}
     ]
-  }) { nodes { id identifier number } pageInfo { hasNextPage endCursor } }
+  }) { nodes { id identifier number updatedAt archivedAt } pageInfo { hasNextPage endCursor } }
 }`
 
 	queryOpen = `query Open($team: String!, $closed: [String!]!, $first: Int!, $after: String) {
@@ -88,7 +88,7 @@ const (
       archivedAt
       comments(first: 10, filter: {createdAt: {gte: $since}}) { ...comments }
       latest: comments(first: 20) { nodes { id body createdAt editedAt } pageInfo { hasNextPage } }
-      attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } }
+      attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url updatedAt } }
       inverseRelations(first: 10) { ...relations }
     }
   }

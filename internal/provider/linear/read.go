@@ -24,11 +24,9 @@ const (
 
 // cursor is a position in a list of issues. All pages of one poll have the same filter.
 type cursor struct {
-	// Since selects the issues that have changed. It is zero for the import, which lists the open ones.
-	Since time.Time `json:"since,omitzero"`
-	// Began is when the first page was read, and After Linear's cursor of the last one.
-	Began time.Time `json:"began,omitzero"`
-	After string    `json:"after,omitempty"`
+	provider.Cursor
+	// After is Linear's cursor of the last page.
+	After string `json:"after,omitempty"`
 }
 
 // Changed implements provider.Client.
@@ -36,8 +34,9 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	var at cursor
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
 	if q.SkipImport && q.Cursor == "" {
-		at.Since = q.Since.Add(-window.LinearOverlap)
+		at.Cursor = provider.FirstCursor(q, window.LinearOverlap)
 	}
+	at.Begin(c.Clock.Now())
 	document, v := queryChanged, vars{"team": q.Repository, "first": issuesPerPage}
 	if at.Since.IsZero() {
 		document = queryOpen
@@ -48,34 +47,60 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	if at.After != "" {
 		v["after"] = at.After
 	}
-	asked := time.Now()
 	r, err := c.call(ctx, document, v)
 	if err != nil {
 		return out, err
 	}
-	if at.Began.IsZero() {
-		at.Began = r.at.Add(-time.Since(asked).Truncate(time.Second))
-	}
-	if out, err = c.page(ctx, r.Issues.Nodes, duration.Later(q.Since, at.Since)); err != nil {
+	if out, err = c.page(ctx, q, &at.Cursor, r.Issues.Nodes); err != nil {
 		return provider.Page{}, err
 	}
+	q.Since = out.Start(q)
 	out.More = r.Issues.PageInfo.HasNextPage || at.Since.IsZero()
 	switch {
 	case r.Issues.PageInfo.HasNextPage:
 		at.After = r.Issues.PageInfo.EndCursor
 	case at.Since.IsZero():
-		at = cursor{Since: q.Since.Add(-window.LinearOverlap)}
+		at = cursor{Cursor: provider.FirstCursor(q, window.LinearOverlap)}
 	default:
-		at = cursor{Since: duration.Later(at.Since, at.Began.Add(-window.LinearOverlap))}
+		at = cursor{Cursor: at.Next(q, window.LinearOverlap)}
 	}
 	text, err := json.Marshal(at)
 	out.Cursor = string(text)
 	return out, err
 }
 
-// page reads the listed issues, oldest first, and then their pull requests that have changed. What fails is
-// left to Read.
-func (c *client) page(ctx context.Context, listed []issue, since time.Time) (out provider.Page, _ error) {
+// changedAt returns the latest of the times by which queryChanged lists an issue.
+func (i *issue) changedAt() time.Time {
+	at := duration.Later(i.UpdatedAt, i.ArchivedAt)
+	for n := range i.Comments.Nodes {
+		at = duration.Later(at, i.Comments.Nodes[n].CreatedAt)
+	}
+	for n := range i.Attachments.Nodes {
+		at = duration.Later(at, i.Attachments.Nodes[n].UpdatedAt)
+	}
+	return at
+}
+
+func changeTimes(issues []issue) []time.Time {
+	times := make([]time.Time, len(issues))
+	for n := range issues {
+		times[n] = issues[n].changedAt()
+	}
+	return times
+}
+
+// dropBefore removes the comments and attachments from before a time.
+func (i *issue) dropBefore(since time.Time) {
+	read := len(i.Comments.Nodes)
+	i.Comments.Nodes = slices.DeleteFunc(i.Comments.Nodes, func(c comment) bool { return c.CreatedAt.Before(since) })
+	if len(i.Comments.Nodes) < read { // later pages have older ones
+		i.Comments.PageInfo.HasNextPage = false
+	}
+	i.Attachments.Nodes = slices.DeleteFunc(i.Attachments.Nodes, func(a attachment) bool { return a.UpdatedAt.Before(since) })
+}
+
+// page reads the listed issues, and notes their times in the cursor. What fails is left to Read.
+func (c *client) page(ctx context.Context, q provider.Query, at *provider.Cursor, listed []issue) (out provider.Page, _ error) {
 	var ids []string
 	for n := range listed {
 		ids = append(ids, listed[n].ID)
@@ -83,16 +108,29 @@ func (c *client) page(ctx context.Context, listed []issue, since time.Time) (out
 	if ids == nil {
 		return out, nil
 	}
-	r, err := c.callPart(ctx, queryIssues, vars{"ids": ids, "first": len(ids), "since": since.UTC()})
+	r, err := c.callPart(ctx, queryIssues, vars{"ids": ids, "first": len(ids), "since": cmp.Or(at.Since, q.Since).UTC()})
 	if provider.EndsPoll(ctx, err) {
 		return out, err
 	}
 	if err != nil || len(r.Issues.Nodes) < len(listed) {
+		out.NewsSince = at.Note(c.Clock, changeTimes(listed))
+		at.Mark.Partial = true
 		for _, i := range slices.Backward(listed) {
 			out.LookUp = append(out.LookUp, i.external())
 		}
 		return out, nil
 	}
+	issues := r.Issues.Nodes
+	out.NewsSince = at.Note(c.Clock, changeTimes(issues))
+	start := out.Start(q)
+	if !at.Since.IsZero() { // of the earlier ones, only the times were needed
+		issues = slices.DeleteFunc(issues, func(i issue) bool { return i.changedAt().Before(start.Add(-window.LinearOverlap)) })
+	}
+	return c.addReports(ctx, out, issues, duration.Later(start, at.Since))
+}
+
+// addReports adds some issues to a page, oldest first, and then their pull requests that have changed.
+func (c *client) addReports(ctx context.Context, out provider.Page, issues []issue, since time.Time) (provider.Page, error) {
 	var pulls []tracker.External
 	add := func(x tracker.External, report *provider.Report, err error) error {
 		switch {
@@ -106,7 +144,8 @@ func (c *client) page(ctx context.Context, listed []issue, since time.Time) (out
 		}
 		return nil
 	}
-	for _, i := range slices.Backward(r.Issues.Nodes) {
+	for _, i := range slices.Backward(issues) {
+		i.dropBefore(since)
 		report, err := c.report(ctx, &i, since)
 		if err := add(i.external(), report, err); err != nil {
 			return out, err

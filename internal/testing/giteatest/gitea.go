@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
@@ -32,6 +33,8 @@ var Scopes = []string{"write:issue", "write:repository", "read:organization"}
 type Server struct {
 	// Without kills a real Gitea, and starts it again after a function.
 	Without func(meanwhile func())
+	// SetClock replaces the clock of a stand-in.
+	SetClock func(now func() time.Time)
 
 	URL    string
 	client *http.Client

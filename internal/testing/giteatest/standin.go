@@ -138,6 +138,11 @@ func (s *standIn) server(tb testing.TB, url string) *Server {
 		return login + "~" + strings.Join(scopes, ",")
 	})
 	out.handler = s.mux
+	out.SetClock = func(now func() time.Time) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.now = now
+	}
 	return out
 }
 

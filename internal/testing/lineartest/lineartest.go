@@ -36,6 +36,7 @@ type Server struct {
 	t                                                   *testing.T
 	mu                                                  sync.Mutex
 	clock                                               time.Time
+	ahead                                               time.Duration
 	teams, users, labels, issues, comments, attachments []Object
 	limit                                               limit
 	outbox                                              []Object
@@ -72,9 +73,18 @@ func (s *Server) populate() *Server {
 	return s
 }
 
+// ShiftClock sets how far the times of later changes are ahead of the process's clock. The Date header stays.
+func (s *Server) ShiftClock(ahead time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ahead = ahead
+	s.clock = time.Time{}
+}
+
 func (s *Server) now() time.Time {
-	if s.clock = s.clock.Add(time.Millisecond); time.Now().After(s.clock) {
-		s.clock = time.Now().UTC().Truncate(time.Millisecond).Add(time.Millisecond)
+	now := time.Now().Add(s.ahead)
+	if s.clock = s.clock.Add(time.Millisecond); now.After(s.clock) {
+		s.clock = now.UTC().Truncate(time.Millisecond).Add(time.Millisecond)
 	}
 	return s.clock
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
@@ -76,7 +77,8 @@ func (w giteaWorld) pollOnce() string {
 func (w giteaWorld) forget() {
 	w.replica.Stop()
 	state := w.state(trigger.HookFollowID(hookID))
-	state.Follow.Cursors[0].Cursor = `{"since":"` + time.Now().Add(time.Hour).UTC().Format(time.RFC3339) + `"}`
+	passed := time.Now().Add(window.Skew).UTC().Format(time.RFC3339Nano)
+	state.Follow.Cursors[0].Cursor = `{"since":"` + passed + `","mark":{"newest":"` + passed + `"}}`
 	state.Revision++
 	require.NoError(w.t, w.Mem.HookStates().Save(w.t.Context(), state))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
@@ -22,6 +23,8 @@ type standIn struct {
 	open       func(title string) *standInIssue
 	// openPull, if set, opens a pull request, which has only the functions for comments.
 	openPull func(body string) *standInIssue
+	// shiftClock sets how far the tracker's clock is ahead.
+	shiftClock func(time.Duration)
 	// propose is set for the pullForges.
 	propose func(proposal) *proposedPull
 }
@@ -54,6 +57,10 @@ const (
 
 var standIns = map[string]func(*testing.T, *courier) standIn{"gitea": giteaStandIn, "github": gitHubStandIn, "linear": linearStandIn}
 
+func clockAhead(ahead time.Duration) func() time.Time {
+	return func() time.Time { return time.Now().Add(ahead) }
+}
+
 func emptyResponse(r *http.Request, status int) *http.Response {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: http.NoBody, Request: r}
 }
@@ -76,6 +83,7 @@ func giteaStandIn(t *testing.T, c *courier) standIn {
 			return repo.RoundTrip(r)
 		}),
 		addWebhook: func() { repo.Hook(t, webhookURL, Secret) },
+		shiftClock: func(ahead time.Duration) { repo.SetClock(clockAhead(ahead)) },
 		propose:    giteaProposer(t, repo),
 		openPull: func(body string) *standInIssue {
 			i := repo.OpenPull(t, writer, "A fix", body)
@@ -121,6 +129,7 @@ func gitHubStandIn(t *testing.T, c *courier) standIn {
 		token:      githubtest.Token,
 		transport:  gh,
 		addWebhook: func() { gh.Hook("octo", webhookURL, Secret) },
+		shiftClock: func(ahead time.Duration) { gh.Clock(clockAhead(ahead)) },
 		propose:    gitHubProposer(gh, repo),
 		openPull: func(body string) *standInIssue {
 			i := repo.OpenPull(writer, githubtest.IssueSpec{Body: body})
@@ -187,6 +196,7 @@ func linearStandIn(t *testing.T, c *courier) standIn {
 			return s.RoundTrip(r)
 		}),
 		addWebhook: func() { hasWebhook.Store(true) },
+		shiftClock: s.ShiftClock,
 		open: func(title string) *standInIssue {
 			defer flush()
 			i := s.OpenAs(writer, "ENG", title)

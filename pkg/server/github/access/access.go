@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -48,7 +47,7 @@ type signIn struct {
 	usedAt   time.Time
 	client   *githubapi.Client
 	app      *githubapi.App
-	ahead    atomic.Int64       // how much GitHub's clock is ahead of the database's, as its latest answer told
+	clock    *provider.Clock
 	limits   map[string]*limits // by owner, because each installation of an App has its own; "" for a token
 }
 
@@ -123,18 +122,20 @@ func (a *Access) client(ctx context.Context, hook *trigger.Hook, owner string, b
 	} else if c, err = s.app.Client(ctx, owner); err != nil {
 		return nil, err
 	}
-	return c.Paced(&pacer{a.limits(hook, s, strings.ToLower(owner)), background, &s.ahead}), nil
+	return c.Paced(&pacer{a.limits(hook, s, strings.ToLower(owner)), background, s.clock}), nil
 }
 
 // Now returns the time on GitHub's clock. Until GitHub has answered the hook, it is the database's.
-func (a *Access) Now(hook *trigger.Hook) time.Time {
+func (a *Access) Now(hook *trigger.Hook) time.Time { return a.Clock(hook).TrackerNow() }
+
+// Clock returns the estimate behind Now, which polls improve.
+func (a *Access) Clock(hook *trigger.Hook) *provider.Clock {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	now := a.store.Now()
 	if s := a.hooks[hook.TenantID+"/"+hook.ID]; s != nil {
-		now = now.Add(time.Duration(s.ahead.Load()))
+		return s.clock
 	}
-	return now
+	return &provider.Clock{Database: a.store}
 }
 
 // signIn returns how the hook signs in.
@@ -153,7 +154,7 @@ func (a *Access) signIn(hook *trigger.Hook) (*signIn, error) {
 	if err != nil {
 		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
-	s := &signIn{revision: hook.Revision, usedAt: now, limits: map[string]*limits{}}
+	s := &signIn{revision: hook.Revision, usedAt: now, clock: &provider.Clock{Database: a.store}, limits: map[string]*limits{}}
 	if hook.AppID == 0 {
 		s.client = githubapi.New(a.transport, hook.Server, string(token))
 	} else if s.app, err = githubapi.NewApp(a.transport, hook.Server, hook.AppID, token); err != nil {

@@ -3,10 +3,10 @@ package access
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,7 +66,7 @@ func (l *limits) backgroundWaits() (should, must time.Duration) {
 type pacer struct {
 	*limits
 	background bool
-	ahead      *atomic.Int64 // of the signIn
+	gitHub     *provider.Clock // of the signIn
 }
 
 var uses = [...]pace.Use{githubapi.Read: pace.Read, githubapi.Change: pace.Change, githubapi.Create: pace.Create}
@@ -81,7 +81,7 @@ func (p *pacer) Wait(ctx context.Context, use githubapi.Use) error {
 
 // Answered implements githubapi.Pacer.
 func (p *pacer) Answered(ctx context.Context, said githubapi.Limits) {
-	p.ahead.Store(int64(said.Now.Sub(p.clock.Now())))
+	p.gitHub.NoteDate(said.Now)
 	if said.Hourly > 0 {
 		p.postponeBacklog(said)
 	}

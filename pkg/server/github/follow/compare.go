@@ -22,15 +22,6 @@ import (
 // look older than that.
 func second(t time.Time) time.Time { return t.Truncate(time.Second) }
 
-// settled returns the time up to which a list that was requested at a time is complete. Polls leave only
-// seconds for that, so they allow for a clock that is ahead of GitHub's.
-func (t *turn) settled(at time.Time) time.Time {
-	if t.Fast && t.GitHubNow != nil {
-		at = at.Add(min(0, t.GitHubNow(t.Hook).Sub(t.Store.Now())))
-	}
-	return second(at.Add(-t.settle))
-}
-
 // recent returns the time from which on changes count, if they count since a time.
 func (t *turn) recent(since time.Time) time.Time {
 	if week := second(t.Began.Add(-window.Oldest)); since.Before(week) {
@@ -88,28 +79,40 @@ func (t *turn) compareIssues(ctx context.Context) error {
 		t.AskedAt = t.Began
 		return nil
 	}
-	if t.ComparingTo.IsZero() {
-		t.ComparingTo = t.settled(t.Began)
-	}
-	to := t.ComparingTo
-	if to.After(t.SeenAt) {
-		changed, err := t.changed(ctx, to)
+	// GitHub is asked even if its clock seems to be behind SeenAt, because only its issues can disprove that.
+	if latest := cmp.Or(t.ComparingTo, second(t.Began.Add(-t.settle))); latest.After(t.SeenAt) {
+		changed, err := t.changed(ctx, latest)
 		if err != nil {
 			return err
 		}
 		t.noteComparison(len(changed) > 0)
-		for _, r := range changed {
-			if err := t.compareRepository(ctx, r, to); err != nil && !t.leave(ctx, r, err) {
-				return err
-			}
+		t.ComparingTo = cmp.Or(t.ComparingTo, t.settled(t.Began))
+		if err := t.compareChanged(ctx, changed, t.ComparingTo); err != nil {
+			return err
 		}
-		t.SeenAt = to
-		t.forgetUpdates()
-		t.Places = slices.DeleteFunc(t.Places, func(p trigger.HookPlace) bool {
-			return t.repository(p.Repository) != nil && !t.failed[p.Repository] && !p.Since.After(to)
-		})
 	}
 	t.ComparingTo, t.AskedAt = time.Time{}, t.Began
+	return nil
+}
+
+// compareChanged compares some repositories up to a time, and then moves the position of all others there.
+func (t *turn) compareChanged(ctx context.Context, changed []*repository, to time.Time) error {
+	for _, r := range changed {
+		if !t.place(r.ID).Since.Before(to) {
+			continue
+		}
+		if err := t.compareRepository(ctx, r, to); err != nil && !t.leave(ctx, r, err) {
+			return err
+		}
+	}
+	if !to.After(t.SeenAt) {
+		return nil
+	}
+	t.SeenAt = to
+	t.forgetUpdates()
+	t.Places = slices.DeleteFunc(t.Places, func(p trigger.HookPlace) bool {
+		return t.repository(p.Repository) != nil && !t.failed[p.Repository] && !p.Since.After(to)
+	})
 	return nil
 }
 
@@ -168,7 +171,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 // updated returns those of some repositories that have changed issues. One about which GitHub fails to tell is
 // among them, and does not hide the others.
 func (t *turn) updated(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) ([]githubapi.Repository, error) {
-	all, err := c.Changed(ctx, repos, t.Hook.PullRequests || t.Hook.LinkPullRequests, t.SeenAt.Add(-window.GitHubOverlap))
+	all, err := t.readLatest(ctx, c, repos)
 	if len(repos) == 1 || !unanswered(ctx, err) {
 		return all, err
 	}
@@ -206,6 +209,9 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 		if err != nil && !disabled(err) {
 			return err
 		}
+		if len(page) > 0 {
+			t.noteListed(r.ID, newestUpdate{at: page[len(page)-1].UpdatedAt, askedAt: at})
+		}
 		var found []*github.Found
 		for i := range page {
 			found = append(found, t.changedIssue(r, &page[i], at, to))
@@ -234,13 +240,14 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 			return err
 		}
 	}
-	t.setPlace(trigger.HookPlace{Repository: r.ID, At: to, Since: to})
+	t.setPlace(from(r.ID, to))
 	return nil
 }
 
 // changedIssue describes an issue that was listed at a time, for a comparison up to another.
 func (t *turn) changedIssue(r *repository, issue *github.Issue, at, to time.Time) *github.Found {
-	f := &github.Found{Repository: r.Repository, Issue: issue, At: at, Since: t.since(r.ID, issue.Number, t.place(r.ID).Since), Until: to}
+	f := &github.Found{Repository: r.Repository, Issue: issue, At: at, Since: t.since(r.ID, issue.Number, t.place(r.ID).Since)}
+	f.Until = to.Add(t.clock().Lead().Truncate(time.Second)) // no position follows a clock that is ahead, but no change waits for it
 	if t.items[r.ID][issue.Number] == nil && t.knowsItems(r, issue) {
 		f.ItemAt = t.itemsAt
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -52,6 +53,8 @@ type Poller struct {
 	Trust trigger.TrustChecker
 	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
 	GitHubNow func(hook *trigger.Hook) time.Time
+	// Clock, if set, replaces GitHubNow with an estimate that the polls share with others.
+	Clock func(hook *trigger.Hook) *provider.Clock
 	// Backoff, if set, returns how long a hook's polls have to pause because its rate limit is low.
 	Backoff func(hook *trigger.Hook) time.Duration
 	// BacklogWait, if set, returns how long the reads that nobody awaits have to pause.

@@ -41,6 +41,7 @@ type lists struct {
 	itemList
 	watchedPulls
 	quietness
+	sightings
 	updates    updates
 	sweep      sweep
 	comparison inbound.Progress
@@ -298,6 +299,7 @@ func (t *turn) forget() {
 		}
 		return
 	}
+	maps.DeleteFunc(t.newest, func(id int64, _ newestUpdate) bool { return t.repository(id) == nil })
 	t.Imported = slices.DeleteFunc(t.Imported, func(id int64) bool { r := t.repository(id); return r == nil || !r.listed })
 	t.ItemsOf = slices.DeleteFunc(t.ItemsOf, func(id int64) bool { return t.repository(id) == nil })
 	t.Places = slices.DeleteFunc(t.Places, func(p trigger.HookPlace) bool { return t.repository(p.Repository) == nil })

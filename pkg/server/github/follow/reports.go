@@ -17,7 +17,7 @@ import (
 )
 
 func (t *turn) feed() inbound.Feed {
-	reader := lookup.Reader{Store: t.Store, Hook: t.Hook, Client: t.Client, GitHubNow: t.GitHubNow}
+	reader := lookup.Reader{Store: t.Store, Hook: t.Hook, Client: t.Client, GitHubNow: t.gitHubNow}
 	return inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Reader: reader, Interrupted: &t.files}
 }
 
