@@ -62,14 +62,22 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 			return ErrLookUp
 		}
 		comment.Edited = comment.Edited || (a.news != nil && mirror.IsEarlyEdit(card, &comment.Comment))
-		var changed tracker.Changed
-		changed, err = comment.AddTo(ctx, &a.Cards, card)
-		a.Commented = a.Commented || changed.Written
-		a.count(changed.Event)
+		if len(card.Links) > 0 && comment.isCommand() {
+			err = a.addAfterReviews(ctx, card, comment)
+		} else {
+			err = a.addComment(ctx, card, comment)
+		}
 	}
 	if errors.Is(err, tracker.ErrNotFound) {
 		return nil
 	}
+	return err
+}
+
+func (a *applier) addComment(ctx context.Context, card *tracker.Card, comment Comment) error {
+	changed, err := comment.AddTo(ctx, &a.Cards, card)
+	a.Commented = a.Commented || changed.Written
+	a.count(changed.Event)
 	return err
 }
 

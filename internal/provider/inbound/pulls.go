@@ -54,7 +54,7 @@ func (a *applier) applyLinked(ctx context.Context) error {
 }
 
 // applyPull applies a pull request and people's comments on it to the cards that it is linked to. Its feedback is
-// stored first, so that a command finds the reviews before it. If that can't be read, the rest is still applied.
+// stored first, so that a command finds the reviews before it. If that can't be read, only commands wait.
 func (a *applier) applyPull(ctx context.Context) error {
 	if !a.Hook.LinkPullRequests || a.m.OnlyExisting {
 		return nil
@@ -74,6 +74,9 @@ func (a *applier) applyPull(ctx context.Context) error {
 		var read *tracker.PullRequest
 		read, unread = a.readPull(ctx)
 		a.read = read
+		if read != nil && read.Feedback.AllReviews {
+			a.reviewed = append(a.reviewed, tracker.LinkKey(read.URL))
+		}
 		switch {
 		case cmp.Or(read, a.report.Pull).State == "":
 			return nil
@@ -101,10 +104,11 @@ func (a *applier) linkedComments() []provider.Comment {
 	return slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
 }
 
-// EarlierComments is for a poll that applies a pull request's reviews before it passes the report to Found.
-func (f Feed) EarlierComments(ctx context.Context, r *provider.Report) history.Earlier {
+// EarlierComments is for a poll that applies the reviews of the pull request at url before it passes the report to Found.
+func (f Feed) EarlierComments(ctx context.Context, url string, r *provider.Report) history.Earlier {
 	a := f.applier(r)
 	a.news = r.News
+	a.reviewed = []string{tracker.LinkKey(url)}
 	return a.earlierComments(ctx)
 }
 

@@ -29,6 +29,9 @@ type Feed struct {
 	Merge func(context.Context, *mirror.Change) (tracker.Changed, error)
 	// Interrupted, if set, lets a reading of changed files continue an earlier one.
 	Interrupted *InterruptedFiles
+
+	// feedOf, if set, returns the Feed of another hook.
+	feedOf func(*trigger.Hook) (Feed, error)
 }
 
 // ErrLookUp says that a webhook needs a request to the tracker. Pass the webhook to Handler.Defer.
@@ -103,13 +106,15 @@ type applier struct {
 	otherText bool
 	// read is the report's pull request with its feedback, if that was read.
 	read *tracker.PullRequest
+	// reviewed has the link keys of the pull requests whose reviews were read for this report.
+	reviewed []string
 	// stored has the comments that were read last, by their card's incarnation.
 	stored map[string][]tracker.Comment
 }
 
 // feed returns the Feed of a hook. follow and reader may be nil.
 func (h *Handler) feed(hook *trigger.Hook, follow *trigger.HookFollow, reader provider.IssueReader) Feed {
-	return Feed{Cards: h.Cards, Hook: hook, Follow: follow, Trust: h.Trust, Reader: reader, Interrupted: &h.interrupted}
+	return Feed{Cards: h.Cards, Hook: hook, Follow: follow, Trust: h.Trust, Reader: reader, Interrupted: &h.interrupted, feedOf: h.readingFeed}
 }
 
 func (f Feed) applier(r *provider.Report) *applier {

@@ -104,7 +104,10 @@ func (w *virtualWorld) runReplica() {
 	socket, transport := pipenet.Listen(w.t)
 	transport.IdleConnTimeout = time.Minute // or a request may meet the server's closing of its connection
 	w.Client.Transport = transport
-	launched := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) { return trigger.Launched{}, nil }
+	launched := func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		w.lastLaunch.Store(&r)
+		return trigger.Launched{}, nil
+	}
 	var err error
 	w.replica, err = server.New(server.Params{
 		Store: cmp.Or[trigger.Store](w.store, w.Mem), Sealer: w.Sealer, Launcher: servertest.LaunchFunc(launched), Trackers: roundTripper(w.forward),

@@ -41,6 +41,8 @@ type world struct {
 	replica *server.Server
 	// store, if set, wraps Mem for the replica.
 	store trigger.Store
+	// lastLaunch is the latest request to a bot.
+	lastLaunch atomic.Pointer[trigger.LaunchRequest]
 }
 
 // newWorld starts a replica. It posts comments only if asked to, because trackers limit their rate.
@@ -89,7 +91,8 @@ func (w *world) start(pollEvery time.Duration) {
 	timing.GitHubEvery = pollEvery
 	timing.Poll = 20 * time.Millisecond
 	timing.RetryBase = 20 * time.Millisecond
-	launched := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	launched := func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		w.lastLaunch.Store(&r)
 		return trigger.Launched{URL: "https://agents.example.com/1"}, nil // without a run to follow, nothing is posted
 	}
 	var err error

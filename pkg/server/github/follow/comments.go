@@ -78,7 +78,7 @@ func (t *turn) earlierComments(ctx context.Context, r *repository, p changedPull
 		if details, err := p.details(); err == nil { // linkComments reports the error
 			report := p.Report(t.Hook.TenantID, t.mapping(r, p.Found), details[0])
 			report.News.CommentsSince = p.since
-			t.feed().EarlierComments(ctx, report)(card, before)
+			t.feed().EarlierComments(ctx, github.PullURL(r.HTMLURL, p.Issue.Number), report)(card, before)
 		}
 	}
 }

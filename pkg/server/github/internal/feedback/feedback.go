@@ -26,6 +26,8 @@ type Reader struct {
 	Trust  trigger.TrustChecker
 	// Push is set if a webhook has reported one.
 	Push Push
+	// OnlyOpen makes Read apply nothing of a pull request that is merged or closed.
+	OnlyOpen bool
 }
 
 // Push says who has pushed a commit.
@@ -55,6 +57,8 @@ type Result struct {
 	Checks []githubapi.CommitCheck
 	// Unread is why the reviews or the checks are missing. The rest was applied.
 	Unread error
+	// HasReviews is set unless the reviews are missing.
+	HasReviews bool
 }
 
 // Read reads a pull request and applies it. A merge before since is no news. Errors of GitHub are
@@ -73,6 +77,9 @@ func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string,
 	p, err := c.PullDetails(ctx, repo, number)
 	if err != nil {
 		return nil, err
+	}
+	if r.OnlyOpen && !p.ClosedAt.IsZero() {
+		return &Result{Stamp: p.PullStamp}, nil
 	}
 	known, err := engine.Links{Store: r.Store}.Feedback(ctx, r.Hook.TenantID, github.PullURL(p.Repository.HTMLURL, number))
 	if err != nil {
@@ -103,6 +110,7 @@ func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string,
 		defer cancel()
 		said, out.Unread = c.Discussion(part, repo, number)
 	}
+	out.HasReviews = out.Unread == nil
 	pr := github.ReadReport(r.Hook, p, said.Reviews)
 	pr.Old = pr.State == tracker.PullMerged && pr.MergedAt.Before(since)
 	f := pr.Feedback
