@@ -68,6 +68,17 @@ func StartGitea(tb testing.TB) *Server {
 // StartGiteaBelow is StartGitea behind a reverse proxy, under a sub-path such as /git.
 func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 	tb.Helper()
+	return startGitea(tb, func(server string) string {
+		if subPath == "" {
+			return server
+		}
+		return proxyBelow(tb, server, subPath, false)
+	})
+}
+
+// startGitea starts Gitea. publicURL returns the address at which clients reach it, given its own.
+func startGitea(tb testing.TB, publicURL func(server string) string) *Server {
+	tb.Helper()
 	program, err := exec.LookPath(cmp.Or(os.Getenv("TRIGGERD_TEST_GITEA"), "gitea"))
 	require.NoError(tb, err, "install gitea, or run `make soak PARTS=gitea`")
 	home, err := os.MkdirTemp("", "gitea") //nolint:usetesting // nobody can't enter the test's own directory
@@ -75,10 +86,7 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 	tb.Cleanup(func() { _ = os.RemoveAll(home) })
 	account, credential := runAs(tb)
 	address := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: freeport.Port(tb)}
-	url := "http://" + address.String()
-	if subPath != "" {
-		url = proxyBelow(tb, url, subPath, false)
-	}
+	url := publicURL("http://" + address.String())
 	config := filepath.Join(home, "app.ini")
 	require.NoError(tb, os.WriteFile(config, fmt.Appendf(nil, settings, account, address.Port, url), 0o600))
 	if credential != nil {
