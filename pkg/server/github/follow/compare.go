@@ -79,14 +79,19 @@ func (t *turn) compareIssues(ctx context.Context) error {
 		t.AskedAt = t.Began
 		return nil
 	}
-	// GitHub is asked even if its clock seems to be behind SeenAt, because only its issues can disprove that.
-	if latest := cmp.Or(t.ComparingTo, second(t.Began.Add(-t.settle))); latest.After(t.SeenAt) {
+	latest := t.ComparingTo
+	if latest.IsZero() { // GitHub is asked even if its clock seems to be behind SeenAt: only its issues can disprove that
+		latest = second(t.Began.Add(-t.settle))
+	}
+	if latest.After(t.SeenAt) {
 		changed, err := t.changed(ctx, latest)
 		if err != nil {
 			return err
 		}
 		t.noteComparison(len(changed) > 0)
-		t.ComparingTo = cmp.Or(t.ComparingTo, t.settled(t.Began))
+		if t.ComparingTo.IsZero() {
+			t.ComparingTo = t.settled(t.Began)
+		}
 		if err := t.compareChanged(ctx, changed, t.ComparingTo); err != nil {
 			return err
 		}
