@@ -62,11 +62,22 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	case at.Since.IsZero():
 		at = cursor{Cursor: provider.FirstCursor(q, window.LinearOverlap)}
 	default:
-		at = cursor{Cursor: at.Next(q, window.LinearOverlap)}
+		at = cursor{Cursor: c.next(q, at.Cursor)}
 	}
 	text, err := json.Marshal(at)
 	out.Cursor = string(text)
 	return out, err
+}
+
+// next returns the cursor after the last page. Listing an issue again costs a second request. So the cursor at once
+// passes a newest change that had long settled, by both the database's clock and Linear's.
+func (c *client) next(q provider.Query, at provider.Cursor) provider.Cursor {
+	next := at.Next(q, window.LinearOverlap)
+	settled := at.Began.Add(-provider.ClockLag(c, c.Clock.Now()) - window.LinearOverlap - window.Late)
+	if newest := at.Mark.Newest; newest.Before(settled) {
+		next.Since = duration.Later(next.Since, newest.Add(time.Millisecond))
+	}
+	return next
 }
 
 // changedAt returns the latest of the times by which queryChanged lists an issue.
