@@ -39,10 +39,11 @@ var (
 	}}}
 )
 
-// suspectIndexes returns the indexes that only TenantsSuspect and TenantsSurvey use.
+// suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey and Delays use.
 func suspectIndexes() []index {
 	return []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
+		{coll: collEffects, name: indexDelayed, keys: asc("tenant_id"), partial: delayedRows},
 		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
 		{coll: collEffects, name: "holding_waits", keys: asc("reason", "tenant_id", "state"), partial: holdingWaits},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},

@@ -1,4 +1,5 @@
-// Package failures has the optional interface of a store that counts failed rows without returning each of them.
+// Package failures has the optional interface of a store that counts failed rows without returning each of them,
+// and finds the rows of all tenants that wait for a failing receiver.
 package failures
 
 import (
@@ -36,4 +37,6 @@ func Of(row *trigger.Effect) Batch {
 type Counter interface {
 	// FailuresOfFleet counts the rows that trigger.FleetIndex.EffectsOfFleet would list. It sorts the batches by tenant.
 	FailuresOfFleet(ctx context.Context, filter trigger.EffectFilter, afterTenant string, limit int) ([]Batch, error)
+	// Delays returns a reader for all tenants, whose cost does not depend on those whose receivers work.
+	Delays() DelayReader
 }

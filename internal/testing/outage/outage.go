@@ -1,4 +1,4 @@
-// Package outage fills a store with the failed launches of many tenants.
+// Package outage fills a store with the failed and waiting launches of many tenants.
 package outage
 
 import (
@@ -62,6 +62,45 @@ func (t *Tenant) Row(host string, status int) trigger.Effect {
 	}
 	row.SetTemplate(t.Sub, t.Bot)
 	return row
+}
+
+// Untried returns another launch that is pending, and has no error.
+func (t *Tenant) Untried() trigger.Effect {
+	row := t.Row("", 0)
+	row.State = trigger.StatePending
+	row.Reason = ""
+	row.Attempts = 0
+	row.Errors = nil
+	row.NotBefore = t.Began
+	return row
+}
+
+// Retried returns another launch that is pending after its errors.
+func (t *Tenant) Retried(host string, status int) trigger.Effect {
+	row := t.Row(host, status)
+	row.State = trigger.StatePending
+	row.Reason = ""
+	row.FailingSince = t.Began
+	row.NotBefore = t.Began.Add(3 * time.Hour)
+	return row
+}
+
+// Busy returns another launch that its bot has rejected as busy since a time.
+func (t *Tenant) Busy(since time.Time) trigger.Effect {
+	row := t.Untried()
+	row.Busy = trigger.BusyStreak{Since: since, Count: 9}
+	row.NotBefore = t.Began.Add(2*time.Hour + 10*time.Minute)
+	return row
+}
+
+// Pause stores a pause of the tenant's bot, which has lasted since Began.
+func (t *Tenant) Pause(tb testing.TB, store trigger.Store, p trigger.Pause) {
+	tb.Helper()
+	p.TenantID = t.ID
+	p.BotID = t.Bot.ID
+	p.At = t.Began
+	p.Revision = 1
+	require.NoError(tb, store.Pauses().Save(tb.Context(), &p))
 }
 
 // Add stores rows.
