@@ -137,7 +137,7 @@ groups:
 
       # A failing bot alternates between these kinds as its circuit breaker opens and closes.
       - alert: TriggerdBotFailing
-        expr: max(triggerd_fleet_problems{kind=~"retrying|waiting|paused", severity="warning"}) > 0
+        expr: max(triggerd_fleet_problems{kind=~"always_busy|retrying|waiting|paused", severity="warning"}) > 0
         for: 5m
         labels:
           severity: ticket
@@ -145,7 +145,7 @@ groups:
           summary: A bot or GitHub keeps failing, and the requests to it are being retried.
           action: >-
             `triggerd status` names it, with the latest error. Fix or pause it. Its launches wait, and fail when retry_for has
-            passed.
+            passed. A launch that is always rejected as busy never fails: discard it, or fix the receiver.
 
       - alert: TriggerdStormGuard
         expr: >-

@@ -19,7 +19,7 @@ func (a *API) registerFailures(api *routeTable) {
 	few := newCallLimit(2, false)
 	onGet(api, "/v1/effects/failures", func(ctx context.Context, in *FailuresInput) (*one[ops.Failures], error) {
 		return a.failures(ctx, "", in)
-	}, named("get-fleet-failures", "Count the failed effects of all tenants by cause. For admins."), forAdmins, few.apply)
+	}, named("get-fleet-failures", "Count the failed effects of all tenants by cause, and those that wait for a failing receiver. For admins."), forAdmins, few.apply)
 
 	onGet(api, "/v1/tenants/{tenant}/effects/failures", func(ctx context.Context, in *struct {
 		TenantInput
@@ -27,7 +27,7 @@ func (a *API) registerFailures(api *routeTable) {
 	},
 	) (*one[ops.Failures], error) {
 		return a.failures(ctx, in.Tenant, &in.FailuresInput)
-	}, named("get-failures", "Count the tenant's failed effects by cause: their host, reason and status."), few.apply)
+	}, named("get-failures", "Count the tenant's failed effects by cause: their host, reason and status. Also count those that wait for a failing receiver."), few.apply)
 }
 
 func (a *API) failures(ctx context.Context, tenantID string, in *FailuresInput) (*one[ops.Failures], error) {

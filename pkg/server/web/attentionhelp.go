@@ -38,6 +38,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleRedBase:            "docs/pull-requests.md#when-the-base-branch-fails-the-tests",
 	ops.TroubleStranded:           "docs/troubleshooting.md#stranded-work",
 	ops.TroubleHeld:               "docs/troubleshooting.md#held-launches",
+	ops.TroubleBusy:               "docs/http-bots.md#busy-bots",
 	ops.TroubleRetrying:           "docs/http-bots.md#responses-and-retries",
 	ops.TroubleWaiting:            "docs/troubleshooting.md#a-bot-did-not-start",
 	ops.TroublePaused:             "docs/troubleshooting.md#pause-launches",

@@ -39,6 +39,7 @@ type Backlog struct {
 	Rate        string `json:"rate,omitempty" doc:"the limit on how often they start"`
 	EachMS      int64  `json:"each_ms,omitempty" doc:"how long a launch and its run take: the mean of the latest 25"`
 	SecondsLeft int    `json:"seconds_left,omitempty" doc:"an estimate that ignores new launches; absent if there is none"`
+	OutageID    string `json:"outage_id,omitempty" doc:"in the report of all tenants: the id of the cause in outages that blocks the queue"`
 }
 
 // String returns a text such as "156 queued; 24 at once, 24 s each; about 3 minutes left".

@@ -13,6 +13,8 @@ type evidence struct {
 	failures map[string]trigger.AttemptError // the latest, by the cause's id
 	backlogs map[string]backlog              // by Trouble.owner
 	waits    map[string]wording.WaitCode     // by the row's id
+	// openBreakers is set, by Trouble.owner, for the bots of TroubleBusy whose circuit breaker is open.
+	openBreakers map[string]bool
 }
 
 // backlog has the number of pending rows, and the id of the newest.
@@ -22,7 +24,9 @@ type backlog struct {
 }
 
 func newEvidence() *evidence {
-	return &evidence{failures: map[string]trigger.AttemptError{}, backlogs: map[string]backlog{}, waits: map[string]wording.WaitCode{}}
+	return &evidence{
+		failures: map[string]trigger.AttemptError{}, backlogs: map[string]backlog{}, waits: map[string]wording.WaitCode{}, openBreakers: map[string]bool{},
+	}
 }
 
 func (e *evidence) addFailure(cause *EffectCause, row *trigger.Effect) {

@@ -9,11 +9,12 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// failureTenantsNamed is the length of FailureCause.Worst.
-const failureTenantsNamed = 10
+// namedPerCause is how many tenants and bots a cause names.
+const namedPerCause = 10
 
 // FailureCause counts the failed effects that have the same host, reason and status, in one tenant or in all.
 type FailureCause struct {
@@ -22,6 +23,7 @@ type FailureCause struct {
 	Host   string         `json:"host,omitempty" doc:"where the requests went. Without a host, the cause has the name of the bot, trigger, projection or connection"`
 	Reason trigger.Reason `json:"reason,omitempty"`
 	Status int            `json:"status,omitempty" doc:"the HTTP status of each effect's latest response"`
+	Bots   []string       `json:"bots,omitempty" doc:"the names of the ten bots with the most of these effects"`
 
 	Count     int       `json:"count"`
 	Corrected int       `json:"corrected,omitempty" doc:"how many were rejected before their template or args changed. A bulk rerun with corrected sends those"`
@@ -41,12 +43,18 @@ type Failures struct {
 	Count      int            `json:"count" doc:"how many effects have failed"`
 	Tenants    int            `json:"tenants" doc:"how many tenants have such effects"`
 	AtLeast    bool           `json:"at_least,omitempty" doc:"not all effects were read, so each count may be higher"`
+	// Outages is set only by ReadFailures. The other fields leave its launches out.
+	Outages *Outages `json:"outages,omitempty" doc:"the causes of launches that have not failed yet, and wait for a failing receiver; absent if there are none"`
 }
 
 // String gives the totals, such as "400 failed launches in 30 tenants, with 3 causes".
 func (f *Failures) String() string {
-	text := wording.Plural(f.Count, "failed launch") + " in " + wording.Plural(f.Tenants, "tenant") + ", with " + wording.Plural(len(f.Causes)+f.MoreCauses, "cause")
-	if f.AtLeast {
+	return describeTotals(wording.Plural(f.Count, "failed launch"), f.Tenants, len(f.Causes)+f.MoreCauses, f.AtLeast)
+}
+
+func describeTotals(launches string, tenants, causes int, atLeast bool) string {
+	text := launches + " in " + wording.Plural(tenants, "tenant") + ", with " + wording.Plural(causes, "cause")
+	if atLeast {
 		return "At least " + text
 	}
 	return text
@@ -62,7 +70,7 @@ type failureTally struct {
 
 type talliedCause struct {
 	FailureCause
-	byTenant map[string]int
+	byTenant, byBot map[string]int
 }
 
 func newFailureTally(tables trigger.Tables) *failureTally {
@@ -79,12 +87,15 @@ func (t *failureTally) add(ctx context.Context, batch *failures.Batch) error {
 	key := sharedCauseOf(row)
 	c := t.causes[key]
 	if c == nil {
-		c = &talliedCause{byTenant: make(map[string]int)}
+		c = &talliedCause{byTenant: make(map[string]int), byBot: make(map[string]int)}
 		c.FailureCause = FailureCause{ID: key.id(), What: key.String(), Host: key.host, Reason: key.reason, Status: key.status, First: first}
 		t.causes[key] = c
 	}
 	c.Count += batch.Count
 	c.byTenant[row.TenantID] += batch.Count
+	if row.BotID != "" {
+		c.byBot[tracker.NameOf(row.BotID)] += batch.Count
+	}
 	if first.Before(c.First) {
 		c.First = first
 	}
@@ -113,11 +124,9 @@ func (t *failureTally) result() *Failures {
 	tenants := make(map[string]int)
 	for _, c := range t.causes {
 		maps.Copy(tenants, c.byTenant)
-		worst := slices.SortedFunc(maps.Keys(c.byTenant), func(a, b string) int {
-			return cmp.Or(c.byTenant[b]-c.byTenant[a], cmp.Compare(a, b))
-		})
-		c.Tenants = len(worst)
-		c.Worst = firstTenants(worst, failureTenantsNamed)
+		c.Tenants = len(c.byTenant)
+		c.Worst = mostFrequent(c.byTenant)
+		c.Bots = mostFrequent(c.byBot)
 		out.Count += c.Count
 		out.Causes = append(out.Causes, c.FailureCause)
 	}
@@ -128,6 +137,12 @@ func (t *failureTally) result() *Failures {
 	return out
 }
 
+// mostFrequent returns the names with the highest counts.
+func mostFrequent(counts map[string]int) []string {
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	return names[:min(len(names), namedPerCause)]
+}
+
 // addFailures adds the causes to a report that has failed effects.
 func (h *health) addFailures(ctx context.Context) {
 	switch failed := slices.ContainsFunc(h.out.Troubles, func(t Trouble) bool { return t.Kind == TroubleFailed }); {
@@ -136,7 +151,7 @@ func (h *health) addFailures(ctx context.Context) {
 		h.out.Failures = h.tally.result()
 	default:
 		var err error
-		if h.out.Failures, err = ReadFailures(ctx, h.Store, "", trigger.EffectFilter{}); err != nil { // it must not hide the troubles
+		if h.out.Failures, err = readFailed(ctx, h.Store, "", trigger.EffectFilter{}); err != nil { // it must not hide the troubles
 			h.out.Failures = &Failures{Causes: []FailureCause{}, AtLeast: true}
 		}
 	}

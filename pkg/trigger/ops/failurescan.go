@@ -20,7 +20,23 @@ const (
 
 // ReadFailures groups the failed effects of a tenant by their causes. If tenantID is empty, it covers all tenants, and
 // the filter has the names of its bot and subscription. It reads up to 20,000 effects of a tenant, and 500,000 in all.
-func ReadFailures(ctx context.Context, store trigger.Store, tenantID string, filter trigger.EffectFilter) (_ *Failures, err error) {
+// It also counts the launches that wait for a failing receiver, unless the filter has another reason than exhausted.
+func ReadFailures(ctx context.Context, store trigger.Store, tenantID string, filter trigger.EffectFilter) (*Failures, error) {
+	found, err := readFailed(ctx, store, tenantID, filter)
+	if err != nil || (filter.Reason != "" && filter.Reason != trigger.ReasonExhausted) {
+		return found, err
+	}
+	filter.State = ""
+	filter.Reason = ""
+	tally, err := readOutages(ctx, store, tenantID, filter)
+	if err != nil {
+		return nil, err
+	}
+	found.Outages = tally.result(0)
+	return found, nil
+}
+
+func readFailed(ctx context.Context, store trigger.Store, tenantID string, filter trigger.EffectFilter) (_ *Failures, err error) {
 	filter.State = trigger.StateFailed
 	filter.Unresolved = true
 	tally := newFailureTally(store)

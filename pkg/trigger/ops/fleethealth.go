@@ -146,7 +146,10 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if err != nil {
 		return c, err
 	}
-	var due, postponed, behind, few []string
+	var alwaysBusy, due, postponed, behind, few []string
+	if h.outages != nil {
+		alwaysBusy = otherTenants(h.outages.alwaysBusy)
+	}
 	for _, lane := range lanes {
 		if lane.DueAt.After(h.now) { // as after a failed attempt
 			postponed = append(postponed, lane.TenantID)
@@ -166,7 +169,7 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 		return cmp.Or(survey.Failed[b]-survey.Failed[a], cmp.Compare(a, b))
 	})
 	c.failing = otherTenants(interleave(survey.Unconfirmed, failed, survey.Triggers, survey.Connections))
-	c.busy = otherTenants(interleave(behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
+	c.busy = otherTenants(interleave(alwaysBusy, behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
 	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy)
 	c.partial = survey.Partial || max(len(lanes), len(heads)) == healthLanes
 	return c, nil

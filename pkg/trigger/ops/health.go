@@ -65,13 +65,13 @@ const (
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
 		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutboxIndex, TroubleOutbox, TroubleCardChanges,
-		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
+		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleBusy, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -97,6 +97,7 @@ type Trouble struct {
 	CauseID string `json:"cause_id,omitempty" doc:"selects exactly these effects in the field causes of a bulk decision"`
 	// SharedCauseID is that of the latest effect.
 	SharedCauseID string `json:"shared_cause_id,omitempty" doc:"failed: the id of the cause in failures, which is the same in every tenant"`
+	OutageID      string `json:"outage_id,omitempty" doc:"in the report of all tenants: the id of the cause in outages that counts these launches"`
 	// Status is the HTTP status of the bot's latest answer, if that was the cause.
 	Status int `json:"status,omitempty"`
 	// Count is the number of effects, or of events that were not read.
@@ -105,14 +106,14 @@ type Trouble struct {
 	AtLeast bool       `json:"at_least,omitempty"`
 	Since   *time.Time `json:"since,omitempty"`
 	Until   *time.Time `json:"until,omitempty" doc:"when a pause ends by itself"`
-	Effect  string     `json:"effect,omitempty" doc:"the latest of the effects"`
+	Effect  string     `json:"effect,omitempty" doc:"the latest of the effects. always_busy: the one that has waited longest"`
 	Card    string     `json:"card,omitempty" doc:"the name of its card"`
 	// Repository is set if the launches wait for a worker in it, or for its base branch.
 	Repository string `json:"repository,omitempty" doc:"waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check. hook_failing: the one that is affected"`
 	// Instance, Dir and Next are set for stranded work.
 	Instance string `json:"instance,omitempty" doc:"stranded: the worker that has the worktree"`
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
-	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base: what to do"`
+	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base, always_busy: what to do"`
 	Document string `json:"document,omitempty" doc:"outbox_rejected, card_changes_stuck: the _id of one of the documents"`
 }
 
@@ -120,6 +121,7 @@ type Trouble struct {
 type HealthReport struct {
 	Troubles []Trouble  `json:"troubles" doc:"the worst first; empty if there are no problems"`
 	Failures *Failures  `json:"failures,omitempty" doc:"the causes of the failed effects, also of omitted tenants"`
+	Outages  *Outages   `json:"outages,omitempty" doc:"in the report of all tenants: why launches wait for a failing receiver, also in omitted tenants"`
 	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
 	Backlogs []Backlog  `json:"backlogs,omitempty" doc:"the queues of bots that are long or late"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
@@ -131,7 +133,7 @@ type HealthReport struct {
 
 // Health looks for what is not all right. Its cost has a limit: it reads at most the latest
 // 1000 effects of each state and tenant, and looks at the worst 50 to 60 tenants. It counts up to 10,000 queued effects.
-// The fleet's Failures have the limits of ReadFailures.
+// The fleet's Failures and Outages have the limits of ReadFailures.
 type Health struct {
 	Store trigger.Store
 	// Served is set if a replica asks, so that one runs.
@@ -149,6 +151,8 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 	h := c.newHealth()
 	if tenantID != "" {
 		h.tally = newFailureTally(c.Store)
+	} else {
+		h.readFleetOutages(ctx)
 	}
 	if err := h.run(ctx, tenantID); err != nil {
 		return nil, err
@@ -160,6 +164,9 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 	}
 	if err := h.addBacklogs(ctx, tenantID); err != nil {
 		return nil, fmt.Errorf("read the backlogs: %w", err)
+	}
+	if tenantID == "" {
+		h.addOutages()
 	}
 	for _, id := range h.withBulk {
 		progress, err := ReadProgress(ctx, c.Store, id)
@@ -222,6 +229,8 @@ type health struct {
 	evidence *evidence
 	// tally is set for the Check of one tenant.
 	tally *failureTally
+	// outages is set for the Check of a fleet.
+	outages *outageTally
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
 	besideInbox bool
 	// backlogIndex is set if the check may use the rows of an earlier one.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -196,6 +197,9 @@ func (h *health) incidentOf(id string, t *Trouble) Incident {
 	case TroubleWebhook, TroublePayload:
 		in.FailedAt = *t.Since
 	case TroubleOutbox: // its documents have no time
+	case TroubleBusy:
+		cause += ", since " + wording.Time(*t.Since) + ". " + t.Next
+		in.Ongoing = !in.Secondary
 	case TroublePaused:
 		waiting := h.evidence.backlogs[t.owner()]
 		count = waiting.count
@@ -231,6 +235,8 @@ func (h *health) isSecondary(t *Trouble) bool {
 	case t.Kind == TroubleFailed, t.Kind == TroubleReconcile:
 		_, found := h.evidence.failures[t.CauseID]
 		return !found
+	case t.Kind == TroubleBusy:
+		return h.evidence.openBreakers[t.owner()] || h.evidence.backlogs[t.owner()].count == 0
 	case t.Kind == TroubleSubscriptionFails:
 		return h.ownerHas(t, func(o *Trouble) bool { return o.Reason == trigger.ReasonPoison })
 	case !delaysRows, wait == wording.WaitRunnerAbsent:
@@ -307,7 +313,7 @@ func (h *health) continues(row *trigger.Effect, id string) bool {
 	case trigger.StatePending:
 		return trigger.CoveredBy(h.pauses)(row.TenantID, row.Lane)
 	case trigger.StateClaimed:
-		return !row.FailingSince.IsZero()
+		return failures.IsDelayed(row)
 	case trigger.StateFailed, trigger.StateReconcile:
 		cause, _ := causeOf(row)
 		cause.add(row, 1)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -48,6 +49,10 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	}
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble
+	busy, rows, err := h.alwaysBusy(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
 	waits, err := h.limits(ctx, tenantID, rows)
 	if err != nil {
 		return nil, err
@@ -118,7 +123,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	for group, n := range groups {
 		out[n].Count += recent[group]
 	}
-	return h.addOrdered(ctx, tenantID, out, ofLine)
+	return h.addOrdered(ctx, tenantID, append(out, busy...), ofLine)
 }
 
 // onlyPaced reports whether a pending row is bulk work that waits for nothing else. That is Progress, and no trouble.
@@ -141,7 +146,7 @@ func isLateWrite(row *trigger.Effect, now time.Time) bool {
 func withRetries(rows, claimed []trigger.Effect) []trigger.Effect {
 	for i := range claimed {
 		isSame := func(row trigger.Effect) bool { return row.ID == claimed[i].ID }
-		if !claimed[i].FailingSince.IsZero() && !slices.ContainsFunc(rows, isSame) {
+		if failures.IsDelayed(&claimed[i]) && !slices.ContainsFunc(rows, isSame) {
 			rows = append(rows, claimed[i])
 		}
 	}

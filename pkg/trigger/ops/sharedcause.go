@@ -17,6 +17,13 @@ import (
 // sharedIDLength is the length of a shared cause's id. An EffectCause.ID is longer.
 const sharedIDLength = 12
 
+// The reasons of causes for which launches only wait.
+const (
+	reasonBusy trigger.Reason = "busy"
+	// reasonBreaker is for an open circuit breaker that no error of a pending row explains, as after failed runs.
+	reasonBreaker trigger.Reason = "breaker"
+)
+
 func isSharedID(id string) bool { return len(id) == sharedIDLength }
 
 // sharedCause is why a row has failed, in terms that are the same in every tenant. It ignores the error's text,
@@ -67,6 +74,10 @@ func (c sharedCause) id() string {
 func (c sharedCause) String() string {
 	subject := cmp.Or(c.host, c.owner)
 	switch {
+	case c.reason == reasonBusy:
+		return subject + " is busy"
+	case c.reason == reasonBreaker:
+		return subject + " keeps failing"
 	case c.reason == trigger.ReasonRunFailed:
 		return "a run of " + subject + " failed"
 	case c.reason == trigger.ReasonRunLost:

@@ -110,6 +110,11 @@ func (t *Trouble) Title() string {
 		return of("issue") + " not closed, because somebody has answered the warning"
 	case TroubleUnwarned:
 		return of("issue") + " not closed, because the warning never reached the tracker"
+	case TroubleBusy:
+		if t.Count == 1 {
+			return "launch " + trigger.ShortID(t.Effect) + " of " + t.Bot + " rejected for over an hour"
+		}
+		return launches + " rejected for over an hour, such as " + trigger.ShortID(t.Effect)
 	case TroubleRetrying:
 		return launches + " failing, and will be retried"
 	case TroubleWaiting:

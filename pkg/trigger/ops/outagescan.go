@@ -1,0 +1,110 @@
+package ops
+
+import (
+	"context"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Limits of one read of a delayScan.
+const (
+	// delaysPerState is how many rows it reads of each state and tenant, and delaysPerFleet how many in all.
+	delaysPerState = 10_000
+	delaysPerFleet = 100_000
+	// delayTenants is how many tenants it reads if the store can't tell which of them have live rows.
+	delayTenants = 1000
+)
+
+// newDelayReader returns a reader for a tenant, or for all if tenantID is empty.
+func newDelayReader(store trigger.Store, tenantID string) failures.DelayReader {
+	if counter := capability.Of(store).Failures; counter != nil && tenantID == "" {
+		return counter.Delays()
+	}
+	return delayScan{store, tenantID}
+}
+
+// delayScan is a failures.DelayReader that reads one tenant after the other.
+type delayScan struct {
+	store    trigger.Store
+	tenantID string
+}
+
+// Delayed implements failures.DelayReader.
+func (s delayScan) Delayed(ctx context.Context, visit failures.Visit) (cut bool, _ error) {
+	tenants, more, err := s.tenants(ctx)
+	if err != nil {
+		return false, err
+	}
+	cut, err = s.read(ctx, tenants, visit, liveFilters()...)
+	return cut || more, err
+}
+
+// Live implements failures.DelayReader.
+func (s delayScan) Live(ctx context.Context, lanes []failures.Lane, visit failures.Visit) (cut bool, _ error) {
+	return s.read(ctx, failures.TenantsOf(lanes), visit, liveFilters()...)
+}
+
+// Ordered implements failures.DelayReader.
+func (s delayScan) Ordered(ctx context.Context, lanes []failures.Lane, visit failures.Visit) (cut bool, _ error) {
+	return s.read(ctx, failures.TenantsOf(lanes), visit, trigger.EffectFilter{State: trigger.StateWaiting, Reason: trigger.ReasonOrder})
+}
+
+// Bots implements failures.DelayReader.
+func (s delayScan) Bots(ctx context.Context, lanes []failures.Lane) (map[failures.Lane]*trigger.Bot, error) {
+	bots := make(map[failures.Lane]*trigger.Bot)
+	for _, id := range failures.TenantsOf(lanes) {
+		list, err := s.store.Bots().List(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		for i := range list {
+			bots[failures.Lane{TenantID: id, Name: trigger.LaneBot(list[i].ID)}] = &list[i]
+		}
+	}
+	return bots, nil
+}
+
+func liveFilters() []trigger.EffectFilter {
+	return []trigger.EffectFilter{{State: trigger.StatePending}, {State: trigger.StateClaimed}}
+}
+
+// tenants returns those that may have live rows. more says that it has left some out.
+func (s delayScan) tenants(ctx context.Context) (ids []string, more bool, _ error) {
+	if s.tenantID != "" {
+		return []string{s.tenantID}, false, nil
+	}
+	if index := capability.Of(s.store).Suspects; index != nil {
+		found, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: s.store.Now()})
+		return slices.Sorted(slices.Values(found.Troubled)), false, err
+	}
+	page, err := s.store.Tenants().Page(ctx, "", "", delayTenants)
+	for i := range page {
+		ids = append(ids, page[i].ID)
+	}
+	return ids, len(page) == delayTenants, err
+}
+
+// read visits each tenant's oldest rows, because those were tried first.
+func (s delayScan) read(ctx context.Context, tenants []string, visit failures.Visit, filters ...trigger.EffectFilter) (cut bool, _ error) {
+	total := 0
+	for _, id := range tenants {
+		if total >= delaysPerFleet {
+			return true, nil
+		}
+		for _, filter := range filters {
+			rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: filter, Limit: delaysPerState, Fields: failures.DelayFields()})
+			if err != nil {
+				return false, err
+			}
+			for i := range rows {
+				visit(&rows[i])
+			}
+			total += len(rows)
+			cut = cut || len(rows) == delaysPerState
+		}
+	}
+	return cut, nil
+}
