@@ -18,9 +18,9 @@ func TestFleetCauses_OneCommandRetriesACause(t *testing.T) {
 	fleet := outage.Seed(t, o.store, 30)
 	table := o.ok(t, "launches", "causes", "--all-tenants")
 	require.Regexp(t, `^CAUSE +LAUNCHES +TENANTS +FIRST +LAST +WHAT
-\w+ +240 +30 +\S+ +\S+ +deploy.example returned 401
-\w+ +100 +10 +\S+ +\S+ +crm.example returned 422
-\w+ +60 +30 +\S+ +\S+ +chat.example returned 503
+\w+ +240 +30 +\S+ +\S+ +deploy.example returned 401 \(bot deploy\)
+\w+ +100 +10 +\S+ +\S+ +crm.example returned 422 \(bot deploy\)
+\w+ +60 +30 +\S+ +\S+ +chat.example returned 503 \(bot deploy\)
 $`, table)
 	status := o.run(t, "status").out
 	t.Log(status)

@@ -101,6 +101,7 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 	if report.Failures != nil {
 		c.failures = *report.Failures
 	}
+	c.failures.Outages = report.Outages
 	rest, err := c.sayUrgent(a, report.Troubles)
 	if err != nil {
 		return err
@@ -141,7 +142,8 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 func (c *StatusCmd) noteBacklogs(a *call.APIClient, report *ops.HealthReport) {
 	for _, b := range report.Backlogs {
 		describes := func(t ops.Trouble) bool { return t.Tenant == b.Tenant && t.Bot == b.Bot && t.Cause == b.String() }
-		if slices.ContainsFunc(report.Troubles, describes) {
+		isInTable := b.OutageID != "" && c.foldsOutages()
+		if isInTable || slices.ContainsFunc(report.Troubles, describes) {
 			continue
 		}
 		name := b.Bot
@@ -181,7 +183,7 @@ func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, selector string) error 
 		details = append(details, "ends "+wording.Ago(*t.Until))
 	}
 	switch {
-	case t.Card != "" && t.Count > 1:
+	case t.Card != "" && t.Count > 1 && t.Kind != ops.TroubleBusy:
 		details = append(details, "latest "+t.Card)
 	case t.Card != "":
 		details = append(details, t.Card)
@@ -248,6 +250,8 @@ func advise(t *ops.Trouble, selector string) (commands []string) {
 		return append(commands, replay)
 	case ops.TroubleReconcile, ops.TroubleRetrying, ops.TroubleRedBase:
 		return []string{show}
+	case ops.TroubleBusy:
+		return []string{show, "launches discard " + trigger.ShortID(t.Effect)}
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)
 		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}

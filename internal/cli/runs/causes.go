@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -80,7 +81,7 @@ func (f *filterFlags) flags() string {
 
 type causesCmd struct {
 	call.TenantFlag
-	AllTenants   bool          `env:"-" help:"Count the failed launches of all tenants instead. It needs an admin."`
+	AllTenants   bool          `env:"-" help:"Count the launches of all tenants instead. It needs an admin."`
 	Subscription string        `name:"trigger" env:"-" help:"Only launches of this trigger." placeholder:"TRIGGER"`
 	Bot          string        `env:"-" help:"Only launches of this bot." placeholder:"BOT"`
 	Reason       string        `env:"-" help:"Only launches that failed for this reason: ${enum}." enum:"any,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost" default:"any"`
@@ -98,7 +99,7 @@ func (c *causesCmd) RequiredTenant() *string {
 	return &c.Tenant
 }
 
-// Run counts failed launches by cause.
+// Run counts failed and waiting launches by cause.
 func (c *causesCmd) Run(ctx context.Context, std output.Streams) error {
 	scope := tenantScope{c.Tenant, c.AllTenants}
 	filter := filterFlags{Subscription: c.Subscription, Bot: c.Bot, Reason: c.Reason, OlderThan: c.OlderThan, NewerThan: c.NewerThan}
@@ -120,18 +121,21 @@ func (c *causesCmd) list(ctx context.Context, a *call.APIClient, scope tenantSco
 	if err := json.Unmarshal(text, &found); err != nil {
 		return err
 	}
-	if found.Count == 0 && !found.AtLeast {
+	causes := listing.Causes(&found)
+	if len(causes) == 0 && !found.AtLeast {
 		a.Note("No failed launches found.")
 		return nil
 	}
-	if err := view.PrintFailures(a.Out, found.Causes, found.AtLeast, c.Output == "wide"); err != nil {
+	if err := view.PrintCauses(a.Out, causes, &found, c.Output == "wide"); err != nil {
 		return err
 	}
-	a.Note("%s.", &found)
-	if found.MoreCauses > 0 {
-		a.Note("Only the largest %d causes are listed: add a filter to see the others.", len(found.Causes))
+	for _, line := range listing.Totals(&found) {
+		a.Note("%s.", line)
 	}
-	for _, line := range view.FailureAdvice(found.Causes, filter.flags()+scope.flag()) {
+	if listing.MoreCauses(&found) > 0 {
+		a.Note("Only the largest %d causes are listed: add a filter to see the others.", len(causes))
+	}
+	for _, line := range append(view.OutageAdvice(causes), view.FailureAdvice(causes, filter.flags()+scope.flag())...) {
 		a.Note("%s", line)
 	}
 	return nil

@@ -21,7 +21,7 @@ import (
 // LaunchesCmd is `triggerd launches`.
 type LaunchesCmd struct {
 	Ls      effectsLsCmd      `cmd:"" help:"List launches with their card, result and reason: runs in progress first, then the newest."`
-	Causes  causesCmd         `cmd:"" help:"Count failed launches by cause, in one tenant or in all."`
+	Causes  causesCmd         `cmd:"" help:"Count failed launches, and those that wait for a failing bot, by cause, in one tenant or in all."`
 	Show    effectsShowCmd    `cmd:"" help:"Show one launch, and the commands that apply to it."`
 	Retry   effectsReplayCmd  `cmd:"" help:"Retry failed launches. The idempotency key is kept, unless the bot's run failed or was lost."`
 	Rerun   effectsRerunCmd   `cmd:"" help:"Launch a done or failed launch again, with a new idempotency key and a new body."`

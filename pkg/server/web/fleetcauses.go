@@ -3,7 +3,9 @@ package web
 import (
 	"net/url"
 	"slices"
+	"strings"
 
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -13,7 +15,7 @@ import (
 // tenantsLinked is how many tenants of a cause the page names.
 const tenantsLinked = 3
 
-// fleetCauses has the causes of the failures in all tenants, and the decision about one of them.
+// fleetCauses has the causes of the failed and waiting launches in all tenants, and the decision about one of them.
 type fleetCauses struct {
 	ops.Failures
 	Ask     *ask
@@ -23,13 +25,23 @@ type fleetCauses struct {
 	HeldIn []string
 }
 
-// Number returns a count, with a plus if it was cut.
-func (f *fleetCauses) Number(n int) string { return atLeast(n, f.AtLeast) }
+// Rows returns the causes of the waiting and of the failed launches.
+func (f *fleetCauses) Rows() []listing.Cause { return listing.Causes(&f.Failures) }
 
-// Linked returns the tenants of a cause that the page names.
-func (*fleetCauses) Linked(c ops.FailureCause) []string {
-	return c.Worst[:min(len(c.Worst), tenantsLinked)]
-}
+// Heading gives the totals.
+func (f *fleetCauses) Heading() string { return strings.Join(listing.Totals(&f.Failures), "; ") }
+
+// Advice says what to do about waiting launches.
+func (*fleetCauses) Advice() string { return listing.OutageAdvice }
+
+// More returns how many causes the page leaves out.
+func (f *fleetCauses) More() int { return listing.MoreCauses(&f.Failures) }
+
+// Number returns a count, with a plus if it was cut.
+func (*fleetCauses) Number(n int, cut bool) string { return atLeast(n, cut) }
+
+// Linked returns those of a cause's worst tenants that the page names.
+func (*fleetCauses) Linked(worst []string) []string { return worst[:min(len(worst), tenantsLinked)] }
 
 func (c *call) fleetCauses() (f *fleetCauses, err error) {
 	f = &fleetCauses{}

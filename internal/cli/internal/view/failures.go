@@ -2,44 +2,67 @@ package view
 
 import (
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // exampleBytes is how much of an error fits beside its cause.
 const exampleBytes = 80
 
-// PrintFailures prints the table of causes. wide adds exact times, the tenants and a whole error.
-func PrintFailures(w io.Writer, causes []ops.FailureCause, atLeast, wide bool) error {
-	number := func(n int) string {
-		if atLeast {
-			return strconv.Itoa(n) + "+"
-		}
-		return strconv.Itoa(n)
+// PrintCauses prints a table with some of the causes of all. wide adds exact times, the tenants and a whole error.
+func PrintCauses(w io.Writer, causes []listing.Cause, all *ops.Failures, wide bool) error {
+	hasOutages := all.Outages != nil && all.Outages.Waiting > 0
+	head := []string{"CAUSE", "LAUNCHES", "TENANTS", "FIRST", "LAST", "WHAT"}
+	if hasOutages {
+		head = slices.Replace(head, 1, 2, "FAILED", "WAITING")
 	}
-	rows := [][]string{{"CAUSE", "LAUNCHES", "TENANTS", "FIRST", "LAST", "WHAT"}}
 	if wide {
-		rows[0] = append(rows[0], "REASON", "WORST TENANTS", "EXAMPLE")
+		head = append(head, "REASON", "WORST TENANTS", "EXAMPLE")
 	}
+	rows := [][]string{head}
 	for i := range causes {
 		c := &causes[i]
-		what := c.What
-		if c.Status == 0 && c.Error != "" && !wide {
-			what += ", such as: " + tracker.Clip(c.Error, exampleBytes)
+		row := []string{c.ID, number(c.Failed.Count, all.AtLeast)}
+		tenants, moreTenants := c.Tenants()
+		if hasOutages {
+			row = append(row, number(c.Outage.Waiting, all.Outages.AtLeast))
+			moreTenants = moreTenants || all.Outages.AtLeast
 		}
-		row := []string{c.ID, number(c.Count), number(c.Tenants), failureTime(c.First, wide), failureTime(c.Last, wide), output.Plain(what)}
+		row = append(row, number(tenants, moreTenants || all.AtLeast), failureTime(c.First, wide), failureTime(c.Last, wide), describeCause(c, wide))
 		if wide {
-			row = append(row, string(c.Reason), strings.Join(c.Worst, ","), output.Plain(c.Error))
+			row = append(row, string(c.Failed.Reason), strings.Join(c.Worst(), ","), output.Plain(c.Error))
 		}
 		rows = append(rows, row)
 	}
 	return output.PrintTable(w, rows)
+}
+
+func number(n int, atLeast bool) string {
+	if atLeast {
+		return strconv.Itoa(n) + "+"
+	}
+	return strconv.Itoa(n)
+}
+
+func describeCause(c *listing.Cause, wide bool) string {
+	what := c.What
+	if bots := c.Bots(); bots != "" {
+		what += " (" + bots + ")"
+	}
+	needsExample := c.Status == 0 && !c.Outage.Busy
+	if needsExample && c.Error != "" && !wide {
+		what += ", such as: " + tracker.Clip(c.Error, exampleBytes)
+	}
+	return output.Plain(what)
 }
 
 // failureTime returns a local time, with its date unless that is today.
@@ -60,10 +83,10 @@ func SendCorrected(causeID string) string {
 }
 
 // FailureAdvice returns lines with the commands for some causes. flags select their tenants and further filters.
-func FailureAdvice(causes []ops.FailureCause, flags string) (lines []string) {
+func FailureAdvice(causes []listing.Cause, flags string) (lines []string) {
 	retry := ""
 	for i := range causes {
-		c := &causes[i]
+		c := &causes[i].Failed
 		if c.Corrected > 0 {
 			lines = append(lines, wording.SendCorrected+": triggerd "+SendCorrected(c.ID)+flags)
 		}
@@ -75,4 +98,13 @@ func FailureAdvice(causes []ops.FailureCause, flags string) (lines []string) {
 		lines = append(lines, "Retry a cause: triggerd launches retry --all --state failed --cause "+retry+flags)
 	}
 	return lines
+}
+
+// OutageAdvice returns a line about the first of the causes, if launches wait for it.
+func OutageAdvice(causes []listing.Cause) []string {
+	if len(causes) == 0 || causes[0].Outage.Waiting == 0 {
+		return nil
+	}
+	o := &causes[0].Outage
+	return []string{listing.OutageAdvice + " See one: triggerd launches show " + trigger.ShortID(o.Effect) + " --tenant " + o.Tenant}
 }
