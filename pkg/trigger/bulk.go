@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -54,6 +55,8 @@ type Bulk struct {
 	Corrected int `json:"corrected,omitempty"`
 	// PerMinute is how many rows are due in a minute; all are immediately if 0.
 	PerMinute int `json:"per_minute,omitempty"`
+	// PacedFrom is the time from which PerMinute counts. A run moves it, so that no row is due before it is changed.
+	PacedFrom time.Time `json:"paced_from,omitempty,omitzero"`
 	// Next is the index of the next row to decide about.
 	Next    int `json:"next"`
 	Applied int `json:"applied"`
@@ -107,7 +110,7 @@ func (b *Bulk) DueAt(i int) time.Time {
 	if b.PerMinute == 0 {
 		return time.Time{}
 	}
-	return b.CreatedAt.Add(time.Duration(i) * time.Minute / time.Duration(b.PerMinute))
+	return cmp.Or(b.PacedFrom, b.CreatedAt).Add(time.Duration(i) * time.Minute / time.Duration(b.PerMinute))
 }
 
 // BulkRows lists the rows of a bulk decision. It never changes.

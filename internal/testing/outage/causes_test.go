@@ -187,7 +187,7 @@ func TestW30_AFleetsRetryTouchesOnlyItsCause(t *testing.T) {
 		assert.Equal(t, map[string]int{"401 pending": 23, "401 discarded": 1}, fleet.Changed(t, store))
 		last, err := store.EffectGet(ctx, "t002", b.Last)
 		require.NoError(t, err)
-		assert.WithinDuration(t, b.CreatedAt.Add(23*time.Minute), last.NotBefore, time.Second, "one a minute in all tenants together")
+		assert.WithinDuration(t, b.PacedFrom.Add(23*time.Minute), last.NotBefore, time.Second, "one a minute in all tenants together")
 	})
 }
 

@@ -301,6 +301,27 @@ func (p paged) addTo(b *trigger.Bulk) {
 	b.Refused += p.refused
 }
 
+// bulkPace makes the item at an index due now, if its time has passed or if it is the first to be changed. Otherwise a
+// late confirmation or an interruption would make many launches due at once. Concurrent calls share the stored pace.
+func (dl *DeadLetters) bulkPace(ctx context.Context, b *trigger.Bulk, i int, first bool) error {
+	now := dl.Clock.Now()
+	if b.PerMinute == 0 || (!first && !b.DueAt(i).Before(now)) {
+		return nil
+	}
+	stored, err := dl.bulkChange(ctx, b.TenantID, b.ID, func(stored *trigger.Bulk) bool {
+		late := now.Sub(stored.DueAt(i))
+		if stored.Next > i || (late <= 0 && !first) { // a concurrent call was faster
+			return false
+		}
+		stored.PacedFrom = stored.DueAt(0).Add(late)
+		return true
+	})
+	if err == nil {
+		b.PacedFrom = stored.PacedFrom
+	}
+	return err
+}
+
 // bulkPage decides about the next items, one per tick. The counts are valid also if it
 // returns an error.
 func (dl *DeadLetters) bulkPage(ctx context.Context, b *trigger.Bulk, items []trigger.BulkItem, tick <-chan time.Time) (p paged, err error) {
@@ -311,6 +332,9 @@ func (dl *DeadLetters) bulkPage(ctx context.Context, b *trigger.Bulk, items []tr
 		case <-tick:
 		case <-ctx.Done():
 			return p, ctx.Err()
+		}
+		if err := dl.bulkPace(ctx, b, i, b.Applied+p.applied == 0); err != nil {
+			return p, fmt.Errorf("bulk decision %s: store its pace: %w", b.ID, err)
 		}
 		item := items[i]
 		row, err := dl.decide(ctx, trigger.Decision{
