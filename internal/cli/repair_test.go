@@ -23,6 +23,9 @@ func TestAnEditSaysHowManyLaunchesEnd(t *testing.T) {
 		s.start()
 		assert.Contains(t, s.page("triggers/ship"), "This change ends 1 queued launch.")
 		assert.Contains(t, s.cli.run(t, "triggers", verb, "ship").err, "ends 1 queued launch")
+		row, err := s.Mem.EffectGet(t.Context(), "acme", s.row.ID)
+		require.NoError(t, err)
+		assert.Equal(t, trigger.StateDone, row.State)
 	}
 }
 

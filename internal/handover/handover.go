@@ -93,7 +93,7 @@ func sameWork(a, b *trigger.Subscription) bool {
 }
 
 func sameConditions(a, b *trigger.Subscription) bool {
-	return a.When == b.When && reflect.DeepEqual(a.On, b.On) && reflect.DeepEqual(a.If, b.If)
+	return trigger.SameConditions(&a.SubscriptionSpec, &b.SubscriptionSpec)
 }
 
 func (h *Handover) matcher(s *trigger.Subscription) *match.Matcher {

@@ -132,7 +132,9 @@ func (h *Handover) pass(ctx context.Context, row *trigger.Effect, m *match.Match
 	case err != nil:
 		return false, err
 	case theirs != nil && theirs.Outcome == trigger.OutcomeSubscriptionDisabled: // the trigger has its former name again
-		return true, h.update(ctx, []trigger.Effect{*theirs}, trigger.HandoverHoldStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now()))
+		step := trigger.HandoverHoldStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now())
+		step.Set["subscription_revision"] = s.Revision // it stands for the other row, which no edit has ended
+		return true, h.update(ctx, []trigger.Effect{*theirs}, step)
 	case theirs != nil:
 		return true, nil
 	case row.Job().ForBot() && !row.Feed && row.EventSeq <= s.ActiveFromSeq:

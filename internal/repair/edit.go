@@ -2,8 +2,11 @@ package repair
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
+
+	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -36,17 +39,16 @@ type impact struct {
 // Foresee says what an edit does to the trigger's unfinished launches, in one clause for each kind. next is nil for
 // a deletion. Call it before the edit is saved.
 func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscription) []string {
-	stops := next == nil || (next.Disabled && !was.Disabled)
-	if !stops && was.BotID == next.BotID && sameConditions(was, next) {
+	if !stops(was, next) && !retargets(was, next) {
 		return nil
 	}
 	var n impact
-	r := Decider{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Tables: store}
+	r := readerOf(store)
 	bots, err := botsByID(ctx, store, was.TenantID)
 	if err != nil {
 		return []string{uncounted}
 	}
-	err = eachPage(ctx, store, was, filters(unsent, stops), func(page []trigger.Effect) (bool, error) {
+	err = eachPage(ctx, store, was, filters(unsent, stops(was, next)), func(page []trigger.Effect) (bool, error) {
 		before, err := r.fates(ctx, was, page)
 		if err != nil {
 			return false, err
@@ -66,8 +68,52 @@ func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscr
 	return n.clauses(was, next)
 }
 
-func sameConditions(a, b *trigger.Subscription) bool {
-	return a.When == b.When && reflect.DeepEqual(a.On, b.On) && reflect.DeepEqual(a.If, b.If)
+// stops reports whether an edit deletes or disables a trigger.
+func stops(was, next *trigger.Subscription) bool {
+	return next == nil || (next.Disabled && !was.Disabled)
+}
+
+// retargets reports whether an edit changes a trigger's bot or conditions.
+func retargets(was, next *trigger.Subscription) bool {
+	return was.BotID != next.BotID || !trigger.SameConditions(&was.SubscriptionSpec, &next.SubscriptionSpec)
+}
+
+// readerOf returns a Decider for its method fates.
+func readerOf(store trigger.Store) Decider {
+	return Decider{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Tables: store}
+}
+
+// Withdraw ends and holds the launches that Foresee has counted, and holds those that now need an approval. Call it
+// after the edit is saved, and before Redirect. Timers are left to the scheduler. See engine.Releaser.Withdraw.
+func Withdraw(ctx context.Context, store trigger.Store, log zerolog.Logger, was, next *trigger.Subscription) {
+	releaser := engine.NewReleaser(store, log)
+	key := trigger.SubscriptionKey{TenantID: was.TenantID, SubscriptionID: was.ID}
+	notPending := filters([]trigger.State{trigger.StateWaiting}, false)
+	for _, reason := range trigger.PauseReasons() {
+		notPending = append(notPending, trigger.EffectFilter{State: trigger.StateHeld, Reason: reason})
+	}
+	// A row that the trigger already excluded is left to a worker, because its card may match again by then.
+	byEdit := func(ctx context.Context, current *trigger.Subscription, page []trigger.Effect) ([]trigger.Fate, error) {
+		before, beforeErr := readerOf(store).fates(ctx, was, page)
+		after, afterErr := readerOf(store).fates(ctx, current, page)
+		if err := errors.Join(beforeErr, afterErr); err != nil {
+			return nil, err
+		}
+		for i := range after {
+			if before[i].State.Over() || before[i] == after[i] {
+				after[i] = trigger.Fate{}
+			}
+		}
+		return after, nil
+	}
+	switch {
+	case stops(was, next):
+		releaser.Withdraw(ctx, key, nil, notPending...)
+	case retargets(was, next):
+		releaser.Withdraw(ctx, key, byEdit, notPending...)
+	case next.Approve && !was.Approve:
+		releaser.Withdraw(ctx, key, nil)
+	}
 }
 
 func (n *impact) add(row *trigger.Effect, before, after trigger.Fate, next *trigger.Subscription, bot *trigger.Bot) {
@@ -158,7 +204,8 @@ func Redirect(ctx context.Context, store trigger.Store, s *trigger.Subscription)
 	return eachPage(ctx, store, s, filters(states, false), func(page []trigger.Effect) (bool, error) {
 		page = slices.DeleteFunc(page, func(row trigger.Effect) bool {
 			_, follows := row.Destination(s, bots[row.BotID])
-			return !follows || row.MayWriteCard() || row.Damaged != ""
+			ended := row.Fate(s).State.Over() // a move would give it the present revision
+			return !follows || ended || row.MayWriteCard() || row.Damaged != ""
 		})
 		return true, redirectAll(ctx, store, s, page)
 	})

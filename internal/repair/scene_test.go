@@ -42,6 +42,10 @@ type scene struct {
 	prune bool
 	// said is the output of the latest apply.
 	said string
+	// editsIn is the store that an apply uses.
+	editsIn trigger.Store
+	// blockers block the cards of queue.
+	blockers []string
 
 	mu       sync.Mutex
 	response *trigger.LaunchError
@@ -50,7 +54,7 @@ type scene struct {
 
 func newScene(t *testing.T, store trigger.Store, more ...string) *scene {
 	t.Helper()
-	s := &scene{t: t, rule: rule{name: "ship", label: "go", bot: "prod", env: "prod", more: more}}
+	s := &scene{t: t, editsIn: store, rule: rule{name: "ship", label: "go", bot: "prod", env: "prod", more: more}}
 	s.Replica = enginetest.NewReplica(store, "r1", s.launch)
 	require.NoError(t, store.Boards().Save(t.Context(), enginetest.WorkBoard()))
 	s.Bot(t, tenant, "prod")
@@ -87,7 +91,7 @@ func (s *scene) applyFile(text string) {
 	s.t.Helper()
 	file, err := apply.Parse("file", []byte("{"+text+"}"))
 	require.NoError(s.t, err)
-	result, err := apply.Apply(s.t.Context(), file, apply.Params{Store: s.Store, Clock: s.Store, FirstTenant: tenant, Prune: s.prune})
+	result, err := apply.Apply(s.t.Context(), file, apply.Params{Store: s.editsIn, Clock: s.Store, FirstTenant: tenant, Prune: s.prune})
 	require.NoError(s.t, err)
 	s.said = result.String() + strings.Join(result.Notices(), "\n")
 }

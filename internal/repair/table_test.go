@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -192,6 +193,12 @@ func (c cell) play(t *testing.T, store trigger.Store) {
 	require.Equal(t, c.history.state, s.row().State)
 	earlier := len(s.requests)
 	c.edit.make(s)
+	if endedByEdit := s.row().State.Over() && !c.history.state.Over(); endedByEdit && c.edit.ends && c.action != "" {
+		require.Contains(t, s.said, "ends 1 queued launch")
+		_, err := s.decide(c.action)
+		require.ErrorIs(t, err, tracker.ErrConflict)
+		c.action = ""
+	}
 
 	asked := slices.Contains([]trigger.Action{trigger.ActionReplay, trigger.ActionRerun, trigger.ActionForce, trigger.ActionRelease}, c.action)
 	prunedAway := c.edit.name == "prune" && strings.Contains(s.said, "- trigger ship:")

@@ -35,9 +35,8 @@ func (e *Effect) requested() bool {
 // outlastsHandover reports whether the row is a launch that had begun when a policy dropped the subscription. The
 // handover can't hold a request that is under way, or a run that continues later (A6, policies).
 func (e *Effect) outlastsHandover(s *Subscription) bool {
-	dropped := !s.DroppedAt.IsZero() && s.DroppedAt.Equal(s.ChangedAt)
 	begun := e.ArgsDigest != "" || !e.Unsent()
-	return dropped && begun && e.Job().ForBot() && e.LatestRun().StartedAt.IsZero()
+	return s.dropped() && begun && e.Job().ForBot() && e.LatestRun().StartedAt.IsZero()
 }
 
 // Destination decides which bot gets a row that Fate lets pass. follows is set if the row has to take RedirectStep

@@ -17,6 +17,8 @@ type Subscription struct {
 	// ActiveFromSeq is the tenant's seq just before the subscription was enabled.
 	// Only later events fire it (T7, new triggers).
 	ActiveFromSeq int64 `json:"active_from_seq"`
+	// Ended keeps the rows that an edit has ended from being sent after a later edit.
+	Ended Ended `json:"ended,omitempty,omitzero"`
 
 	// Paused subscriptions go on matching events, but their launches are held
 	// until an operator resumes them. Disabled ones match nothing.
@@ -172,6 +174,7 @@ type Conditions struct {
 func (s *Subscription) Edited(now time.Time) {
 	s.Revision++
 	s.UpdatedAt = now
+	s.Ended.stamp(now)
 	s.retime(now)
 	s.Requires = s.features()
 }
@@ -221,6 +224,7 @@ type Fate struct {
 // loses nothing). Destination then decides which bot gets the row.
 func (e *Effect) Fate(s *Subscription) Fate {
 	owed := e.Owed()
+	disabled := s != nil && (s.Disabled || s.wasDisabledFor(e))
 	switch {
 	case s == nil && !owed:
 		return Fate{State: StateDone, Outcome: OutcomeSubscriptionGone}
@@ -232,9 +236,9 @@ func (e *Effect) Fate(s *Subscription) Fate {
 		return Fate{State: StatePending}
 	case s == nil:
 		return Fate{State: StateHeld, Reason: ReasonDeleted}
-	case s.Disabled && (owed || e.outlastsHandover(s)):
+	case disabled && (owed || e.outlastsHandover(s)):
 		return Fate{State: StateHeld, Reason: ReasonDisabled}
-	case s.Disabled:
+	case disabled:
 		return Fate{State: StateDone, Outcome: OutcomeSubscriptionDisabled}
 	case s.Paused && s.PausedBy == StormGuard:
 		return Fate{State: StateHeld, Reason: ReasonStorm}

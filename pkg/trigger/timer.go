@@ -52,9 +52,10 @@ func revisionOfTimer(id string) int64 {
 	return revision
 }
 
-// Replaces records the conditions that an edit replaces. Call it before each Edited that follows a change of the spec.
-// Otherwise a card whose timer has already fired gets another one.
+// Replaces records what an edit replaces. Call it before each Edited that follows a change of the spec. Otherwise a
+// card whose timer has already fired gets another one, and a launch that an earlier edit has ended may be sent.
 func (s *Subscription) Replaces(was *Subscription) {
+	s.recordEnded(was)
 	if s.Timer.ID == "" || s.timerDigest() == s.Timer.Digest {
 		return
 	}

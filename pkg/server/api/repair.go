@@ -14,10 +14,15 @@ import (
 
 // foreseeEdit says what an edit does to a trigger's unfinished launches. next is nil for a deletion.
 func (a *API) foreseeEdit(ctx context.Context, was, next *trigger.Subscription) []string {
-	if view, ok := a.Store.(member.View); ok && was.ByMember { // the counts depend on stored bodies
-		return repair.Foresee(ctx, view.Store, was, next)
+	return repair.Foresee(ctx, a.storeOfLaunches(was), was, next)
+}
+
+// storeOfLaunches returns the store from which to read a trigger's launches. A member's view hides their bodies.
+func (a *API) storeOfLaunches(s *trigger.Subscription) trigger.Store {
+	if view, ok := a.Store.(member.View); ok && s.ByMember {
+		return view.Store
 	}
-	return repair.Foresee(ctx, a.Store, was, next)
+	return a.Store
 }
 
 // foreseeBotEdit is foreseeEdit for a bot.

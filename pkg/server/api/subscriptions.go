@@ -129,21 +129,28 @@ func (a *API) subscriptionSave(ctx context.Context, was, s *trigger.Subscription
 	if s.ManagedByFile {
 		s.EditedAt = s.ChangedAt
 	}
-	err := a.Store.Subscriptions().Save(ctx, s)
-	if err == nil && was != nil && was.BotID != s.BotID {
+	if err := a.Store.Subscriptions().Save(ctx, s); err != nil || was == nil {
+		return nil, err
+	}
+	repair.Withdraw(ctx, a.storeOfLaunches(was), a.Logger, was, s)
+	if was.BotID != s.BotID {
 		if err := repair.Redirect(context.WithoutCancel(ctx), a.Store, s); err != nil {
 			a.Logger.Warn().Err(err).Str("tenant", s.TenantID).Str("subscription", s.ID).Msg("API: launches move to their trigger's new bot when they are next claimed")
 		}
 	}
-	return nil, err
+	return nil, nil
 }
 
-// subscriptionDelete deletes a trigger, and has its waiting launches ended. If that fails, they end
+// subscriptionDelete deletes a trigger, and has its queued launches ended. If that fails, they end
 // when their wait does.
 func (a *API) subscriptionDelete(ctx context.Context, s *trigger.Subscription) ([]Dangling, error) {
 	err := a.Store.Subscriptions().Delete(ctx, s.TenantID, s.ID, s.Revision)
-	if err == nil && (s.Waits() || s.Schedule.Refresh) {
+	if err != nil {
+		return []Dangling{}, err
+	}
+	repair.Withdraw(ctx, a.storeOfLaunches(s), a.Logger, s, nil)
+	if s.Waits() || s.Schedule.Refresh {
 		_ = engine.LookAtWaiting(ctx, a.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
 	}
-	return []Dangling{}, err
+	return []Dangling{}, nil
 }

@@ -122,7 +122,7 @@ type tenantPlan struct {
 	refs *config.References
 	// removed has the columns that the file removes.
 	removed []config.ColumnRef
-	// last are the steps that remove columns, or move launches to another bot. They follow those of all resources.
+	// last are the steps that remove columns, or update queued launches. They follow those of all resources.
 	last []step
 	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
 	boardChanges, hookChanges map[string]*Change

@@ -3,12 +3,14 @@ package apply
 import (
 	"context"
 
+	"github.com/rs/zerolog"
+
 	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// planRepair notes what the edit of a trigger does to its unfinished launches, and plans their move to another bot.
+// planRepair notes what the edit of a trigger does to its unfinished launches, and plans those writes.
 func (t *tenantPlan) planRepair(ctx context.Context, c *Change, was, next *trigger.Subscription) {
 	c.warnIfUpdated(repair.OtherOwner(t.file.policy, next))
 	store := t.wholeStore()
@@ -17,9 +19,13 @@ func (t *tenantPlan) planRepair(ctx context.Context, c *Change, was, next *trigg
 		return
 	}
 	c.Notes = append(c.Notes, repair.Foresee(ctx, store, was, next)...)
-	if was.BotID != next.BotID {
-		t.last = append(t.last, step{write: func(ctx context.Context) error { return repair.Redirect(ctx, store, next) }})
-	}
+	t.last = append(t.last, step{write: func(ctx context.Context) error {
+		repair.Withdraw(ctx, store, zerolog.Nop(), was, next)
+		if was.BotID == next.BotID {
+			return nil
+		}
+		return repair.Redirect(ctx, store, next)
+	}})
 }
 
 // warnOfSharedBots warns if the file changes a bot that the triggers of another policy launch.

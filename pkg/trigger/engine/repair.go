@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -10,6 +11,42 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
+
+// checkFormerConditions ends a row that earlier conditions of its trigger have excluded while it was queued (W6,
+// conditions). It passes a row if only the card or a tracker could tell.
+func (c *candidate) checkFormerConditions(ctx context.Context) (*rows.Obstacle, error) {
+	row := c.Row
+	anyConditionsMatch := row.Timer != "" || row.Event.Fires != ""
+	if c.Sub == nil || row.LaunchAnyway || anyConditionsMatch {
+		return nil, nil
+	}
+	for i, former := range c.Sub.Ended.Conditions {
+		// A tail may match a later event with an outdated revision.
+		if !former.Cutoff.Covers(row) || !row.Event.At.Before(former.Cutoff.At) {
+			continue
+		}
+		sub := *c.Sub
+		sub.ID += "/" + strconv.Itoa(i) // matchers are cached by id
+		sub.On = former.On
+		sub.If = former.If
+		sub.When = former.When
+		m, err := c.v.conditions(ctx, &sub)
+		if err != nil {
+			return nil, err
+		}
+		if rows.TrustDecides(&sub, &row.Event) || m.Undecided(&row.Event) {
+			continue
+		}
+		switch matches, err := rows.EventMatches(m, row); {
+		case matches, err != nil:
+		case row.Owed():
+			return rows.Suspend(trigger.ReasonChanged), nil
+		default:
+			return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
+		}
+	}
+	return nil, nil
+}
 
 // checkBot reads the row's bot, and applies Effect.Destination (W37, a repair loses nothing).
 func (c *candidate) checkBot(ctx context.Context) (_ *rows.Obstacle, err error) {
@@ -113,7 +150,7 @@ func (v *Evaluator) Fates(ctx context.Context, sub *trigger.Subscription, list [
 }
 
 func (c *candidate) fateByConfiguration(ctx context.Context) (trigger.Fate, error) {
-	steps := []func(context.Context) (*rows.Obstacle, error){c.checkTrigger, c.checkBot}
+	steps := []func(context.Context) (*rows.Obstacle, error){c.checkTrigger, c.checkFormerConditions, c.checkBot}
 	needsTracker := c.Sub != nil && (rows.TrustDecides(c.Sub, &c.Row.Event) || c.Matcher.Undecided(&c.Row.Event))
 	if hasEvent := c.Row.Event.Source != ""; hasEvent && !needsTracker {
 		steps = append(steps, c.checkCard, c.checkConditions)

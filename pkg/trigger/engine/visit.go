@@ -99,7 +99,6 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 		}
 		return w.reschedule(ctx, v, run.gate.AfterProbe(v.Visit, probe.RetryAt))
 	}
-	w.withdrawSoon(run, v.Key, bot)
 	if bot != nil && bot.Kind != trigger.BotPull && bot.MaxRunning() > 0 {
 		if !w.prefers(v.Key) && v.Leave() { // replicas would compete for the same rows and slots
 			return admission.Left, nil

@@ -77,8 +77,7 @@ type EffectWorker struct {
 	whole     trigger.Store
 	wholeOnce sync.Once
 
-	withdrawals cache.Map[rows.Lane, withdrawal]
-	rerouteAt   cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
+	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
 	epoch       int64     // the primary's epoch whose clock was measured
 	reclaimFrom time.Time // nothing is reclaimed before (W11, clocks)

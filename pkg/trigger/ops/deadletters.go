@@ -214,12 +214,16 @@ func (dl *DeadLetters) setPaused(ctx context.Context, tenantID, id string, op st
 		if err != nil {
 			return nil, fmt.Errorf("%s trigger %s: %w", op, id, err)
 		}
+		discardedAt := s.Guard.DiscardedAt
 		if !set(s) {
 			return s, nil
 		}
 		s.Edited(dl.Clock.Now())
 		err = dl.Tables.Subscriptions().Save(ctx, s)
 		if err == nil {
+			if s.Paused || !s.Guard.DiscardedAt.Equal(discardedAt) {
+				dl.releaser().Withdraw(ctx, trigger.SubscriptionKey{TenantID: tenantID, SubscriptionID: s.ID}, nil)
+			}
 			return s, nil
 		}
 		if !errors.Is(err, tracker.ErrConflict) {

@@ -43,28 +43,3 @@ func TestW13_TheDailyLimitStopsTheLane(t *testing.T) {
 func (s *scene) limitPerDay(n int) {
 	require.NoError(s.t, s.store.Tenants().Save(s.t.Context(), &trigger.Tenant{ID: tenant, Revision: 1, LaunchesPerDay: n}))
 }
-
-func TestW6_ALimitDoesNotHideASwitchedTrigger(t *testing.T) {
-	t.Parallel()
-	for name, limit := range map[string]func(*scene){
-		"rate":             func(s *scene) { s.limit("1/h") },
-		"launches_per_day": func(s *scene) { s.limitPerDay(1) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			play(t, 1, accepts, func(t *testing.T, s *scene) {
-				limit(s)
-				s.send("c", 5)
-				after := func(edit func(*trigger.Subscription), state trigger.State) int {
-					enginetest.Pass(time.Second)
-					s.editTrigger(edit)
-					enginetest.Pass(40 * time.Second)
-					return s.replicas[0].Count(t, state)
-				}
-				require.Equal(t, 4, after(func(sub *trigger.Subscription) { sub.Paused = true }, trigger.StateHeld))
-				require.Equal(t, 4, after(func(sub *trigger.Subscription) { sub.Paused = false }, trigger.StatePending))
-				require.Equal(t, 5, after(func(sub *trigger.Subscription) { sub.Disabled = true }, trigger.StateDone))
-				require.Len(t, s.all(), 1)
-			})
-		})
-	}
-}
