@@ -174,9 +174,8 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 	if s, err = g.pause(ctx, s, minute, found[at]); err != nil {
 		return err
 	}
-	if g.isLimited(ctx, s) { // a worker would hold the earlier rows, but may not claim them for hours
-		at = 0
-		g.waits.Releaser.Withdraw(ctx, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
+	if g.waits != nil && g.waits.Releaser.WithdrawLimited(ctx, s) {
+		at = 0 // the batch's earlier rows are not stored yet
 	}
 	for _, row := range found[at:] {
 		if row.State == trigger.StatePending {
@@ -184,18 +183,6 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 		}
 	}
 	return nil
-}
-
-// isLimited reports whether a rate or the daily limit is known to apply to the subscription's launches.
-func (g *guarding) isLimited(ctx context.Context, s *trigger.Subscription) bool {
-	if g.waits == nil || !s.Launches() {
-		return false
-	}
-	if bot, err := g.waits.Store.Bots().Get(ctx, s.TenantID, s.BotID); err == nil && bot.Rate != "" {
-		return true
-	}
-	tenant, err := g.waits.Store.Tenants().Get(ctx, "", s.TenantID)
-	return err == nil && tenant.LaunchesPerDay > 0
 }
 
 // counts reports whether the guard counts the row.

@@ -222,7 +222,7 @@ func (dl *DeadLetters) setPaused(ctx context.Context, tenantID, id string, op st
 		err = dl.Tables.Subscriptions().Save(ctx, s)
 		if err == nil {
 			if s.Paused || !s.Guard.DiscardedAt.Equal(discardedAt) {
-				dl.releaser().Withdraw(ctx, trigger.SubscriptionKey{TenantID: tenantID, SubscriptionID: s.ID}, nil)
+				dl.releaser().WithdrawLimited(ctx, s)
 			}
 			return s, nil
 		}

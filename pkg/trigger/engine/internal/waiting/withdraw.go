@@ -53,6 +53,25 @@ func (r *Releaser) Withdraw(ctx context.Context, key trigger.SubscriptionKey, fa
 	}()
 }
 
+// WithdrawLimited is Withdraw after a pause or a discard. It does nothing and returns false unless a limit is known to
+// apply to the subscription's launches. Without one, workers soon hold or discard the rows.
+func (r *Releaser) WithdrawLimited(ctx context.Context, s *trigger.Subscription) bool {
+	tables, ok := r.Config.(trigger.Tables)
+	if !ok || !s.Launches() || !isLimited(ctx, tables, s) {
+		return false
+	}
+	r.Withdraw(ctx, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
+	return true
+}
+
+func isLimited(ctx context.Context, tables trigger.Tables, s *trigger.Subscription) bool {
+	if bot, err := tables.Bots().Get(ctx, s.TenantID, s.BotID); err == nil && (bot.Rate != "" || bot.RunningMax > 0) {
+		return true
+	}
+	tenant, err := tables.Tenants().Get(ctx, "", s.TenantID)
+	return err == nil && tenant.LaunchesPerDay > 0
+}
+
 // withdrawal is the progress of one call of Withdraw.
 type withdrawal struct {
 	*Releaser
