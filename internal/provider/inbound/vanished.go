@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/provider"
@@ -15,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // A label in labels_none protects cards from a timer or a sweep. If the label is renamed or deleted, the cards lose that
@@ -151,7 +154,11 @@ func (c *Cards) pause(ctx context.Context, hook *trigger.Hook, id string, label 
 		s.PausedBy = trigger.PausedByTriggerd
 		s.PausedWhy = label.explain(hook)
 		s.Edited(c.Store.Now())
-		if err := c.Store.Subscriptions().Save(ctx, s); !errors.Is(err, tracker.ErrConflict) {
+		err = c.Store.Subscriptions().Save(ctx, s)
+		if err == nil {
+			engine.NewReleaser(c.Store, zerolog.Nop()).WithdrawLimited(ctx, s)
+		}
+		if !errors.Is(err, tracker.ErrConflict) {
 			return err
 		}
 	}

@@ -28,6 +28,8 @@ var checks = []check{
 	{run: (*candidate).checkTrust},
 	// The trigger exists, is neither disabled nor paused, and needs no approval.
 	{run: (*candidate).checkTrigger},
+	// No earlier conditions of the trigger have excluded the row.
+	{run: (*candidate).checkFormerConditions},
 	// This version supports all features of the event.
 	{run: (*candidate).checkFeatures},
 	// A manual run of a schedule over cards has its cards.
