@@ -322,6 +322,9 @@ components:
           description: "how long a launch and its run take: the mean of the latest 25"
           format: int64
           type: integer
+        outage_id:
+          description: "in the report of all tenants: the id of the cause in outages that blocks the queue"
+          type: string
         queued:
           $ref: "#/components/schemas/Count"
           description: the launches that are pending, or wait for an earlier launch
@@ -4183,6 +4186,11 @@ components:
     FailureCause:
       additionalProperties: false
       properties:
+        bots:
+          description: the names of the ten bots with the most of these effects
+          items:
+            type: string
+          type: array
         corrected:
           description: how many were rejected before their template or args changed. A bulk rerun with corrected sends those
           format: int64
@@ -4256,6 +4264,9 @@ components:
           description: how many further causes the totals include
           format: int64
           type: integer
+        outages:
+          $ref: "#/components/schemas/Outages"
+          description: the causes of launches that have not failed yet, and wait for a failing receiver; absent if there are none
         tenants:
           description: how many tenants have such effects
           format: int64
@@ -4749,6 +4760,9 @@ components:
           description: how many tenants with unfinished work or a problem were not checked
           format: int64
           type: integer
+        outages:
+          $ref: "#/components/schemas/Outages"
+          description: "in the report of all tenants: why launches wait for a failing receiver, also in omitted tenants"
         progress:
           description: bulk work that is under way, which is no problem
           items:
@@ -6580,6 +6594,98 @@ components:
           type: string
         url:
           type: string
+      type: object
+    Outage:
+      additionalProperties: false
+      properties:
+        bots:
+          description: the names of the ten bots with the most of these launches
+          items:
+            type: string
+          type: array
+        busy:
+          description: the receiver keeps responding that it is busy
+          type: boolean
+        effect:
+          description: one of the launches
+          type: string
+        error:
+          description: the latest error of that launch, or of its bot
+          type: string
+        first:
+          description: since when the receiver fails
+          format: date-time
+          type: string
+        host:
+          description: where the requests go
+          type: string
+        id:
+          description: the same in every tenant. If the retries end, the failed effects have the cause with this id
+          type: string
+        last:
+          description: the latest error
+          format: date-time
+          type: string
+        status:
+          description: the HTTP status of the latest responses; absent if the receiver is busy
+          format: int64
+          type: integer
+        tenant:
+          description: the tenant of that launch
+          type: string
+        tenants:
+          format: int64
+          type: integer
+        waiting:
+          description: how many launches wait
+          format: int64
+          type: integer
+        what:
+          description: the cause in a few words
+          type: string
+        worst_tenants:
+          description: the ten tenants with the most of these launches
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - what
+        - waiting
+        - tenants
+        - worst_tenants
+        - first
+        - last
+        - effect
+        - tenant
+      type: object
+    Outages:
+      additionalProperties: false
+      properties:
+        at_least:
+          description: not all launches were read, so each count may be higher
+          type: boolean
+        causes:
+          description: up to 100, the largest first
+          items:
+            $ref: "#/components/schemas/Outage"
+          type: array
+        more_causes:
+          description: how many further causes the totals include
+          format: int64
+          type: integer
+        tenants:
+          description: how many tenants have such launches
+          format: int64
+          type: integer
+        waiting:
+          description: how many launches wait
+          format: int64
+          type: integer
+      required:
+        - causes
+        - waiting
+        - tenants
       type: object
     Overview:
       additionalProperties: false
@@ -10874,7 +10980,7 @@ components:
           description: "outbox_rejected, card_changes_stuck: the _id of one of the documents"
           type: string
         effect:
-          description: the latest of the effects
+          description: "the latest of the effects. always_busy: the one that has waited longest"
           type: string
         hook:
           type: string
@@ -10912,12 +11018,16 @@ components:
             - unconnected
             - answered
             - held
+            - always_busy
             - retrying
             - waiting
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base: what to do"
+          description: "stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base, always_busy: what to do"
+          type: string
+        outage_id:
+          description: "in the report of all tenants: the id of the cause in outages that counts these launches"
           type: string
         partial:
           description: "hook_failing: only a repository or single issues are affected"
@@ -11796,7 +11906,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Count the failed effects of all tenants by cause. For admins.
+      summary: Count the failed effects of all tenants by cause, and those that wait for a failing receiver. For admins.
       tags:
         - effects
       x-roles:
@@ -15316,7 +15426,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: "Count the tenant's failed effects by cause: their host, reason and status."
+      summary: "Count the tenant's failed effects by cause: their host, reason and status. Also count those that wait for a failing receiver."
       tags:
         - effects
       x-roles:

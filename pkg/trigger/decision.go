@@ -228,6 +228,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		set["delivery_started_at"], set["done_at"] = time.Time{}, time.Time{}
 		set["left"] = (*Departure)(nil)
 		set["made_good_by"] = ""
+		set["busy"] = BusyStreak{}
 		set["maybe_sent"] = !again && d.Action != ActionForce && !row.Unsent()
 		if row.Lane == "" && row.Job() == JobEvent {
 			set["lane"] = LaneEvents

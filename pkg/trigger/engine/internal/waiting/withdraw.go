@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -47,10 +47,10 @@ func (r *Releaser) Withdraw(ctx context.Context, key trigger.SubscriptionKey, fa
 		w.warn(errors.New("too many other long queues are being updated"))
 		return
 	}
-	go func() {
+	go task.Guard(&r.Logger, func() {
 		defer withdrawals.Add(-1)
 		w.run(ctx, withdrawFor)
-	}()
+	})()
 }
 
 // WithdrawLimited is Withdraw after a pause or a discard. It does nothing and returns false unless a limit is known to
@@ -86,7 +86,7 @@ type withdrawal struct {
 func (w *withdrawal) run(ctx context.Context, budget time.Duration) (more bool) {
 	began := time.Now()
 	for len(w.filters) > 0 {
-		if err := loop.Safely(func() error { return w.nextPage(ctx) }); err != nil {
+		if err := task.Run(&w.Logger, func() error { return w.nextPage(ctx) }); err != nil {
 			w.warn(err)
 			return false
 		}
