@@ -9,7 +9,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -117,7 +116,6 @@ type Evaluator struct {
 	queues   actions.Queues
 	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
-	usage    batch.Group[int, bool]
 	daily    gate.DailyLimits
 	// parent is the evaluator that made this one for a claim. view and changes have what the claim's rows
 	// share. All are nil for other evaluators.

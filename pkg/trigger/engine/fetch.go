@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -24,8 +23,6 @@ const (
 	fetchDeadline = 90 * time.Second
 	// fetchPoll is how often a waiting fetch looks for launches of other replicas.
 	fetchPoll = time.Second
-	// instancesMax is how many instances of a bot are known.
-	instancesMax = 100
 )
 
 // Fetch asks for launches of a bot whose instances fetch them (BotPull).
@@ -52,6 +49,14 @@ type Fetch struct {
 	Resume []trigger.BaseWait
 }
 
+func (f *Fetch) instance() *trigger.Instance {
+	return &trigger.Instance{Name: f.Instance, Busy: f.Busy, For: f.For, Keeps: f.Keeps, Repositories: f.Repositories, Stranded: f.Stranded}
+}
+
+func (w *EffectWorker) instancesOf(bot *trigger.Bot) runs.Instances {
+	return runs.Instances{Table: w.Evaluator.Config.Instances(), Clock: w.Clock, Bot: bot}
+}
+
 // Fetched is a launch that an instance got. It has it for fetchLease. Its first report makes it a
 // run, and only then may the work begin.
 type Fetched struct {
@@ -71,7 +76,7 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 	case len(f.Repositories) > 0:
 		return nil, tracker.Fieldf("repositories[0]", "needs a store that implements trigger.QueueIndex")
 	}
-	instance, err := w.registerInstance(context.WithoutCancel(ctx), bot, f) // ctx limits the waiting alone
+	instance, err := w.instancesOf(bot).Register(context.WithoutCancel(ctx), f.instance()) // ctx limits the waiting alone
 	if err == nil && w.Runs != nil {
 		err = w.Runs.EndOrphans(context.WithoutCancel(ctx), bot, f.Instance, f.Ended)
 	}
@@ -96,7 +101,7 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 		select {
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
-				w.disconnect(ctx, instance)
+				w.instancesOf(bot).Disconnect(ctx, instance)
 			}
 			return nil, nil
 		case <-stopped:
@@ -105,64 +110,6 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 		case <-time.After(loop.Jitter(fetchPoll)):
 		}
 	}
-}
-
-// disconnect records that an instance no longer waits, for preview and explain. If it has fetched again
-// meanwhile, the revision differs and nothing is written.
-func (w *EffectWorker) disconnect(ctx context.Context, i *trigger.Instance) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fetchPoll)
-	defer cancel()
-	i.Disconnected = true
-	i.Revision++
-	_ = w.Evaluator.Config.Instances().Save(ctx, i) // otherwise it counts as away after a while
-}
-
-// registerInstance records that an instance has fetched, and the cards that it keeps.
-func (w *EffectWorker) registerInstance(ctx context.Context, bot *trigger.Bot, f Fetch) (*trigger.Instance, error) {
-	instances := w.Evaluator.Config.Instances()
-	for range retry.Attempts(ctx) {
-		i := &trigger.Instance{TenantID: bot.TenantID, BotID: bot.ID, Name: f.Instance}
-		have, err := instances.Get(ctx, bot.TenantID, trigger.KeyOf(i).ID)
-		if err == nil {
-			i = have
-		} else if errors.Is(err, tracker.ErrNotFound) {
-			err = w.makeRoom(ctx, bot)
-		}
-		if err != nil {
-			return nil, err
-		}
-		i.Disconnected = false
-		i.Busy = f.Busy
-		i.For = f.For
-		i.Repositories = f.Repositories
-		i.Stranded = f.Stranded
-		i.At, i.Keeps, i.Revision = w.Clock.Now(), f.Keeps, i.Revision+1
-		if err = instances.Save(ctx, i); !errors.Is(err, tracker.ErrConflict) {
-			return i, err
-		}
-	}
-	return nil, tracker.ErrConflict
-}
-
-// makeRoom forgets the instances that fetched the longest time ago, so that there is room for
-// another one.
-func (w *EffectWorker) makeRoom(ctx context.Context, bot *trigger.Bot) error {
-	all, err := w.Evaluator.Config.Instances().List(ctx, bot.TenantID)
-	if err != nil {
-		return err
-	}
-	all = slices.DeleteFunc(all, func(i trigger.Instance) bool { return i.BotID != bot.ID })
-	slices.SortFunc(all, func(a, b trigger.Instance) int { return a.At.Compare(b.At) })
-	for i := range all[:max(0, len(all)+1-instancesMax)] {
-		if !all[i].Away(w.Clock.Now()) {
-			return tracker.Fieldf("instance", "the bot already has the maximum of %d runners: reuse one of their names", instancesMax)
-		}
-		key := trigger.KeyOf(&all[i])
-		if err := w.Evaluator.Config.Instances().Delete(ctx, key.TenantID, key.ID, key.Revision); err != nil && !errors.Is(err, tracker.ErrNotFound) && !errors.Is(err, tracker.ErrConflict) {
-			return err
-		}
-	}
-	return nil
 }
 
 // fetch claims what is there now. repeated is set if the same fetch may have claimed rows before,
@@ -212,7 +159,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 		p.NotCards[holders[i].CardID] = true
 	}
 	*repeated = false
-	if err := w.route(ctx, bot, f, &p); err != nil {
+	if err := w.instancesOf(bot).Route(ctx, f.instance(), &p); err != nil {
 		return nil, err
 	}
 	if len(claimed) == 0 && admitted.Rows > 0 {
@@ -227,28 +174,6 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 		return nil, nil
 	}
 	return w.handOut(ctx, run, bot, p.Routing, claimed, began)
-}
-
-// route limits a claim to the instance's people and repositories, and excludes the cards that other
-// instances keep. Of two that keep a card, one gets it.
-func (w *EffectWorker) route(ctx context.Context, bot *trigger.Bot, f Fetch, p *trigger.ClaimParams) error {
-	own := make(map[string]bool)
-	for _, card := range f.Keeps {
-		own[card] = true
-	}
-	self := &trigger.Instance{Name: f.Instance, For: f.For, Keeps: f.Keeps, Repositories: f.Repositories}
-	all, err := w.Evaluator.Config.Instances().List(ctx, bot.TenantID)
-	for i := range all {
-		if o := &all[i]; o.BotID == bot.ID && o.Name != f.Instance && len(o.Repositories) == 0 && !o.Away(w.Clock.Now()) {
-			for _, card := range o.Keeps {
-				if !own[card] || o.Precedes(self) {
-					p.NotCards[card] = true
-				}
-			}
-		}
-	}
-	p.Routing = bot.RoutingFor(self, all, w.Clock.Now())
-	return err
 }
 
 // handOut makes an attempt at each claimed row, and returns the launches.

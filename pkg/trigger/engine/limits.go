@@ -3,11 +3,8 @@ package engine
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
@@ -38,20 +35,7 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (allow
 	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedFor(day) {
 		return err == nil, err
 	}
-	counted, err := v.root().usage.Do(ctx, row.TenantID+"/"+day, row.TenantID, tenant.LaunchesPerDay, func(ctx context.Context, calls []*batch.Call[int, bool]) error {
-		if len(calls) > 1 {
-			// A slow write that is canceled may still count the launches, and no other tenant waits for it.
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
-			defer cancel()
-		}
-		n, err := v.countLaunches(ctx, row.TenantID, day, len(calls), calls[len(calls)-1].In)
-		for i, c := range calls {
-			c.Out = i < n
-			c.Err = err // a repetition could count the launches twice
-		}
-		return nil
-	})
+	counted, err := v.root().daily.Count(ctx, v.usageOf(row.TenantID, day), tenant.LaunchesPerDay)
 	if err != nil || !counted {
 		return false, err
 	}
@@ -68,28 +52,8 @@ func (v *Evaluator) awaitDailyLimit(row *trigger.Effect, bot *trigger.Bot) Evalu
 	return Evaluation{Wait: gate.FullWait, keepsPlace: row.ClaimedAt.Sub(since) < recentFor, Bot: bot}
 }
 
-// countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
-// Concurrent launches share one call, so that they don't conflict with each other. An n of -1 subtracts one.
-func (v *Evaluator) countLaunches(ctx context.Context, tenantID, day string, n, limit int) (int, error) {
-	for range retry.Attempts(ctx) {
-		u, err := v.Config.Usage().Get(ctx, tenantID, day)
-		if errors.Is(err, tracker.ErrNotFound) {
-			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: v.Board.Clock.Now()}, nil
-		}
-		if err != nil {
-			return 0, err
-		}
-		if u.Launches >= limit || u.Launches+n < 0 { // the day may be past its retention
-			return 0, nil
-		}
-		added := min(n, limit-u.Launches)
-		u.Launches += added
-		u.Revision++
-		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
-			return added, err
-		}
-	}
-	return 0, tracker.ErrConflict
+func (v *Evaluator) usageOf(tenantID, day string) gate.Day {
+	return gate.Day{Usage: v.Config.Usage(), Clock: v.Board.Clock, TenantID: tenantID, Date: day}
 }
 
 // uncountForDay reverts the count of a launch that the bot has certainly not accepted. After an error
@@ -100,7 +64,7 @@ func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
 		return
 	}
 	row.CountedOn = ""
-	if _, err := v.countLaunches(ctx, row.TenantID, day, -1, math.MaxInt); err != nil {
+	if err := v.usageOf(row.TenantID, day).Uncount(ctx); err != nil {
 		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
 	}
 }
