@@ -143,6 +143,7 @@
 //   - writeback: Which events are written to a tracker, and the rows that call one.
 //   - rows: Creating, writing and waking rows; lanes, pauses and causes.
 //   - gate: Whether a lane may claim: pauses, limits, tokens and back-off.
+//   - batchsize, turnwait: Where a batch of the tail ends, and the wait for another replica's batch.
 //   - backlog: How many bulk actions may begin while their writes wait.
 //   - keyed: The changes of an application's cards.
 //   - admission: How many rows of a lane may begin: slots, the queue and circuit breakers. No I/O.

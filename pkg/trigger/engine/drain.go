@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -66,14 +67,14 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	if end <= head.Cursor {
 		return Drained{}, nil
 	}
-	room := t.batches.begin(ctx, tenantID)
-	defer room.end()
+	meter := t.batches.Begin(ctx, tenantID)
+	defer meter.End()
 	events := own.events[:min(int64(len(own.events)), size)]
 	cut := false // the log has more events than the batch has room for
 	if int64(len(events)) < end-head.Cursor {
 		var rest []trigger.Event
 		var err error
-		if rest, cut, err = t.readEvents(ctx, room, head.Cursor+int64(len(events)), end); err != nil {
+		if rest, cut, err = t.readEvents(ctx, tenantID, meter, head.Cursor+int64(len(events)), end); err != nil {
 			return Drained{}, wrap(err)
 		}
 		events = contiguous(slices.Concat(events, rest), head.Cursor)
@@ -86,7 +87,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		return t.hole(ctx, head)
 	}
 	matchedAt := time.Now()
-	batch, err := t.matchBatch(ctx, head, events, room)
+	batch, err := t.matchBatch(ctx, head, events, meter)
 	if err != nil {
 		return Drained{}, wrap(err)
 	}
@@ -143,10 +144,10 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 }
 
 // readEvents reads the first of the events with after < seq <= upTo. cut says that the room has ended the read.
-func (t *Tail) readEvents(ctx context.Context, room *batchRoom, after, upTo int64) (events []trigger.Event, cut bool, err error) {
-	n, maxBytes := room.readLimit(upTo - after)
+func (t *Tail) readEvents(ctx context.Context, tenantID string, meter *batchsize.Meter, after, upTo int64) (events []trigger.Event, cut bool, err error) {
+	n, maxBytes := meter.ReadLimit(upTo - after)
 	events, cut, err = bytelimit.Read(ctx, maxBytes, func(ctx context.Context) ([]trigger.Event, error) {
-		return t.Log.EventList(ctx, room.tenantID, after, after+n)
+		return t.Log.EventList(ctx, tenantID, after, after+n)
 	})
 	return events, cut || after+n < upTo, err
 }
@@ -188,7 +189,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 	}
 	var refs []trigger.EffectRef
 	for len(fresh) > 0 {
-		got, n, err := t.insert(ctx, tenantID, fresh[:insertSize(fresh)], k, end)
+		got, n, err := t.insert(ctx, tenantID, fresh[:batchsize.InsertSize(fresh)], k, end)
 		if err != nil {
 			return fmt.Errorf("write %d rows: %w", n, err)
 		}

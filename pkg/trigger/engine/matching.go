@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -39,21 +40,21 @@ type matchedBatch struct {
 	leaveApplied bool
 	// targets are what the events were matched against.
 	targets matchTargets
-	// room counts the rows while matchBatch builds them. cut says that a limit has left events to the next batch.
-	room *batchRoom
-	cut  bool
+	// meter counts the rows while matchBatch builds them. cut says that a limit has left events to the next batch.
+	meter *batchsize.Meter
+	cut   bool
 }
 
 // add adds a row of the event that is being matched.
 func (b *matchedBatch) add(row trigger.Effect) {
-	b.room.addRows(1)
+	b.meter.AddRows(1)
 	b.rows = append(b.rows, row)
 }
 
 // matchBatch normalizes and matches the events of a batch, until the room is full or the time is over. It stops
 // before an event whose card can't be read. If that is the first event, the failure is counted, and
 // the event becomes poison after too many of them (T5, poison events).
-func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trigger.Event, room *batchRoom) (matchedBatch, error) {
+func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trigger.Event, meter *batchsize.Meter) (matchedBatch, error) {
 	for i := range events {
 		if err := trigger.CheckFeatures("event "+events[i].ID(), events[i].Requires); err != nil {
 			return matchedBatch{}, err // not poison: newer replicas can match it
@@ -82,15 +83,15 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 	if i := slices.IndexFunc(normalized, func(n Normalized) bool { return n.Err != nil }); i >= 0 {
 		events = events[:i]
 	}
-	out.room = room
+	out.meter = meter
 	began := time.Now()
 	for i := range events {
-		if out.cut = i > 0 && (room.full() || time.Since(began) >= matchingMax); out.cut {
+		if out.cut = i > 0 && (meter.Full() || time.Since(began) >= batchsize.MatchingMax); out.cut {
 			break
 		}
 		out.n++
 		e := &events[i]
-		room.addEvent(e, targets.subs)
+		meter.AddEvent(e, len(targets.subs.idle), len(targets.subs.reviewed))
 		if e.At.IsZero() { // its emitter set no time
 			e.At = e.LoggedAt
 		}
@@ -102,7 +103,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 		}
 		t.matchEvent(&out, e, targets)
 	}
-	out.room = nil // it has counted the rows that are still to come
+	out.meter = nil // it has counted the rows that are still to come
 	return out, nil
 }
 

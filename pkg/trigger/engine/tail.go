@@ -20,8 +20,10 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
@@ -106,11 +108,11 @@ type Tail struct {
 	closed  cache.Map[string, int64]           // the highest hole that was closed, by tenant
 	boards  recent[trigger.Key, tracker.Board] // see mayFinish
 	meter   tailMeter
-	batches batchLimits
+	batches batchsize.Limits
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
 	handover  handover
 	busyUntil time.Time
-	turnWaits turnWaits
+	turnWaits turnwait.Waits
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms
@@ -365,7 +367,7 @@ func (t *Tail) headToDrain(ctx context.Context, tenant string, why drainCause) (
 	began := time.Now()
 	if why == causeWoken {
 		head = t.handover.head(tenant, t.Epochs.Epoch())
-		if head == nil && t.turnWaits.has(tenant) {
+		if head == nil && t.turnWaits.Has(tenant) {
 			return nil, nil // it is woken again when its turn may have begun
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
 )
 
 // Replicas take turns with a tenant's log: the one that allocated the seq after the cursor matches the next
@@ -104,11 +105,11 @@ func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 	// A longer wait is no turn, but follows an error or a hole.
 	left := head.DrainAfter.Sub(t.Clock.Now())
 	if next || !reserves || left <= clockMargin || left > othersHold.On(t.Log)+clockMargin {
-		t.turnWaits.remove(head.TenantID)
+		t.turnWaits.Remove(head.TenantID)
 		return false
 	}
 	if later {
-		t.turnWaits.add(head.TenantID, head.Cursor, max(turnStep.On(t.Log), min(4*took, turnStep.Max)), t.Wake)
+		t.turnWaits.Add(head.TenantID, head.Cursor, max(turnwait.Step.On(t.Log), min(4*took, turnwait.Step.Max)), t.Wake)
 	}
 	return true
 }

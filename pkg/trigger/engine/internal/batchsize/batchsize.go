@@ -1,4 +1,8 @@
-package engine
+// Package batchsize decides where a batch of the tail ends.
+//
+// Any drain may build a small batch, and only a few at a time may build a large one. So memory doesn't grow with the
+// number of tenants that have a backlog, and ordinary events wait for none of them (T6, fair between tenants).
+package batchsize
 
 import (
 	"context"
@@ -9,9 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// Any drain may build a small batch, and only a few at a time may build a large one. So memory doesn't grow with the
-// number of tenants that have a backlog, and ordinary events wait for none of them (T6, fair between tenants).
 
 // batchSize is the size of a batch, or the size at which a batch ends.
 type batchSize struct {
@@ -33,8 +34,10 @@ var (
 
 const (
 	largeBatchesMax = 4
-	// matchingMax is the time after which a batch takes no further event.
-	matchingMax = time.Second
+	// tenantsMax bounds the tenants whose events' size is remembered.
+	tenantsMax = 10_000
+	// MatchingMax is the time after which a batch takes no further event.
+	MatchingMax = time.Second
 	// rowBytes is about what a row takes without its event. reviewBytes stands for a row that the review may read.
 	rowBytes    = 512
 	reviewBytes = 1024
@@ -45,17 +48,17 @@ const (
 	bytesPerInsert = 2 << 20
 )
 
-// batchLimits is what the batches of a tail share. The zero value is ready.
-type batchLimits struct {
+// Limits is what the batches of a tail share. The zero value is ready.
+type Limits struct {
 	once  sync.Once
 	large chan struct{} // has an element for each large batch
 	// eventBytes has, by tenant, the bytes that an average event has added to the latest batch.
 	eventBytes cache.Map[string, int]
 }
 
-// batchRoom measures one batch. A nil room has no limit.
-type batchRoom struct {
-	limits   *batchLimits
+// Meter measures one batch. A nil meter has no limit.
+type Meter struct {
+	limits   *Limits
 	tenantID string
 	canceled <-chan struct{}
 	large    bool
@@ -65,41 +68,42 @@ type batchRoom struct {
 	eventBytes int // of the latest event
 }
 
-// begin returns the room of a new batch. The caller must call its end.
-func (l *batchLimits) begin(ctx context.Context, tenantID string) *batchRoom {
+// Begin returns the meter of a new batch. The caller must call its End.
+func (l *Limits) Begin(ctx context.Context, tenantID string) *Meter {
 	l.once.Do(func() { l.large = make(chan struct{}, largeBatchesMax) })
-	return &batchRoom{limits: l, tenantID: tenantID, canceled: ctx.Done()}
+	return &Meter{limits: l, tenantID: tenantID, canceled: ctx.Done()}
 }
 
-func (r *batchRoom) end() {
-	if r.large {
-		<-r.limits.large
+// End frees the place of a large batch, and remembers the size of the tenant's events.
+func (m *Meter) End() {
+	if m.large {
+		<-m.limits.large
 	}
-	if r.events > 0 {
-		r.limits.eventBytes.Put(r.tenantID, max(1, r.size.bytes/r.events), tenantsMax)
+	if m.events > 0 {
+		m.limits.eventBytes.Put(m.tenantID, max(1, m.size.bytes/m.events), tenantsMax)
 	}
 }
 
 // tryLarge makes the batch a large one, unless it would have to wait for that.
-func (r *batchRoom) tryLarge() bool {
-	if !r.large {
+func (m *Meter) tryLarge() bool {
+	if !m.large {
 		select {
-		case r.limits.large <- struct{}{}:
-			r.large = true
+		case m.limits.large <- struct{}{}:
+			m.large = true
 		default:
 		}
 	}
-	return r.large
+	return m.large
 }
 
-// readLimit returns how many of n events to read, and after how many bytes the store should end the read. The number
+// ReadLimit returns how many of n events to read, and after how many bytes the store should end the read. The number
 // matters too, because MongoDB responds with up to 16 MiB before the store can count them.
-func (r *batchRoom) readLimit(n int64) (events int64, bytes int) {
-	expected, known := r.limits.eventBytes.Get(r.tenantID)
+func (m *Meter) ReadLimit(n int64) (events int64, bytes int) {
+	expected, known := m.limits.eventBytes.Get(m.tenantID)
 	if !known {
 		expected = unknownEventBytes
 	}
-	if fit := int64(smallBatch.bytes/expected + 1); n <= fit || !r.tryLarge() {
+	if fit := int64(smallBatch.bytes/expected + 1); n <= fit || !m.tryLarge() {
 		return min(n, fit), smallBatch.bytes
 	}
 	if known {
@@ -108,42 +112,42 @@ func (r *batchRoom) readLimit(n int64) (events int64, bytes int) {
 	return n, largeBatch.bytes
 }
 
-// full reports whether the batch takes no further event.
-func (r *batchRoom) full() bool {
-	return r.size.reaches(largeBatch) || (r.size.reaches(smallBatch) && !r.tryLarge())
+// Full reports whether the batch takes no further event.
+func (m *Meter) Full() bool {
+	return m.size.reaches(largeBatch) || (m.size.reaches(smallBatch) && !m.tryLarge())
 }
 
-// addEvent counts an event, with what the later steps of the batch may build for it: a row for each idle timer that
-// it restarts, and the review of existing rows.
-func (r *batchRoom) addEvent(e *trigger.Event, subs *compiledSet) {
-	r.events++
-	r.eventBytes = bytelimit.Size(e)
-	r.size.bytes += r.eventBytes
+// AddEvent counts an event, with what the later steps of the batch may build for it: a row for each of the idle
+// triggers, whose timers it restarts, and the review of the rows of the reviewed triggers.
+func (m *Meter) AddEvent(e *trigger.Event, idle, reviewed int) {
+	m.events++
+	m.eventBytes = bytelimit.Size(e)
+	m.size.bytes += m.eventBytes
 	if e.CardID != "" {
-		r.size.bytes += reviewBytes * len(subs.reviewed)
-		r.addRows(len(subs.idle))
+		m.size.bytes += reviewBytes * reviewed
+		m.AddRows(idle)
 	}
 }
 
-// addRows counts rows of the latest event. A batch can't end inside an event, so it may have to wait.
-func (r *batchRoom) addRows(n int) {
-	if r == nil {
+// AddRows counts rows of the latest event. A batch can't end inside an event, so it may have to wait.
+func (m *Meter) AddRows(n int) {
+	if m == nil {
 		return
 	}
-	r.size.rows += n
-	r.size.bytes += n * (rowBytes + r.eventBytes)
-	if r.large || !r.size.reaches(smallBatchMax) {
+	m.size.rows += n
+	m.size.bytes += n * (rowBytes + m.eventBytes)
+	if m.large || !m.size.reaches(smallBatchMax) {
 		return
 	}
 	select {
-	case r.limits.large <- struct{}{}:
-		r.large = true
-	case <-r.canceled:
+	case m.limits.large <- struct{}{}:
+		m.large = true
+	case <-m.canceled:
 	}
 }
 
-// insertSize returns how many rows, from the first one on, fit into one insert. They are in the order of their events.
-func insertSize(rows []trigger.Effect) int {
+// InsertSize returns how many rows, from the first one on, fit into one insert. They are in the order of their events.
+func InsertSize(rows []trigger.Effect) int {
 	rows = rows[:min(len(rows), rowsPerInsert)]
 	bytes, eventBytes := 0, 0
 	for i := range rows {

@@ -1,4 +1,5 @@
-package engine
+// Package turnwait lets a tail wait for another replica's batch without reading the tenant's head.
+package turnwait
 
 import (
 	"sync"
@@ -8,15 +9,15 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 )
 
-// turnStep is about how long another replica needs to finish a batch that it has begun.
-var turnStep = batch.Limit{Commands: 3, Min: 15 * time.Millisecond, Max: 2 * time.Second}
+// Step is about how long another replica needs to finish a batch that it has begun.
+var Step = batch.Limit{Commands: 3, Min: 15 * time.Millisecond, Max: 2 * time.Second}
 
 // turnStepsMax is the longest wait, in steps. It is well within a turn, which may begin just after the wait.
 const turnStepsMax = 4
 
-// turnWaits has the tenants whose events wait for another replica's batch. Their changes cause no reads. One
+// Waits has the tenants whose events wait for another replica's batch. Their changes cause no reads. One
 // timer wakes the tenants together, so that one command reads all their heads. The zero value is ready.
-type turnWaits struct {
+type Waits struct {
 	mu      sync.Mutex
 	tenants map[string]*tenantWait
 	step    time.Duration
@@ -29,8 +30,8 @@ type tenantWait struct {
 	left   int   // 0 or less after the tenant was woken
 }
 
-// add wakes a tenant after one step. While the cursor stays where it is, each wait is twice as long.
-func (w *turnWaits) add(tenantID string, cursor int64, step time.Duration, wake func(tenantID string)) {
+// Add wakes a tenant after one step. While the cursor stays where it is, each wait is twice as long.
+func (w *Waits) Add(tenantID string, cursor int64, step time.Duration, wake func(tenantID string)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	steps := 1
@@ -49,7 +50,7 @@ func (w *turnWaits) add(tenantID string, cursor int64, step time.Duration, wake 
 }
 
 // tick wakes the tenants whose wait has ended, and forgets those that have not waited again since.
-func (w *turnWaits) tick(wake func(tenantID string)) {
+func (w *Waits) tick(wake func(tenantID string)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ticking = false
@@ -69,16 +70,16 @@ func (w *turnWaits) tick(wake func(tenantID string)) {
 	}
 }
 
-// has reports whether the timer is going to wake the tenant.
-func (w *turnWaits) has(tenantID string) bool {
+// Has reports whether the timer is going to wake the tenant.
+func (w *Waits) Has(tenantID string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	wait := w.tenants[tenantID]
 	return wait != nil && wait.left > 0
 }
 
-// remove ends a tenant's wait.
-func (w *turnWaits) remove(tenantID string) {
+// Remove ends a tenant's wait.
+func (w *Waits) Remove(tenantID string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.tenants, tenantID)
