@@ -193,12 +193,12 @@ func (s *Store) CardOutboxStuck(ctx context.Context, tenantIDs []string, before 
 	longWaiting := bson.D{notRejected, {Key: fieldWaiting, Value: waitsFirst}, {Key: fieldSince, Value: bson.D{{Key: "$lte", Value: before}}}}
 	for _, q := range []outboxSample{
 		{coll: collCardOutbox, index: indexChangesDue, tenantField: fieldRejected, fields: []string{"key", fieldCause}},
-		{coll: collCardOutbox, index: indexChangesDue, tenantField: "tenant_id", fields: []string{"key", fieldCause, fieldSince}, filter: longWaiting},
+		{coll: collCardOutbox, index: indexChangesDue, tenantField: "tenant_id", fields: []string{"key", "version", fieldCause, fieldSince}, filter: longWaiting},
 	} {
 		err := s.sampleOutbox(ctx, q, tenantIDs, func(doc bson.Raw, more bool) {
 			out = append(out, cardoutbox.Stuck{
 				TenantID: shownText(textOf(doc, q.tenantField)), Key: shownText(keyText(doc.Lookup("key"))), ID: shownText(shellID(doc.Lookup("_id"))),
-				Cause: shownText(cmp.Or(textOf(doc, fieldCause), errChangeTooLarge.Error())), Since: timeOf(doc, fieldSince), More: more,
+				Cause: shownText(cmp.Or(textOf(doc, fieldCause), errChangeTooLarge.Error())), Version: pendingVersion(doc), Since: timeOf(doc, fieldSince), More: more,
 			})
 		})
 		if err != nil {

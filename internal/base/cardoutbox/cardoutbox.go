@@ -90,6 +90,8 @@ type Stuck struct {
 	TenantID, Key string
 	// ID is the document's id, for people.
 	ID, Cause string
+	// Version is 0 for a rejected document.
+	Version int64
 	// Since is zero for a rejected document.
 	Since time.Time
 	// More says that the tenant may have further ones that were not read.

@@ -104,7 +104,11 @@ func (c *FsckCmd) open(ctx context.Context, std output.Streams) (trigger.Store, 
 
 func (c *FsckCmd) print(std output.Streams, report *ops.FsckReport) error {
 	for _, f := range report.Findings {
-		err := errors.Join(std.Say("%s: %s.", cmp.Or(f.TenantID, "all tenants"), f.What), std.Say("    Since %s. %s", f.Since.Format(time.DateTime+" MST"), f.Do))
+		details := f.Do
+		if !f.Since.IsZero() {
+			details = "Since " + f.Since.Format(time.DateTime+" MST") + ". " + details
+		}
+		err := errors.Join(std.Say("%s: %s.", cmp.Or(f.TenantID, "all tenants"), f.What), std.Say("    %s", details))
 		if err != nil {
 			return err
 		}

@@ -99,6 +99,7 @@ func TestE9_TheAdviceForAStuckChangeLosesNoLaunch(t *testing.T) {
 	outbox.insert(
 		changeDoc(7, 1, placed("create", "todo")), changeDoc(7, 3, bson.M{"move": "ready"}),
 		changeDoc("bad", 1, placed("create", "todo")), changeDoc("bad", 2, bson.M{"due": "soon"}), changeDoc("bad", 3, bson.M{"move": "ready"}),
+		changeDoc("place", 1, placed("create", "todo")), changeDoc("place", 2, bson.M{"move": "qa"}),
 	)
 	outbox.await(0, bson.M{"_cause": nil})
 	_, err := outbox.coll.UpdateMany(t.Context(), bson.M{"_waiting": "first"}, bson.M{"$set": bson.M{"_since": store.Now().Add(-time.Hour)}})
@@ -109,13 +110,18 @@ func TestE9_TheAdviceForAStuckChangeLosesNoLaunch(t *testing.T) {
 	}
 	assert.Contains(t, html.UnescapeString(r.attention(r.admin)), advice["key:7"])
 
+	assert.Contains(t, advice["key:place"], "board or column, create it")
+	assert.NotContains(t, advice["key:place"], "insertOne", "an empty change would replace the move")
+	_, err = outbox.coll.DeleteOne(t.Context(), bson.M{"move": "qa"})
+	require.NoError(t, err)
+
 	before, command, found := strings.Cut(advice["key:7"], "db.card_outbox.insertOne(")
 	require.True(t, found, advice)
 	assert.NotContains(t, strings.ToLower(before), "import")
 	command, after, _ := strings.Cut(command, ")")
 	assert.Contains(t, after, "discards its waiting changes")
 	var empty map[string]any
-	require.NoError(t, yaml.Unmarshal([]byte(strings.Replace(command, "version: N", "version: 2", 1)), &empty))
+	require.NoError(t, yaml.Unmarshal([]byte(command), &empty))
 	outbox.insert(empty)
 	wait.Receive(t, "the launch of version 3", r.launched)
 

@@ -2,9 +2,11 @@ package ops
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -18,12 +20,12 @@ const stuckCardsMax = 10
 // The advice puts those repairs first after which the card's later changes still fire their triggers.
 const (
 	rejectedChangeAdvice = "Correct the document, and unset its field _rejected. If the card already has that version, delete the document."
-	waitingChangeAdvice  = "Create the missing board or column, or insert the missing version. If version N is lost, insert an empty change"
+	missingPlaceAdvice   = "If the cause names a board or column, create it. The change then applies within about ten seconds."
 	importAdvice         = "Import the card only as a last resort: that discards its waiting changes, and they fire no trigger."
 
 	// stuckChangeAdvice is for all stuck changes together.
-	stuckChangeAdvice = "For a rejected change: " + rejectedChangeAdvice + " For a waiting one: " + waitingChangeAdvice +
-		" with only tenant_id, key and that version. " + importAdvice
+	stuckChangeAdvice = "For a rejected change: " + rejectedChangeAdvice + " For a waiting one: " + missingPlaceAdvice +
+		" If the cause names a missing version that is lost, insert an empty change with only tenant_id, key and that version. " + importAdvice
 )
 
 // stuckCards returns one document for each card whose changes are rejected, or have waited since before a time.
@@ -58,13 +60,17 @@ func stuckCardTroubles(ctx context.Context, store trigger.Store, tenantIDs []str
 			continue
 		}
 		named[s.TenantID] = append(named[s.TenantID], len(out))
-		out = append(out, stuckCardTrouble(s))
+		t := stuckCardTrouble(s)
+		if t.Next, err = stuckCardAdvice(ctx, store, s); err != nil {
+			return nil, err
+		}
+		out = append(out, t)
 	}
 	return out, err
 }
 
 func stuckCardTrouble(s cardoutbox.Stuck) Trouble {
-	t := Trouble{Kind: TroubleCardChanges, Severity: SeverityWarning, Tenant: s.TenantID, Cause: s.Cause, Count: 1, Document: s.ID, Next: stuckCardAdvice(s)}
+	t := Trouble{Kind: TroubleCardChanges, Severity: SeverityWarning, Tenant: s.TenantID, Cause: s.Cause, Count: 1, Document: s.ID}
 	if s.Key != "" {
 		t.Card = tracker.KeyPrefix + s.Key
 	}
@@ -74,12 +80,27 @@ func stuckCardTrouble(s cardoutbox.Stuck) Trouble {
 	return t
 }
 
-// stuckCardAdvice returns the advice for one stuck change.
-func stuckCardAdvice(s cardoutbox.Stuck) string {
+// stuckCardAdvice returns the advice for one stuck change. It offers an empty change only for a version that is missing:
+// under any other version, the empty change would replace a real one.
+func stuckCardAdvice(ctx context.Context, store trigger.Store, s cardoutbox.Stuck) (string, error) {
 	if s.Since.IsZero() {
-		return rejectedChangeAdvice + " " + importAdvice
+		return rejectedChangeAdvice + " " + importAdvice, nil
 	}
-	return fmt.Sprintf("%s: db.card_outbox.insertOne({tenant_id: %q, key: %q, version: N}). %s", waitingChangeAdvice, s.TenantID, s.Key, importAdvice)
+	expected := int64(1)
+	card, err := tracker.CardGet(bytelimit.Bare(ctx), store, s.TenantID, tracker.KeyedCardID(s.Key))
+	if err == nil {
+		expected = card.Version + 1
+	} else if !errors.Is(err, tracker.ErrNotFound) {
+		return "", fmt.Errorf("read the card of a stuck change: %w", err)
+	}
+	switch {
+	case s.Version <= expected:
+		return missingPlaceAdvice + " " + importAdvice, nil
+	case expected == 1:
+		return "Insert the card's earlier changes, beginning with the one that creates the card. " + importAdvice, nil
+	}
+	insert := fmt.Sprintf("db.card_outbox.insertOne({tenant_id: %q, key: %q, version: %d})", s.TenantID, s.Key, expected)
+	return fmt.Sprintf("Insert the change with version %d. If that change is lost, insert an empty one: %s. %s", expected, insert, importAdvice), nil
 }
 
 // stuckCardTitle is Title for TroubleCardChanges. least is empty, or "at least ".
