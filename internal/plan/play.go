@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -242,6 +243,11 @@ func (p *play) attempt(ctx context.Context, row *trigger.Effect) error {
 	case result.Err != nil:
 		row.State = trigger.StateFailed
 		p.record(CardStep{Trigger: r.saved.Name(), Error: result.Err.Error()})
+	case result.Wait > 0 && p.box.isStuck() && (row.Timer != "" || row.Event.Swept()):
+		row.State = trigger.StateWaiting
+		row.Reason = trigger.Reason(waitcause.CardChanges)
+		row.AnnounceAt = time.Time{}
+		p.recordHold(row)
 	case result.Wait > 0:
 		row.State = trigger.StatePending
 		row.NotBefore = p.box.now.Add(result.Wait)

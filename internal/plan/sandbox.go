@@ -22,6 +22,8 @@ type sandbox struct {
 	// source is the real store, and sourceErr its first error, which the engine would only retry.
 	source    trigger.Store
 	sourceErr error
+	// stuckKeys has the keys of the cards with a stuck change. It is nil until a keyed card's timer is due.
+	stuckKeys map[string]bool
 
 	boards      table[tracker.Board]
 	bots        table[trigger.Bot]

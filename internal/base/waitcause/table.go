@@ -240,11 +240,10 @@ var table = []Cause{
 	},
 	{
 		Code: CardChanges, State: Waiting, EndedBy: ByCard, Stored: true, Remedy: AtCard,
-		Text:      "the card has changes that triggerd has yet to apply",
-		More:      "The trigger checks the card again once they are applied. If one is stuck in card_outbox, `triggerd cards show` says why.",
-		PlainMore: "The trigger checks the card again once they are applied.",
-		Tile:      "for the card's changes",
-		Manual:    "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes). A sweep's launch, or a delayed one, stays `pending`",
+		Text:   "the card has changes that triggerd has yet to apply",
+		More:   "The trigger checks the card again once they are applied.",
+		Tile:   "for the card's changes",
+		Manual: "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes). A sweep's launch, or a delayed one, stays `pending`",
 	},
 	{
 		Code: "order", State: Waiting, EndedBy: ByQueue, Remedy: AtEarlierLaunch,

@@ -39,9 +39,9 @@ func TestW17_ARejectedChangeKeepsATimerWaiting(t *testing.T) {
 	}
 	wait.Until(t, "three timers wait", func() bool { return len(s.awaitingChanges()) == 3 && s.column("repeated") == "done" })
 	for key, want := range map[string]string{
-		"T-1":        `The change with version 2 was rejected in card_outbox, with _id "date": due:`,
-		"17":         `The change with version 3 waits in card_outbox, with _id "gap": version: an earlier change is missing; expected version 2.`,
-		object.Hex(): `A change without a valid version was rejected in card_outbox, with _id "text": version:`,
+		"T-1":        `The change with version 2 was rejected (due:`,
+		"17":         `The change with version 3 can't be applied yet (version: an earlier change is missing; expected version 2). Its _id in card_outbox is "gap".`,
+		object.Hex(): `A change without a valid version was rejected (version:`,
 	} {
 		wait.Until(t, want, func() bool {
 			pending := decode[api.CardDetail](t, s.call("GET cards/key:"+key, "")).PendingChange
@@ -51,6 +51,8 @@ func TestW17_ARejectedChangeKeepsATimerWaiting(t *testing.T) {
 		assert.Equal(t, "card_changes", explained.Wait)
 		assert.Contains(t, explained.Sentence, want)
 	}
+	planned := s.call("POST plan", "{}")
+	assert.Equal(t, 3, strings.Count(planned, `"hold":"card_changes"`), planned)
 	assert.Nil(t, decode[api.CardDetail](t, s.call("GET cards/key:repeated", "")).PendingChange)
 
 	_, err = outbox.UpdateByID(t.Context(), "date", bson.M{"$set": bson.M{"due": "2027-03-31"}, "$unset": bson.M{"_rejected": ""}})

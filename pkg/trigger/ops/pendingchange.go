@@ -50,10 +50,10 @@ func PendingChangeOf(ctx context.Context, store trigger.Store, card *tracker.Car
 	switch {
 	case doc.Rejected:
 		change.State = "rejected"
-		change.Text = fmt.Sprintf("%s was rejected in card_outbox, with _id %s: %s.", subject, doc.ID, doc.Cause)
+		change.Text = fmt.Sprintf("%s was rejected (%s). Its _id in card_outbox is %s.", subject, doc.Cause, doc.ID)
 	case doc.Cause != "":
 		change.State = "waiting"
-		change.Text = fmt.Sprintf("%s waits in card_outbox, with _id %s: %s.", subject, doc.ID, doc.Cause)
+		change.Text = fmt.Sprintf("%s can't be applied yet (%s). Its _id in card_outbox is %s.", subject, doc.Cause, doc.ID)
 	default:
 		change.State = "new"
 		change.Text = subject + " is in card_outbox, and has yet to be applied."
