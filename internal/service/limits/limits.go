@@ -40,7 +40,7 @@ type Snapshot struct {
 	// PerDay is the tenant's launches_per_day, or 0. UsedToday is how much of it is used.
 	PerDay, UsedToday int
 
-	// The caller sets the other fields, because the gate takes slots and tokens as it reads them.
+	// Only the views set the other fields. The gate enforces pauses, slots and tokens as it reads them.
 
 	// Pause is waitcause.OfPause of the pause that covers the lane, if there is one.
 	Pause waitcause.Code
@@ -82,7 +82,8 @@ func (s *Snapshot) readDailyLimit(ctx context.Context, from Source) error {
 // Day returns the day whose launches count toward launches_per_day.
 func (s *Snapshot) Day() string { return s.Now.Format(time.DateOnly) }
 
-// Launch says from which limits a launch is exempt. The zero value is a new launch.
+// Launch says from which limits a launch is exempt. The zero value is a new launch. Each exemption needs its own filter
+// in the gate, so a new limit must not test these fields.
 type Launch struct {
 	// Begun launches are exempt from the budget.
 	Begun bool

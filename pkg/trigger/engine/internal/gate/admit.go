@@ -186,7 +186,7 @@ func (g *Gate) applyLimits(ctx context.Context, r Request, a *Admission) error {
 	if err != nil {
 		return err
 	}
-	// The claim's slots and filters take care of the exemptions.
+	// Ask for a launch with every exemption. The claim's slots and filters enforce the other limits.
 	exempt := snapshot.Capacity(limits.Launch{HasSlot: true, Begun: true, Counted: true})
 	if exempt.N == 0 {
 		a.deny(exempt.Cause, now.Add(limitWait))

@@ -75,7 +75,9 @@ func (g *Gate) recordBusy(r Response, failure *trigger.LaunchError) {
 	busySince, stillBusy := g.busySince(r.Lane, now)
 	tokens := g.paceOf(r.Lane)
 	rejections := r.Row.Busy.Count
-	if rejections >= singledOutAfter && !stillBusy && tokens != nil && r.Row.OrderKey == "" {
+	onlyThisLaunch := rejections >= singledOutAfter && !stillBusy
+	hasOwnDelay := tokens != nil && r.Row.OrderKey == ""
+	if onlyThisLaunch && hasOwnDelay {
 		return
 	}
 	asked := askedFor(failure)
