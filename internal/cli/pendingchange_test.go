@@ -41,6 +41,6 @@ func TestACardNamesItsStuckChangeWithoutATimer(t *testing.T) {
 	for view, text := range map[string]string{
 		"show": s.cli.ok(t, "cards", "show", "issues-1"), "explain": s.cli.ok(t, "cards", "explain", "issues-1"), "page": s.page("cards/issues-1"),
 	} {
-		assert.Contains(t, withoutWraps(text), "The change with version 2 was rejected in card_outbox, with _id 7: due: must be a date.", view)
+		assert.Contains(t, withoutWraps(text), "The change with version 2 was rejected (due: must be a date). Its _id in card_outbox is 7.", view)
 	}
 }
