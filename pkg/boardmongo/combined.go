@@ -28,13 +28,14 @@ func (s *Store) readConfig(ctx context.Context, q trigger.MatchConfigQuery, tena
 		bots.values = append(bots.values, docKey(q.TenantID, tracker.NameOf(id))) // a repeated name is harmless
 	}
 	tenants := query{lookup{coll: collTenants, field: "_id"}, tenantKeys}
-	docs, err := s.findTogether(ctx, q.TenantID, enabledSubscriptions(q.TenantID), all(collProjections, q.Projections), all(collHooks, q.Hooks), bots, tenants)
+	cached, _ := s.refs.tenants.Get(q.TenantID)
+	docs, err := s.findTogether(ctx, q.TenantID, cached.nextQuery(q.TenantID), all(collProjections, q.Projections), all(collHooks, q.Hooks), bots, tenants)
 	if err != nil {
 		return trigger.MatchConfig{}, nil, err
 	}
 	out := trigger.MatchConfig{Bots: make(map[string]*trigger.Bot)}
 	var errs [3]error
-	out.Refs, errs[0] = s.refs.decode(q.TenantID, docs[0])
+	out.Refs, errs[0] = s.currentRefs(ctx, q.TenantID, cached, docs[0])
 	out.Projections, errs[1] = decodeAll[trigger.Projection](docs[1], nil)
 	out.Hooks, errs[2] = decodeAll[trigger.Hook](docs[2], nil)
 	for i := range docs[3] {

@@ -21,13 +21,20 @@ import (
 const maxShared = 32
 
 // lookup is a read that concurrent calls of all tenants can share: it finds the documents whose field has
-// one of some values. All lookups of one collection and field must be equal.
+// one of some values. All lookups of one collection, field and summary name must be equal.
 type lookup struct {
 	coll, field string
 	and         bson.D // further conditions
 	projection  bson.D
 	unique      bool // no two documents have the same value
 	limited     bool // it returns errTooLarge beyond sharedBytesMax
+	summary     summary
+}
+
+// summary has stages that follow a lookup's projection. Their results must have the lookup's field.
+type summary struct {
+	name   string
+	stages mongo.Pipeline
 }
 
 // keyPrefix is the field of a lookup whose values are tenants. It finds all their documents, ordered by key.
@@ -55,7 +62,7 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 	defer cancel()
 	var key strings.Builder
 	for _, q := range queries {
-		key.WriteString(q.coll + " " + q.field + " " + s.shardKey(q.coll, tenantID) + ";")
+		key.WriteString(q.coll + " " + q.field + q.summary.name + " " + s.shardKey(q.coll, tenantID) + ";")
 	}
 	group := &s.reads
 	if queries[0].coll == collTokens {
@@ -97,7 +104,7 @@ type foundBy struct{ coll, value string }
 // lookUp sends the read, and returns the documents by value.
 func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (map[foundBy][]bson.Raw, error) {
 	docs, err := readEach(ctx, s, queries[0].coll, queries[0].reader(), func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
-		if len(queries) == 1 {
+		if len(queries) == 1 && queries[0].summary.stages == nil {
 			return c.Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
 		}
 		return c.Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
@@ -176,6 +183,7 @@ func (s *Store) union(queries []query, tenantID string) (all mongo.Pipeline) {
 		if q.projection != nil {
 			stages = append(stages, bson.D{{Key: "$project", Value: q.projection}})
 		}
+		stages = append(stages, q.summary.stages...)
 		all = append(all, branch(i, q.coll, stages)...)
 	}
 	return all
