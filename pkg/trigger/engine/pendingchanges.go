@@ -7,13 +7,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -65,12 +65,15 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 }
 
 // claimChanges reads the outbox once for the timers and sweeps of a claim, and then their keyed cards.
+// It keeps a page of those, and reads each of the others when it is needed.
 type claimChanges struct {
 	keys, cardIDs []string
 
 	once    sync.Once
 	pending map[string]cardoutbox.Pending // by key
 	cards   []*tracker.Card
+	unread  []string // ids of cards
+	store   tracker.CardReader
 	err     error
 }
 
@@ -93,19 +96,29 @@ func (c *claimChanges) read(ctx context.Context, outbox cardoutbox.PendingReader
 	c.once.Do(func() {
 		// After a panic, the claim's other rows must not take their cards for deleted.
 		c.err = task.Run(nil, func() (err error) {
-			if c.pending, err = outbox.PendingVersions(ctx, tenantID, c.keys); err == nil {
-				c.cards, err = board.ReadCards(ctx, cards, tenantID, c.cardIDs)
+			if c.pending, err = outbox.PendingVersions(ctx, tenantID, c.keys); err != nil {
+				return err
 			}
+			var n int
+			c.cards, n, err = bytelimit.FirstCards(ctx, cards, tenantID, c.cardIDs)
+			c.unread = c.cardIDs[n:]
+			c.store = cards
 			return err
 		})
 	})
 	return c.err
 }
 
-// cardGet returns a card as read has found it. The caller must not change the card.
-func (c *claimChanges) cardGet(_ context.Context, tenantID, id string) (*tracker.Card, error) {
-	for _, card := range c.cards {
-		if card.ID == id {
+// cardGet returns a card as it was after read had seen the outbox. The caller must not change the card.
+func (c *claimChanges) cardGet(ctx context.Context, tenantID, id string) (_ *tracker.Card, err error) {
+	cards := c.cards
+	if slices.Contains(c.unread, id) {
+		if cards, err = c.store.CardsGet(ctx, tenantID, []string{id}); err != nil {
+			return nil, err
+		}
+	}
+	for _, card := range cards {
+		if card.ID == id && !card.Deleted {
 			return card, nil
 		}
 	}

@@ -5,11 +5,11 @@ package waiting
 import (
 	"context"
 	"errors"
-	"maps"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -40,11 +40,21 @@ type Waits struct {
 }
 
 // Decide releases, ends or postpones waiting rows of one tenant that the announcer has read.
+// If their cards are large, it takes the rows in parts, and repeats all reads for each part.
 func (w *Waits) Decide(ctx context.Context, due []trigger.Effect) error {
-	view, err := w.read(ctx, due)
-	if err != nil {
-		return err
+	var errs []error
+	for len(due) > 0 {
+		view, err := w.read(ctx, due)
+		if err != nil {
+			return errors.Join(append(errs, err)...)
+		}
+		errs = append(errs, w.decide(ctx, view.due, view))
+		due = view.rest
 	}
+	return errors.Join(errs...)
+}
+
+func (w *Waits) decide(ctx context.Context, due []trigger.Effect, view *waitView) error {
 	var errs []error
 	type decision struct {
 		trigger.WaitResult
@@ -95,6 +105,9 @@ func (w *Waits) WakeNext(ctx context.Context, changed []trigger.Effect) {
 
 // waitView is what Decide has read for some rows of a tenant.
 type waitView struct {
+	// due has the rows that the view is for, and rest those whose cards it had no room for.
+	due, rest []trigger.Effect
+
 	now      time.Time
 	subs     map[string]*trigger.Subscription
 	cards    map[string]*tracker.Card
@@ -117,13 +130,14 @@ type waitView struct {
 
 func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, error) {
 	tenantID := due[0].TenantID
-	view := &waitView{now: w.Store.Now(), subs: make(map[string]*trigger.Subscription), cards: make(map[string]*tracker.Card)}
+	view := &waitView{due: due, now: w.Store.Now(), subs: make(map[string]*trigger.Subscription), cards: make(map[string]*tracker.Card)}
 	var inLine []trigger.Effect
+	var cardIDs []string
 	for i := range due {
 		if due[i].AwaitsTurn() {
 			inLine = append(inLine, due[i])
-		} else {
-			view.cards[due[i].CardID] = nil
+		} else if !slices.Contains(cardIDs, due[i].CardID) {
+			cardIDs = append(cardIDs, due[i].CardID)
 		}
 	}
 	lines, woke, err := rows.AdvanceLines(ctx, w.Store, w.Store, w.Store, inLine)
@@ -138,12 +152,9 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	}
 	view.outbox = w.readOutbox(ctx, due, view.now)
 	view.newlyAwaited = make(map[string]Awaited)
-	cards, err := board.ReadCards(ctx, w.Store, tenantID, slices.Collect(maps.Keys(view.cards)))
+	cards, err := view.readCards(ctx, w.Store, tenantID, cardIDs)
 	if err != nil {
 		return nil, err
-	}
-	for _, card := range cards {
-		view.cards[card.ID] = card
 	}
 	if view.blockers, err = board.ReadBlockers(ctx, w.Store, w.Store.Boards(), 1, cards...); err != nil {
 		return nil, err
@@ -151,13 +162,41 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	if view.head, err = w.Store.HeadGet(ctx, tenantID); err != nil {
 		return nil, err
 	}
-	timed := slices.ContainsFunc(due, func(row trigger.Effect) bool { return row.Timer != "" || row.Event.Swept() })
+	timed := slices.ContainsFunc(view.due, func(row trigger.Effect) bool { return row.Timer != "" || row.Event.Swept() })
 	if timed && slices.ContainsFunc(cards, func(card *tracker.Card) bool { return card.External != nil }) {
 		if view.hooks, err = w.Store.Hooks().List(ctx, tenantID); err != nil {
 			return nil, err
 		}
 	}
-	return view, w.readIdle(ctx, due, view)
+	return view, w.readIdle(ctx, view.due, view)
+}
+
+// readCards reads as many of the cards as fit in a page, and moves the rows of the others from due to rest.
+func (v *waitView) readCards(ctx context.Context, store tracker.CardReader, tenantID string, ids []string) ([]*tracker.Card, error) {
+	cards, n, err := bytelimit.FirstCards(ctx, store, tenantID, ids)
+	if err != nil {
+		return nil, err
+	}
+	cards = slices.DeleteFunc(cards, func(card *tracker.Card) bool { return card.Deleted })
+	for _, id := range ids[:n] {
+		v.cards[id] = nil
+	}
+	for _, card := range cards {
+		v.cards[card.ID] = card
+	}
+	if n == len(ids) {
+		return cards, nil
+	}
+	var due []trigger.Effect
+	for _, row := range v.due {
+		if _, read := v.cards[row.CardID]; read || row.AwaitsTurn() {
+			due = append(due, row)
+		} else {
+			v.rest = append(v.rest, row)
+		}
+	}
+	v.due = due
+	return cards, nil
 }
 
 // check returns what becomes of a waiting row.
