@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -49,7 +50,7 @@ func (c *candidate) checkActivity(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || !mayBePiece || !yetToBegin(c.Row) {
 		return nil, nil
 	}
-	all, err := history.Read(ctx, c.v.Board.Log, c.Card)
+	all, err := history.Read(bytelimit.Bare(ctx), c.v.Board.Log, c.Card)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}

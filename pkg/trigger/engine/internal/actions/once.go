@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -98,7 +99,7 @@ func (x *Executor) AppliedBeforeDeletion(ctx context.Context, row *trigger.Effec
 	if err != nil {
 		return "", err
 	}
-	logged, err := x.Board.Log.EventListByCard(ctx, row.TenantID, cardID, rows.LaterSeq, rows.HistoryMax)
+	logged, err := x.Board.Log.EventListByCard(bytelimit.Bare(ctx), row.TenantID, cardID, rows.LaterSeq, rows.HistoryMax)
 	byAction := func(e tracker.BoardEvent) bool {
 		consumption := e.Kind == tracker.KindUnlabeled && e.CommentID == "" && slices.ContainsFunc(e.Removed, tracker.InFold(row.Consume))
 		rerunSince := slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionRerun && h.At.After(e.At) })

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -89,7 +90,7 @@ func (x *application) latestUpTo(ctx context.Context, pending []tracker.BoardEve
 	}
 	before := int64(math.MaxInt64)
 	for limit := firstLogPage; ; limit = logPage {
-		events, err := x.board.Log.EventListByCard(ctx, x.tenantID, x.cardID, before, limit)
+		events, err := x.board.Log.EventListByCard(bytelimit.Bare(ctx), x.tenantID, x.cardID, before, limit)
 		for i := range events {
 			if wanted(events[i].Change) {
 				return events[i].Change, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -210,9 +211,9 @@ func DecidesNothing(row *trigger.Effect, bot *trigger.Bot) bool {
 	return (bot.KindOf() == trigger.BotSlack || row.Event.Kind == tracker.KindActivity) && row.Approval() == nil
 }
 
-// events returns the card's newest changes.
+// events returns the card's newest changes, without their bodies.
 func (c *TextCheck) events(ctx context.Context) ([]trigger.Event, error) {
-	events, err := c.screen.Board.Log.EventListByCard(ctx, c.text.TenantID, c.text.ID, rows.LaterSeq, rows.HistoryMax)
+	events, err := c.screen.Board.Log.EventListByCard(bytelimit.Bare(ctx), c.text.TenantID, c.text.ID, rows.LaterSeq, rows.HistoryMax)
 	return slices.DeleteFunc(events, func(e trigger.Event) bool { return e.After == nil || e.After.Incarnation != c.text.Incarnation }), err
 }
 

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
@@ -98,7 +99,7 @@ func (a Awaited) Matched(ctx context.Context, log trigger.EventLog, card *tracke
 		return false, nil
 	}
 	// A busy card always has events that are still to be matched. They are logged in order, so one later change suffices.
-	matched, err := log.EventListByCard(ctx, card.TenantID, card.ID, head.Cursor+1, matchedPage)
+	matched, err := log.EventListByCard(bytelimit.Bare(ctx), card.TenantID, card.ID, head.Cursor+1, matchedPage)
 	return slices.ContainsFunc(matched, func(e trigger.Event) bool { return e.Change.Version > a.upTo }), err
 }
 
