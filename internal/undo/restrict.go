@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -55,11 +56,11 @@ func (u *Undo) selectedRows(ctx context.Context, rows []trigger.Effect) ([]trigg
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	cards, err := board.ReadCards(ctx, u.Store, u.TenantID, ids)
+	cards, err := board.ReadCards(ctx, bytelimit.BareCards(u.Store), u.TenantID, ids)
 	if err != nil {
 		return nil, err
 	}
-	histories, err := history.ReadAhead(ctx, u.Store, u.TenantID, cards, u.From)
+	histories, err := history.ReadAhead(bytelimit.Bare(ctx), u.Store, u.TenantID, cards, u.From)
 	if err != nil {
 		return nil, err
 	}

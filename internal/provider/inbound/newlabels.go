@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -106,7 +107,7 @@ func (c *Cards) isLabelUsed(ctx context.Context, hook *trigger.Hook, repo, name 
 				ids = append(ids, page.Cards[i].ID)
 			}
 		}
-		cards, err := board.ReadCards(ctx, c.Store, hook.TenantID, ids)
+		cards, err := board.ReadCards(ctx, bytelimit.BareCards(c.Store), hook.TenantID, ids)
 		if err != nil {
 			return false, err
 		}
