@@ -194,7 +194,10 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 		filter = append(filter, countedFor(p.CountedOn))
 	}
 	if p.Untried {
-		filter = append(filter, untried...)
+		filter = append(filter, untried)
+	}
+	if p.Untried || p.NoBusy {
+		filter = append(filter, notBusy)
 	}
 	if p.NoBulk {
 		filter = append(filter, notBulk)

@@ -33,10 +33,10 @@ var notBulk = bson.E{Key: "bulk", Value: nil}
 
 var isFeed = bson.E{Key: "feed", Value: true}
 
-var untried = bson.D{
-	{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}},
-	{Key: "busy.count", Value: bson.D{{Key: "$not", Value: positive}}},
-}
+var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}}
+
+// notBusy matches the rows that ClaimParams.NoBusy selects.
+var notBusy = bson.E{Key: "busy.count", Value: bson.D{{Key: "$not", Value: positive}}}
 
 // countedFor is trigger.Effect.CountedFor. It negates twice, because a claim's filter may have $or and $and already.
 func countedFor(day string) bson.E {

@@ -170,6 +170,8 @@ type ClaimParams struct {
 	// Untried claims only rows that have used no attempt and were not rejected as busy, newest first. A store may search
 	// only the lane's newest due rows, and may ignore the order.
 	Untried bool
+	// NoBusy claims no row whose latest response was that its bot is busy. A store may ignore it.
+	NoBusy bool
 	// NotCards has the cards, by id, whose rows are not claimed.
 	NotCards map[string]bool
 	// Routing, if set, selects among the other rows. Only a QueueIndex gets one.
@@ -186,7 +188,10 @@ func (p *ClaimParams) Selects(row *Effect) bool {
 	if p.CountedOn != "" && !row.CountedFor(p.CountedOn) {
 		return false
 	}
-	if p.Untried && (row.Attempts > 0 || row.Busy.Count > 0) {
+	if p.Untried && row.Attempts > 0 {
+		return false
+	}
+	if (p.Untried || p.NoBusy) && row.Busy.Count > 0 {
 		return false
 	}
 	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()

@@ -46,11 +46,13 @@ func (b *suite) TestW35_ASettleStoresAndClearsTheBusyStreak(t *testing.T) {
 	row := b.claimOne(t, lane, time.Minute)
 	streak := trigger.BusyStreak{Since: now, Count: 2}
 	require.True(t, b.settle(t, trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StatePending, NotBefore: now, Uncount: true, Busy: &streak}))
-	probes, err := b.store.EffectClaim(t.Context(), trigger.ClaimParams{
-		TenantID: row.TenantID, Lane: lane, Worker: "w", ClaimID: "probe", Now: b.store.Now(), LeaseEnd: now.Add(time.Minute), Limit: 1, Untried: true,
-	})
-	require.NoError(t, err)
-	require.Empty(t, probes, "the launch is not untried")
+	for _, untried := range []bool{true, false} {
+		claimed, err := b.store.EffectClaim(t.Context(), trigger.ClaimParams{
+			TenantID: row.TenantID, Lane: lane, Worker: "w", ClaimID: "first", Now: b.store.Now(), LeaseEnd: now.Add(time.Minute), Limit: 1, Untried: untried, NoBusy: !untried,
+		})
+		require.NoError(t, err)
+		require.Empty(t, claimed, "untried: %t", untried)
+	}
 	row = b.claimOne(t, lane, time.Minute)
 	require.Equal(t, 2, row.Busy.Count)
 	require.WithinDuration(t, now, row.Busy.Since, time.Millisecond)

@@ -67,6 +67,8 @@ type Admission struct {
 
 	lane  rows.Lane
 	probe bool
+	// wasBusy is set if the bot has lately responded that it is busy.
+	wasBusy bool
 	// onlyTried and countedOn are the filters of a reached budget and of a reached daily limit.
 	onlyTried bool
 	countedOn string

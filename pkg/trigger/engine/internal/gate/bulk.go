@@ -20,7 +20,7 @@ import (
 // does not depend on the number of rows.
 
 const (
-	// passedMax is how many consecutive claims may pass the bulk rows of a lane.
+	// passedMax is how many consecutive claims may pass the bulk rows of a lane, or its rejected rows.
 	passedMax = 9
 	// allowanceJitter gives the lanes that wait for one connection equal chances.
 	allowanceJitter = 50 * time.Millisecond

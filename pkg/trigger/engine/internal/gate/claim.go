@@ -22,6 +22,7 @@ type Claimed struct {
 func (g *Gate) Claim(ctx context.Context, a Admission, p trigger.ClaimParams) (Claimed, error) {
 	c := newClaim(a, p)
 	c.untriedFirst = !a.probe && isBotLane(a.lane) && g.p.Pool.UntriedFirst(a.lane)
+	c.busyLast = a.wasBusy && !a.probe && g.putsBusyLast(a.lane)
 	for !c.done {
 		next := c.next(g.putsBulkLast(a.lane))
 		got, err := g.p.Outbox.EffectClaim(ctx, next)
@@ -53,6 +54,8 @@ type claim struct {
 	slottedFirst bool
 	// untriedFirst is set until no untried row is left. The retries may be what has opened the circuit breaker.
 	untriedFirst bool
+	// busyLast is set until only rows are left that were rejected as busy.
+	busyLast bool
 
 	rows    []trigger.Effect
 	retryAt time.Time
@@ -82,6 +85,7 @@ func (c *claim) next(bulkLast bool) trigger.ClaimParams {
 	}
 	p.BulkLast = bulkLast
 	p.Untried = p.Untried || c.untriedFirst
+	p.NoBusy = c.busyLast
 	if c.slots != nil {
 		p.Slot = c.free[0]
 		p.MoreSlots = slices.Clone(c.free[1:min(len(c.free), p.Limit-len(c.rows))])
@@ -103,6 +107,8 @@ func (c *claim) add(p trigger.ClaimParams, got []trigger.Effect, err error) {
 		c.slottedFirst = false
 	case len(got) == 0 && c.untriedFirst:
 		c.untriedFirst = false
+	case len(got) == 0 && c.busyLast:
+		c.busyLast = false
 	case len(got) == 0, c.slots == nil:
 		c.done = true
 	default:

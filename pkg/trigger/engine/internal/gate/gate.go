@@ -57,6 +57,8 @@ type Gate struct {
 	paces  cache.Map[rows.Lane, *pace.Bot]
 	// passed counts each lane's consecutive claims that have taken no bulk row.
 	passed cache.Map[rows.Lane, int]
+	// pacedClaims counts the claims of each lane whose bot was busy.
+	pacedClaims cache.Map[rows.Lane, int]
 }
 
 // New returns a gate, which admits nothing until it has read the pauses.

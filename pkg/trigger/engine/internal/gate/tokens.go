@@ -38,11 +38,15 @@ func (g *Gate) tokensFor(lane rows.Lane, bot *trigger.Bot, probe bool) (*pace.Bo
 		return nil, request
 	}
 	request.Rate = rate.Stored(bot.Rate)
-	wasBusy := tokens.WasBusy() || rows.WasBusy(g.automaticPause(lane), g.p.Clock.Now())
-	if probe || wasBusy || !request.Rate.IsZero() {
+	if probe || g.wasBusy(lane, tokens) || !request.Rate.IsZero() {
 		return tokens, request
 	}
 	return nil, request
+}
+
+// wasBusy reports whether a lane's bot has a learned pace.
+func (g *Gate) wasBusy(lane rows.Lane, tokens *pace.Bot) bool {
+	return tokens.WasBusy() || rows.WasBusy(g.automaticPause(lane), g.p.Clock.Now())
 }
 
 // applyTokens admits only the rows that will get a token soon.
@@ -54,6 +58,7 @@ func (g *Gate) applyTokens(ctx context.Context, r Request, a *Admission) error {
 	if tokens == nil {
 		return nil
 	}
+	a.wasBusy = g.wasBusy(r.Lane, tokens)
 	capacity, retryAt, err := tokens.Capacity(ctx, request, a.Rows+1)
 	switch {
 	case err != nil:

@@ -44,6 +44,21 @@ func TestW35_AGoodLaunchPassesOnesThatAreAlwaysBusy(t *testing.T) {
 	}
 }
 
+func TestW35_AGoodLaunchGoesBeforeManyRejectedOnes(t *testing.T) {
+	play(t, 2, busyForBad(time.Second), func(t *testing.T, s *scene) {
+		s.send("bad", 30)
+		enginetest.Pass(5 * time.Second)
+		s.await(time.Minute, s.send("good", 1)...)
+		var longest time.Duration
+		for range 25 {
+			longest = max(longest, s.await(time.Minute, s.send("good", 1)...))
+			enginetest.Pass(4 * time.Second)
+		}
+		require.Less(t, longest, 10*time.Second)
+		t.Logf("a good launch waited for up to %s", longest)
+	})
+}
+
 func TestW35_ALaunchThatIsAlwaysBusyDelaysOnlyItself(t *testing.T) {
 	tier.Slow(t)
 	play(t, 1, busyForBad(20*time.Second), func(t *testing.T, s *scene) {

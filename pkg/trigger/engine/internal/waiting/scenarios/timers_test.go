@@ -289,7 +289,7 @@ func TestW17_ACardWithAnUnloggedEventGetsOneTimer(t *testing.T) {
 			return nil
 		}))
 		_, err := w.Board.Change(t.Context(), enginetest.Tenant, "c", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			return &tracker.Card{BoardID: "b1", ColumnID: "ready"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: enginetest.Mona, ToColumn: "ready"}, nil
+			return &tracker.Card{BoardID: "b1", ColumnID: "ready", Title: "c"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: enginetest.Mona, ToColumn: "ready"}, nil
 		})
 		require.NoError(t, err)
 		_, err = w.Board.Relay.Card(t.Context(), enginetest.Tenant, "c")
