@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/projections"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -121,7 +122,7 @@ type Evaluator struct {
 	// share. All are nil for other evaluators.
 	parent  *Evaluator
 	view    *claimView
-	changes *claimChanges
+	changes *waiting.ClaimChanges
 }
 
 // root returns the evaluator that has what all claims share.
@@ -167,7 +168,7 @@ func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 	view := newClaimView(v.Config, v.Board, rows)
 	return &Evaluator{
 		Board: v.Board, Outbox: v.Outbox, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, Reports: v.Reports,
-		Logger: v.Logger, parent: v, view: view, changes: newClaimChanges(rows),
+		Logger: v.Logger, parent: v, view: view, changes: waiting.NewClaimChanges(rows),
 	}
 }
 

@@ -2,17 +2,10 @@ package engine
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -39,16 +32,16 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 	}
 	changes := c.v.changes
 	if changes == nil {
-		changes = newClaimChanges([]trigger.Effect{*row})
+		changes = waiting.NewClaimChanges([]trigger.Effect{*row})
 	}
-	if err := changes.read(ctx, outbox, c.v.Board.Cards, row.TenantID); err != nil {
+	if err := changes.Read(ctx, outbox, c.v.Board.Cards, row.TenantID); err != nil {
 		return nil, rows.Lookup(err)
 	}
-	if obstacle, err := c.ReloadCard(ctx, changes.cardGet); obstacle != nil || err != nil {
+	if obstacle, err := c.ReloadCard(ctx, changes.CardGet); obstacle != nil || err != nil {
 		return obstacle, err
 	}
-	awaited, resumed := waiting.AwaitedBy(row, c.Card, changes.pending[key], now)
-	if awaited.Applied(c.Card, changes.pending[key]) {
+	awaited, resumed := waiting.AwaitedBy(row, c.Card, changes.Pending(key), now)
+	if awaited.Applied(c.Card, changes.Pending(key)) {
 		if !resumed {
 			return nil, nil
 		}
@@ -62,65 +55,4 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 	}
 	c.awaited = awaited.Postponement(row.ClaimID)
 	return rows.Postpone(waitcause.CardChanges, awaited.Pause(now)), nil
-}
-
-// claimChanges reads the outbox once for the timers and sweeps of a claim, and then their keyed cards.
-// It keeps a page of those, and reads each of the others when it is needed.
-type claimChanges struct {
-	keys, cardIDs []string
-
-	once    sync.Once
-	pending map[string]cardoutbox.Pending // by key
-	cards   []*tracker.Card
-	unread  []string // ids of cards
-	store   tracker.CardReader
-	err     error
-}
-
-// newClaimChanges returns nil if none of the rows can wait for changes.
-func newClaimChanges(claimed []trigger.Effect) *claimChanges {
-	var keys, cardIDs []string
-	for i := range claimed {
-		if key := waiting.OutboxKey(&claimed[i]); key != "" && !slices.Contains(keys, key) {
-			keys = append(keys, key)
-			cardIDs = append(cardIDs, claimed[i].CardID)
-		}
-	}
-	if len(keys) == 0 {
-		return nil
-	}
-	return &claimChanges{keys: keys, cardIDs: cardIDs}
-}
-
-func (c *claimChanges) read(ctx context.Context, outbox cardoutbox.PendingReader, cards tracker.CardReader, tenantID string) error {
-	c.once.Do(func() {
-		// After a panic, the claim's other rows must not take their cards for deleted.
-		c.err = task.Run(nil, func() (err error) {
-			if c.pending, err = outbox.PendingVersions(ctx, tenantID, c.keys); err != nil {
-				return err
-			}
-			var n int
-			c.cards, n, err = bytelimit.FirstCards(ctx, cards, tenantID, c.cardIDs)
-			c.unread = c.cardIDs[n:]
-			c.store = cards
-			return err
-		})
-	})
-	return c.err
-}
-
-// cardGet returns a card as it was after read had seen the outbox. The caller must not change the card.
-func (c *claimChanges) cardGet(ctx context.Context, tenantID, id string) (_ *tracker.Card, err error) {
-	cards := c.cards
-	if slices.Contains(c.unread, id) {
-		if cards, err = c.store.CardsGet(ctx, tenantID, []string{id}); err != nil {
-			return nil, err
-		}
-	}
-	for _, card := range cards {
-		if card.ID == id && !card.Deleted {
-			return card, nil
-		}
-	}
-	return nil, fmt.Errorf("card %s/%s: %w", tenantID, id, tracker.ErrNotFound)
 }

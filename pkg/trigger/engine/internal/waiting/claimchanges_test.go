@@ -1,4 +1,4 @@
-package engine
+package waiting
 
 import (
 	"context"
@@ -30,10 +30,10 @@ func (halfPageCards) CardsGet(ctx context.Context, _ string, ids []string) (card
 func TestT6_AClaimKeepsOnePageOfKeyedCards(t *testing.T) {
 	t.Parallel()
 	ids := []string{"a", "-b", "c", "-d", "e"}
-	changes := &claimChanges{keys: ids, cardIDs: ids}
-	require.NoError(t, changes.read(t.Context(), halfPageCards{}, halfPageCards{}, "acme"))
+	changes := &ClaimChanges{keys: ids, cardIDs: ids}
+	require.NoError(t, changes.Read(t.Context(), halfPageCards{}, halfPageCards{}, "acme"))
 	for _, id := range ids {
-		card, err := changes.cardGet(t.Context(), "acme", id)
+		card, err := changes.CardGet(t.Context(), "acme", id)
 		if id[0] == '-' {
 			require.ErrorIs(t, err, tracker.ErrNotFound)
 			continue
