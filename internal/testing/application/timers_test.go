@@ -93,11 +93,13 @@ func TestW17_TimersCountFromAnImportThatDiscardsChanges(t *testing.T) {
 		time.Sleep(moment)
 		w.enqueue(committed{change: w.app.commit(change{Key: "active", Comment: "Still working on it."}), rejected: true})
 		w.enqueue(committed{change: w.app.commit(change{Key: "returned", Move: "review"}), rejected: true})
+		w.commit(change{Key: "returned", Move: "ready"})
 		time.Sleep(time.Minute)
 		w.send(change{Key: "active", Import: newCard("todo")})
 		w.send(change{Key: "returned", Import: newCard("ready")})
-		w.dequeue(0)
-		w.dequeue(0)
+		for range 3 {
+			w.dequeue(0)
+		}
 		time.Sleep(28 * time.Second)
 		assert.Empty(t, w.paged())
 		assert.Equal(t, "todo", w.column("active"))
