@@ -133,7 +133,7 @@ func (h *Handover) pass(ctx context.Context, row *trigger.Effect, m *match.Match
 		return false, err
 	case theirs != nil && theirs.Outcome == trigger.OutcomeSubscriptionDisabled: // the trigger has its former name again
 		step := trigger.HandoverHoldStep(trigger.StateDone, trigger.ReasonPaused, h.store.Now())
-		step.Set["subscription_revision"] = s.Revision // it stands for the other row, which no edit has ended
+		step = step.WithRevision(s.Revision) // it stands for the other row, which no edit has ended
 		return true, h.update(ctx, []trigger.Effect{*theirs}, step)
 	case theirs != nil:
 		return true, nil

@@ -67,11 +67,12 @@ func (r delayReader) Live(ctx context.Context, lanes []failures.Lane, visit fail
 
 // Ordered implements failures.DelayReader. Its index has no lane, so it visits all such rows of the lanes' tenants.
 func (r delayReader) Ordered(ctx context.Context, lanes []failures.Lane, visit failures.Visit) (cut bool, _ error) {
+	inLine := trigger.WaitingInLine()
 	filter := bson.D{
 		{Key: "tenant_id", Value: in(failures.TenantsOf(lanes))},
 		{Key: "order_key", Value: exists},
-		{Key: "state", Value: trigger.StateWaiting},
-		{Key: "reason", Value: trigger.ReasonOrder},
+		{Key: "state", Value: inLine.State},
+		{Key: "reason", Value: inLine.Reason},
 	}
 	return r.read(ctx, filter, options.Find().SetHint(indexLine), visit)
 }
@@ -100,7 +101,7 @@ func (r delayReader) read(ctx context.Context, filter bson.D, opts *options.Find
 	visited, err := findEach(ctx, r.store, collEffects, filter, func(cur *mongo.Cursor) (struct{}, error) {
 		visit(new(decodeRow(cur.Current)))
 		return struct{}{}, nil
-	}, opts.SetProjection(asc(failures.DelayFields()...)).SetLimit(delaysPage))
+	}, opts.SetProjection(asc(trigger.EffectQuery{}.Select(trigger.ViewDelay).Fields...)).SetLimit(delaysPage))
 	if err != nil {
 		return false, fmt.Errorf("read the delayed rows of all tenants: %w", err)
 	}

@@ -65,6 +65,20 @@ func (s *Step) To() State {
 // TakeSlot makes the step give the row a slot of its bot (W13, limits).
 func (s *Step) TakeSlot(slot string) { s.Set["slot"] = slot }
 
+// WithPostponement returns a step that also stores why the row waits.
+func (s Step) WithPostponement(p *Postponement) Step {
+	s.Set = maps.Clone(s.Set)
+	s.Set["postponed"] = p
+	return s
+}
+
+// WithRevision returns a step that also sets the revision of the subscription that the row was made for.
+func (s Step) WithRevision(revision int64) Step {
+	s.Set = maps.Clone(s.Set)
+	s.Set["subscription_revision"] = revision
+	return s
+}
+
 // InLane returns a step that also moves the row to a lane.
 func (s Step) InLane(lane string) Step {
 	s.Set = maps.Clone(s.Set)
@@ -323,4 +337,18 @@ func CheckUpdates(rows []Effect) error {
 		}
 	}
 	return nil
+}
+
+// WithdrawStep ends or holds a row. The row keeps a slot that it has, because its bot may have started (W13, limits).
+func WithdrawStep(from State, fate Fate, at time.Time) Step {
+	set := map[string]any{"state": fate.State, "reason": fate.Reason, "outcome": fate.Outcome, "updated_at": at}
+	if fate.State.Over() {
+		set["done_at"] = at
+	}
+	if fate.Reason.AsksPerson() {
+		set["announce_at"] = at
+	} else if from == StateWaiting {
+		set["announce_at"] = time.Time{}
+	}
+	return Step{From: []State{from}, Set: set}
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord and ViewClaim includes ViewStatus.
+// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord, ViewClaim and ViewDelay includes ViewStatus.
 type View int
 
 const (
@@ -29,9 +29,12 @@ const (
 	ViewClaim
 	// ViewRepair is ViewWhole with the request bodies, which Effect.Destination needs.
 	ViewRepair
+	// ViewDelay has a row's job, its place in a line, and why its attempts have failed or were rejected.
+	ViewDelay
 )
 
-// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord and ViewClaim.
+// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord,
+// ViewClaim and ViewDelay.
 var viewFields = sync.OnceValue(func() [][]string {
 	return [][]string{
 		ViewStatus: {
@@ -44,6 +47,10 @@ var viewFields = sync.OnceValue(func() [][]string {
 		ViewRecord: {
 			"bot_id", "card_id", "created_at", "updated_at", "event.notice.pull_request",
 			"run.state", "run.url", "run.started_at", "run.heard_at", "run.usage", "run.days", "run.work.commits", "run.steps.at", "run.steps.state", "run.steps.url",
+		},
+		ViewDelay: {
+			"id", "tenant_id", "kind", "lane", "state", "subscription_id", "bot_id", "projection_id", "hook_id", "launch_id", "cue.moment", "event.kind",
+			"order_key", "slot", "errors", "failing_since", "busy", "updated_at",
 		},
 		ViewClaim:   {"lane", "slot", "not_before"},
 		ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),

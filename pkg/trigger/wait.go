@@ -255,3 +255,6 @@ func (r WaitResult) Step(at time.Time) Step {
 func RecheckStep(at time.Time, claimID string) Step {
 	return Step{From: []State{StateWaiting}, Set: map[string]any{"announce_at": at, "claim_id": claimID}}
 }
+
+// WaitingInLine selects the rows that wait for an earlier launch of their line.
+func WaitingInLine() EffectFilter { return EffectFilter{State: StateWaiting, Reason: ReasonOrder} }

@@ -9,7 +9,7 @@ import (
 // Lane names a lane in the fleet.
 type Lane struct{ TenantID, Name string }
 
-// Visit receives one row, which has only the DelayFields.
+// Visit receives one row, which has only the fields of trigger.ViewDelay.
 type Visit func(*trigger.Effect)
 
 // DelayReader finds the rows that wait because their receiver fails. Each read has a limit, and cut says that it
@@ -28,14 +28,6 @@ type DelayReader interface {
 // IsDelayed reports whether a live row has failed an attempt, or was rejected as busy.
 func IsDelayed(row *trigger.Effect) bool {
 	return row.State.Live() && (!row.FailingSince.IsZero() || !row.Busy.Since.IsZero())
-}
-
-// DelayFields returns the fields of the rows that a DelayReader visits, as in trigger.EffectQuery.Fields.
-func DelayFields() []string {
-	return []string{
-		"id", "tenant_id", "kind", "lane", "state", "subscription_id", "bot_id", "projection_id", "hook_id", "launch_id", "cue.moment", "event.kind",
-		"order_key", "slot", "errors", "failing_since", "busy", "updated_at",
-	}
 }
 
 // TenantsOf returns the tenants of some lanes, each once.

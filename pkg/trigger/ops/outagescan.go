@@ -49,7 +49,7 @@ func (s delayScan) Live(ctx context.Context, lanes []failures.Lane, visit failur
 
 // Ordered implements failures.DelayReader.
 func (s delayScan) Ordered(ctx context.Context, lanes []failures.Lane, visit failures.Visit) (cut bool, _ error) {
-	return s.read(ctx, failures.TenantsOf(lanes), visit, trigger.EffectFilter{State: trigger.StateWaiting, Reason: trigger.ReasonOrder})
+	return s.read(ctx, failures.TenantsOf(lanes), visit, trigger.WaitingInLine())
 }
 
 // Bots implements failures.DelayReader.
@@ -95,7 +95,7 @@ func (s delayScan) read(ctx context.Context, tenants []string, visit failures.Vi
 			return true, nil
 		}
 		for _, filter := range filters {
-			rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: filter, Limit: delaysPerState, Fields: failures.DelayFields()})
+			rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: filter, Limit: delaysPerState}.Select(trigger.ViewDelay))
 			if err != nil {
 				return false, err
 			}

@@ -73,7 +73,7 @@ func (w *Waits) decide(ctx context.Context, due []trigger.Effect, view *waitView
 	for v, alike := range groups.All() {
 		step := v.Step(view.now)
 		if v.awaited != (Awaited{}) {
-			step.Set["postponed"] = v.awaited.Postponement(unclaimed)
+			step = step.WithPostponement(v.awaited.Postponement(unclaimed))
 		}
 		_, err := rows.UpdateAsRead(ctx, w.Store, alike, step)
 		errs = append(errs, err)

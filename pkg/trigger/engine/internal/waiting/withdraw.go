@@ -165,7 +165,7 @@ func (w *withdrawal) update(ctx context.Context, page []trigger.Effect) (skipped
 	}
 	waker := rows.Waker{Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Config, Clock: w.Clock, Logger: &w.Logger, WakeWorker: w.Wake}
 	for fate, alike := range groups.All() {
-		n, err := w.Outbox.EffectUpdateMany(ctx, alike, withdrawStep(alike[0].State, fate, now))
+		n, err := w.Outbox.EffectUpdateMany(ctx, alike, trigger.WithdrawStep(alike[0].State, fate, now))
 		if err != nil {
 			return 0, err
 		}
@@ -192,18 +192,4 @@ func withdrawnFate(row *trigger.Effect, sub *trigger.Subscription, byEdit trigge
 	// A release makes a row due at once, so a hold would shorten a back-off or the pace of a bulk decision.
 	due := row.State == trigger.StatePending && !row.NotBefore.After(now)
 	return fate, temporary && due && row.Lane == trigger.LaneBot(row.BotID)
-}
-
-// withdrawStep ends or holds a row. The row keeps a slot that it has, because its bot may have started (W13, limits).
-func withdrawStep(from trigger.State, fate trigger.Fate, at time.Time) trigger.Step {
-	set := map[string]any{"state": fate.State, "reason": fate.Reason, "outcome": fate.Outcome, "updated_at": at}
-	if fate.State.Over() {
-		set["done_at"] = at
-	}
-	if fate.Reason.AsksPerson() {
-		set["announce_at"] = at
-	} else if from == trigger.StateWaiting {
-		set["announce_at"] = time.Time{}
-	}
-	return trigger.Step{From: []trigger.State{from}, Set: set}
 }
