@@ -104,6 +104,7 @@ var table = []Cause{
 		Text:       "the bot may have started {launches}, so no slot is free",
 		More:       "Such a launch keeps its slot after a timeout, a 502 or a 504, until it succeeds or silent_after has passed. Discard a launch to free its slot now.",
 		PublicText: "the bot has no free slot",
+		PlainText:  "the bot may have started earlier launches, so no slot is free",
 		PlainMore:  "The bot did not respond clearly. Discard such a launch to free its slot now.",
 		Tile:       "{bot} has no free slot",
 		Manual:     "The bot has reached `max_running`, and some slots belong to launches with an [unclear response](../http-bots.md#responses-and-retries). The text names those launches",
