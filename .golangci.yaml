@@ -204,6 +204,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/text/rate
             - github.com/triggerd/triggerd/internal/text/exprtext
+            - github.com/triggerd/triggerd/internal/text/address
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording

@@ -75,7 +75,7 @@ func (s *Store) isForeign(ctx context.Context, coll string) (bool, error) {
 		return true, nil
 	}
 	listed, err := s.db.Collection(coll).Indexes().ListSpecifications(ctx)
-	own := append(shardedSchema().indexes, index{coll: coll, name: indexID})
+	own := slices.Concat(shardedSchema().indexes, []index{{coll: coll, name: indexID}})
 	isUnknown := func(found mongo.IndexSpecification) bool {
 		return !slices.ContainsFunc(own, func(ix index) bool { return ix.coll == coll && ix.name == found.Name })
 	}

@@ -34,7 +34,7 @@ func readOutbox[T any](ctx context.Context, s *Store, coll, index string, decode
 	out, err := readEach(ctx, s, coll, decode, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
 		deadline, _ := ctx.Deadline()
 		millis := min(max(time.Until(deadline).Milliseconds(), 1), math.MaxInt32)
-		opts := options.Aggregate().SetBatchSize(outboxBatch).SetCustom(bson.M{"maxTimeMS": millis})
+		opts := options.Aggregate().SetBatchSize(outboxBatch).SetCustom(bson.M{"maxTimeMS": millis}) //nolint:staticcheck // the driver has no other way
 		if index != "" {
 			opts.SetHint(index)
 		}

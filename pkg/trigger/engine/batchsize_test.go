@@ -255,7 +255,7 @@ func TestT6_ARecheckHoldsOnePageOfRows(t *testing.T) {
 		_, err := r.Store.EffectMaterialize(t.Context(), enginetest.Tenant, rows)
 		require.NoError(t, err)
 		rechecked := func() int {
-			due, err := r.store.Store.EffectsUnannounced(t.Context(), r.Store.Now().Add(time.Hour), 1000)
+			due, err := r.store.EffectsUnannounced(t.Context(), r.Store.Now().Add(time.Hour), 1000)
 			require.NoError(t, err)
 			return len(due)
 		}

@@ -192,10 +192,10 @@ func (c *Checks) isOpposedBy(ctx context.Context, q *queue, reader *writestate.R
 func (q *queue) waitBehind(awaited, row *trigger.Effect, now time.Time) time.Duration {
 	from, _ := q.find(entryOf(awaited))
 	to, _ := q.find(entryOf(row))
-	between := time.Duration(max(to-from-1, 0))
+	between := max(to-from-1, 0)
 	pace := now.Sub(q.began) / time.Duration(q.dropped+1)
 	step := opposedStep + min(2*pace, slowStepMax)
-	return min(waitFor(awaited, now)+opposedStep+between*step, queuedWaitMax)
+	return min(waitFor(awaited, now)+opposedStep+time.Duration(between)*step, queuedWaitMax)
 }
 
 // mayOpposeByLabel reports whether two triggers may both move a card, at least one of them with a status label.

@@ -1,7 +1,7 @@
 package scenarios_test
 
 import (
-	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -103,7 +103,7 @@ func (s *scene) pass(path claimPath, d time.Duration) {
 	}
 	r := s.replicas[0]
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		r.Fetch(s.t, runner, fmt.Sprint(time.Now().UnixNano()))
+		r.Fetch(s.t, runner, strconv.FormatInt(time.Now().UnixNano(), 10))
 		enginetest.Pass(100 * time.Millisecond)
 		for _, row := range r.Rows(s.t, tenant) {
 			if row.State == trigger.StateClaimed {
