@@ -43,6 +43,24 @@ var logIDs = []struct{ value, key string }{
 
 type logCall struct{ at, key, value, level, message string }
 
+// constantsOf returns the values of a file's top-level constants, by name.
+func constantsOf(file *ast.File) map[string]ast.Expr {
+	values := make(map[string]ast.Expr)
+	for _, decl := range file.Decls {
+		group, ok := decl.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		for _, spec := range group.Specs {
+			constant := spec.(*ast.ValueSpec)
+			for i, value := range constant.Values {
+				values[constant.Names[i].Name] = value
+			}
+		}
+	}
+	return values
+}
+
 // logCalls are the keys and the messages in a Go file.
 func logCalls(t *testing.T, path string, src any) (out []logCall) {
 	t.Helper()
@@ -64,7 +82,11 @@ func logCalls(t *testing.T, path string, src any) (out []logCall) {
 			}
 		}
 	}
+	constants := constantsOf(file)
 	literal := func(e ast.Expr) string {
+		if name, ok := e.(*ast.Ident); ok {
+			e = constants[name.Name]
+		}
 		lit, ok := e.(*ast.BasicLit)
 		if !ok || lit.Kind != token.STRING {
 			return ""

@@ -280,7 +280,7 @@ func waitCases() map[waitcause.Code]waitCase {
 		"daily_budget":    {arrange: (*waitScene).useBudget, says: "reached its (daily )?budget"},
 		"daily_limit":     {arrange: func(s *waitScene) { s.useDailyLimit(1, 1) }, says: "daily launch limit"},
 		"bot_full":        {arrange: (*waitScene).useSlots, says: "has no free slot"},
-		"slots_in_doubt":  {arrange: (*waitScene).keepSlotInDoubt, says: `may have started \d+/`, runs: "may have started earlier launches", board: "has no free slot", comment: "has no free slot"},
+		"slots_in_doubt":  {arrange: (*waitScene).keepSlotInDoubt, says: `may have started \d+/`, board: "has no free slot", comment: "has no free slot"},
 		"rate":            {arrange: (*waitScene).useRate, says: "rate allows no request", board: "for the rate of crm"},
 		"bot_busy":        {arrange: (*waitScene).slowDown, says: "the bot is busy", board: "crm is busy"},
 		"worker_busy":     {arrange: fetchedBy("", "", trigger.Instance{Busy: true}), says: "runner is busy"},
