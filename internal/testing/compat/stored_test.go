@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -149,12 +150,18 @@ func (f *fixture) checkInvitation(t *testing.T, handler http.Handler) {
 	}
 }
 
+// microsecondFields are the times of a bot's rate, which are stored as numbers.
+var microsecondFields = []string{"last_at", "refilled_at", "idle_until", "probe_at", "rest_until", "forget_at", "resumed_at"}
+
 // shifted returns a BSON value with all its times moved.
 func shifted(v any, by time.Duration) any {
 	switch v := v.(type) {
 	case bson.D:
 		for i := range v {
 			v[i].Value = shifted(v[i].Value, by)
+			if at, ok := v[i].Value.(int64); ok && at > 0 && slices.Contains(microsecondFields, v[i].Key) {
+				v[i].Value = at + by.Microseconds()
+			}
 		}
 	case bson.A:
 		for i := range v {
