@@ -175,6 +175,17 @@ func automatic(t *testing.T) []transition {
 		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.WaitResult{Fate: trigger.Fate{State: to}}.Step(at) },
 			trigger.StatePending, trigger.StateHeld, trigger.StateDone, trigger.StateDiscarded),
 	}, {
+		name:        "withdraw",
+		meaning:     "An edit, a pause or the deletion of the trigger ends or holds a queued row, without waiting for a worker",
+		constructor: "WithdrawStep",
+		steps: slices.Concat(
+			stepsTo(func(to trigger.State) trigger.Step {
+				return trigger.WithdrawStep(trigger.StatePending, trigger.Fate{State: to}, at)
+			}, trigger.StateHeld, trigger.StateDone, trigger.StateDiscarded),
+			stepsTo(func(from trigger.State) trigger.Step {
+				return trigger.WithdrawStep(from, trigger.Fate{State: trigger.StateDone}, at)
+			}, trigger.StateWaiting, trigger.StateHeld)),
+	}, {
 		name:        "card left",
 		meaning:     "`on_leave` cancelled an unsent launch. If the launch continued an earlier run, the outcome is `stopped`",
 		constructor: "Effect.CancelStep",
@@ -234,6 +245,8 @@ var updates = map[string]trigger.Step{
 	"Effect.RedirectStep":    (&trigger.Effect{State: trigger.StatePending}).RedirectStep(&trigger.Subscription{}, at),
 	"Effect.RepairStep":      (&trigger.Effect{}).RepairStep(trigger.DueStep(at), nil, nil),
 	"Step.WithDigests":       trigger.DueStep(at).WithDigests(&trigger.Effect{TemplateDigest: "d"}),
+	"Step.WithPostponement":  trigger.DueStep(at).WithPostponement(&trigger.Postponement{Cause: "label"}),
+	"Step.WithRevision":      trigger.DueStep(at).WithRevision(2),
 	"MemberUseStep":          trigger.MemberUseStep(trigger.MemberOwn),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
