@@ -107,7 +107,8 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 	again = duration.Later(next.Add(-lead), duration.Later(state.RestEnd(), b.restUntil))
 	// While one replica uses all permits, the others leave the lane due. They would compete for its rows, and would
 	// learn of a rest too late.
-	othersServe := state.Holder != r.Worker && now.Before(next.Add(takeoverAfter))
+	heldByOther := state.Holder != "" && state.Holder != r.Worker
+	othersServe := heldByOther && now.Before(next.Add(takeoverAfter))
 	switch {
 	case again.Sub(now) > recheckBot:
 		return 0, now.Add(recheckBot)
