@@ -196,7 +196,7 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.Untried {
 		filter = append(filter, untried)
 	}
-	if p.Untried || p.NoBusy {
+	if p.NoBusy {
 		filter = append(filter, notBusy)
 	}
 	if p.NoBulk {

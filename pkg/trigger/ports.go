@@ -167,8 +167,8 @@ type ClaimParams struct {
 	Tried bool
 	// CountedOn, if set, claims only rows that are CountedFor that day (W13, limits).
 	CountedOn string
-	// Untried claims only rows that have used no attempt and were not rejected as busy, newest first. A store may search
-	// only the lane's newest due rows, and may ignore the order.
+	// Untried claims only rows that have used no attempt, newest first. A store may search only the lane's newest due rows,
+	// and may ignore the order.
 	Untried bool
 	// NoBusy claims no row whose latest response was that its bot is busy. A store may ignore it.
 	NoBusy bool
@@ -191,7 +191,7 @@ func (p *ClaimParams) Selects(row *Effect) bool {
 	if p.Untried && row.Attempts > 0 {
 		return false
 	}
-	if (p.Untried || p.NoBusy) && row.Busy.Count > 0 {
+	if p.NoBusy && row.Busy.Count > 0 {
 		return false
 	}
 	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()

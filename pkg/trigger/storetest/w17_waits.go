@@ -48,12 +48,17 @@ func (b *suite) TestW35_ASettleStoresAndClearsTheBusyStreak(t *testing.T) {
 	require.True(t, b.settle(t, trigger.Settle{Fence: row.Fence(), At: now, To: trigger.StatePending, NotBefore: now, Uncount: true, Busy: &streak}))
 	for _, untried := range []bool{true, false} {
 		claimed, err := b.store.EffectClaim(t.Context(), trigger.ClaimParams{
-			TenantID: row.TenantID, Lane: lane, Worker: "w", ClaimID: "first", Now: b.store.Now(), LeaseEnd: now.Add(time.Minute), Limit: 1, Untried: untried, NoBusy: !untried,
+			TenantID: row.TenantID, Lane: lane, Worker: "w", ClaimID: "first", Now: b.store.Now(), LeaseEnd: now.Add(time.Minute), Limit: 1, Untried: untried, NoBusy: true,
 		})
 		require.NoError(t, err)
 		require.Empty(t, claimed, "untried: %t", untried)
 	}
-	row = b.claimOne(t, lane, time.Minute)
+	claimed, err := b.store.EffectClaim(t.Context(), trigger.ClaimParams{
+		TenantID: row.TenantID, Lane: lane, Worker: "w", ClaimID: "probe", Now: b.store.Now(), LeaseEnd: now.Add(time.Minute), Limit: 1, Untried: true,
+	})
+	require.NoError(t, err)
+	require.Len(t, claimed, 1, "a rejection uses no attempt")
+	row = claimed[0]
 	require.Equal(t, 2, row.Busy.Count)
 	require.WithinDuration(t, now, row.Busy.Since, time.Millisecond)
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/limits"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -67,6 +68,8 @@ type Admission struct {
 
 	lane  rows.Lane
 	probe bool
+	// passesBusy is set for a probe of a busy bot's pause, which stops the rows that the bot has rejected.
+	passesBusy bool
 	// wasBusy is set if the bot has lately responded that it is busy.
 	wasBusy bool
 	// onlyTried and countedOn are the filters of a reached budget and of a reached daily limit.
@@ -156,6 +159,10 @@ func (g *Gate) applyPath(_ context.Context, r Request, a *Admission) error {
 	hasSlots := r.Bot != nil && r.Bot.MaxRunning() > 0
 	a.NoBulk = PacesMessages(r.Bot) && r.Path != ByBulkMessage
 	a.probe = r.Path == ByVisit && r.Visit.Probe
+	if a.probe {
+		pause := g.automaticPause(r.Lane)
+		a.passesBusy = pause != nil && pause.Cause == botpace.Busy
+	}
 	switch {
 	case r.Path == Direct && g.NeedsVisit(r.Lane, r.Bot):
 		a.Rows = 0

@@ -53,11 +53,12 @@ func SettleBusy(row *trigger.Effect, failure *trigger.LaunchError, s *trigger.Se
 		s.NotBefore = s.At.Add(max(launchDelayMin, askedFor(failure)))
 		return
 	}
-	wait := max(launchDelay(row.Busy.Count), askedFor(failure))
+	retryAfter := askedFor(failure)
+	wait := max(launchDelay(row.Busy.Count), retryAfter)
 	if row.OrderKey != "" { // its line waits for it
-		wait = max(launchDelayMin, askedFor(failure))
+		wait = max(launchDelayMin, retryAfter)
 	}
-	longest := max(launchDelayMax, wait+wait/10)
+	longest := max(launchDelayMax, retryAfter+retryAfter/10)
 	s.NotBefore = s.At.Add(min(wait+time.Duration(spread()*float64(wait)), longest))
 	s.Busy = &trigger.BusyStreak{Since: row.Busy.Since, Count: row.Busy.Count + 1}
 	if row.Busy.Count == 0 {

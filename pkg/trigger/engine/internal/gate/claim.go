@@ -66,6 +66,7 @@ type claim struct {
 func newClaim(a Admission, p trigger.ClaimParams) *claim {
 	p.NoBulk = a.NoBulk
 	p.Untried = a.probe
+	p.NoBusy = a.passesBusy
 	p.Tried = a.onlyTried
 	p.CountedOn = a.countedOn
 	c := &claim{params: p, slots: a.Slots, retryAt: a.RetryAt}
@@ -85,7 +86,7 @@ func (c *claim) next(bulkLast bool) trigger.ClaimParams {
 	}
 	p.BulkLast = bulkLast
 	p.Untried = p.Untried || c.untriedFirst
-	p.NoBusy = c.busyLast
+	p.NoBusy = p.NoBusy || c.busyLast
 	if c.slots != nil {
 		p.Slot = c.free[0]
 		p.MoreSlots = slices.Clone(c.free[1:min(len(c.free), p.Limit-len(c.rows))])
@@ -105,10 +106,10 @@ func (c *claim) add(p trigger.ClaimParams, got []trigger.Effect, err error) {
 		c.done = true
 	case p.Slotted:
 		c.slottedFirst = false
+	case len(got) == 0 && c.busyLast: // a row that was only rejected as busy still goes before the retries
+		c.busyLast = false
 	case len(got) == 0 && c.untriedFirst:
 		c.untriedFirst = false
-	case len(got) == 0 && c.busyLast:
-		c.busyLast = false
 	case len(got) == 0, c.slots == nil:
 		c.done = true
 	default:

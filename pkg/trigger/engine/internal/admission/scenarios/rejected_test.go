@@ -59,6 +59,24 @@ func TestW35_AGoodLaunchGoesBeforeManyRejectedOnes(t *testing.T) {
 	})
 }
 
+func TestW35_ALaunchThatWasBusyStillProbesAFailingBot(t *testing.T) {
+	const bad = 40
+	wasBusy := false
+	busyOnce := func(card string) error {
+		if err := rejectsBad(card); err != nil || wasBusy {
+			return err
+		}
+		wasBusy = true
+		return busy(time.Second)
+	}
+	play(t, 1, busyOnce, func(t *testing.T, s *scene) {
+		s.send("bad", bad)
+		enginetest.Pass(5 * time.Minute)
+		s.awaitOpenBreaker()
+		t.Log("the good launch waited for", s.await(2*time.Minute, s.send("good", 1)...))
+	})
+}
+
 func TestW35_ALaunchThatIsAlwaysBusyDelaysOnlyItself(t *testing.T) {
 	tier.Slow(t)
 	play(t, 1, busyForBad(20*time.Second), func(t *testing.T, s *scene) {
@@ -71,7 +89,7 @@ func TestW35_ALaunchThatIsAlwaysBusyDelaysOnlyItself(t *testing.T) {
 			enginetest.Pass(11 * time.Second)
 			s.await(time.Second, s.send("good", 1)...)
 		}
-		enginetest.Pass(time.Hour)
+		enginetest.Pass(2 * time.Hour) // the delay takes about an hour to reach its limit
 
 		requests := slices.DeleteFunc(s.all(), func(r request) bool { return r.card != bad })
 		last := len(requests) - 1
