@@ -82,11 +82,7 @@ func logCalls(t *testing.T, path string, src any) (out []logCall) {
 			}
 		}
 	}
-	constants := constantsOf(file)
 	literal := func(e ast.Expr) string {
-		if name, ok := e.(*ast.Ident); ok {
-			e = constants[name.Name]
-		}
 		lit, ok := e.(*ast.BasicLit)
 		if !ok || lit.Kind != token.STRING {
 			return ""
@@ -94,6 +90,13 @@ func logCalls(t *testing.T, path string, src any) (out []logCall) {
 		s, err := strconv.Unquote(lit.Value)
 		require.NoError(t, err)
 		return s
+	}
+	constants := constantsOf(file)
+	message := func(e ast.Expr) string {
+		if name, ok := e.(*ast.Ident); ok {
+			e = constants[name.Name]
+		}
+		return literal(e)
 	}
 	text := func(e ast.Expr) string {
 		var parts []string
@@ -119,8 +122,8 @@ func logCalls(t *testing.T, path string, src any) (out []logCall) {
 		switch {
 		case text(sel) == "loop.New":
 			for _, field := range call.Args[0].(*ast.CompositeLit).Elts {
-				if kv := field.(*ast.KeyValueExpr); text(kv.Key) == "Failed" && literal(kv.Value) != "" {
-					out = append(out, logCall{at: at, level: "warn", message: literal(kv.Value)})
+				if kv := field.(*ast.KeyValueExpr); text(kv.Key) == "Failed" && message(kv.Value) != "" {
+					out = append(out, logCall{at: at, level: "warn", message: message(kv.Value)})
 				}
 			}
 		case logField.MatchString(sel.Sel.Name) && len(call.Args) == 2 && (level != "" || literal(call.Args[0]) != ""):
@@ -130,7 +133,7 @@ func logCalls(t *testing.T, path string, src any) (out []logCall) {
 			}
 			out = append(out, logCall{at: at, key: key, value: text(call.Args[1])})
 		case sel.Sel.Name == "Msg" && len(call.Args) == 1 && level != "":
-			out = append(out, logCall{at: at, level: level, message: literal(call.Args[0])})
+			out = append(out, logCall{at: at, level: level, message: message(call.Args[0])})
 		case sel.Sel.Name == "Msgf" && level != "":
 			out = append(out, logCall{at: at, key: "(Msgf)"})
 		}
