@@ -171,6 +171,7 @@ linters:
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
+            - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/service/member
@@ -210,6 +211,7 @@ linters:
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/rule
             - github.com/triggerd/triggerd/internal/service/capability
+            - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/majority

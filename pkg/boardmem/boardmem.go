@@ -14,7 +14,7 @@ import (
 // Store is created by New, Open or Read. Without a file, all documents are in memory. With one, only the
 // indexes, the configuration and a cache are. It is safe for concurrent use.
 //
-// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.BudgetSummer], [trigger.ChangeIndex],
+// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.BoardListStore], [trigger.BudgetSummer], [trigger.ChangeIndex],
 // [trigger.ConnectedHooks], [trigger.DueIndex], [trigger.FleetIndex], [trigger.LaunchCounter], [trigger.LineReader], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
 // [trigger.RunOutputs], [trigger.SuspectIndex] and [trigger.UsageSummer]. It has two more:
 //
@@ -36,6 +36,7 @@ type ports interface {
 
 	trigger.AlertIndex
 	trigger.BlockerIndex
+	trigger.BoardListStore
 	trigger.BudgetSummer
 	trigger.ChangeIndex
 	trigger.ConnectedHooks

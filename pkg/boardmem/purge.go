@@ -7,7 +7,7 @@ func (s *store) TenantPurge(_ context.Context, tenantID string, limit int) (n in
 	defer s.lock()()
 	for _, part := range []func(tenantID string, limit int) int{
 		s.hooks.purge, s.cardPurge, s.events.purge, s.effects.purge, s.outputs.purge, s.lanes.purge, s.bulks.purge, s.bulkRows.purge, s.receipts.purge, s.usage.purge, s.instances.purge, s.hookStates.purge,
-		s.subscriptions.purge, s.projections.purge, s.bots.purge, s.boards.purge, s.tokenPurge, s.audit.purge, s.heads.purge,
+		s.subscriptions.purge, s.projections.purge, s.bots.purge, s.boards.purge, s.boardLists.purge, s.tokenPurge, s.audit.purge, s.heads.purge,
 	} {
 		if n < limit {
 			n += part(tenantID, limit-n)

@@ -32,7 +32,7 @@ func (s *store) documents(t *testing.T) []any {
 		content(s.cards.docs), content(s.comments), content(s.events.docs), content(s.heads), content(s.effects.docs), content(s.outputs), content(s.lanes),
 		content(s.boards.docs), content(s.bots.docs), content(s.hooks.docs), content(s.subscriptions.docs), content(s.projections.docs),
 		content(s.audit.docs), content(s.bulks.docs), content(s.bulkRows.docs), content(s.receipts.docs), content(s.usage.docs),
-		content(s.instances.docs), content(s.hookStates.docs), content(s.tenants.docs), content(s.tokens.docs), content(s.pauses.docs),
+		content(s.boardLists.docs), content(s.instances.docs), content(s.hookStates.docs), content(s.tenants.docs), content(s.tokens.docs), content(s.pauses.docs),
 	}
 	require.Len(t, all, len(s.stored), "add the new collection")
 	return all

@@ -107,6 +107,7 @@ func (t *table[T]) Delete(_ context.Context, tenantID, id string, revision int64
 // tables has the tables of a store.
 type tables struct {
 	boards        *table[tracker.Board]
+	boardLists    *table[trigger.BoardList]
 	bots          *table[trigger.Bot]
 	hooks         *table[trigger.Hook]
 	subscriptions *table[trigger.Subscription]
@@ -136,6 +137,7 @@ type tables struct {
 func newTables(s *store) tables {
 	t := tables{
 		boards:        newTable[tracker.Board](s, "boards"),
+		boardLists:    newLargeTable[trigger.BoardList](s, "board_lists"),
 		bots:          newTable[trigger.Bot](s, "bots"),
 		hooks:         newTable[trigger.Hook](s, "hooks"),
 		subscriptions: newTable[trigger.Subscription](s, "trigger_subscriptions"),

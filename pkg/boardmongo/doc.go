@@ -30,6 +30,7 @@
 //   - bot_instances (tenant/bot/name): Processes that fetch a bot's launches.
 //   - usage (tenant/day): Launches per day, for two days.
 //   - bulk_decisions, bulk_rows (tenant/id): Bulk operations and their row lists, for a day.
+//   - board_lists (tenant/board:kind:version-digest): The people and labels of declared boards (ADR 55).
 //   - hook_states (tenant/hook/…): Sync progress, GitHub's rate limits and recent webhooks.
 //   - receipts (tenant/…): Webhook ids and the latest state and feedback of each pull request for 30 days, and
 //     idempotency keys for a day. One receipt has the problems that were announced.

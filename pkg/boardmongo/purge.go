@@ -12,7 +12,7 @@ import (
 // purged are the collections with documents of tenants, in the order of TenantPurge.
 var purged = []string{
 	collHooks, collCards, collEvents, collEffects, collOutputs, collLanes, collBulks, collBulkRows, collReceipts, collUsage, collInstances, collHookStates, collSubscriptions, collProjections, collBots,
-	collBoards, collTokens, collAudit, collHeads,
+	collBoards, collBoardLists, collTokens, collAudit, collHeads,
 }
 
 // TenantPurge implements trigger.Store.

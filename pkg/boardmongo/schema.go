@@ -15,6 +15,7 @@ import (
 const (
 	collTenants       = "tenants"
 	collBoards        = "boards"
+	collBoardLists    = "board_lists"
 	collCards         = "cards"
 	collEvents        = "board_events"
 	collHeads         = "tenant_heads"

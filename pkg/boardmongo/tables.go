@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -53,6 +54,28 @@ func (t table[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
 		docs = nil // another resource has the name now (T9)
 	}
 	return decodeOne[T](t.coll, docs, err)
+}
+
+// GetMany implements capability.ManyGetter.
+func (t table[T]) GetMany(ctx context.Context, tenantID string, ids []string) (found []T, _ error) {
+	for some := range slices.Chunk(ids, maxShared) {
+		keys := make([]string, len(some))
+		for i, id := range some {
+			keys[i] = docKey(tenantID, trigger.PlaceOf[T](id))
+		}
+		slices.Sort(keys)
+		docs, err := t.s.findShared(ctx, lookup{coll: t.coll, field: "_id"}, tenantID, slices.Compact(keys)...)
+		docs = slices.DeleteFunc(slices.Clone(docs), func(doc bson.Raw) bool { // another resource has the name now (T9)
+			id := textOf(doc, "id")
+			return !slices.Contains(some, id) && !slices.Contains(some, trigger.PlaceOf[T](id))
+		})
+		decoded, err := decodeAll[T](docs, err)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, decoded...)
+	}
+	return found, nil
 }
 
 // List implements trigger.Table.

@@ -42,6 +42,10 @@ type Card struct {
 	// latest CardChange.
 	AppKey  string `json:"key,omitempty"`
 	Version int64  `json:"version,omitempty"`
+	// DisplayName is what people call a keyed card in its application, such as NW-103. It finds no card.
+	DisplayName string `json:"display_name,omitempty"`
+	// OnDeclaredBoard is set once a CardChange has found the card's board declared.
+	OnDeclaredBoard bool `json:"on_declared_board,omitempty"`
 
 	BoardID  string `json:"board_id"`
 	ColumnID string `json:"column_id"`
@@ -206,7 +210,7 @@ func (c *Card) Snapshot() *Snapshot {
 		BoardID: c.BoardID, ColumnID: c.ColumnID, Title: c.Title,
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
-		Number: c.Number, Author: c.authorLogin(), AppKey: c.AppKey,
+		Number: c.Number, Author: c.authorLogin(), AppKey: c.AppKey, DisplayName: c.DisplayName, OnDeclaredBoard: c.OnDeclaredBoard,
 		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
 		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason, Dormant: c.IsDormant(),
 	}
@@ -252,6 +256,8 @@ type Snapshot struct {
 	LockReason      string     `json:"-" bson:"lock_reason,omitempty"`
 	Dormant         bool       `json:"-" bson:"dormant,omitempty"`
 	AppKey          string     `json:"-" bson:"key,omitempty"`
+	DisplayName     string     `json:"-" bson:"display_name,omitempty"`
+	OnDeclaredBoard bool       `json:"-" bson:"on_declared_board,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }
@@ -273,11 +279,13 @@ type Board struct {
 	BoardSpec `bson:",inline"`
 	Revision  int64     `json:"revision"`
 	UpdatedAt time.Time `json:"updated_at"`
+	// Declared is set if an application owns the board. Only a BoardChange then edits the board.
+	Declared *Declaration `json:"declared,omitempty"`
 }
 
 // BoardSpec is what people set of a board.
 type BoardSpec struct {
-	Columns []Column `json:"columns" minItems:"1" maxItems:"100" doc:"left to right"`
+	Columns []Column `json:"columns" maxItems:"100" doc:"left to right; at least one, unless an application has declared the board"`
 }
 
 // Column is one column of a board.

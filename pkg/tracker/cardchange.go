@@ -38,6 +38,22 @@ type CardChange struct {
 	Body         *string  `json:"body,omitempty" doc:"a long body is cut"`
 	Due          *string  `json:"due,omitempty" doc:"the due date, such as 2027-03-31; none or an empty string removes it"`
 	Comment      string   `json:"comment,omitempty" doc:"a comment to add; a long one is cut"`
+
+	DisplayName *string `json:"display_name,omitempty" doc:"what people call the card, such as NW-103. It finds no card"`
+	RemoveDue   bool    `json:"remove_due,omitempty" doc:"removes the due date"`
+	Locked      *bool   `json:"locked,omitempty" doc:"locks or unlocks the conversation"`
+
+	Bulk  string     `json:"bulk,omitempty" doc:"changes with the same id count as one for the storm guard, and are bulk work"`
+	State *CardState `json:"state,omitempty" doc:"the application's card after the change. If the copy equals it, the feed doesn't launch for the change"`
+}
+
+// CardState has the values of an application's card that the feed returns.
+type CardState struct {
+	Column    string   `json:"column" doc:"the column's id"`
+	Labels    []string `json:"labels,omitempty" doc:"the labels, in any order"`
+	Assignees []string `json:"assignees,omitempty" doc:"the assigned people, in any order"`
+	Due       string   `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
+	Locked    bool     `json:"locked,omitempty" doc:"the conversation is locked"`
 }
 
 // CardContent is the card that a CardChange creates or imports.
@@ -52,6 +68,11 @@ type CardContent struct {
 	BlockedBy []string  `json:"blocked_by,omitempty" doc:"the cards that have to be finished first, such as key:T-16"`
 	Links     []string  `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
 	ActiveAt  time.Time `json:"active_at,omitempty,omitzero" doc:"only for import: the time of the latest activity, from which idle counts"`
+
+	DisplayName string    `json:"display_name,omitempty" doc:"what people call the card, such as NW-103. It finds no card"`
+	Locked      *bool     `json:"locked,omitempty" doc:"whether the conversation is locked. Without it, an existing card keeps its lock"`
+	Author      string    `json:"author,omitempty" doc:"only for import: the person who created the card"`
+	CreatedAt   time.Time `json:"created_at,omitempty,omitzero" doc:"only for import: when the card was created"`
 }
 
 // Supersedes reports whether the change applies at any higher version, and makes all earlier ones obsolete.

@@ -12,18 +12,21 @@ import (
 func (c *Column) Title() string { return cmp.Or(c.Name, c.ID) }
 
 // ColumnTitle returns the Title of the column with an id. It returns the id if the board is nil
-// or has no such column.
+// or knows no such column.
 func (b *Board) ColumnTitle(id string) string {
-	if b == nil || b.Column(id) == nil {
-		return id
+	if column := b.AnyColumn(id); column != nil {
+		return column.Title()
 	}
-	return b.Column(id).Title()
+	return id
 }
 
 // FindColumn returns the column that a text names. An id wins over a name, and an exact name
 // over one that differs in case, spacing or emoji. The error is a *FieldError for the field if
 // no column matches, or several match equally well.
 func (b *Board) FindColumn(field, text string) (*Column, error) {
+	if former := b.AnyColumn(text); former != nil && b.Column(text) == nil { // its id must not match another column's name
+		return nil, Fieldf(field, "the application has removed the column %s from the board %s", former.Title(), b.Title())
+	}
 	folded, key := Fold(text), columnKey(text, false)
 	for _, matches := range []func(c *Column) bool{
 		func(c *Column) bool { return c.ID == text },

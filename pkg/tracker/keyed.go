@@ -30,6 +30,8 @@ type AppliedChange struct {
 	// Discards is set for an import that has replaced unapplied changes in the outbox. The card's waiting timers then
 	// count from the import, because those changes may have ended them (W17, waits).
 	Discards bool `json:"discards,omitempty"`
+	// NoEcho is set if the card equaled the change's State afterwards. The feed then doesn't launch (W39, the feed).
+	NoEcho bool `json:"no_echo,omitempty"`
 }
 
 // KeyedCardID returns the id of the card with an application's key.

@@ -154,13 +154,15 @@ const (
 	SkipLaterRun MoveSkip = "later_run"
 	// SkipOtherBoard: the card has left the board of the action's column, and no other reason applies.
 	SkipOtherBoard MoveSkip = "other_board"
+	// SkipRetired: the board's application has removed the column.
+	SkipRetired MoveSkip = "retired"
 )
 
 // SkippedMove describes a move that an action did not make.
 type SkippedMove struct {
 	To     string   `json:"to" doc:"the name of the action's column"`
-	Reason MoveSkip `json:"reason" enum:"person_moved,finished,later_run,other_board"`
-	// By moved the card to Column, unless the reason is SkipLaterRun.
+	Reason MoveSkip `json:"reason" enum:"person_moved,finished,later_run,other_board,retired"`
+	// By moved the card to Column, unless the reason is SkipLaterRun or SkipRetired.
 	By     tracker.Actor `json:"by,omitempty,omitzero" doc:"who moved the card"`
 	Column string        `json:"column,omitempty" doc:"the name of the column that they moved it to"`
 	Board  string        `json:"board,omitempty" doc:"the board of that column, if the card has changed boards"`

@@ -160,6 +160,8 @@ type Effect struct {
 	Cue     *Cue `json:"cue,omitempty"`
 	// Skipped says why an action did not move the card, if its outcome is OutcomeMoveSkipped.
 	Skipped *SkippedMove `json:"skipped,omitempty"`
+	// Undeclared has the people and labels that an action has left out.
+	Undeclared *Undeclared `json:"undeclared,omitempty"`
 	// Left is the change with which the card left, if on_leave cancels or stops the launch for it.
 	Left *Departure `json:"left,omitempty"`
 	// MayBeStopped is not stored: an attempt sets it if on_leave may record a departure meanwhile.

@@ -44,6 +44,9 @@ type Subscription struct {
 	ManagedByFile bool `json:"managed_by_file,omitempty"`
 	// EditedAt is the ChangedAt of such an edit. The next apply clears it.
 	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
+	// FileDigest identifies a file's spec together with the stored spec that it resulted in. While both are the same,
+	// the file leaves the subscription unchanged, even if its application has renamed or removed what the file names.
+	FileDigest string `json:"file_digest,omitempty"`
 	// ByMember is set if a member has created the subscription, and no file has taken it over (T13, members).
 	ByMember bool `json:"by_member,omitempty"`
 	// ByMemberAt is when the member created it. Their undo ends there, since an earlier subscription may have had its name.
@@ -99,6 +102,8 @@ type SubscriptionSpec struct {
 	Digest bool `json:"digest,omitempty" doc:"with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"`
 	// Feed allows no conditions (W39, the feed).
 	Feed bool `json:"feed,omitempty" doc:"launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits"`
+	// Compact needs Feed.
+	Compact bool `json:"compact,omitempty" doc:"with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"`
 	// Order makes rows wait, too.
 	Order Order `json:"order,omitempty" enum:"card,trigger" doc:"send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"`
 	// OnLeave has no fixed default: see LeavePolicy.

@@ -96,6 +96,8 @@ func KeyOf(doc any) Key {
 	switch d := doc.(type) {
 	case *tracker.Board:
 		return Key{d.TenantID, d.ID, d.Revision, time.Time{}}
+	case *BoardList:
+		return Key{d.TenantID, d.ID, d.Revision, time.Time{}}
 	case *Bot:
 		return Key{d.TenantID, d.ID, d.Revision, time.Time{}}
 	case *Hook:

@@ -109,6 +109,13 @@ func CardWriteStep(plan *LaunchPlan, skipped *SkippedMove) Step {
 	return Step{From: []State{StateClaimed}, Set: map[string]any{"plan": plan, "skipped": skipped}}
 }
 
+// WithUndeclared returns a CardWriteStep that also stores what the action leaves out, which may be nil.
+func (s Step) WithUndeclared(undeclared *Undeclared) Step {
+	s.Set = maps.Clone(s.Set)
+	s.Set["undeclared"] = undeclared
+	return s
+}
+
 // ConsumeStep records that a claimed row has consumed its one-shot label.
 func ConsumeStep() Step { return SetField("consume_marked", true, StateClaimed) }
 

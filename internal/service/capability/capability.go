@@ -21,17 +21,18 @@ import (
 // Set has the optional interfaces of a store. A field is nil if the store lacks the interface.
 type Set struct {
 	// Features and guards need these. LogMissing names them.
-	Blockers  trigger.BlockerIndex
-	Connected trigger.ConnectedHooks
-	Due       trigger.DueIndex
-	Fleet     trigger.FleetIndex
-	Format    FormatChecker
-	Links     trigger.LinkIndex
-	Majority  majority.Store
-	OpenPulls trigger.OpenPullIndex
-	Outputs   trigger.RunOutputs
-	Queues    trigger.QueueIndex
-	Runs      trigger.RunIndex
+	Blockers   trigger.BlockerIndex
+	BoardLists trigger.BoardListStore
+	Connected  trigger.ConnectedHooks
+	Due        trigger.DueIndex
+	Fleet      trigger.FleetIndex
+	Format     FormatChecker
+	Links      trigger.LinkIndex
+	Majority   majority.Store
+	OpenPulls  trigger.OpenPullIndex
+	Outputs    trigger.RunOutputs
+	Queues     trigger.QueueIndex
+	Runs       trigger.RunIndex
 
 	// Only a database that other programs write to has these.
 	Outbox         trigger.EventOutbox
@@ -68,6 +69,7 @@ func Of(store any) (s Set) {
 		return view.Capabilities()
 	}
 	s.Blockers, _ = store.(trigger.BlockerIndex)
+	s.BoardLists, _ = store.(trigger.BoardListStore)
 	s.Connected, _ = store.(trigger.ConnectedHooks)
 	s.Due, _ = store.(trigger.DueIndex)
 	s.Fleet, _ = store.(trigger.FleetIndex)
@@ -109,6 +111,7 @@ func (s Set) LogMissing(log *zerolog.Logger) {
 		name, unavailable string
 	}{
 		{s.Blockers != nil, "trigger.BlockerIndex", "wait_for_blockers"},
+		{s.BoardLists != nil, "trigger.BoardListStore", "board changes"},
 		{s.Connected != nil, "trigger.ConnectedHooks", "tokens for trackers other than GitHub"},
 		{s.Due != nil, "trigger.DueIndex", "serving timers and run events beside another tenant's backlog, and reporting their lag"},
 		{s.Fleet != nil, "trigger.FleetIndex", "listing the worst tenants first in the status of more than 50 tenants"},

@@ -48,7 +48,7 @@ func shownTrigger(s *trigger.Subscription) trigger.Subscription {
 // sentenceOf returns when a trigger fires and what it does, without its texts and args.
 func sentenceOf(s *trigger.SubscriptionSpec) trigger.SubscriptionSpec {
 	out := trigger.SubscriptionSpec{
-		Title: s.Title, Disabled: s.Disabled, On: s.On, If: s.If, When: s.When, For: s.For, Idle: s.Idle, Feed: s.Feed, Digest: s.Digest,
+		Title: s.Title, Disabled: s.Disabled, On: s.On, If: s.If, When: s.When, For: s.For, Idle: s.Idle, Feed: s.Feed, Compact: s.Compact, Digest: s.Digest,
 		BotID: s.BotID, Mode: s.Mode, ToColumn: s.ToColumn, Do: shownAction(s.Do), Consume: s.Consume, Rank: s.Rank,
 		MaxPerMinute: s.MaxPerMinute, MaxPerCard: s.MaxPerCard, Approve: s.Approve, Missed: s.Missed, Overlap: s.Overlap, Rounds: s.Rounds,
 		WaitForBlockers: s.WaitForBlockers, Order: s.Order, OnLeave: s.OnLeave, Outsiders: s.Outsiders,
@@ -101,7 +101,7 @@ func Row(r *trigger.Effect) trigger.Effect {
 		SubscriptionID: r.SubscriptionID, SubscriptionRevision: r.SubscriptionRevision, BotID: r.BotID,
 		ProjectionID: r.ProjectionID, HookID: r.HookID, LaunchID: r.LaunchID, HasThen: r.HasThen,
 		EventSeq: r.EventSeq, CardID: r.CardID, CardRev: r.CardRev, Event: Event(&r.Event),
-		State: r.State, Outcome: r.Outcome, Reason: r.Reason, Skipped: r.Skipped, Left: r.Left, MadeGoodBy: r.MadeGoodBy,
+		State: r.State, Outcome: r.Outcome, Reason: r.Reason, Skipped: r.Skipped, Undeclared: r.Undeclared, Left: r.Left, MadeGoodBy: r.MadeGoodBy,
 		Timer: r.Timer, Idle: r.Idle, OrderKey: r.OrderKey, Rank: r.Rank, Preceded: r.Preceded, Postponed: r.Postponed, KnownAnswer: r.KnownAnswer,
 		Consume: r.Consume, ConsumeMarked: r.ConsumeMarked, LaunchAnyway: r.LaunchAnyway, ArgsDigest: r.ArgsDigest,
 		Attempts: r.Attempts, Generation: r.Generation, Retries: r.Retries, Replay: r.Replay, MaybeSent: r.MaybeSent,

@@ -130,7 +130,7 @@ func (View) CardsWrite(_ context.Context, writes ...tracker.CardWrite) []error {
 func (v View) Capabilities() capability.Set {
 	all := capability.Of(v.Store)
 	out := capability.Set{
-		Blockers: all.Blockers, Links: all.Links, Launches: all.Launches, Majority: all.Majority, Timed: all.Timed, SingleProcess: all.SingleProcess,
+		Blockers: all.Blockers, BoardLists: all.BoardLists, Links: all.Links, Launches: all.Launches, Majority: all.Majority, Timed: all.Timed, SingleProcess: all.SingleProcess,
 	}
 	wrapped := optional{all, v.Store}
 	if all.Queues != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -20,6 +21,11 @@ type Store struct {
 	NewProjections []trigger.Projection
 	// Handover is set if the resources come from a policy's file, which may drop or rename triggers.
 	Handover *handover.Handover
+}
+
+// Capabilities is for capability.Of. It forwards only what no planned resource changes.
+func (s *Store) Capabilities() capability.Set {
+	return capability.Set{BoardLists: capability.Of(s.Store).BoardLists}
 }
 
 // Boards implements trigger.Tables.

@@ -368,6 +368,16 @@ func (f *Faults) EffectSettleMany(ctx context.Context, settles []trigger.Settle)
 	return stands, err
 }
 
+// BoardLists implements trigger.BoardListStore.
+func (f *Faults) BoardLists() trigger.Table[trigger.BoardList] {
+	return f.Store.(trigger.BoardListStore).BoardLists()
+}
+
+// BoardsDeclaredCount implements trigger.BoardListStore.
+func (f *Faults) BoardsDeclaredCount(ctx context.Context, tenantID string) (int, error) {
+	return f.Store.(trigger.BoardListStore).BoardsDeclaredCount(ctx, tenantID)
+}
+
 // CardsBlockedBy implements trigger.BlockerIndex.
 func (f *Faults) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
 	return f.Store.(trigger.BlockerIndex).CardsBlockedBy(ctx, tenantID, cardIDs)

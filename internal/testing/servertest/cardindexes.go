@@ -17,6 +17,16 @@ func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string, limit i
 	return s.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID, limit)
 }
 
+// BoardLists implements trigger.BoardListStore.
+func (s *Store) BoardLists() trigger.Table[trigger.BoardList] {
+	return s.Store.(trigger.BoardListStore).BoardLists()
+}
+
+// BoardsDeclaredCount implements trigger.BoardListStore.
+func (s *Store) BoardsDeclaredCount(ctx context.Context, tenantID string) (int, error) {
+	return s.Store.(trigger.BoardListStore).BoardsDeclaredCount(ctx, tenantID)
+}
+
 // CardsBlockedBy implements trigger.BlockerIndex.
 func (s *Store) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
 	return s.Store.(trigger.BlockerIndex).CardsBlockedBy(ctx, tenantID, cardIDs)

@@ -165,6 +165,8 @@ func (a *API) register(api *routeTable) {
 	a.registerPlan(api)
 	a.registerCards(api)
 	a.registerCardChanges(api)
+	a.registerBoardChanges(api)
+	a.registerBoardLists(api)
 	a.registerKeyedCards(api)
 	a.registerPreview(api)
 	a.registerBoardView(api)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -22,15 +23,36 @@ type BoardStatus struct {
 	Revision  int64      `json:"revision"`
 	UpdatedAt time.Time  `json:"updated_at"`
 	Dangling  []Dangling `json:"dangling,omitempty" doc:"only in the response to a change: references that the change broke"`
+
+	Declared       bool             `json:"declared,omitempty" doc:"an application owns the board, so only board changes edit or delete it"`
+	Version        int64            `json:"version,omitempty" doc:"the version of the latest board change"`
+	Title          string           `json:"title,omitempty" doc:"what people call the declared board"`
+	CardURL        string           `json:"card_url,omitempty" doc:"the address of a card in the application"`
+	Retired        bool             `json:"retired,omitempty" doc:"the application has deleted the board. Lists omit it"`
+	RetiredColumns []tracker.Column `json:"retired_columns,omitempty" doc:"the columns that the application has removed, and that still have cards; omitted in lists"`
 }
 
 func newBoard(b *tracker.Board) Board {
-	return Board{config.Named{Name: b.Name()}, b.BoardSpec, BoardStatus{Revision: b.Revision, UpdatedAt: b.UpdatedAt}}
+	out := Board{config.Named{Name: b.Name()}, b.BoardSpec, BoardStatus{Revision: b.Revision, UpdatedAt: b.UpdatedAt}}
+	if d := b.Declared; d != nil {
+		out.Columns = append([]tracker.Column{}, b.Columns...)
+		out.Declared = true
+		out.Version = d.Version
+		out.Title = d.Title
+		out.CardURL = d.CardURL
+		out.Retired = d.Retired
+	}
+	return out
+}
+
+func (a *API) addRetiredColumns(ctx context.Context, b *tracker.Board, body *Board) (err error) {
+	body.RetiredColumns, err = declared.RetiredColumns(ctx, a.Store, b)
+	return err
 }
 
 func boardResource(a *API) *resource[tracker.Board, Board] {
 	return &resource[tracker.Board, Board]{
-		API: a, kind: &config.Boards, save: a.boardSave, remove: a.boardRemove,
+		API: a, kind: &config.Boards, save: a.boardSave, remove: a.boardRemove, more: a.addRetiredColumns,
 		create: "Create a board.", replace: "Change a board's columns. A column can't be removed while it has cards or a hook uses it.",
 		delete: "Delete a board. It must not have cards or hooks.",
 		show:   func(_ *config.References, b *tracker.Board) Board { return newBoard(b) },

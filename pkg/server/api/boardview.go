@@ -17,11 +17,15 @@ type BoardView struct {
 	Seq      int64          `json:"seq" doc:"the latest event in the log when the board was read; stream-events after it returns what has changed since"`
 	Sums     ops.BoardSums  `json:"sums" doc:"launches for cards of the board, at most 500 of each kind"`
 	Partial  bool           `json:"partial,omitempty" doc:"with text: the search stopped early, and more cards may match"`
+
+	Declared bool   `json:"declared,omitempty" doc:"an application owns the board"`
+	Title    string `json:"title,omitempty" doc:"what people call the declared board"`
 }
 
 // BoardColumn is a column with its cards.
 type BoardColumn struct {
 	tracker.Column
+	Retired  bool        `json:"retired,omitempty" doc:"the application has removed the column, which still has cards"`
 	Count    int         `json:"count" doc:"how many cards it has, capped at 10000"`
 	Cards    []BoardCard `json:"cards" doc:"by position. If there are too many: the latest of a terminal column, the first of others, and those that run or need a person"`
 	Triggers []string    `json:"triggers" doc:"the triggers that name the column"`
@@ -87,6 +91,9 @@ func (a *API) registerChanges(api *routeTable) {
 
 func newBoardView(v *ops.BoardView) BoardView {
 	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums, Partial: v.Partial}
+	if out.Declared = v.Board.IsDeclared(); out.Declared {
+		out.Title = v.Board.Declared.Title
+	}
 	for _, t := range v.Triggers {
 		spec := config.Shown(t.SubscriptionSpec)
 		spec.Args = nil
@@ -95,7 +102,7 @@ func newBoardView(v *ops.BoardView) BoardView {
 	}
 	for i := range v.Columns {
 		c := &v.Columns[i]
-		column := BoardColumn{Column: c.Column, Count: c.Count, Cards: make([]BoardCard, len(c.Cards)), Triggers: []string{}}
+		column := BoardColumn{Column: c.Column, Retired: c.Retired, Count: c.Count, Cards: make([]BoardCard, len(c.Cards)), Triggers: []string{}}
 		for _, t := range c.Triggers {
 			column.Triggers = append(column.Triggers, t.Name())
 		}

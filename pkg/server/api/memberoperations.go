@@ -34,6 +34,9 @@ var memberOperations = map[string]memberOperation{
 	"get-board":   {},
 	"view-board":  {},
 
+	"list-board-people": {},
+	"list-board-labels": {},
+
 	"list-cards":              {},
 	"get-card":                {},
 	"get-card-timeline":       {},

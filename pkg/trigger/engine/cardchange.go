@@ -15,3 +15,11 @@ import (
 func ApplyCardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
 	return keyed.ApplyOne(ctx, store, b, tenantID, change)
 }
+
+// BoardChanged is the result of ApplyBoardChange.
+type BoardChanged = keyed.BoardChanged
+
+// ApplyBoardChange applies a snapshot of an application's board (E10, board changes). Its errors are those of ApplyCardChange.
+func ApplyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.BoardChange) (BoardChanged, error) {
+	return keyed.ApplyBoardChange(ctx, store, b, tenantID, change)
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -47,6 +48,8 @@ type BoardView struct {
 // ColumnView is a column with its cards.
 type ColumnView struct {
 	tracker.Column
+	// Retired is set if the board's application has removed the column, which still has cards.
+	Retired bool
 	// Count is how many cards it has, up to tracker.CardCountMax.
 	Count int
 	Cards []CardView
@@ -110,14 +113,20 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 	if err != nil {
 		return nil, wrap(err)
 	}
-	v := &BoardView{Board: board, Seq: head.Seq, Columns: make([]ColumnView, len(board.Columns))}
+	retired, err := declared.RetiredColumns(ctx, x.store, board)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	columns := slices.Concat(board.Columns, retired)
+	v := &BoardView{Board: board, Seq: head.Seq, Columns: make([]ColumnView, len(columns))}
 	if v.Triggers, err = x.boardTriggers(ctx, board); err != nil {
 		return nil, wrap(err)
 	}
 	room := viewBytes
-	for i := range board.Columns {
+	for i := range columns {
 		c := &v.Columns[i]
-		c.Column = board.Columns[i]
+		c.Column = columns[i]
+		c.Retired = i >= len(board.Columns)
 		for _, t := range v.Triggers {
 			if !t.Everywhere && names(t.Subscription, board.ID, c.ID) {
 				c.Triggers = append(c.Triggers, t)

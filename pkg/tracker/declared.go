@@ -1,0 +1,124 @@
+package tracker
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Limits of declared boards. Retired boards and columns count toward none of them.
+const (
+	DeclaredBoardsMax = 1000 // per tenant
+	BoardPeopleMax    = 5000
+	BoardLabelsMax    = 1000
+)
+
+// cardKeyPlaceholder stands for a card's key in Declaration.CardURL.
+const cardKeyPlaceholder = "${card.key}"
+
+// Declaration is what a board keeps of its application's latest BoardChange (ADR 55). The board's Columns are those of
+// that change. Every other column id is retired, whether or not the board has ever had the column.
+type Declaration struct {
+	Version int64 `json:"version"`
+	// Digest tells a repeat from other content with the same version.
+	Digest  string `json:"digest"`
+	Title   string `json:"title,omitempty"`
+	CardURL string `json:"card_url,omitempty"`
+	// Retired is set while the application has deleted the board, which then has no Columns.
+	Retired bool `json:"retired,omitempty"`
+	// SwitchedAt is when the board was last retired or brought back; zero if neither has happened.
+	SwitchedAt time.Time `json:"switched_at,omitempty,omitzero"`
+	// TimersPending is set until the timers of the board's cards have followed that switch.
+	TimersPending bool `json:"timers_pending,omitempty"`
+	// FormerColumns has the latest removed columns, oldest first, for their names and Terminal.
+	FormerColumns []Column `json:"former_columns,omitempty"`
+	// LabelGroups has the ids of each group's labels.
+	LabelGroups [][]string `json:"label_groups,omitempty"`
+	// People and Labels are stored beside the board, because a change of a card doesn't need them.
+	People ListRef `json:"people,omitempty,omitzero"`
+	Labels ListRef `json:"labels,omitempty,omitzero"`
+}
+
+// ListRef names a stored list of a declared board. It is zero for an empty list, which restricts nothing.
+type ListRef struct {
+	ID string `json:"id"`
+	// Digest is equal for lists with equal entries, also of different boards.
+	Digest string `json:"digest"`
+}
+
+// IsDeclared reports whether an application owns the board. b may be nil, as in all methods of this file.
+func (b *Board) IsDeclared() bool { return b != nil && b.Declared != nil }
+
+// IsRetired reports whether the board's application has deleted the board.
+func (b *Board) IsRetired() bool { return b.IsDeclared() && b.Declared.Retired }
+
+// Title returns what people call the board: its declared title, or else its name.
+func (b *Board) Title() string {
+	switch {
+	case b == nil:
+		return ""
+	case b.IsDeclared():
+		return cmp.Or(b.Declared.Title, b.Name())
+	}
+	return b.Name()
+}
+
+// AnyColumn is Column that also finds a retired column, as long as the board remembers that column.
+func (b *Board) AnyColumn(id string) *Column {
+	if b == nil {
+		return nil
+	}
+	if column := b.Column(id); column != nil || !b.IsDeclared() {
+		return column
+	}
+	former := b.Declared.FormerColumns
+	if i := slices.IndexFunc(former, func(c Column) bool { return c.ID == id }); i >= 0 {
+		return &former[i]
+	}
+	return nil
+}
+
+// IsTerminal reports whether the cards in a column are finished. They stay so if the column is retired.
+func (b *Board) IsTerminal(columnID string) bool {
+	column := b.AnyColumn(columnID)
+	return column != nil && column.Terminal
+}
+
+// GroupOf returns the labels of a label's group, including that label; nil if the label has no group.
+func (b *Board) GroupOf(label string) []string {
+	if !b.IsDeclared() {
+		return nil
+	}
+	for _, group := range b.Declared.LabelGroups {
+		if ContainsFold(group, label) {
+			return group
+		}
+	}
+	return nil
+}
+
+// WithGroups returns an edit that also removes the other labels of each added label's group. If the edit adds several
+// labels of one group, the last one stays.
+func (b *Board) WithGroups(edit Edit) Edit {
+	for _, label := range slices.Backward(edit.AddLabels) {
+		group := b.GroupOf(label)
+		if group == nil || !ContainsFold(edit.AddLabels, label) { // a later label has replaced it
+			continue
+		}
+		others := slices.DeleteFunc(slices.Clone(group), InFold([]string{label}))
+		edit.AddLabels = slices.DeleteFunc(slices.Clone(edit.AddLabels), InFold(others))
+		edit.RemoveLabels = UniqueFold(slices.Concat(edit.RemoveLabels, others))
+	}
+	return edit
+}
+
+// CardURL returns the address of a keyed card in its application; "" if the board has no card_url, or the card no key.
+func (b *Board) CardURL(key string) string {
+	if !b.IsDeclared() || key == "" {
+		return ""
+	}
+	escaped := strings.ReplaceAll(url.QueryEscape(key), "+", "%20") // valid in a path, a query and a fragment
+	return strings.ReplaceAll(b.Declared.CardURL, cardKeyPlaceholder, escaped)
+}
