@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -16,6 +17,14 @@ import (
 
 // applyBodyMaxBytes allows a file of 1 MiB, escaped as JSON, and its secrets.
 const applyBodyMaxBytes = 8 << 20
+
+const (
+	// applyWait is how long a call waits for earlier ones. It leaves time for the work before the CLI times out.
+	applyWait = 45 * time.Second
+	// appliesWaitingMax is how many calls wait. Their bodies are not read yet, but each holds a place at the gate,
+	// where one caller gets at most half of admit.Running.
+	appliesWaitingMax = 100
+)
 
 // ApplyBody is a triggers.yaml and the secrets that it refers to. The caller sends
 // these, because the server must not read its own environment or files for them.
@@ -38,6 +47,8 @@ type ApplySecret struct {
 
 func (a *API) registerApply(api *routeTable) {
 	single := newCallLimit(1, true)
+	single.wait = applyWait
+	single.waiting = appliesWaitingMax
 	bounded := func(o *huma.Operation) { o.MaxBodyBytes = applyBodyMaxBytes; single.apply(o) }
 	onPost(api, "/v1/apply", func(ctx context.Context, in *struct {
 		FirstTenant string `query:"first_tenant" maxLength:"63" doc:"the tenant that top-level lists create if there is none yet; home by default"`

@@ -114,9 +114,10 @@ type callLimit struct {
 	// bodies includes the time in which a call's body is read. That saves memory if bodies
 	// are large, but a caller who sends slowly blocks the tenant's other calls.
 	bodies bool
-	// wait is how long a call waits for others to end before it is refused. At most waitingMax
+	// wait is how long a call waits for others to end before it is refused. At most waiting
 	// calls wait.
-	wait time.Duration
+	wait    time.Duration
+	waiting int
 
 	mu    sync.Mutex
 	calls map[string]*tenantCalls
@@ -132,7 +133,7 @@ type tenantCalls struct {
 }
 
 func newCallLimit(limit int, bodies bool) *callLimit {
-	return &callLimit{max: limit, bodies: bodies, calls: make(map[string]*tenantCalls)}
+	return &callLimit{max: limit, bodies: bodies, waiting: waitingMax, calls: make(map[string]*tenantCalls)}
 }
 
 // apply puts an operation under the limit. Operations can share one.
@@ -148,7 +149,7 @@ func (l *callLimit) enter(ctx context.Context, tenant string) bool {
 	}
 	of.n++
 	wait := l.wait
-	if of.n > l.max+waitingMax {
+	if of.n > l.max+l.waiting {
 		wait = 0
 	}
 	l.mu.Unlock()

@@ -116,7 +116,6 @@ func TestDearCallsAreFewAtOnce(t *testing.T) {
 		"explain": {2, "EventListByCard", http.MethodGet, "/v1/tenants/%s/cards/c1/explain", ""},
 		"dry run": {2, "HeadGet", http.MethodPost, "/v1/tenants/%s/subscriptions/dry-run", goodDraft},
 		"plan":    {2, "SubscriptionList", http.MethodPost, "/v1/tenants/%s/plan", "{}"},
-		"apply":   {1, "BoardList", http.MethodPost, "/v1/tenants/%s/apply", `{"file":"tenants: [{id: TENANT}]","dry_run":true}`},
 	} {
 		t.Run(op, func(t *testing.T) {
 			t.Parallel()
@@ -130,7 +129,7 @@ func TestDearCallsAreFewAtOnce(t *testing.T) {
 				return nil
 			})
 			call := func(tenant string) answer {
-				return b.do(t, b.requestAs(t, c.method, fmt.Sprintf(c.path, tenant), admin, strings.ReplaceAll(c.body, "TENANT", tenant), ""))
+				return b.do(t, b.requestAs(t, c.method, fmt.Sprintf(c.path, tenant), admin, c.body, ""))
 			}
 			var calls sync.WaitGroup
 			for _, tenant := range slices.Concat(slices.Repeat([]string{"acme"}, c.most), []string{"other"}) {
