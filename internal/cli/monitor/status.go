@@ -313,5 +313,8 @@ func flagFor(field string) string {
 		return "--map FROM=TO"
 	}
 	name = name[strings.LastIndex(name, ".")+1:]
+	if flag := map[string]string{"labels_all": "label", "labels_any": "any-label", "labels_none": "no-label"}[name]; flag != "" {
+		return "--" + flag + " NAME"
+	}
 	return "--" + strings.TrimSuffix(strings.ReplaceAll(name, "_", "-"), "s") + " NAME"
 }

@@ -10,7 +10,7 @@ import (
 // People link the blockers afterwards, when the card is already finished.
 func (r *Tenant) warnOfMissingBlockers(w *warnings, s *trigger.Subscription) {
 	board := r.board(s.On.BoardID)
-	if !s.WaitForBlockers || s.Do == nil || board == nil {
+	if !s.WaitForBlockers || s.Do == nil || board == nil || len(board.Columns) == 0 {
 		return
 	}
 	if to, _ := destination(r.planner(), &s.SubscriptionSpec); to == nil || !to.Terminal {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/rule/listed"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,6 +27,10 @@ type Tenant struct {
 	Chains *chain.Finder
 	// Planner is optional. By default it is built from Boards, Hooks and HookState.
 	Planner *editplan.Planner
+	// Lists has the people and labels of declared boards. It is optional.
+	Lists *listed.Lists
+	// MayHaveKeyedCards reports whether a board has an application's cards, or no cards yet. It is optional.
+	MayHaveKeyedCards func(boardID string) bool
 }
 
 // board returns the board with an id, or nil.

@@ -90,12 +90,15 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfLinksOnly(&w, s)
 	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
+	r.warnOfUnlisted(&w, s)
+	r.warnOfUnlistedLiterals(&w, s)
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
 	r.warnOfIdle(&w, s)
 	r.warnOfActionComments(&w, s)
 	r.warnOfTrackers(&w, s)
 	r.warnOfLocalCards(&w, s)
+	r.warnOfUnkeyedCards(&w, s)
 	r.warnOfVariables(&w, s)
 	r.warnOfRivals(&w, s)
 	r.warnOfColumnRivals(&w, s)
@@ -112,8 +115,9 @@ const BotActor = "bot:"
 var loginForm = lazyregexp.MustCompile(`^[\w-]+(\[bot\])?$`)
 
 func (r *Tenant) warnOfPeople(w *warnings, s *trigger.Subscription) {
+	hasLogins := func() bool { return !r.hasDisplayNames(s) && !r.seesDeclaredBoard(s) }
 	for i, who := range s.If.Assignees {
-		if !loginForm.MatchString(tracker.ParsePerson(who)) && !r.hasDisplayNames(s) {
+		if !loginForm.MatchString(tracker.ParsePerson(who)) && hasLogins() {
 			w.add(fmt.Sprintf("if.assignees[%d]", i), "%q is not a login, so it never matches an issue on GitHub: give each person's login, such as octocat", who)
 		}
 	}
@@ -122,7 +126,7 @@ func (r *Tenant) warnOfPeople(w *warnings, s *trigger.Subscription) {
 		case r.Bots[who] != nil:
 			w.add(field, "%q matches only a person with this name: for the bot, write %s%s", who, BotActor, who)
 			w.offer("Name the bot "+who, func(s *trigger.SubscriptionSpec) { s.On.Actors[i] = BotActor + who })
-		case strings.ContainsAny(who, " ,;/*") && !strings.HasPrefix(who, "token:") && !r.hasDisplayNames(s):
+		case strings.ContainsAny(who, " ,;/*") && !strings.HasPrefix(who, "token:") && hasLogins():
 			w.add(field, "%q is not a login or an email address, so it matches only an API token with this name: teams, patterns and full names are not supported", who)
 		}
 	}

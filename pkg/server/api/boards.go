@@ -53,7 +53,8 @@ func (a *API) addRetiredColumns(ctx context.Context, b *tracker.Board, body *Boa
 func boardResource(a *API) *resource[tracker.Board, Board] {
 	return &resource[tracker.Board, Board]{
 		API: a, kind: &config.Boards, save: a.boardSave, remove: a.boardRemove, more: a.addRetiredColumns,
-		create: "Create a board.", replace: "Change a board's columns. A column can't be removed while it has cards or a hook uses it.",
+		unlisted: (*tracker.Board).IsRetired,
+		create:   "Create a board.", replace: "Change a board's columns. A column can't be removed while it has cards or a hook uses it.",
 		delete: "Delete a board. It must not have cards or hooks.",
 		show:   func(_ *config.References, b *tracker.Board) Board { return newBoard(b) },
 		parts:  func(b *Board) (string, any, *string) { return b.Name, &b.BoardSpec, nil },
@@ -63,12 +64,24 @@ func boardResource(a *API) *resource[tracker.Board, Board] {
 // boardSave saves a board and returns the references that this breaks.
 func (a *API) boardSave(ctx context.Context, was, next *tracker.Board) ([]Dangling, error) {
 	if was == nil {
-		return nil, a.Store.Boards().Save(ctx, next)
+		return nil, a.boardCreate(ctx, next)
 	}
 	return a.editBoard(ctx, was.TenantID, func(w config.BoardWriter, l *links) error {
 		l.refs.Boards[next.Name()] = next
 		return w.Save(ctx, was, next)
 	})
+}
+
+// boardCreate saves a new board. If a retired board has its name, the error says so, because no list shows that board.
+func (a *API) boardCreate(ctx context.Context, board *tracker.Board) error {
+	err := a.Store.Boards().Save(ctx, board)
+	if !errors.Is(err, tracker.ErrConflict) {
+		return err
+	}
+	if have, gerr := a.Store.Boards().Get(ctx, board.TenantID, board.Name()); gerr == nil && have.IsRetired() {
+		return a.fail(config.CheckUndeclared(have))
+	}
+	return err
 }
 
 // boardRemove deletes a board and returns the references that this breaks.

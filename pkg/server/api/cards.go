@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -200,7 +200,7 @@ func (a *API) registerCards(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		gone, err := a.columnsGone(ctx, in.Tenant)
+		gone, err := a.columnsGone(ctx, in.Tenant, got.Cards)
 		if err != nil {
 			return nil, a.fail(err)
 		}
@@ -249,7 +249,7 @@ func (a *API) registerCards(api *routeTable) {
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 			return nil, a.fail(err)
 		}
-		out.ColumnGone = err != nil || board.Column(card.ColumnID) == nil
+		out.ColumnGone = err != nil || isColumnGone(board, card)
 		rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: in.Tenant, CardIDs: []string{in.Card}, Newest: true, Limit: cardEffects})
 		if err != nil {
 			return nil, a.fail(err)
@@ -282,17 +282,23 @@ func (a *API) registerCards(api *routeTable) {
 	}, named("get-card", "Get a card with its latest effects."), botReads(botInObject))
 }
 
-// columnsGone returns a function that reports whether a card's column was deleted.
-func (a *API) columnsGone(ctx context.Context, tenantID string) (func(*tracker.Card) bool, error) {
-	list, err := a.Store.Boards().List(ctx, tenantID)
+// columnsGone reads the boards of cards, and returns a function that reports whether a card's column was deleted.
+func (a *API) columnsGone(ctx context.Context, tenantID string, cards []tracker.Card) (func(*tracker.Card) bool, error) {
+	ids := make([]string, len(cards))
+	for i := range cards {
+		ids[i] = cards[i].BoardID
+	}
+	boards, err := declared.ReadBoards(ctx, a.Store.Boards(), tenantID, ids...)
 	if err != nil {
 		return nil, err
 	}
-	refs := config.References{Boards: config.ByName(list)}
-	return func(c *tracker.Card) bool {
-		board := refs.Board(c.BoardID)
-		return board == nil || board.Column(c.ColumnID) == nil
-	}, nil
+	return func(c *tracker.Card) bool { return isColumnGone(boards[c.BoardID], c) }, nil
+}
+
+// isColumnGone reports whether somebody has to move a card out of a deleted column. A declared board keeps a retired
+// column until the application has moved its cards.
+func isColumnGone(board *tracker.Board, card *tracker.Card) bool {
+	return board == nil || (!board.IsDeclared() && board.Column(card.ColumnID) == nil)
 }
 
 // namedBoard returns a board, or a *tracker.FieldError if it does not exist.
@@ -312,6 +318,22 @@ func (a *API) column(ctx context.Context, tenantID, name, text string) (boardID,
 		return "", "", err
 	}
 	column, err := board.FindColumn("column", text)
+	if err != nil {
+		return "", "", err
+	}
+	return board.ID, column.ID, nil
+}
+
+// columnOfNewCard is column for a card without a key, which a declared board does not take.
+func (a *API) columnOfNewCard(ctx context.Context, tenantID string, body *CardBody) (boardID, columnID string, err error) {
+	board, err := a.namedBoard(ctx, tenantID, body.Board)
+	if err != nil {
+		return "", "", err
+	}
+	if board.IsDeclared() {
+		return "", "", tracker.Fieldf("board", "belongs to an application: create the card there, so that the application sends a card change")
+	}
+	column, err := board.FindColumn("column", body.Column)
 	if err != nil {
 		return "", "", err
 	}
@@ -341,7 +363,7 @@ func (a *API) cardMake(ctx context.Context, tenantID, id string, again bool, bod
 	}
 	wctx, cancel := writeContext(ctx)
 	defer cancel()
-	boardID, columnID, err := a.column(wctx, tenantID, body.Board, body.Column)
+	boardID, columnID, err := a.columnOfNewCard(wctx, tenantID, body)
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}

@@ -19,6 +19,9 @@ import (
 // boardWith returns the board that gets the cards. If it is missing, it is created with the columns.
 func (a *API) boardWith(ctx context.Context, tenant, name string, columns []tracker.Column) (*Board, error) {
 	board, err := a.Store.Boards().Get(ctx, tenant, name)
+	if err == nil && board.IsDeclared() {
+		return nil, a.refuse(tracker.Fieldf("board", "belongs to an application, so it can't have a connection: use another board"))
+	}
 	if err == nil {
 		shown := newBoard(board)
 		return &shown, nil

@@ -83,7 +83,7 @@ func (e *exampleState) applied() bool {
 // obstacle says why the example would affect something of the user's; "" if it wouldn't.
 func (e *exampleState) obstacle() string {
 	hasOtherCards := e.cards > 0 && !e.applied()
-	if hasOtherCards || e.boardIsLinked() {
+	if hasOtherCards || e.boardIsLinked() || e.refs.Board(e.boardID).IsDeclared() {
 		return "the board " + example.Board + " is in use. To see a plan without a board, run `triggerd demo`"
 	}
 	for i := range e.subscriptions {

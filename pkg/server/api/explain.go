@@ -83,7 +83,11 @@ func (a *API) registerExplain(api *routeTable) {
 			draft.ByMember = stored.ByMember
 		}
 		setOwner(ctx, draft, a.Store.Now())
-		if found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...); len(found) > 0 {
+		found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...)
+		if err := refs.Err(); err != nil {
+			return nil, a.fail(err)
+		}
+		if len(found) > 0 {
 			return nil, a.refuse(faults(found))
 		}
 		dry, err := a.dryRun(ctx, refs, draft, &in.DryRunInput)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -81,6 +82,9 @@ func (a *API) misconfigured(ctx context.Context, tenantID string) (out []ops.Tro
 			t.Projection = d.Name
 		}
 		out = append(out, t)
+	}
+	if err := l.refs.Err(); err != nil && !errors.Is(err, declared.ErrListMissing) { // that lasts, and must not hide the rest
+		return nil, err
 	}
 	hooks, err := ops.HookTroubles(ctx, a.Store, l.hooks)
 	if err != nil {

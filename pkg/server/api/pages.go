@@ -57,6 +57,33 @@ func pageOf[T, V any](ctx context.Context, a *API, list string, table trigger.Ta
 	return &one[Page[V]]{page}, nil
 }
 
+// filteredPages is a table whose pages omit some resources, and are still full.
+type filteredPages[T any] struct {
+	trigger.Table[T]
+	omit func(*T) bool
+}
+
+func (t filteredPages[T]) Page(ctx context.Context, tenantID, afterID string, limit int) (page []T, _ error) {
+	for step := limit; ; step = max(limit, filteredStep) {
+		found, err := t.Table.Page(ctx, tenantID, afterID, step)
+		if err != nil {
+			return nil, err
+		}
+		for i := range found {
+			if len(page) < limit && !t.omit(&found[i]) {
+				page = append(page, found[i])
+			}
+		}
+		if len(page) == limit || len(found) < step {
+			return page, nil
+		}
+		afterID = trigger.KeyOf(&found[step-1]).ID
+	}
+}
+
+// filteredStep is how many resources are read at a time to replace omitted ones.
+const filteredStep = 100
+
 // pageStep is how many items of a page are read at first, and then twice as many each time while they
 // are small. The largest, events, have 100 KB.
 const pageStep = 17

@@ -67,6 +67,9 @@ func (a *API) practice(ctx context.Context, tenantID string) (*one[Practice], er
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return nil, a.fail(err)
 	}
+	if board.IsDeclared() {
+		return nil, huma.Error409Conflict("the practice board needs the name " + PracticeBoard + ", which an application's board has")
+	}
 	if sub == nil || board == nil || sub.On.BoardID != board.ID {
 		if err := a.applyAdditions(ctx, tenantID, "the practice board", practiceFile); err != nil {
 			return nil, err
@@ -108,6 +111,9 @@ func (a *API) applyAdditions(ctx context.Context, tenantID, what, file string) e
 
 // ensureCard creates a card in a board's first column. The key determines the card's id, so that there is one such card.
 func (a *API) ensureCard(ctx context.Context, board *tracker.Board, key string, body CardBody) (*made[Card], error) {
+	if len(board.Columns) == 0 { // it is being deleted
+		return nil, huma.Error409Conflict("the board " + board.Name() + " has no columns")
+	}
 	id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("triggerd:"+board.TenantID+"/"+board.ID+key)).String()
 	body.Board = board.Name()
 	body.Column = board.Columns[0].ID

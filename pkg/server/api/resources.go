@@ -82,6 +82,8 @@ type resource[T, V any] struct {
 	foresee func(ctx context.Context, was, next *T) []string
 	// warn, if set, adds the warnings that need the network to the response about a single resource.
 	warn func(ctx context.Context, v *T, body *V)
+	// unlisted, if set, selects the resources that lists omit.
+	unlisted func(v *T) bool
 	// save and remove replace Save and Delete of the table, if set. They return the references
 	// that they broke.
 	save   func(ctx context.Context, was, next *T) ([]Dangling, error)
@@ -90,6 +92,14 @@ type resource[T, V any] struct {
 
 // table returns the stored resources. `make docs` has no store.
 func (k *resource[T, V]) table() trigger.Table[T] { return k.kind.Table(k.Store) }
+
+// referencesOf reads what the resources can refer to. A board refers to nothing, so a page of boards reads no others.
+func (k *resource[T, V]) referencesOf(ctx context.Context, tenantID string) (*config.References, error) {
+	if k.kind.Name == config.Boards.Name {
+		return &config.References{}, nil
+	}
+	return k.references(ctx, tenantID)
+}
 
 // ResourceEdit is a resource in a path, and the condition of an edit.
 type ResourceEdit struct {
@@ -177,6 +187,9 @@ func (k *resource[T, V]) set(ctx context.Context, refs *config.References, v *T,
 	if k.kind.Compile != nil {
 		found = append(found, k.kind.Compile(v)...)
 	}
+	if err := refs.Err(); err != nil {
+		return err
+	}
 	if len(found) > 0 {
 		return faults(found)
 	}
@@ -221,7 +234,7 @@ func (k *resource[T, V]) list(ctx context.Context, in *ListInput) (*one[Page[V]]
 		}
 		return &one[Page[V]]{Page[V]{Items: []V{bot.Body}}}, nil
 	}
-	refs, err := k.references(ctx, in.Tenant)
+	refs, err := k.referencesOf(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -229,7 +242,11 @@ func (k *resource[T, V]) list(ctx context.Context, in *ListInput) (*one[Page[V]]
 	if k.listed != nil {
 		show = k.listed
 	}
-	return pageOf(ctx, k.API, k.kind.Path, k.table(), in.Tenant, in.After, in.Limit, func(v *T) V { return show(refs, v) })
+	table := k.table()
+	if k.unlisted != nil {
+		table = filteredPages[T]{table, k.unlisted}
+	}
+	return pageOf(ctx, k.API, k.kind.Path, table, in.Tenant, in.After, in.Limit, func(v *T) V { return show(refs, v) })
 }
 
 // post creates a resource.
@@ -237,7 +254,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	name, spec, secret := k.parts(&in.Body)
 	seed, again := newID(ctx)
 	id := tracker.NewID(name, seed)
-	refs, err := k.references(ctx, in.Tenant)
+	refs, err := k.referencesOf(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -281,7 +298,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	if err != nil {
 		return nil, k.fail(err)
 	}
-	if len(all) >= k.kind.Max {
+	if len(k.kind.SharingRoom(all, v)) >= k.kind.Max {
 		return nil, huma.Error409Conflict(fmt.Sprintf("a tenant can have at most %d %ss: delete one first", k.kind.Max, wording.Kind(k.kind.Name)))
 	}
 	if err := k.roomFor(all, nil, v); err != nil {
@@ -319,7 +336,7 @@ func (k *resource[T, V]) addWarnings(ctx context.Context, v *T, body *V) {
 
 // roomFor returns an error if the tenant has no room for next. was is nil if it is new.
 func (k *resource[T, V]) roomFor(all []T, was, next *T) error {
-	total := k.kind.SizeOf(all...)
+	total := k.kind.SizeOf(k.kind.SharingRoom(all, next)...)
 	if found := k.kind.Grow(&total, was, next); len(found) > 0 {
 		return &found[0]
 	}
@@ -339,7 +356,7 @@ func (k *resource[T, V]) write(ctx context.Context, was, next *T) ([]Dangling, e
 // unless If-Match forbids that. whole makes If-Match required.
 func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchInput, whole bool, change func(refs *config.References, next *T) (bool, error)) (*tagged[V], error) {
 	// References are read before the write, so that no read can fail after it was applied.
-	refs, err := k.references(ctx, in.Tenant)
+	refs, err := k.referencesOf(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
@@ -407,7 +424,7 @@ func (k *resource[T, V]) notes(ctx context.Context, was, next *T) []string {
 
 // drop deletes a resource.
 func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Deleted], error) {
-	refs, err := k.references(ctx, in.Tenant)
+	refs, err := k.referencesOf(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}

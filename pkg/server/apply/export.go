@@ -33,6 +33,8 @@ type Exported struct {
 
 	// byMembers has the kinds and names of what members have created.
 	byMembers []string
+	// hasDeclared is set if the tenant has declared boards, which no file describes.
+	hasDeclared bool
 }
 
 // LeftOut is a resource that can't be applied.
@@ -71,7 +73,11 @@ func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema 
 	hidden := false
 	err = errors.Join(
 		export(ctx, store, refs, out, &config.Boards, tenantID, func(n config.Named, b *tracker.Board) {
-			t.Boards = append(t.Boards, Board{n, b.BoardSpec})
+			if b.IsDeclared() {
+				out.hasDeclared = true
+			} else {
+				t.Boards = append(t.Boards, Board{n, b.BoardSpec})
+			}
 		}),
 		export(ctx, store, refs, out, &config.Bots, tenantID, func(n config.Named, b *trigger.Bot) {
 			b.BotSpec = config.ShowBot(b.BotSpec)
@@ -98,6 +104,7 @@ func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema 
 		export(ctx, store, refs, out, &config.Projections, tenantID, func(n config.Named, p *trigger.Projection) {
 			t.Projections = append(t.Projections, Projection{n, config.Shown(p.ProjectionSpec)})
 		}),
+		refs.Err(),
 	)
 	if err == nil {
 		err = out.write(&t, hidden, schema)
@@ -144,6 +151,9 @@ func (x *Exported) write(t *Tenant, hidden bool, schema string) error {
 	b.WriteString("\n")
 	if hidden {
 		b.WriteString("# /*** is the rest of a bot's URL, which may contain a token: write it in full if the bot does not exist yet.\n")
+	}
+	if x.hasDeclared {
+		b.WriteString("# Declared boards are omitted: the application must send them before triggers can name them.\n")
 	}
 	for _, name := range x.byMembers {
 		fmt.Fprintf(&b, "# by a member: %s. Review it: if this file creates or changes it, the limits of members no longer apply.\n", name)

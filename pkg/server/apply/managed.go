@@ -27,8 +27,9 @@ func (t *tenantPlan) planStatus(path string, c *Change, was, next *trigger.Subsc
 		t.planAdoption(path, c, was)
 	}
 	// An unchanged trigger is not saved otherwise, so it gets a write of its own, once.
-	if t.recordFile(next) && c.Action == Unchanged {
-		t.steps = append(t.steps, step{write: func(ctx context.Context) error { return t.saveRecord(ctx, was) }})
+	recorded := t.recordFile(next)
+	if c.Action == Unchanged && (recorded || next.FileDigest != was.FileDigest) {
+		t.steps = append(t.steps, step{write: func(ctx context.Context) error { return t.saveRecord(ctx, was, next.FileDigest) }})
 	}
 	if c.Action == Updated && !was.EditedAt.IsZero() && was.EditedAt.Equal(was.ChangedAt) {
 		c.notef("the file reverts the edit by %s at %s", was.ChangedBy, was.ChangedAt.UTC().Format("2006-01-02 15:04 MST"))
@@ -88,15 +89,17 @@ func (t *tenantPlan) recordFile(s *trigger.Subscription) bool {
 	return !recorded
 }
 
-// saveRecord saves only what recordFile sets, and keeps the trigger's last editor, timers and schedule.
-func (t *tenantPlan) saveRecord(ctx context.Context, was *trigger.Subscription) error {
+// saveRecord saves only the file's digest and what recordFile sets. It keeps the trigger's last editor, timers and schedule.
+func (t *tenantPlan) saveRecord(ctx context.Context, was *trigger.Subscription, digest string) error {
 	return t.update(ctx, "record the file of", was.ID, func(s *trigger.Subscription) (bool, error) {
 		adoptedElsewhere := s.Policy != was.Policy && s.Policy != t.file.policy
 		if adoptedElsewhere || !s.ChangedAt.Equal(was.ChangedAt) {
 			return false, tracker.ErrConflict
 		}
 		s.Revision++
-		return t.recordFile(s), nil
+		hasNewDigest := s.FileDigest != digest
+		s.FileDigest = digest
+		return t.recordFile(s) || hasNewDigest, nil
 	})
 }
 

@@ -32,7 +32,7 @@ func takeOver[T any](t *tenantPlan, k *config.Kind[T], v *T, it item) bool {
 // changes reports whether the file has another spec or secret for a stored resource, or adds it to a policy.
 func changes[T any](t *tenantPlan, k *config.Kind[T], stored *T, it item) bool {
 	next := *stored
-	faults := config.Set(t.refs, k, &next, it.spec)
+	faults, _ := config.SetFromFile(t.refs, k, &next, it.spec)
 	if len(faults) > 0 || len(diff(t.refs, k, stored, &next)) > 0 {
 		return true
 	}

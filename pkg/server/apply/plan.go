@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -172,7 +173,7 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		c.Warnings = append(c.Warnings, t.refs.BotWarnings(t.refs.Bots[c.Name])...)
 	}
 	t.steps = append(t.steps, t.last...)
-	return err
+	return cmp.Or(err, t.refs.Err())
 }
 
 const beingDeleted = "the tenant is being deleted: apply again when it is gone"
@@ -246,6 +247,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if ofTriggers && t.policy.drops(trigger.KeyOf(v).ID) {
 			continue
 		}
+		if member.Owns(v) { // it is marked instead
+			continue
+		}
 		for _, ref := range config.ColumnRefs(v) {
 			if i := slices.IndexFunc(t.removed, func(r config.ColumnRef) bool { return r.BoardID == ref.BoardID && r.Column == ref.Column }); i >= 0 {
 				t.errorf(t.removed[i].Field, "the column %s can't be removed: the %s %s still refers to it", show(ref.Column), wording.Kind(k.Name), name)
@@ -257,10 +261,16 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 	if err != nil {
 		return err
 	}
-	room, total := k.Max-len(stored), k.SizeOf(kept...)
+	created := k.New(t.spec.ID, "")
+	room := k.Max - len(k.SharingRoom(stored, created))
+	total := k.SizeOf(k.SharingRoom(kept, created)...)
 	for _, it := range items {
 		path := it.path
 		was, next := old[it.name], k.New(t.spec.ID, tracker.NewID(it.name, uuid.NewString()))
+		if board, ok := any(was).(*tracker.Board); ok && board.IsDeclared() {
+			t.keepDeclared(board, it.spec.(*tracker.BoardSpec))
+			continue
+		}
 		if was != nil {
 			*next = *was
 		} else if room--; room == -1 {
@@ -271,10 +281,10 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		takesOver := was != nil && takeOver(t, k, next, it)
 		bot, _ := it.spec.(*trigger.BotSpec)
-		faults := config.Set(t.refs, k, next, it.spec)
+		faults, marks := config.SetFromFile(t.refs, k, next, it.spec)
 		t.refuse(path, slices.DeleteFunc(faults, func(fault tracker.FieldError) bool { return t.file.excuses(bot, &fault) }))
 		var details []string
-		var warnings []match.Warning
+		warnings := markWarnings(marks)
 		if board, ok := any(next).(*tracker.Board); ok && was != nil {
 			if warnings, err = t.keepStatuses(ctx, any(was).(*tracker.Board), board); err != nil {
 				return err
@@ -340,7 +350,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 				c.Next = v.On.Next(t.now, config.NextTimes)
 			}
 			if len(t.errs) == 0 {
-				c.Warnings = t.refs.Warnings(v)
+				c.Warnings = append(c.Warnings, t.refs.Warnings(v)...)
 			}
 			t.planRepair(ctx, c, any(was).(*trigger.Subscription), v)
 			t.refs.Planned = append(t.refs.Planned, *v)

@@ -15,7 +15,7 @@ import (
 
 // BoardWriter edits and deletes boards. It removes no column that has cards or that a hook uses,
 // and returns a *trigger.RefusedError instead. That is checked before the write and again after
-// it; if a card or a hook was added in between, the columns are restored.
+// it; if a card or a hook was added in between, the columns are restored. It refuses a declared board.
 type BoardWriter struct {
 	// Store or Clock also has CardCount, as every trigger.Store does, unless the store has no cards.
 	Store trigger.Tables
@@ -29,6 +29,9 @@ func RemovedColumns(was, next *tracker.Board) []tracker.Column {
 
 // Save replaces a board by its next revision.
 func (w BoardWriter) Save(ctx context.Context, was, next *tracker.Board) error {
+	if err := CheckUndeclared(was); err != nil {
+		return err
+	}
 	becomesTerminal := func(c tracker.Column) bool {
 		return c.Terminal && was.Column(c.ID) != nil && !was.Column(c.ID).Terminal
 	}
@@ -52,6 +55,9 @@ func (w BoardWriter) Save(ctx context.Context, was, next *tracker.Board) error {
 // Delete first removes the board's columns, so that no card can be created on it, and then the
 // board. If the columns have to be restored, the board still exists.
 func (w BoardWriter) Delete(ctx context.Context, was *tracker.Board) error {
+	if err := CheckUndeclared(was); err != nil {
+		return err
+	}
 	bare := *was
 	bare.Columns = nil
 	Boards.Edited(&bare, w.Clock.Now())
@@ -155,6 +161,9 @@ func (w BoardWriter) restore(ctx context.Context, was *tracker.Board, columns []
 		board, err := w.Store.Boards().Get(ctx, was.TenantID, was.ID)
 		if err != nil {
 			return notRestored(was, err)
+		}
+		if board.IsDeclared() { // a board change has replaced the columns meanwhile
+			return why
 		}
 		for _, c := range columns {
 			if board.Column(c.ID) == nil {

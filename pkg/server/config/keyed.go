@@ -3,6 +3,7 @@ package config
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -21,7 +22,7 @@ func (w BoardWriter) CheckConnectable(ctx context.Context, was, next *trigger.Ho
 	p := tracker.CardListParams{TenantID: next.TenantID, BoardID: next.BoardID, Limit: tracker.CardScanMax}
 	for {
 		page, err := cards.CardList(ctx, p)
-		if slices.ContainsFunc(page.Cards, func(c tracker.Card) bool { return c.AppKey != "" }) {
+		if slices.ContainsFunc(page.Cards, hasKey) {
 			return tracker.Fieldf("board", "has an application's keyed cards, so it can't be connected to a tracker: use another board")
 		}
 		if err != nil || page.Next == nil {
@@ -30,3 +31,28 @@ func (w BoardWriter) CheckConnectable(ctx context.Context, was, next *trigger.Ho
 		p.After = page.Next
 	}
 }
+
+// keyedCardsSample is how many of a board's cards are read for a warning.
+const keyedCardsSample = 50
+
+// keyedCardsReader returns a function that reports whether a board has no cards, or a keyed one among its first. It
+// reads each board once, and reports false after an error.
+func keyedCardsReader(ctx context.Context, tables trigger.Tables, tenantID string) func(boardID string) bool {
+	cards := capability.Behind(tables).CardLists
+	if cards == nil {
+		return nil
+	}
+	var mu sync.Mutex
+	known := make(map[string]bool)
+	return func(boardID string) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if _, ok := known[boardID]; !ok {
+			page, err := cards.CardList(ctx, tracker.CardListParams{TenantID: tenantID, BoardID: boardID, Limit: keyedCardsSample})
+			known[boardID] = err == nil && (len(page.Cards) == 0 || slices.ContainsFunc(page.Cards, hasKey))
+		}
+		return known[boardID]
+	}
+}
+
+func hasKey(c tracker.Card) bool { return c.AppKey != "" }

@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -28,7 +29,9 @@ type Named struct {
 type Kind[T any] struct {
 	Name string // "bot"
 	Path string // "bots", as the API's paths and the file have it
-	Max  int    // per tenant
+	Max  int    // per room of a tenant
+	// Room returns the room that a resource counts toward. Nil if the kind has only the tenant's.
+	Room func(v *T) Room
 
 	Table func(trigger.Tables) trigger.Table[T]
 	New   func(tenantID, id string) *T
@@ -58,6 +61,25 @@ const ExpressionFields = "when, args, body, answer"
 // specsMaxBytes limits the specs of all resources of one kind in a tenant, as JSON. Many calls read all
 // of them.
 const specsMaxBytes = 2 << 20
+
+// Room is a group of a tenant's resources of one kind. Each room has the kind's limits on number and size for itself.
+type Room int
+
+const (
+	// roomOfTenant has the resources that a file can create.
+	roomOfTenant Room = iota
+	// roomOfDeclared has the declared boards. Only board changes write them, under their own limits.
+	roomOfDeclared
+)
+
+// SharingRoom returns those of all that count toward the same limits as v.
+func (k *Kind[T]) SharingRoom(all []T, v *T) []T {
+	if k.Room == nil {
+		return all
+	}
+	room := k.Room(v)
+	return slices.DeleteFunc(slices.Clone(all), func(other T) bool { return k.Room(&other) != room })
+}
 
 // Size is what resources count towards their tenant's limits, in bytes.
 type Size struct{ specs, expressions int }
@@ -133,6 +155,12 @@ var (
 		Spec:   func(b *tracker.Board) any { return &b.BoardSpec },
 		Check:  func(_ *References, _, b *tracker.Board) []tracker.FieldError { return faults(b.Validate()) },
 		Edited: func(b *tracker.Board, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
+		Room: func(b *tracker.Board) Room {
+			if b.IsDeclared() {
+				return roomOfDeclared
+			}
+			return roomOfTenant
+		},
 	}
 	Bots = Kind[trigger.Bot]{
 		Name: "bot", Path: "bots", Max: 100, Table: trigger.Tables.Bots,
@@ -195,7 +223,7 @@ var (
 		},
 		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
 		Check: func(refs *References, was, s *trigger.Subscription) []tracker.FieldError {
-			found := append(refs.checkColumns(s), refs.checkActions(s)...)
+			found := slices.Concat(refs.resolveNames(was, s), refs.checkColumns(s), refs.checkActions(s))
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)
@@ -225,7 +253,7 @@ var (
 		Spec: func(p *trigger.Projection) any { return &p.ProjectionSpec },
 		Check: func(refs *References, _, p *trigger.Projection) []tracker.FieldError {
 			from, to := refs.Board(p.FromBoardID), refs.Board(p.ToBoardID)
-			if from == nil || to == nil {
+			if from == nil || to == nil || from.IsRetired() || to.IsDeclared() {
 				return nil // Set has found that
 			}
 			return faults(p.Validate(from, to), trigger.CheckProjections(refs.Projections, p))

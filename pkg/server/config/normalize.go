@@ -157,6 +157,9 @@ func normalizeHook(s *trigger.HookSpec) []tracker.FieldError {
 func (r *References) columnIDs(v any) []tracker.FieldError {
 	id := func(boardID, text string) string {
 		if board := r.Board(boardID); board != nil {
+			if c := formerColumn(board, text); c != nil {
+				return c.ID
+			}
 			if c, err := board.FindColumn("", text); err == nil {
 				return c.ID
 			}

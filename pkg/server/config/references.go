@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/lint"
+	"github.com/triggerd/triggerd/internal/rule/listed"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -38,6 +39,10 @@ type References struct {
 	storedHooks  func() ([]trigger.Hook, error)
 	// hookState reads a state of one of the tenant's hooks.
 	hookState func(id string) (*trigger.HookState, error)
+	// lists has the people and labels of the declared boards.
+	lists *listed.Lists
+	// mayHaveKeyedCards reads the first cards of a board.
+	mayHaveKeyedCards func(boardID string) bool
 	// chains bounds and remembers the warnings' searches for triggers that fire each other.
 	chains *chain.Finder
 	// noLinkIndex, noBlockerIndex and noQueueIndex are set if the store lacks that interface.
@@ -63,8 +68,10 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 	hooks := sync.OnceValues(func() ([]trigger.Hook, error) { return tables.Hooks().List(ctx, tenantID) })
 	hookState := hookStateReader(ctx, tables, tenantID)
 	optional := capability.Of(tables)
+	byName := ByName(boards)
 	return &References{
-		Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
+		lists: listed.New(ctx, tables, byName), mayHaveKeyedCards: keyedCardsReader(ctx, tables, tenantID),
+		Boards: byName, Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
 		chains: new(chain.Finder), noConnectedHooks: optional.Connected == nil, noLinkIndex: optional.Links == nil,
 		noBlockerIndex: optional.Blockers == nil, noQueueIndex: optional.Queues == nil,
 	}, err
@@ -133,7 +140,7 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 		}
 		return id
 	})
-	return slices.Concat(found, refs.columnIDs(v), k.Check(refs, &was, v))
+	return slices.Concat(found, refs.columnIDs(v), refs.checkDeclared(v), k.Check(refs, &was, v))
 }
 
 // WithoutDefaults returns a spec as it is stored: fields that have their default are empty.
@@ -265,6 +272,9 @@ func (r *References) checkColumns(v any) (found []tracker.FieldError) {
 		case c.BoardID == "" && isHook: // checkTrackerHook reports it
 		case c.BoardID == "":
 			return []tracker.FieldError{{Field: "on.board", Want: "is required with on.from, on.to, if.columns and to_column, and for an action's move: it says whose columns those are"}}
+		case b.IsRetired(): // checkDeclared reports it
+		case formerColumn(b, c.Column) != nil:
+			found = append(found, tracker.FieldError{Field: c.Field, Want: fmt.Sprintf("the application has deleted the column %q: choose another one", b.ColumnTitle(c.Column))})
 		case b != nil && b.Column(c.Column) == nil:
 			_, err := b.FindColumn(c.Field, c.Column)
 			found = append(found, faults(err)...)
@@ -273,8 +283,8 @@ func (r *References) checkColumns(v any) (found []tracker.FieldError) {
 	return found
 }
 
-// Dangling returns the fields of a resource that refer to something deleted. If a board was
-// deleted, the fields with its columns are left out. Without references it returns nil.
+// Dangling returns the fields of a resource that refer to something deleted, or that would add cards to a
+// declared board. If a board was deleted, the fields with its columns are left out. Without references it returns nil.
 func Dangling[T any](refs *References, k *Kind[T], v *T) (fields []string) {
 	if refs == nil {
 		return nil
@@ -290,11 +300,11 @@ func Dangling[T any](refs *References, k *Kind[T], v *T) (fields []string) {
 		return id
 	})
 	for _, c := range ColumnRefs(v) {
-		if b := refs.Board(c.BoardID); b != nil && b.Column(c.Column) == nil && !slices.Contains(fields, c.Field) {
+		if b := refs.Board(c.BoardID); b != nil && !b.IsRetired() && b.Column(c.Column) == nil && !slices.Contains(fields, c.Field) {
 			fields = append(fields, c.Field)
 		}
 	}
-	return fields
+	return append(fields, refs.declaredMarks(v)...)
 }
 
 // faults returns the *tracker.FieldErrors among errs.

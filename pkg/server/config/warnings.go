@@ -45,6 +45,9 @@ func (r *References) tenant() *lint.Tenant {
 		Hooks:     sync.OnceValues(r.hooks),
 		HookState: r.hookState,
 		Chains:    cmp.Or(r.chains, new(chain.Finder)),
+		Lists:     r.lists,
+
+		MayHaveKeyedCards: r.mayHaveKeyedCards,
 	}
 }
 

@@ -27,17 +27,25 @@ var columnFields = map[string][]string{
 // from a path of a tenant. Only the default table gets names. The ids stay if the boards can't be
 // read, as with a bot's token.
 func (f OutputFlag) NameColumns(ctx context.Context, a *APIClient, path string) func(json.RawMessage) json.RawMessage {
-	boards := sync.OnceValue(func() []api.Board {
+	tenant, _, _ := strings.Cut(strings.TrimPrefix(path, client.Path("tenants")+"/"), "/")
+	boards := sync.OnceValue(func() *api.Page[api.Board] {
 		var page api.Page[api.Board]
-		tenant, _, _ := strings.Cut(strings.TrimPrefix(path, client.Path("tenants")+"/"), "/")
 		_, _ = a.Get(ctx, TenantPath(tenant, "boards"), url.Values{"limit": {strconv.Itoa(tracker.BoardsMax)}}, &page)
-		return page.Items
+		return &page
 	})
 	boardOf := func(name string) *tracker.Board {
-		if at := slices.IndexFunc(boards(), func(b api.Board) bool { return b.Name == name }); at >= 0 {
-			return &tracker.Board{BoardSpec: boards()[at].BoardSpec}
+		page := boards()
+		if at := slices.IndexFunc(page.Items, func(b api.Board) bool { return b.Name == name }); at >= 0 {
+			return &tracker.Board{BoardSpec: page.Items[at].BoardSpec}
 		}
-		return nil
+		if page.Next == "" {
+			return nil
+		}
+		var board api.Board // declared boards may fill further pages
+		_, _ = a.Get(ctx, TenantPath(tenant, "boards", name), nil, &board)
+		board.Name = name
+		page.Items = append(page.Items, board)
+		return &tracker.Board{BoardSpec: board.BoardSpec}
 	}
 	return func(text json.RawMessage) json.RawMessage {
 		i, err := output.DecodeItem(text)

@@ -33,7 +33,8 @@ func (ProjectionKind) resource() *Resource   { return &projectionResource }
 var (
 	BoardResource = Resource{
 		"board", "boards", "boards",
-		view.BoardColumns, nil,
+		view.BoardColumns,
+		[]output.Column{{Head: "RETIRED COLUMNS", Show: view.RetiredColumns}, {Head: "CARD URL", Path: "status.card_url"}},
 		nil,
 	}
 	BotResource = Resource{

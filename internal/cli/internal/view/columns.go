@@ -21,8 +21,15 @@ import (
 
 // The columns of the tables.
 var (
-	BoardColumns = []output.Column{{Head: "BOARD", Path: "name"}, {Head: "COLUMNS", Show: columnTitles, Cut: true}, {Head: "IDS", Show: ColumnIDs, Wide: true}, {Head: "CHANGED", Path: "status.updated_at"}}
-	BotColumns   = []output.Column{
+	BoardColumns = []output.Column{
+		{Head: "BOARD", Path: "name"},
+		{Head: "TITLE", Path: "status.title", Cut: true},
+		{Head: "COLUMNS", Show: columnTitles, Cut: true},
+		{Head: "IDS", Show: ColumnIDs, Wide: true},
+		{Head: "DECLARED", Show: declaredVersion},
+		{Head: "CHANGED", Path: "status.updated_at"},
+	}
+	BotColumns = []output.Column{
 		{Head: "BOT", Path: "name"},
 		{Head: "KIND", Path: "kind"},
 		{Head: "URL", Path: "url", Cut: true},
@@ -316,6 +323,23 @@ func columnTitles(board output.Item) string {
 		titles = append(titles, c.Title())
 	}
 	return strings.Join(titles, ", ")
+}
+
+// declaredVersion says which version of a declared board is stored; "" for another board.
+func declaredVersion(board output.Item) string {
+	status := output.ItemAs[api.BoardStatus](output.Mapping(board["status"]))
+	switch {
+	case status.Retired:
+		return fmt.Sprintf("deleted in version %d", status.Version)
+	case status.Declared:
+		return fmt.Sprintf("version %d", status.Version)
+	}
+	return ""
+}
+
+// RetiredColumns lists the columns that an application has removed from a board, and that still have cards.
+func RetiredColumns(board output.Item) string {
+	return columnTitles(output.Item{"columns": output.Mapping(board["status"])["retired_columns"]})
 }
 
 // ColumnIDs lists the columns of a board by id.
