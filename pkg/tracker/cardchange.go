@@ -91,18 +91,26 @@ func (c *CardChange) Validate() error {
 			return err
 		}
 	}
+	if c.Bulk != "" {
+		if err := checkID("bulk", c.Bulk, keyMaxBytes); err != nil {
+			return err
+		}
+	}
 	if c.Board != "" && !ValidName(c.Board) {
 		return Fieldf("board", "must match %s", namePattern)
 	}
-	if c.Create != nil && !c.Create.ActiveAt.IsZero() {
-		return Fieldf("create.active_at", "is allowed only in import")
+	if field := c.Create.historyField(); field != "" {
+		return Fieldf("create."+field, "is allowed only in import")
+	}
+	if c.RemoveDue && c.Due != nil && *c.Due != "" {
+		return Fieldf("remove_due", "can't be combined with due")
 	}
 	labels := newNameSet(Fold)
 	people := newNameSet(foldPerson)
 	return cmp.Or(
 		c.checkCombination(), c.Create.validate("create", labels, people), c.Import.validate("import", labels, people),
-		labels.add("add_labels", c.AddLabels), labels.add("remove_labels", c.RemoveLabels),
-		people.add("assign", c.Assign), people.add("unassign", c.Unassign), checkDue("due", c.Due),
+		labels.add("add_labels", c.AddLabels), labels.checkRemoved("remove_labels", c.RemoveLabels),
+		people.add("assign", c.Assign), people.checkRemoved("unassign", c.Unassign), checkDue("due", c.Due), c.State.validate(),
 	)
 }
 
@@ -129,6 +137,9 @@ func (c *CardChange) checkCombination() error {
 		{"body", c.Body != nil},
 		{"due", c.Due != nil},
 		{"comment", c.Comment != ""},
+		{"display_name", c.DisplayName != nil},
+		{"remove_due", c.RemoveDue},
+		{"locked", c.Locked != nil},
 	} {
 		switch {
 		case field.set && first != "":
@@ -154,7 +165,40 @@ func (c *CardContent) validate(field string, labels, people nameSet) error {
 	case len(c.Links) > linksMax:
 		return Fieldf(field+".links", "at most %d links", linksMax)
 	}
+	if c.Author != "" {
+		if err := checkID(field+".author", c.Author, AssigneeMaxBytes); err != nil {
+			return err
+		}
+	}
 	return cmp.Or(labels.add(field+".labels", c.Labels), people.add(field+".assignees", c.Assignees), checkDue(field+".due", &c.Due))
+}
+
+// historyField returns the first field that is set and that only an import may have, or "". c may be nil.
+func (c *CardContent) historyField() string {
+	switch {
+	case c == nil:
+	case !c.ActiveAt.IsZero():
+		return "active_at"
+	case c.Author != "":
+		return "author"
+	case !c.CreatedAt.IsZero():
+		return "created_at"
+	}
+	return ""
+}
+
+// validate checks a state, which may be nil. A state is only compared, so it may have two spellings of one name.
+func (s *CardState) validate() error {
+	if s == nil {
+		return nil
+	}
+	if strings.TrimSpace(s.Column) == "" {
+		return Fieldf("state.column", "must not be empty")
+	}
+	exactly := func(name string) string { return name }
+	return cmp.Or(
+		newNameSet(exactly).add("state.labels", s.Labels), newNameSet(exactly).add("state.assignees", s.Assignees), checkDue("state.due", &s.Due),
+	)
 }
 
 func checkDue(field string, due *string) error {
@@ -206,6 +250,19 @@ func (s nameSet) add(field string, names []string) error {
 			return Fieldf(at, "counts as the same name as another in %s; case is ignored", other.field)
 		}
 		s.seen[s.fold(name)] = listed
+	}
+	return nil
+}
+
+// checkRemoved checks the names that a change removes. The change may add another spelling of one, but not the same.
+func (s nameSet) checkRemoved(field string, names []string) error {
+	if err := newNameSet(s.fold).add(field, names); err != nil {
+		return err
+	}
+	for i, name := range names {
+		if added := s.seen[s.fold(name)]; added.name == name {
+			return Fieldf(fmt.Sprintf("%s[%d]", field, i), "is also in %s", added.field)
+		}
 	}
 	return nil
 }

@@ -61,7 +61,9 @@ var knownFeatures = map[string]bool{
 	featureColumnName:      true,
 	featureCommands:        true,
 	featureComments:        true,
+	featureCompact:         true,
 	featureCreateDue:       true,
+	featureDeclaredBoards:  true,
 	featureDigestTotal:     true,
 	featureDormant:         true,
 	featureDue:             true,
@@ -179,6 +181,7 @@ func (s *Subscription) features() (list []string) {
 		{name: featureGlob},
 		{name: featureKeyedCards},
 		{featureFeed, s.Feed},
+		{featureCompact, s.Compact},
 	} {
 		if f.byField || slices.Contains(ofExpressions, f.name) {
 			list = append(list, f.name)

@@ -13,9 +13,16 @@ import (
 // Repair begins the tracker.BoardEvent.Bulk of the changes that a comparison with the tracker makes.
 const Repair = "repair:"
 
-// origins begin the tracker.BoardEvent.Bulk of sweeps, runs for all cards, the timers of backfills, those of imports,
-// repairs, and undo. Reactions inherit it. A person's change of several cards has another one.
-var origins = []string{"custom:schedule.due:", "custom:subscription.run_all:", "custom:timer.started:", "card.imported", Repair, "undo:"}
+// Import is the tracker.BoardEvent.Bulk of an application's imports, and of the timers that any import starts.
+const Import = "card.imported"
+
+// Change begins the tracker.BoardEvent.Bulk of an application's changes that have a `bulk` id.
+const Change = "change:"
+
+// origins begin the tracker.BoardEvent.Bulk of sweeps, runs for all cards, the timers of backfills, imports, an
+// application's bulk changes, repairs, and undo. Reactions inherit it. A change of several cards in triggerd's own API
+// has another one.
+var origins = []string{"custom:schedule.due:", "custom:subscription.run_all:", "custom:timer.started:", Import, Change, Repair, "undo:"}
 
 // Is reports whether a card's event with this tracker.BoardEvent.Bulk is bulk work.
 func Is(bulk string) bool {

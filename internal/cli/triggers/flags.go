@@ -53,6 +53,7 @@ type subscriptionFlags struct {
 	Idle      *string           `field:"idle" env:"-" help:"Like --for, but a change or comment by a person or a run postpones it. With --schedule: only cards without activity for this long." placeholder:"DURATION"`
 	Digest    *bool             `field:"digest" env:"-" negatable:"" help:"With --schedule and --board: send one launch that lists the matching cards."`
 	Feed      *bool             `field:"feed" env:"-" negatable:"" help:"Launch the bot with the card's state after every change of a keyed card."`
+	Compact   *bool             `field:"compact" env:"-" negatable:"" help:"With --feed: send only the card's state and the comment, and never its description."`
 	Blockers  *bool             `field:"wait_for_blockers" env:"-" name:"wait-for-blockers" negatable:"" help:"Wait until the card's blockers are finished."`
 	Order     *string           `field:"order" env:"-" help:"Send launches in the order of their events: card for those of each card, trigger for all. Empty for no order." placeholder:"SCOPE"`
 	OnLeave   string            `field:"on_leave" env:"-" help:"What happens if the card is taken back: keep, cancel an unsent launch, or also stop a run. By default stop with --then, and otherwise keep." placeholder:"POLICY"`

@@ -22,6 +22,13 @@ type wholeCard struct {
 	Board string `json:"board"`
 	Title string `json:"title"`
 	values
+	Locked *bool `json:"locked,omitempty"`
+}
+
+// sentState is the application's card after a change.
+type sentState struct {
+	values
+	Locked bool `json:"locked,omitempty"`
 }
 
 type change struct {
@@ -39,10 +46,26 @@ type change struct {
 	Unassign     []string   `json:"unassign,omitempty"`
 	Title        string     `json:"title,omitempty"`
 	Comment      string     `json:"comment,omitempty"`
+	Due          string     `json:"due,omitempty"`
+	RemoveDue    bool       `json:"remove_due,omitempty"`
+	Locked       *bool      `json:"locked,omitempty"`
+	Bulk         string     `json:"bulk,omitempty"`
+	State        *sentState `json:"state,omitempty"`
 }
 
 // passesGaps reports whether the change applies at any higher version.
 func (c *change) passesGaps() bool { return c.Import != nil || c.Delete }
+
+// lockAfter returns whether a card is locked after the change.
+func (c *change) lockAfter(locked bool) bool {
+	switch {
+	case c.Locked != nil:
+		return *c.Locked
+	case c.Import != nil && c.Import.Locked != nil:
+		return *c.Import.Locked
+	}
+	return locked
+}
 
 type state struct {
 	Key          string
@@ -69,6 +92,11 @@ type app struct {
 	cards map[string]card
 	// comments has the texts that the feed has sent, by id.
 	comments map[string]string
+	// boards is nil unless the application declares its boards. Such an application also sends `state`, and refuses
+	// results that don't fit its boards.
+	boards map[string]boardChange
+	// refusals are committed, and have yet to be sent.
+	refusals []change
 }
 
 func newApp() *app { return &app{cards: make(map[string]card), comments: make(map[string]string)} }
@@ -91,8 +119,12 @@ func (a *app) receive(body string) error {
 		a.comments[launch.Comment.ID] = launch.Comment.Text
 	}
 	if have := a.cards[launch.State.Key]; have.Version == launch.State.Version && have.Rev < launch.State.Rev {
+		own := have.state
 		have.state = *launch.State
 		a.cards[have.Key] = have
+		if refusal, refuses := a.refusal(own, have); refuses {
+			a.refusals = append(a.refusals, a.commitLocked(refusal))
+		}
 	}
 	return nil
 }
@@ -101,6 +133,10 @@ func (a *app) receive(body string) error {
 func (a *app) commit(c change) change {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	return a.commitLocked(c)
+}
+
+func (a *app) commitLocked(c change) change {
 	next := a.cards[c.Key]
 	c.Version = max(c.Version, next.Version+1)
 	switch {
@@ -109,7 +145,7 @@ func (a *app) commit(c change) change {
 	case c.Import != nil && next.Column == "":
 		next = card{state: state{values: c.Import.values}, board: c.Import.Board, title: c.Import.Title}
 	case c.Import != nil:
-		c.Import = &wholeCard{Board: next.board, Title: next.title, values: next.values}
+		c.Import = &wholeCard{Board: next.board, Title: next.title, values: next.values, Locked: c.Import.Locked}
 	}
 	if c.Board != "" {
 		next.board = c.Board
@@ -120,13 +156,20 @@ func (a *app) commit(c change) change {
 	if c.Title != "" {
 		next.title = c.Title
 	}
-	next.Labels = edited(next.Labels, c.AddLabels, c.RemoveLabels)
+	if c.Due != "" || c.RemoveDue {
+		next.Due = c.Due
+	}
+	next.Locked = c.lockAfter(next.Locked)
+	next.Labels = edited(next.Labels, c.AddLabels, slices.Concat(c.RemoveLabels, a.boards[next.board].rivalsOf(c.AddLabels)))
 	next.Assignees = edited(next.Assignees, c.Assign, c.Unassign)
 	next.Key = c.Key
 	next.Version = c.Version
 	next.Rev = 0
 	next.exists = !c.Delete
 	a.cards[c.Key] = next
+	if a.boards != nil {
+		c.State = &sentState{values: next.values, Locked: next.Locked}
+	}
 	return c
 }
 

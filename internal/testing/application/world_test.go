@@ -39,7 +39,8 @@ bots:
   - {name: agent, url: %[1]q, secret: {env: SECRET}}
 triggers:
 `
-	feed = "  - {name: sync, feed: true, bot: app}\n"
+	feed        = "  - {name: sync, feed: true, bot: app}\n"
+	compactFeed = "  - {name: sync, feed: true, compact: true, bot: app}\n"
 )
 
 // site is a running triggerd, as an admin reaches it.

@@ -121,7 +121,7 @@ func TestE9_ABadChangeNamesItsFieldAndChangesNothing(t *testing.T) {
 		`"board":"issues"`:                              "board",
 		`"add_labels":["one more"]`:                     "add_labels",
 		`"add_labels":["Ab","aB"]`:                      "add_labels[1]",
-		`"add_labels":["l1"],"remove_labels":["L1"]`:    "remove_labels[0]",
+		`"add_labels":["l1"],"remove_labels":["l1"]`:    "remove_labels[0]",
 		`"assign":["@mona","mona"]`:                     "assign[1]",
 		`"assign":["` + strings.Repeat("x", 256) + `"]`: "assign[0]",
 		`"unassign":[" "]`:                              "unassign[0]",

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -28,10 +29,12 @@ type reader func(path string, value json.RawMessage) error
 func Read(fields Object) (c tracker.CardChange, err error) {
 	err = readObject("", fields, map[string]reader{
 		"key": id(&c.Key), "version": version(&c.Version), "actor": id(&c.Actor),
-		"create": content(&c.Create), "import": content(&c.Import), "delete": typed(&c.Delete, "true or false"),
+		"create": content(&c.Create), "import": content(&c.Import), "delete": flag(&c.Delete),
 		"board": id(&c.Board), "move": id(&c.Move),
 		"add_labels": ids(&c.AddLabels), "remove_labels": ids(&c.RemoveLabels), "assign": ids(&c.Assign), "unassign": ids(&c.Unassign),
 		"title": text(&c.Title), "body": text(&c.Body), "due": text(&c.Due), "comment": text(&c.Comment),
+		"display_name": optionalID(&c.DisplayName), "remove_due": flag(&c.RemoveDue), "locked": flag(&c.Locked),
+		"bulk": id(&c.Bulk), "state": state(&c.State),
 	})
 	return c, cmp.Or(err, c.Validate())
 }
@@ -61,7 +64,22 @@ func content(to **tracker.CardContent) reader {
 		return readObject(path+".", fields, map[string]reader{
 			"board": id(&c.Board), "column": id(&c.Column), "title": text(&c.Title), "body": text(&c.Body), "due": text(&c.Due),
 			"labels": ids(&c.Labels), "assignees": ids(&c.Assignees), "blocked_by": ids(&c.BlockedBy), "links": ids(&c.Links),
-			"active_at": typed(&c.ActiveAt, "a time such as 2027-03-31T09:30:00Z"),
+			"display_name": id(&c.DisplayName), "locked": flag(&c.Locked),
+			"author": id(&c.Author), "active_at": instant(&c.ActiveAt), "created_at": instant(&c.CreatedAt),
+		})
+	}
+}
+
+func state(to **tracker.CardState) reader {
+	return func(path string, value json.RawMessage) error {
+		var fields Object
+		if err := typed(&fields, "an object")(path, value); err != nil {
+			return err
+		}
+		s := new(tracker.CardState)
+		*to = s
+		return readObject(path+".", fields, map[string]reader{
+			"column": id(&s.Column), "labels": ids(&s.Labels), "assignees": ids(&s.Assignees), "due": text(&s.Due), "locked": flag(&s.Locked),
 		})
 	}
 }
@@ -77,6 +95,10 @@ func typed[T any](to *T, want string) reader {
 }
 
 func text[T string | *string](to *T) reader { return typed(to, "a string") }
+
+func flag[T bool | *bool](to *T) reader { return typed(to, "true or false") }
+
+func instant(to *time.Time) reader { return typed(to, "a time such as 2027-03-31T09:30:00Z") }
 
 var integerForm = lazyregexp.MustCompile(`^-?[0-9]+$`)
 
@@ -107,6 +129,13 @@ func id(to *string) reader {
 			return nil
 		}
 		return typed(to, "a string or an integer")(path, value)
+	}
+}
+
+func optionalID(to **string) reader {
+	return func(path string, value json.RawMessage) error {
+		*to = new(string)
+		return id(*to)(path, value)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"io"
+	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,6 +35,19 @@ func (l LongTexts) Restore(c *tracker.CardChange) {
 		if text, found := l[*field]; found {
 			*field = text
 		}
+	}
+}
+
+// ReplaceControls replaces the control characters in a change's texts with U+FFFD, except line breaks and tabs.
+func ReplaceControls(c *tracker.CardChange) {
+	replace := func(r rune) rune {
+		if unicode.IsControl(r) && !strings.ContainsRune("\n\r\t", r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}
+	for _, field := range textsOf(c) {
+		*field = strings.Map(replace, *field)
 	}
 }
 

@@ -41,14 +41,8 @@ func (boardChangeBody) Schema(r huma.Registry) *huma.Schema {
 		ids = append(ids, entry["id"])
 		names = append(names, entry["name"])
 	}
-	for _, id := range ids {
-		*id = huma.Schema{Description: id.Description, OneOf: []*huma.Schema{{Type: huma.TypeString}, {Type: huma.TypeInteger}}}
-	}
-	for _, name := range names {
-		name.Format = multiline
-		name.MaxLength = new(changejson.MaxBytes)
-		name.PrecomputeMessages()
-	}
+	acceptIntegers(ids...)
+	acceptAnyText(names...)
 	return ref
 }
 

@@ -18,28 +18,29 @@ import (
 
 // CardHead has the fields of a card that lists also show.
 type CardHead struct {
-	ID         string            `json:"id"`
-	Name       string            `json:"name" doc:"octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7"`
-	Key        string            `json:"key,omitempty" doc:"the application's id of a keyed card; key:T-17 names that card"`
-	Version    int64             `json:"version,omitempty" doc:"the version of the application's latest change"`
-	Rev        int64             `json:"rev"`
-	Board      string            `json:"board"`
-	Column     string            `json:"column"`
-	Position   string            `json:"position,omitempty" doc:"a column is sorted by position, compared as strings, then by id"`
-	Title      string            `json:"title"`
-	Labels     []string          `json:"labels"`
-	Assignees  []string          `json:"assignees"`
-	Due        string            `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
-	Locked     bool              `json:"locked,omitempty" doc:"the conversation is locked, on the tracker or by an action"`
-	LockReason string            `json:"lock_reason,omitempty" doc:"why it is locked, if that is known"`
-	External   *tracker.External `json:"external,omitempty"`
-	BlockedBy  []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
-	Links      []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
-	PullStates PullStates        `json:"pull_request_states,omitempty" doc:"open, closed or merged, for each link whose pull request a hook has reported"`
-	Milestone  string            `json:"milestone,omitempty" doc:"the issue's milestone; read-only"`
-	Type       string            `json:"type,omitempty" doc:"the issue's type; read-only"`
-	Priority   string            `json:"priority,omitempty" doc:"the issue's priority; read-only"`
-	OpenedAt   time.Time         `json:"opened_at,omitempty,omitzero" doc:"when the card's issue was created. In expressions, this is card.created_at"`
+	ID          string            `json:"id"`
+	Name        string            `json:"name" doc:"octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7"`
+	Key         string            `json:"key,omitempty" doc:"the application's id of a keyed card; key:T-17 names that card"`
+	DisplayName string            `json:"display_name,omitempty" doc:"what people call a keyed card in its application, such as NW-103. It finds no card"`
+	Version     int64             `json:"version,omitempty" doc:"the version of the application's latest change"`
+	Rev         int64             `json:"rev"`
+	Board       string            `json:"board"`
+	Column      string            `json:"column"`
+	Position    string            `json:"position,omitempty" doc:"a column is sorted by position, compared as strings, then by id"`
+	Title       string            `json:"title"`
+	Labels      []string          `json:"labels"`
+	Assignees   []string          `json:"assignees"`
+	Due         string            `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
+	Locked      bool              `json:"locked,omitempty" doc:"the conversation is locked, on the tracker or by an action"`
+	LockReason  string            `json:"lock_reason,omitempty" doc:"why it is locked, if that is known"`
+	External    *tracker.External `json:"external,omitempty"`
+	BlockedBy   []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
+	Links       []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
+	PullStates  PullStates        `json:"pull_request_states,omitempty" doc:"open, closed or merged, for each link whose pull request a hook has reported"`
+	Milestone   string            `json:"milestone,omitempty" doc:"the issue's milestone; read-only"`
+	Type        string            `json:"type,omitempty" doc:"the issue's type; read-only"`
+	Priority    string            `json:"priority,omitempty" doc:"the issue's priority; read-only"`
+	OpenedAt    time.Time         `json:"opened_at,omitempty,omitzero" doc:"when the card's issue was created. In expressions, this is card.created_at"`
 	// Bot is the bot that a subscription wrote onto the card (promote), BotArgs its
 	// arguments.
 	Bot     string            `json:"bot,omitempty"`
@@ -66,7 +67,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount, PullRequest: c.PullRequest,
-		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, Version: c.Version,
+		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, DisplayName: c.DisplayName, Version: c.Version,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}

@@ -129,6 +129,9 @@ func sentRequest(row *trigger.Effect, bot *trigger.Bot) (*SentRequest, error) {
 	if err != nil {
 		return nil, err
 	}
+	if compact := body.State != nil && body.Card == nil; compact { // encoding has added the fields that it omits
+		text = storedBody(row)
+	}
 	if x == nil {
 		return &SentRequest{Body: text}, nil
 	}

@@ -23,19 +23,36 @@ func (cardChangeBody) Schema(r huma.Registry) *huma.Schema {
 	ref := r.Schema(reflect.TypeFor[tracker.CardChange](), true, "")
 	change := resolve(r, ref).Properties
 	content := resolve(r, change["create"]).Properties
-	for _, text := range []*huma.Schema{change["title"], change["body"], change["comment"], content["title"], content["body"]} {
+	state := resolve(r, change["state"]).Properties
+	acceptAnyText(change["title"], change["body"], change["comment"], content["title"], content["body"])
+	acceptIntegers(change["key"], change["actor"], change["bulk"], content["author"])
+	acceptIntegers(change["add_labels"].Items, change["remove_labels"].Items, change["assign"].Items, change["unassign"].Items)
+	acceptIntegers(content["labels"].Items, content["assignees"].Items, state["labels"].Items, state["assignees"].Items)
+	for _, name := range []*huma.Schema{change["display_name"], content["display_name"]} {
+		acceptIntegers(name)
+		name.Extensions = map[string]any{replacesInvalid: true}
+	}
+	for _, due := range []*huma.Schema{change["due"], content["due"], state["due"]} {
+		due.Nullable = true
+	}
+	return ref
+}
+
+// acceptAnyText lets texts have any length and any characters. Their operation cuts and cleans them.
+func acceptAnyText(texts ...*huma.Schema) {
+	for _, text := range texts {
 		text.Format = multiline
 		text.MaxLength = new(changejson.MaxBytes)
+		text.Extensions = map[string]any{replacesInvalid: true}
 		text.PrecomputeMessages()
 	}
-	ids := []*huma.Schema{change["key"], change["actor"], content["labels"].Items, content["assignees"].Items}
-	for _, list := range []string{"add_labels", "remove_labels", "assign", "unassign"} {
-		ids = append(ids, change[list].Items)
-	}
+}
+
+// acceptIntegers lets ids be strings or integers.
+func acceptIntegers(ids ...*huma.Schema) {
 	for _, id := range ids {
 		*id = huma.Schema{Description: id.Description, OneOf: []*huma.Schema{{Type: huma.TypeString}, {Type: huma.TypeInteger}}}
 	}
-	return ref
 }
 
 // cardChangeResult is the response to a change.
@@ -62,6 +79,7 @@ func (a *API) applyCardChange(ctx context.Context, in *cardChangeInput) (*one[ca
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
+	changejson.ReplaceControls(&change)
 	wctx, cancel := writeContext(ctx)
 	defer cancel()
 	changed, err := engine.ApplyCardChange(wctx, a.Store, a.Board, in.Tenant, change)

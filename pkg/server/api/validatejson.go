@@ -37,6 +37,9 @@ const multiline = "multiline"
 // verbatim is the schema format of a value that is passed on as it is. Its operation checks it.
 const verbatim = "verbatim"
 
+// replacesInvalid is the schema extension of a text whose operation replaces control characters and invalid Unicode.
+const replacesInvalid = "x-replaces-invalid-characters"
+
 // errJSON means that a body is not valid JSON at all. Other errors are about its content.
 var errJSON = errors.New("not JSON")
 
@@ -151,6 +154,9 @@ func (c *jsonCheck) value(schema *huma.Schema, depth int) error {
 		}
 		return c.array(schema, depth+1)
 	case string:
+		if schema != nil && schema.Extensions[replacesInvalid] != nil {
+			break
+		}
 		// Without a schema any JSON is allowed, so line breaks are, too.
 		lines := schema == nil || schema.Type == "" || schema.Format == multiline
 		if fault := textFault(tok, raw, lines); fault != "" {

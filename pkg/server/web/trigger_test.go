@@ -227,4 +227,11 @@ func TestFeedInTheBuilder(t *testing.T) {
 	for _, absent := range []string{"row-approve", "row-limits", "row-when", "row-then", "can only be edited in YAML"} {
 		require.NotContains(t, page, absent)
 	}
+
+	require.True(t, editorPage.edit(t, "sync").set("compact", "on").save())
+	require.True(t, editorPage.edit(t, "sync").set("title", "Sync").save())
+	require.True(t, s.savedTrigger(t, "sync").Compact, "an edit keeps it")
+	require.NotContains(t, editorPage.edit(t, "sync").set("event", "schedule").yaml(), "compact")
+	require.True(t, editorPage.edit(t, "sync").set("compact", "").save())
+	require.False(t, s.savedTrigger(t, "sync").Compact)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // feedChecks replaces checks for a feed's launch. Any other check could leave the application's copy of a card
@@ -39,6 +40,36 @@ func addFeed(body *trigger.LaunchBody, s *trigger.Subscription, card *tracker.Ca
 	if e := &body.Event; e.Comment != nil && !e.FromApplication() {
 		body.Comment = &trigger.LaunchComment{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text}
 	}
+}
+
+// compactLaunch is the body of a compact feed's launch. Its fields are a subset of those of a trigger.LaunchBody.
+type compactLaunch struct {
+	Type         string                     `json:"type"`
+	EffectID     string                     `json:"effect_id"`
+	TenantID     string                     `json:"tenant_id"`
+	Event        compactEvent               `json:"event"`
+	Subscription trigger.LaunchSubscription `json:"subscription"`
+	Bot          trigger.LaunchBot          `json:"bot"`
+	State        *trigger.LaunchState       `json:"state,omitempty"`
+	Comment      *trigger.LaunchComment     `json:"comment,omitempty"`
+}
+
+type compactEvent struct {
+	ID    string        `json:"id"`
+	Kind  tracker.Kind  `json:"kind"`
+	Actor tracker.Actor `json:"actor"`
+}
+
+// renderCompact returns the body of a compact feed's launch. It reads nothing from the store.
+func renderCompact(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
+	row.SetTemplate(s, b)
+	row.SetArgs(nil, nil)
+	whole := newLaunchBody(row, s, b, &match.Launch{Event: &row.Event, Card: card})
+	return trigger.EncodeJSON(compactLaunch{
+		Type: whole.Type, EffectID: whole.EffectID, TenantID: whole.TenantID,
+		Event:        compactEvent{ID: whole.Event.ID, Kind: whole.Event.Kind, Actor: whole.Event.Actor},
+		Subscription: whole.Subscription, Bot: whole.Bot, State: whole.State, Comment: whole.Comment,
+	})
 }
 
 // retryFeed makes every failure of a feed's launch temporary. An application that responds with 401 or 404 during a

@@ -140,6 +140,9 @@ func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigg
 // renderLaunch returns the body of the launch. card is nil if the event has none. If the body has feedback on a
 // pull request, the row records that before anything is sent (W23, rounds).
 func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (body string, err error) {
+	if s.Compact {
+		return renderCompact(row, s, b, card)
+	}
 	var feedback []trigger.LaunchFeedback
 	var received []string
 	if store := v.capabilities().store; store != nil && card != nil && b.KindOf() != trigger.BotSlack {

@@ -8,8 +8,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// firesFeed reports whether an event changes a keyed card, whoever caused it (W39, the feed).
-func firesFeed(e *trigger.Event) bool {
+// firesFeed reports whether an event changes a keyed card, whoever caused it, unless the application already has the
+// card's state (W39, the feed).
+func firesFeed(e *trigger.Event) bool { return changesKeyedCard(e) && !e.Change.NoEcho }
+
+func changesKeyedCard(e *trigger.Event) bool {
 	deletes := e.Kind == tracker.KindDeleted || e.BoardID == "" // the deletion of an unknown key has no board
 	return e.Source == trigger.SourceBoard && e.OfKeyedCard() && !deletes
 }
@@ -18,9 +21,13 @@ func firesFeed(e *trigger.Event) bool {
 func describeFeed(v *Verdict, e *trigger.Event) {
 	found := string(e.Kind)
 	short := "a feed sends only changes of existing cards"
-	if !e.OfKeyedCard() {
+	switch {
+	case !e.OfKeyedCard():
 		found = "no card with a key"
 		short = "it has no key"
+	case e.Change.NoEcho:
+		found = "a change whose state equals the card"
+		short = "the application already has this state"
 	}
 	v.add("feed", firesFeed(e), "a change of a keyed card", found, short)
 }
@@ -32,7 +39,7 @@ func (f *faults) checkFeed(s *trigger.Subscription) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		allowed := isUnset(value)
 		switch name {
-		case "feed", "title", "disabled", "bot", "args":
+		case "feed", "compact", "title", "disabled", "bot", "args":
 			allowed = true
 		case "mode":
 			allowed = s.Mode != trigger.ModePromote
@@ -42,6 +49,9 @@ func (f *faults) checkFeed(s *trigger.Subscription) {
 		if !allowed {
 			f.add(name, "can't be combined with feed, which launches its bot for every change of a keyed card: remove it")
 		}
+	}
+	if s.Compact && len(s.Args) > 0 {
+		f.add("args", "can't be combined with compact, whose launches have no args: remove one of them")
 	}
 }
 

@@ -69,6 +69,9 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 		f.checkExpressions(s)
 		return f
 	}
+	if s.Compact {
+		f.add("compact", "is allowed only with feed")
+	}
 	f.checkFilters(s)
 	f.checkCards(s)
 	f.checkCommand(&s.On)

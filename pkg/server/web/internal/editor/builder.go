@@ -214,7 +214,7 @@ func followsRun(kind tracker.Kind) bool {
 func (b *Builder) Shows(field string) bool {
 	s := &b.Spec
 	if s.Feed {
-		return field == "args"
+		return field == "compact" || (field == "args" && !s.Compact)
 	}
 	hasCard := b.HasCard()
 	t := b.Type()

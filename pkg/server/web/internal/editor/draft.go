@@ -164,6 +164,7 @@ func (b *Builder) apply() {
 		b.applyFeed()
 		return
 	}
+	s.Compact = false
 	for _, list := range conditionLists(s) {
 		*list = d.entries(*list)
 	}

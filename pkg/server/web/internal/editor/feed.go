@@ -5,7 +5,10 @@ import "github.com/triggerd/triggerd/pkg/trigger"
 // applyFeed sets Spec to the few fields of the draft that a feed allows.
 func (b *Builder) applyFeed() {
 	d := &b.Draft
-	b.Spec = trigger.SubscriptionSpec{Feed: true, Title: d.Title, Disabled: d.Disabled, Args: argsOf(d.Pairs)}
+	b.Spec = trigger.SubscriptionSpec{Feed: true, Compact: d.Compact, Title: d.Title, Disabled: d.Disabled}
+	if !d.Compact {
+		b.Spec.Args = argsOf(d.Pairs)
+	}
 	if !d.acts() && b.Lacking() == nil {
 		b.Spec.BotID = d.Bot
 	}

@@ -57,7 +57,7 @@ func (b *Builder) Values() url.Values {
 			v.Set(f.Name, f.Value)
 		}
 	}
-	for name, checked := range map[string]bool{"wait_for_blockers": s.WaitForBlockers, "approve": s.Approve, peopleOnly: b.PeopleOnly()} {
+	for name, checked := range map[string]bool{"wait_for_blockers": s.WaitForBlockers, "approve": s.Approve, "compact": s.Compact, peopleOnly: b.PeopleOnly()} {
 		if checked {
 			v.Set(name, "on")
 		}
@@ -110,6 +110,9 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	wrong = b.fill(edited)
 	if !b.Spec.Feed { // its page has no such box
 		b.Draft.Approve = form.Has("approve")
+	}
+	if b.Shows("compact") {
+		b.Draft.Compact = form.Has("compact")
 	}
 	if b.Shows("wait_for_blockers") {
 		b.Draft.WaitForBlockers = form.Has("wait_for_blockers")

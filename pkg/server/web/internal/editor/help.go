@@ -17,6 +17,7 @@ var fieldSections = map[string]string{
 	"overlap":     "docs/time.md#schedules",
 	"digest":      "docs/time.md#digests",
 	"feed":        "docs/reference/feed.md",
+	"compact":     "docs/reference/feed.md#compact-launches",
 
 	"if":                "docs/triggers.md#conditions",
 	"when":              "docs/triggers.md#cel-expressions",

@@ -13,7 +13,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 )
 
@@ -54,6 +53,8 @@ func (x *application) imported(ctx context.Context, card *tracker.Card, now time
 	if err := x.setContent(ctx, card, x.change.Import); err != nil {
 		return nil, nil, within("import", err)
 	}
+	card.OpenedBy = cmp.Or(x.change.Import.Author, card.OpenedBy)
+	card.OpenedAt = cmp.Or(x.change.Import.CreatedAt, card.OpenedAt)
 	event := tracker.EventOfChange(tracker.KindImported, before, card)
 	event.Contains = nil // they would fire triggers
 	event.Actor = itself
@@ -94,7 +95,18 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 		}
 	}
 	x.setTexts(card, c.Title, c.Body)
-	_, err := tracker.Edit{AddLabels: c.AddLabels, RemoveLabels: c.RemoveLabels, Assign: c.Assign, Unassign: c.Unassign, Due: c.Due}.Apply(card)
+	if c.DisplayName != nil {
+		card.DisplayName = tracker.DisplayName(*c.DisplayName)
+	}
+	board, err := x.boards.of(card)
+	if err != nil {
+		return nil, nil, err
+	}
+	edit := tracker.Edit{AddLabels: c.AddLabels, RemoveLabels: c.RemoveLabels, Assign: c.Assign, Unassign: c.Unassign, Due: c.Due, Lock: c.Locked}
+	if c.RemoveDue {
+		edit.Due = new("")
+	}
+	_, err = board.WithGroups(edit).Apply(card)
 	switch {
 	case len(card.Labels) > tracker.LabelsMax:
 		return nil, nil, tracker.Fieldf("add_labels", "a card can have at most %d labels", tracker.LabelsMax)
@@ -146,13 +158,14 @@ func noteBoardMove(event *tracker.BoardEvent, before, after *tracker.Card) {
 	}
 }
 
-// setContent replaces all that a tracker.CardContent has.
+// setContent replaces all that a tracker.CardContent has, apart from the history of an import.
 func (x *application) setContent(ctx context.Context, card *tracker.Card, content *tracker.CardContent) error {
 	blockers, err := x.blockerIDs(ctx, content.BlockedBy)
 	if err != nil {
 		return err
 	}
 	x.setTexts(card, &content.Title, &content.Body)
+	card.DisplayName = tracker.DisplayName(content.DisplayName)
 	card.Labels = nil
 	card.Assignees = nil
 	had := slices.Clone(card.Links)
@@ -162,7 +175,7 @@ func (x *application) setContent(ctx context.Context, card *tracker.Card, conten
 			values = append(values, link.Value)
 		}
 	}
-	edit := tracker.Edit{AddLabels: content.Labels, Assign: content.Assignees, Due: &content.Due, BlockedBy: &blockers, Links: &values}
+	edit := tracker.Edit{AddLabels: content.Labels, Assign: content.Assignees, Due: &content.Due, Lock: content.Locked, BlockedBy: &blockers, Links: &values}
 	if _, err := edit.Apply(card); err != nil {
 		return err
 	}
@@ -202,38 +215,6 @@ func (x *application) setTexts(card *tracker.Card, title, body *string) {
 // validText replaces what no JSON text or environment variable can carry.
 func validText(text string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\x00", "\ufffd")
-}
-
-// place puts the card into a column of a board.
-func (x *application) place(card *tracker.Card, boardName, columnField, columnName string) error {
-	boards, err := x.boards()
-	if err != nil {
-		return err
-	}
-	at := slices.IndexFunc(boards, func(b tracker.Board) bool { return b.Name() == boardName })
-	if at < 0 {
-		return tracker.FieldNotFound("board", "board")
-	}
-	board := &boards[at]
-	if board.ID != card.BoardID {
-		hooks, err := x.hooks()
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.Provider != trigger.ProviderWebhook && h.BoardID == board.ID }) {
-			return tracker.Fieldf("board", "is connected to a tracker, so it can't have keyed cards")
-		}
-	}
-	column, err := board.FindColumn(columnField, columnName)
-	if err != nil {
-		if missing, ok := errors.AsType[*tracker.FieldError](err); ok {
-			missing.Code = tracker.CodeNotFound
-		}
-		return err
-	}
-	card.BoardID = board.ID
-	card.ColumnID = column.ID
-	return nil
 }
 
 // within makes the field of an error one of create or import.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/changejson"
@@ -22,13 +23,13 @@ import (
 // applyTimeout ends a change well before the tombstone of a card that was deleted meanwhile is removed.
 const applyTimeout = 15 * time.Second
 
-// Applier applies some changes of one tenant, also concurrently. It reads the boards and connections once, so use it
-// only briefly.
+// Applier applies some changes of one tenant, also concurrently. It reads each board that it needs and the
+// connections once, so use it only briefly.
 type Applier struct {
 	store    trigger.Store
 	board    *board.Board
 	tenantID string
-	boards   func() ([]tracker.Board, error)
+	boards   *boardCache
 	hooks    func() ([]trigger.Hook, error)
 }
 
@@ -36,7 +37,7 @@ type Applier struct {
 func NewApplier(ctx context.Context, store trigger.Store, b *board.Board, tenantID string) *Applier {
 	return &Applier{
 		store: store, board: b, tenantID: tenantID,
-		boards: sync.OnceValues(func() ([]tracker.Board, error) { return store.Boards().List(ctx, tenantID) }),
+		boards: newBoardCache(func(name string) (*tracker.Board, error) { return store.Boards().Get(ctx, tenantID, name) }),
 		hooks:  sync.OnceValues(func() ([]trigger.Hook, error) { return store.Hooks().List(ctx, tenantID) }),
 	}
 }
@@ -70,6 +71,10 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 	if change.Import != nil { // as precise as in the outbox
 		x.change.Import = new(*change.Import)
 		x.change.Import.ActiveAt = change.Import.ActiveAt.UTC().Truncate(time.Millisecond)
+		x.change.Import.CreatedAt = change.Import.CreatedAt.UTC().Truncate(time.Millisecond)
+		if _, err := x.change.Import.CreatedAt.MarshalJSON(); err != nil {
+			return changed, tracker.Fieldf("import.created_at", "must have a year from 0 to 9999")
+		}
 	}
 	digest := sha256.New()
 	if changejson.Write(digest, x.change) != nil { // nothing else can fail
@@ -117,15 +122,32 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	if err != nil {
 		return nil, nil, err
 	}
+	onBoard, err := x.boards.of(card)
+	if err != nil {
+		return nil, nil, err
+	}
+	card.OnDeclaredBoard = onBoard.IsDeclared()
 	card.Version = c.Version
 	event.Change.Version = c.Version
 	event.Change.Digest = x.digest
+	event.Change.NoEcho = equalsState(card, c.State)
 	event.OccurredAt = x.arrival.At
-	event.Bulk = x.arrival.Bulk
+	event.Bulk = x.bulk()
 	if event.Actor.Kind == tracker.ActorBot && c.Create == nil { // it may be the reaction to a launch
 		if event.Cause, err = rows.InheritedCause(ctx, x.store, x.tenantID, card.BoardID, x.cardID, now); err != nil {
 			return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
 		}
 	}
 	return card, event, nil
+}
+
+// bulk returns the tracker.BoardEvent.Bulk of the change.
+func (x *application) bulk() string {
+	switch {
+	case x.change.Bulk != "":
+		return bulkwork.Change + x.change.Bulk
+	case x.change.Import != nil:
+		return bulkwork.Import
+	}
+	return x.arrival.Bulk
 }

@@ -95,7 +95,7 @@ func startWait(row *trigger.Effect, s *trigger.Subscription) {
 		row.Reason = trigger.ReasonNotDue
 		row.NotBefore = row.DueAt
 		if e.Kind == tracker.KindImported {
-			e.Bulk = string(e.Kind) // an import is no storm
+			e.Bulk = bulkwork.Import // an import is no storm
 		}
 	case row.AwaitsBlockers(s) && e.After != nil && len(e.After.BlockedBy) > 0:
 		row.Reason = trigger.ReasonBlocked
