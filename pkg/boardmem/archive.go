@@ -29,7 +29,9 @@ const (
 
 // isOutbox reports whether a bucket keeps the documents of one of MongoDB's outboxes as they are, for a later backup.
 // Their _id has any type.
-func isOutbox(bucket string) bool { return bucket == "event_outbox" || bucket == "card_outbox" }
+func isOutbox(bucket string) bool {
+	return bucket == "event_outbox" || bucket == "card_outbox" || bucket == "board_outbox"
+}
 
 // idOf returns the _id of the document with a key in a bucket. keyOf is its inverse.
 func idOf(bucket, k string) string {

@@ -27,7 +27,7 @@ const (
 // dumpedLast is the order in which Dump reads collections, after the heads and all that are not listed.
 // Work passes from one to the next by a write to the later collection followed by a write to the
 // earlier one, so none is missed on its way (docs/ops/backup.md#the-archive-format).
-var dumpedLast = []string{collEffects, collCards, collBoards, collBots, collHooks, collProjections, collSubscriptions, collEvents, collTenants}
+var dumpedLast = []string{collEffects, collCards, collBoardOutbox, collBoardLists, collBoards, collBots, collHooks, collProjections, collSubscriptions, collEvents, collTenants}
 
 // Dump calls put for each document of each collection, for `triggerd backup`. It reports whether they
 // are from one snapshot. A replica set keeps a snapshot for five minutes by default; after that, and on
@@ -47,6 +47,7 @@ func (s *Store) Dump(ctx context.Context, put func(collection string, doc []byte
 		return false, err
 	}
 	defer func() { d.session.EndSession(ctx) }()
+	put = d.withLists(ctx, put)
 	for _, coll := range slices.Concat([]string{collHeads}, names, dumpedLast) {
 		if err := d.collection(ctx, coll, put); err != nil {
 			return false, fmt.Errorf("back up %s: %w", coll, err)

@@ -136,6 +136,8 @@ func TestArchiveMovesEveryCollection(t *testing.T) {
 	require.NoError(t, err)
 	_, err = source.Database().Collection("event_outbox").InsertOne(ctx, bson.M{"tenant_id": "acme", "expire_at": 1})
 	require.NoError(t, err)
+	_, err = source.Database().Collection("board_outbox").InsertOne(ctx, bson.M{"tenant_id": bson.NewObjectID(), "board": "work", "version": 2})
+	require.NoError(t, err)
 	_, err = source.Database().Collection("card_outbox").InsertOne(ctx, bson.M{"tenant_id": "acme", "key": 17, "version": 2})
 	require.NoError(t, err)
 	_, err = source.Database().Collection("cards").UpdateMany(ctx, bson.M{}, bson.M{"$set": bson.M{"added_later": true}})

@@ -4,6 +4,7 @@ package boardmongo_test
 
 import (
 	"context"
+	"errors"
 	"log"
 	"net/url"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -112,7 +114,7 @@ func documentedRole(t *testing.T) bson.D {
 	return nil
 }
 
-// checkSenderRole checks that the sender can only insert events, and that a user with readWrite sends and rejects them.
+// checkSenderRole checks that the sender can only insert into the outboxes, and that a user with readWrite sends and rejects them.
 func checkSenderRole(t *testing.T, sender *mongo.Database, readWriteURI string) {
 	t.Helper()
 	ctx := t.Context()
@@ -128,6 +130,17 @@ func checkSenderRole(t *testing.T, sender *mongo.Database, readWriteURI string) 
 	for _, err := range []error{insertErr, updateErr, deleteErr, outbox.FindOne(ctx, bson.M{}).Err(), outbox.Drop(ctx)} {
 		require.ErrorContains(t, err, "not authorized")
 	}
+
+	session, err := sender.Client().StartSession()
+	require.NoError(t, err)
+	defer session.EndSession(ctx)
+	_, err = session.WithTransaction(ctx, func(ctx context.Context) (any, error) {
+		return nil, errors.Join(
+			boardmongo.InsertBoardChange(ctx, sender, "ghost", tracker.BoardChange{Board: "work", Version: 1}),
+			boardmongo.InsertCardChange(ctx, sender, "ghost", tracker.CardChange{Key: "a", Version: 1}),
+		)
+	})
+	require.NoError(t, err)
 
 	start(t, engineOn(t, store).EventOutbox)
 	wait.Until(t, "the outbox is read", func() bool { return len(waitingIn(t, store)) == 0 })

@@ -1,10 +1,7 @@
 package boardmongo
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -20,15 +17,6 @@ const (
 	indexChangesDue    = "rejected_waiting_tenant"
 	indexChangesOfCard = "tenant_key_version"
 
-	// The fields that mark a waiting document, beside fieldCause.
-	fieldWaiting = "_waiting"
-	fieldSince   = "_since"
-	fieldRetryAt = "_retry_at"
-
-	// The values of fieldWaiting.
-	waitsFirst  = "first"
-	waitsBehind = "behind"
-
 	// changeCountsMax limits the index keys that CardOutboxCounts reads.
 	changeCountsMax = 5000
 )
@@ -41,8 +29,7 @@ func (s *Store) changesDue(waiting bool) bson.D {
 	if !waiting {
 		return bson.D{notRejected, {Key: fieldWaiting, Value: bson.D{{Key: "$nin", Value: marks}}}}
 	}
-	notLater := bson.D{{Key: "$not", Value: bson.D{{Key: "$gt", Value: s.Now()}}}}
-	return bson.D{notRejected, {Key: fieldWaiting, Value: bson.D{{Key: "$in", Value: marks}}}, {Key: fieldRetryAt, Value: notLater}}
+	return bson.D{notRejected, {Key: fieldWaiting, Value: bson.D{{Key: "$in", Value: marks}}}, s.notLater()}
 }
 
 // OutboxesDue implements cardoutbox.Store.
@@ -55,12 +42,11 @@ func (s *Store) OutboxesDue(ctx context.Context) (due cardoutbox.Due, err error)
 		{collOutbox, bson.D{notRejected}, &due.Events},
 		{collCardOutbox, s.changesDue(false), &due.NewChanges},
 		{collCardOutbox, s.changesDue(true), &due.WaitingChanges},
+		{collBoardOutbox, s.boardsDue(), &due.BoardChanges},
 	}
-	noFields := bson.D{{Key: "_id", Value: 0}, {Key: "found", Value: bson.D{{Key: "$literal", Value: true}}}}
 	var stages mongo.Pipeline
 	for i, q := range queries {
-		first := mongo.Pipeline{{{Key: "$match", Value: q.filter}}, {{Key: "$limit", Value: 1}}, {{Key: "$project", Value: noFields}}}
-		stages = append(stages, branch(i, q.coll, first)...)
+		stages = append(stages, branch(i, q.coll, anyMatch(q.filter))...)
 	}
 	docs, err := readOutbox(ctx, s, collOutbox, "", rawOf, stages)
 	for _, doc := range docs {
@@ -69,22 +55,32 @@ func (s *Store) OutboxesDue(ctx context.Context) (due cardoutbox.Due, err error)
 	return due, err
 }
 
-// readChanges returns the first changes that match, with summaries in place of the large ones. sort may be nil.
-func (s *Store) readChanges(ctx context.Context, index string, filter, sort bson.D, units int) ([]cardoutbox.Entry, error) {
-	summary := bounded("tenant_id", "key", "version", "delete", fieldWaiting, fieldSince, fieldRetryAt, fieldCause)
-	summary = append(summary, bson.E{Key: "import", Value: bson.D{{Key: "$gt", Value: bson.A{"$import.board", nil}}}})
-	read := sizedRead{coll: collCardOutbox, index: index, filter: filter, sort: sort, units: units, inlineMax: cardoutbox.InlineMax, summary: summary}
-	return readSized(ctx, s, read, changeEntry)
+// readChanges returns the first changes that match, with summaries in place of the large ones. The same command then
+// looks for board changes that match boards, so it finds each one that was committed before a card's change and that
+// is not yet applied.
+func (s *Store) readChanges(ctx context.Context, read sizedRead, boards bson.D) ([]cardoutbox.Entry, error) {
+	read.coll = collCardOutbox
+	read.inlineMax = cardoutbox.InlineMax
+	read.summary = bounded("tenant_id", "key", "version", "delete", fieldWaiting, fieldSince, fieldRetryAt, fieldCause)
+	read.summary = append(read.summary, bson.E{Key: "import", Value: bson.D{{Key: "$gt", Value: bson.A{"$import.board", nil}}}})
+	read.probe = mongo.Pipeline{unionWith(collBoardOutbox, anyMatch(boards))}
+	entries, found, err := readProbed(ctx, s, read, changeEntry)
+	for i := range entries {
+		entries[i].BoardsFirst = found
+	}
+	return entries, err
 }
 
 // CardOutboxPage implements cardoutbox.Store.
 func (s *Store) CardOutboxPage(ctx context.Context, waiting bool, after *string, except []string) ([]cardoutbox.Entry, error) {
-	return s.readChanges(ctx, indexChangesDue, append(s.changesDue(waiting), otherTenants(after, except)), nil, outboxPage)
+	read := sizedRead{index: indexChangesDue, filter: s.changesDue(waiting), units: outboxPage}
+	read.forTenants(after, except)
+	return s.readChanges(ctx, read, bson.D{notRejected})
 }
 
 // CardOutboxCount implements cardoutbox.Store.
 func (s *Store) CardOutboxCount(ctx context.Context, tenantID string) (int, error) {
-	return s.countOutbox(ctx, collCardOutbox, indexChangesDue, append(s.changesDue(false), bson.E{Key: "tenant_id", Value: tenantID}))
+	return s.countOutbox(ctx, collCardOutbox, indexChangesDue, append(s.changesDue(false), ofTenant(tenantID)))
 }
 
 // CardOutboxCounts implements cardoutbox.Store. It reads only the index, and counts the keys itself, because $group is
@@ -96,7 +92,7 @@ func (s *Store) CardOutboxCounts(ctx context.Context, tenantID string, keys []st
 		return struct{}{}, nil
 	}
 	counted, err := readOutbox(ctx, s, collCardOutbox, indexChangesOfCard, count, mongo.Pipeline{
-		{{Key: "$match", Value: bson.D{{Key: "tenant_id", Value: tenantID}, keyForms(keys...)}}},
+		{{Key: "$match", Value: bson.D{ofTenant(tenantID), keyForms(keys...)}}},
 		{{Key: "$limit", Value: changeCountsMax}},
 		{{Key: "$project", Value: bson.D{{Key: "_id", Value: 0}, {Key: "key", Value: 1}}}},
 	})
@@ -108,27 +104,22 @@ func (s *Store) CardOutboxCounts(ctx context.Context, tenantID string, keys []st
 
 // CardOutboxOfCard implements cardoutbox.Store.
 func (s *Store) CardOutboxOfCard(ctx context.Context, tenantID, key string, after int64, limit int) ([]cardoutbox.Entry, error) {
-	// An array that contains the tenant would match too, and its document must not be shown to that tenant.
-	tenant := bson.D{{Key: "$eq", Value: tenantID}, {Key: "$not", Value: bson.D{{Key: "$type", Value: "array"}}}}
-	filter := bson.D{{Key: "tenant_id", Value: tenant}, keyForms(key), {Key: "version", Value: bson.D{{Key: "$gt", Value: after}}}, notRejected}
-	return s.readChanges(ctx, indexChangesOfCard, filter, asc("version"), limit)
+	filter := bson.D{onlyOfTenant(tenantID), keyForms(key), {Key: "version", Value: bson.D{{Key: "$gt", Value: after}}}, notRejected}
+	read := sizedRead{index: indexChangesOfCard, filter: filter, sort: asc("version"), units: limit}
+	return s.readChanges(ctx, read, bson.D{notRejected, ofTenant(tenantID)})
 }
 
 // CardOutboxLoad implements cardoutbox.Store.
 func (s *Store) CardOutboxLoad(ctx context.Context, summary *cardoutbox.Entry) (cardoutbox.Entry, error) {
-	id := bson.D{{Key: "$eq", Value: bson.Raw(summary.Stored).Lookup("_id")}}
-	fits := bson.D{{Key: "$lte", Value: bson.A{rootSize, summary.Size + cardoutbox.MarksMax}}}
-	decode := func(cur *mongo.Cursor) (cardoutbox.Entry, error) { return changeEntry(slices.Clone(cur.Current)), nil }
-	found, err := readOutbox(ctx, s, collCardOutbox, indexID, decode, mongo.Pipeline{
-		{{Key: "$match", Value: bson.D{{Key: "_id", Value: id}, notRejected, {Key: "$expr", Value: fits}}}},
-	})
+	doc, err := s.loadSummarized(ctx, collCardOutbox, summary.Stored, summary.Size)
 	if err != nil {
 		return cardoutbox.Entry{}, err
 	}
-	if len(found) == 0 || !summarizes(summary, &found[0]) {
+	entry := changeEntry(doc)
+	if !summarizes(summary, &entry) {
 		return cardoutbox.Entry{}, tracker.ErrNotFound
 	}
-	return found[0], nil
+	return entry, nil
 }
 
 // summarizes reports whether a document has the place among its card's changes that its summary had.
@@ -151,36 +142,12 @@ func (s *Store) CardOutboxDelete(ctx context.Context, entries []cardoutbox.Entry
 
 // CardOutboxDeleteBelow implements cardoutbox.Store.
 func (s *Store) CardOutboxDeleteBelow(ctx context.Context, tenantID, key string, version int64) error {
-	lower := bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: version}}}}
-	return s.deleteMany(ctx, collCardOutbox, bson.D{{Key: "tenant_id", Value: tenantID}, keyForms(key), {Key: "version", Value: lower}})
+	return s.deleteMany(ctx, collCardOutbox, bson.D{ofTenant(tenantID), keyForms(key), versionBelow(version)})
 }
 
 // CardOutboxPostpone implements cardoutbox.Store.
 func (s *Store) CardOutboxPostpone(ctx context.Context, entries []cardoutbox.Entry) error {
-	if len(entries) == 0 {
-		return nil
-	}
-	models := make([]mongo.WriteModel, len(entries))
-	for i := range entries {
-		models[i] = mongo.NewUpdateOneModel().SetFilter(asRead(entries[i].Stored)).SetUpdate(waitUpdate(entries[i].Wait)).SetHint(indexID)
-	}
-	if _, err := s.bulkWrite(ctx, collCardOutbox, models); err != nil {
-		return fmt.Errorf("postpone documents of %s: %w", collCardOutbox, err)
-	}
-	return nil
-}
-
-func waitUpdate(w cardoutbox.Wait) bson.D {
-	if w.RetryAt.IsZero() {
-		return setUnset(nil, []string{fieldWaiting, fieldSince, fieldRetryAt, fieldCause})
-	}
-	mark := waitsFirst
-	if w.Cause == "" {
-		mark = waitsBehind
-	}
-	return setUnset(bson.D{
-		{Key: fieldWaiting, Value: mark}, {Key: fieldSince, Value: w.Since}, {Key: fieldRetryAt, Value: w.RetryAt}, {Key: fieldCause, Value: w.Cause},
-	}, nil)
+	return postponeAsRead(ctx, s, collCardOutbox, entries, func(e *cardoutbox.Entry) (bson.Raw, cardoutbox.Wait) { return e.Stored, e.Wait })
 }
 
 // CardOutboxReject implements cardoutbox.Store.
@@ -188,32 +155,7 @@ func (s *Store) CardOutboxReject(ctx context.Context, entry *cardoutbox.Entry, t
 	return s.rejectAsRead(ctx, collCardOutbox, entry.Stored, tenantID, cause)
 }
 
-// CardOutboxStuck implements cardoutbox.Store. It reads at most two pages of each tenant.
-func (s *Store) CardOutboxStuck(ctx context.Context, tenantIDs []string, before time.Time) (out []cardoutbox.Stuck, err error) {
-	longWaiting := bson.D{notRejected, {Key: fieldWaiting, Value: waitsFirst}, {Key: fieldSince, Value: bson.D{{Key: "$lte", Value: before}}}}
-	for _, q := range []outboxSample{
-		{coll: collCardOutbox, index: indexChangesDue, tenantField: fieldRejected, fields: []string{"key", fieldCause}},
-		{coll: collCardOutbox, index: indexChangesDue, tenantField: "tenant_id", fields: []string{"key", "version", fieldCause, fieldSince}, filter: longWaiting},
-	} {
-		err := s.sampleOutbox(ctx, q, tenantIDs, func(doc bson.Raw, more bool) {
-			out = append(out, cardoutbox.Stuck{
-				TenantID: shownText(textOf(doc, q.tenantField)), Key: shownText(keyText(doc.Lookup("key"))), ID: shownText(shellID(doc.Lookup("_id"))),
-				Cause: shownText(cmp.Or(textOf(doc, fieldCause), errChangeTooLarge.Error())), Version: pendingVersion(doc), Since: timeOf(doc, fieldSince), More: more,
-			})
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
-}
-
-// purgeCardOutbox deletes all of a tenant's documents.
-func (s *Store) purgeCardOutbox(ctx context.Context, tenantID string) error {
-	for _, field := range []string{"tenant_id", fieldRejected} {
-		if err := s.deleteMany(ctx, collCardOutbox, bson.D{{Key: field, Value: tenantID}}); err != nil {
-			return fmt.Errorf("purge %s of tenant %s: %w", collCardOutbox, tenantID, err)
-		}
-	}
-	return nil
+// CardOutboxStuck implements cardoutbox.Store.
+func (s *Store) CardOutboxStuck(ctx context.Context, tenantIDs []string, before time.Time) ([]cardoutbox.Stuck, error) {
+	return s.readStuck(ctx, changeOutbox{coll: collCardOutbox, index: indexChangesDue, keyField: "key", tooLarge: errChangeTooLarge}, tenantIDs, before)
 }

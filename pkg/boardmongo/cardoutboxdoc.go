@@ -13,7 +13,6 @@ import (
 	"github.com/google/uuid"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/text/changejson"
@@ -51,26 +50,28 @@ func changeDocument(tenantID string, change *tracker.CardChange) (bson.Raw, erro
 	if err != nil {
 		return nil, err
 	}
-	var fields bson.D
-	if err := bson.UnmarshalExtJSON(text, false, &fields); err != nil {
-		return nil, err
-	}
-	doc, err := bson.Marshal(append(bson.D{{Key: "_id", Value: bson.NewObjectID()}, {Key: "tenant_id", Value: tenantID}}, fields...))
+	doc, err := tenantDocument(tenantID, text)
 	if err != nil {
 		return nil, err
 	}
 	return doc, changeEntry(doc).Invalid
 }
 
+// tenantDocument returns the JSON of a change as a document of an outbox.
+func tenantDocument(tenantID string, text json.RawMessage) (bson.Raw, error) {
+	var fields bson.D
+	if err := bson.UnmarshalExtJSON(text, false, &fields); err != nil {
+		return nil, err
+	}
+	return bson.Marshal(append(bson.D{{Key: "_id", Value: bson.NewObjectID()}, {Key: "tenant_id", Value: tenantID}}, fields...))
+}
+
 // changeEntry reads a document of card_outbox, which may have any form.
 func changeEntry(doc bson.Raw) cardoutbox.Entry {
 	e := cardoutbox.Entry{ID: doc.Lookup("_id").String(), TenantID: outboxTenant(doc), Stored: doc, Size: summarizedSize(doc)}
-	sizeMax := changejson.MaxBytes
-	if textOf(doc, fieldWaiting) != "" {
-		sizeMax += cardoutbox.MarksMax
-		e.Wait = cardoutbox.Wait{Since: timeOf(doc, fieldSince), RetryAt: timeOf(doc, fieldRetryAt), Cause: textOf(doc, fieldCause)}
-	}
-	if storedSize(doc) > sizeMax {
+	var marksMax int
+	e.Wait, marksMax = waitOf(doc)
+	if storedSize(doc) > changejson.MaxBytes+marksMax {
 		e.Invalid = errChangeTooLarge
 		return e
 	}
@@ -117,13 +118,25 @@ func timeOf(doc bson.Raw, field string) time.Time {
 // envelopeFields are the fields of a document that are no part of its change.
 var envelopeFields = []string{"_id", "tenant_id", fieldRejected, fieldCause, fieldWaiting, fieldSince, fieldRetryAt}
 
-// isSkipped reports whether a field is no part of the change. path is its name, after "create." or "import." in those.
-func isSkipped(name, path string) bool {
+// isSkipped reports whether a field is no part of the change. path is its name, after those of its parents.
+func isSkipped(name, path string, value bson.RawValue) bool {
+	if path == "import.created_at" { // a mapper may write it too, in a form of its own
+		return !isTime(value)
+	}
 	return slices.Contains(envelopeFields, name) || (isMapperField(name) && path != "version")
 }
 
+// isTime reports whether a value is a BSON date, or a string in RFC 3339.
+func isTime(value bson.RawValue) bool {
+	if text, ok := value.StringValueOK(); ok {
+		_, err := time.Parse(time.RFC3339, text)
+		return err == nil
+	}
+	return value.Type == bson.TypeDateTime
+}
+
 func isContent(path string, t bson.Type) bool {
-	return (path == "create" || path == "import") && t == bson.TypeEmbeddedDocument
+	return (path == "create" || path == "import" || path == "state") && t == bson.TypeEmbeddedDocument
 }
 
 func isText(name string, t bson.Type) bool {
@@ -135,13 +148,12 @@ func overflowingField(prefix string, doc bson.Raw, room *int) string {
 	if prefix == "" && len(doc) <= *room {
 		return ""
 	}
-	const lengthBytes = 4
-	for element, rest, ok := bsoncore.ReadElement(doc[lengthBytes:]); ok; element, rest, ok = bsoncore.ReadElement(rest) {
-		name, value := element.Key(), bson.RawElement(element).Value()
+	for element := range elementsOf(doc) {
+		name, value := element.Key(), element.Value()
 		path := prefix + name
 		*room -= len(element) - len(value.Value)
 		switch {
-		case isSkipped(name, path), isText(name, value.Type):
+		case isSkipped(name, path, value), isText(name, value.Type):
 		case isContent(path, value.Type):
 			if field := overflowingField(path+".", value.Document(), room); field != "" {
 				return field
@@ -156,7 +168,7 @@ func overflowingField(prefix string, doc bson.Raw, room *int) string {
 	return ""
 }
 
-// changeFields returns the fields of a change, or of its create or import, without what object mappers add.
+// changeFields returns the fields of a change, or of its create, import or state, without what object mappers add.
 func changeFields(prefix string, elements []bson.RawElement, long changejson.LongTexts) (_ changejson.Object, first error) {
 	fields := make(changejson.Object)
 	for _, element := range elements {
@@ -164,7 +176,7 @@ func changeFields(prefix string, elements []bson.RawElement, long changejson.Lon
 		path := prefix + name
 		var err error
 		switch {
-		case isSkipped(name, path):
+		case isSkipped(name, path, value):
 		case isText(name, value.Type):
 			text := value.StringValue()
 			if !utf8.ValidString(text) {
@@ -186,7 +198,7 @@ func changeFields(prefix string, elements []bson.RawElement, long changejson.Lon
 	return fields, first
 }
 
-// contentJSON returns a create or an import. Mongoose stores an unset one with only its empty lists: that is null.
+// contentJSON returns a create, an import or a state. Mongoose stores an unset one with only its empty lists: that is null.
 func contentJSON(path string, doc bson.Raw, long changejson.LongTexts) (json.RawMessage, error) {
 	elements, damaged := doc.Elements()
 	fields, err := changeFields(path+".", elements, long)
@@ -229,7 +241,7 @@ func keyForms(keys ...string) bson.E {
 		if n, err := strconv.ParseInt(key, 10, 64); err == nil && strconv.FormatInt(n, 10) == key {
 			forms = append(forms, n)
 		}
-		if id, err := bson.ObjectIDFromHex(key); err == nil && id.Hex() == key {
+		if id, ok := objectIDOf(key); ok {
 			forms = append(forms, id)
 		}
 		if id, err := uuid.Parse(key); err == nil && id.String() == key {

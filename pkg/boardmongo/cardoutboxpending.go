@@ -85,7 +85,7 @@ func (s *Store) readPending(ctx context.Context, tenantID string, filter, fields
 	if !slices.ContainsFunc(fields, func(field bson.E) bool { return field.Key == fieldRejected }) {
 		withMark = append(asc(fieldRejected), fields...)
 	}
-	stages := matching(bson.E{Key: "tenant_id", Value: tenantID}, fields)
+	stages := matching(ofTenant(tenantID), fields)
 	stages = append(stages, branch(1, collCardOutbox, matching(bson.E{Key: "tenant_id", Value: nil}, withMark))...)
 	docs, err = readOutbox(ctx, s, collCardOutbox, "", rawOf, stages)
 	if err != nil {
@@ -93,7 +93,7 @@ func (s *Store) readPending(ctx context.Context, tenantID string, filter, fields
 	}
 	truncated = len(docs) >= limit
 	return slices.DeleteFunc(docs, func(doc bson.Raw) bool { // the filter also matches an array that contains the tenant
-		return cmp.Or(textOf(doc, "tenant_id"), textOf(doc, fieldRejected)) != tenantID
+		return cmp.Or(outboxTenant(doc), textOf(doc, fieldRejected)) != tenantID
 	}), truncated, nil
 }
 

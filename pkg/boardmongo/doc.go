@@ -3,8 +3,8 @@
 // A program that embeds the engine needs only these names:
 //   - [Connect] opens a [Store] for engine.New. [Params] has a connection string, or the program's own client.
 //   - [Store.SchemaApply] creates the indexes. Call it at each start, and [Store.Close] at the end.
-//   - [InsertCardChange] and [InsertEvent] send a card's change or a custom event in the program's own
-//     transaction. Pass them [Store.Database].
+//   - [InsertBoardChange], [InsertCardChange] and [InsertEvent] send a board's change, a card's change or a custom
+//     event in the program's own transaction. Pass them [Store.Database].
 //
 // The store needs neither transactions nor change streams. Reads and writes use majority concern, and every
 // command has a timeout. If the answer to a write is lost, a read finds out whether it was applied.
@@ -20,6 +20,7 @@
 //     attachments, blockers and approvals, its pending events, recent moves, former_boards, action_marks, label uses
 //     (settings) and the state on its tracker (upstream).
 //   - board_events (tenant/seq, 12 digits): The event log.
+//   - board_outbox (The sender's): Snapshots of declared boards that applications have inserted, until they are applied.
 //   - card_outbox (The sender's): Changes of keyed cards that applications have inserted (ADR 50), until they are applied.
 //   - event_outbox (The sender's): Events that other programs have inserted (ADR 39), until they are sent. Only on
 //     MongoDB.

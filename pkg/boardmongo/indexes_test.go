@@ -361,11 +361,11 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
 		{"OutboxWaiting", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxWaiting(ctx, nil, nil); return err }},
 		{"OutboxRejected", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxRejected(ctx, nil); return err }},
-		{"OutboxesDue", "event_outbox", []string{"rejected_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.OutboxesDue(ctx); return err }},
-		{"CardOutboxPage", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxPage(ctx, true, nil, nil); return err }},
+		{"OutboxesDue", "event_outbox", []string{"rejected_tenant", "rejected_waiting_tenant", "rejected_tenant_retry"}, func() error { _, err := store.OutboxesDue(ctx); return err }},
+		{"CardOutboxPage", "card_outbox", []string{"rejected_waiting_tenant", "rejected_tenant_retry"}, func() error { _, err := store.CardOutboxPage(ctx, true, nil, nil); return err }},
 		{"CardOutboxCount", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxCount(ctx, tenant); return err }},
 		{"CardOutboxCounts", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxCounts(ctx, tenant, []string{"17"}); return err }},
-		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
+		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version", "rejected_tenant_retry"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
 		{"CardOutboxLoad", "card_outbox", []string{"_id_"}, func() error {
 			stored, err := bson.Marshal(bson.M{"_id": "gone"})
 			require.NoError(t, err)
@@ -375,6 +375,9 @@ func TestIndexesAreUsed(t *testing.T) {
 		}},
 		{"CardOutboxDeleteBelow", "card_outbox", []string{"tenant_key_version"}, func() error { return store.CardOutboxDeleteBelow(ctx, tenant, "17", 3) }},
 		{"CardOutboxStuck", "card_outbox", []string{"rejected_waiting_tenant", "rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxStuck(ctx, nil, now); return err }},
+		{"BoardOutboxPage", "board_outbox", []string{"rejected_tenant_retry"}, func() error { _, err := store.BoardOutboxPage(ctx, nil, nil); return err }},
+		{"BoardOutboxOfTenant", "board_outbox", []string{"rejected_tenant_retry"}, func() error { _, _, err := store.BoardOutboxOfTenant(ctx, tenant); return err }},
+		{"BoardOutboxDeleteRejected", "board_outbox", []string{"rejected_tenant_retry"}, func() error { return store.BoardOutboxDeleteRejected(ctx, tenant, "b", 3) }},
 		{"PendingVersions", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.PendingVersions(ctx, tenant, []string{"17"}); return err }},
 		{"PendingDocument", "card_outbox", []string{"tenant_key_version"}, func() error { _, _, err := store.PendingDocument(ctx, tenant, "17", 0); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
@@ -388,7 +391,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			t.Logf("%-24s %-13s %s", q.name, find.name, p)
 			require.Empty(t, p.Scans, "%s: %s", q.name, find.name)
 			pipelines := 1
-			if slices.Contains([]string{"HooksConnected", "TenantsOverdue", "OutboxesDue"}, q.name) { // a $unionWith
+			if slices.Contains([]string{"HooksConnected", "TenantsOverdue", "OutboxesDue", "CardOutboxPage", "CardOutboxOfCard"}, q.name) { // a $unionWith
 				pipelines = len(q.indexes)
 			}
 			require.Len(t, p.Indexes, pipelines, "%s: %s", q.name, find.name)

@@ -39,25 +39,16 @@ var (
 // notRejected matches the documents whose mark is no string, so that a wrong mark is rejected, not hidden.
 var notRejected = bson.E{Key: fieldRejected, Value: bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: ""}}}}}
 
-// otherTenants matches the tenants behind after, if that is set, without those in except.
-func otherTenants(after *string, except []string) bson.E {
-	tenants := bson.D{{Key: "$nin", Value: append([]string{}, except...)}}
-	if after != nil {
-		tenants = append(tenants, bson.E{Key: "$gt", Value: *after})
-	}
-	return bson.E{Key: "tenant_id", Value: tenants}
-}
-
 // OutboxWaiting implements trigger.EventOutbox.
 func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
-	filter := bson.D{notRejected, otherTenants(after, except)}
-	page := sizedRead{coll: collOutbox, index: indexOutbox, filter: filter, units: outboxPage, inlineMax: outboxDocumentMax, summary: bounded("tenant_id")}
+	page := sizedRead{coll: collOutbox, index: indexOutbox, filter: bson.D{notRejected}, units: outboxPage, inlineMax: outboxDocumentMax, summary: bounded("tenant_id")}
+	page.forTenants(after, except)
 	return readSized(ctx, s, page, outboxEntry)
 }
 
 // OutboxCount implements trigger.OutboxCounter.
 func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
-	return s.countOutbox(ctx, collOutbox, indexOutbox, bson.D{notRejected, {Key: "tenant_id", Value: tenantID}})
+	return s.countOutbox(ctx, collOutbox, indexOutbox, bson.D{notRejected, ofTenant(tenantID)})
 }
 
 func (s *Store) countOutbox(ctx context.Context, coll, index string, filter bson.D) (int, error) {
@@ -112,11 +103,22 @@ func (s *Store) OutboxReject(ctx context.Context, entry *trigger.OutboxEntry, te
 }
 
 // rejectAsRead marks a document as rejected. In one that is too large for the mark, it renames tenant_id.
-func (s *Store) rejectAsRead(ctx context.Context, coll string, doc bson.Raw, tenantID, cause string) error {
+func (s *Store) rejectAsRead(ctx context.Context, coll string, doc bson.Raw, tenantID, cause string) (err error) {
 	mark := bson.D{{Key: fieldRejected, Value: tenantID}, {Key: fieldCause, Value: cause}}
-	_, err := s.updateOne(ctx, coll, asRead(doc), bson.D{{Key: "$set", Value: mark}})
-	if outboxTenant(doc) != "" && (hasCode(err, codeDocumentTooLarge) || hasCode(err, codeUpdateTooLarge)) {
-		_, err = s.updateOne(ctx, coll, asRead(doc), bson.D{{Key: "$rename", Value: bson.D{{Key: "tenant_id", Value: fieldRejected}}}})
+	updates := []bson.D{{{Key: "$set", Value: mark}}}
+	switch {
+	case hasObjectIDTenant(doc): // the mark must be a string, and only the empty one is sure to fit
+		for _, viewer := range []string{tenantID, ""} {
+			updates = append(updates, setUnset(bson.D{{Key: fieldRejected, Value: viewer}}, []string{"tenant_id"}))
+		}
+	case outboxTenant(doc) != "":
+		updates = append(updates, bson.D{{Key: "$rename", Value: bson.D{{Key: "tenant_id", Value: fieldRejected}}}})
+	}
+	for _, update := range updates {
+		_, err = s.updateOne(ctx, coll, asRead(doc), update)
+		if !hasCode(err, codeDocumentTooLarge) && !hasCode(err, codeUpdateTooLarge) {
+			break
+		}
 	}
 	return err
 }

@@ -17,12 +17,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const (
-	// outboxDocumentMax is more than the BSON of any data within trigger.EventDataMaxBytes.
-	outboxDocumentMax = 2 << 20
-	// outboxTenantMax limits the tenant_id that a query may have to name.
-	outboxTenantMax = 1024
-)
+// outboxDocumentMax is more than the BSON of any data within trigger.EventDataMaxBytes.
+const outboxDocumentMax = 2 << 20
 
 var (
 	errOutboxTooLarge = tracker.Fieldf("data", "at most %d bytes", trigger.EventDataMaxBytes)
@@ -60,21 +56,6 @@ func outboxEntry(doc bson.Raw) trigger.OutboxEntry {
 	return e
 }
 
-// outboxTenant returns the tenant that a document names, or "".
-func outboxTenant(doc bson.Raw) string {
-	if tenantID := textOf(doc, "tenant_id"); len(tenantID) <= outboxTenantMax {
-		return tenantID
-	}
-	return ""
-}
-
-func checkOutboxTenant(tenantID string) error {
-	if !tracker.ValidName(tenantID) {
-		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches [a-z0-9][a-z0-9-]{0,62}")
-	}
-	return nil
-}
-
 func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 	if storedSize(doc) > outboxDocumentMax {
 		return errOutboxTooLarge
@@ -92,6 +73,7 @@ func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 		case name == "_id":
 			e.Scope, e.Event.ID, err = outboxID(value)
 		case value.Type == bson.TypeNull || value.Type == bson.TypeUndefined: // as if it were absent
+		case name == "tenant_id" && value.Type == bson.TypeObjectID:
 		case name == "data":
 			e.Event.Data, err = appendJSON(nil, value)
 		case value.Type != bson.TypeString:

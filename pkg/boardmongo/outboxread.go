@@ -52,10 +52,14 @@ type sizedRead struct {
 	// sort is nil for the order of the index. A sort by tenant would read the whole backlog once any document has had
 	// an array as its tenant_id.
 	filter, sort bson.D
-	units        int
+	// then is nil, or matches further documents that follow those of filter.
+	then  bson.D
+	units int
 	// inlineMax is the size above which a document is replaced by its size, its _id and the fields of summary.
 	inlineMax int
 	summary   bson.D
+	// probe is nil, or stages that run once the documents were read. They add results without the field doc.
+	probe mongo.Pipeline
 }
 
 // pipeline repeats each document once for each of its units, so that $limit counts bytes, and then keeps the first copy.
@@ -77,20 +81,47 @@ func (r *sizedRead) pipeline() mongo.Pipeline {
 	if r.sort != nil {
 		stages = append(stages, bson.D{{Key: "$sort", Value: r.sort}})
 	}
-	return append(stages,
+	if r.then != nil {
+		further := mongo.Pipeline{{{Key: "$match", Value: r.then}}, {{Key: "$limit", Value: r.units}}}
+		stages = append(stages, bson.D{{Key: "$limit", Value: r.units}}, unionWith(r.coll, further))
+	}
+	stages = append(stages,
 		bson.D{{Key: "$limit", Value: r.units}},
 		bson.D{{Key: "$replaceWith", Value: withUnits}},
 		bson.D{{Key: "$unwind", Value: "$unit"}},
 		bson.D{{Key: "$limit", Value: r.units}},
 		bson.D{{Key: "$match", Value: bson.D{{Key: "unit", Value: 0}}}},
 	)
+	return append(stages, r.probe...)
+}
+
+func unionWith(coll string, stages mongo.Pipeline) bson.D {
+	return bson.D{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: coll}, {Key: "pipeline", Value: stages}}}}
+}
+
+// anyMatch returns stages with one small result if any document matches.
+func anyMatch(filter bson.D) mongo.Pipeline {
+	noFields := bson.D{{Key: "_id", Value: 0}, {Key: "found", Value: bson.D{{Key: "$literal", Value: true}}}}
+	return mongo.Pipeline{{{Key: "$match", Value: filter}}, {{Key: "$limit", Value: 1}}, {{Key: "$project", Value: noFields}}}
 }
 
 // readSized decodes a copy of each document or summary, so that none keeps the whole response in memory.
 func readSized[T any](ctx context.Context, s *Store, r sizedRead, decode func(bson.Raw) T) ([]T, error) {
-	return readOutbox(ctx, s, r.coll, r.index, func(cur *mongo.Cursor) (T, error) {
-		return decode(slices.Clone(cur.Current.Lookup("doc").Document())), nil
+	out, _, err := readProbed(ctx, s, r, decode)
+	return out, err
+}
+
+// readProbed is readSized, and also reports whether the read's probe has found anything.
+func readProbed[T any](ctx context.Context, s *Store, r sizedRead, decode func(bson.Raw) T) (out []T, found bool, err error) {
+	out, err = readOutbox(ctx, s, r.coll, r.index, func(cur *mongo.Cursor) (none T, _ error) {
+		doc, ok := cur.Current.Lookup("doc").DocumentOK()
+		if !ok {
+			found = true
+			return none, errEnough
+		}
+		return decode(slices.Clone(doc)), nil
 	}, r.pipeline())
+	return out, found, err
 }
 
 // bounded returns expressions for some fields that leave out a large value.

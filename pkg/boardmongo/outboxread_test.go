@@ -70,6 +70,9 @@ func TestEachCommandOfTheOutboxesHasATimeLimit(t *testing.T) {
 	events := waitingIn(t, store)
 	changes, err := store.CardOutboxPage(ctx, false, nil, nil)
 	require.NoError(t, err)
+	insertAll(t, store, "board_outbox", []any{bson.M{"tenant_id": "home"}})
+	boards, err := store.BoardOutboxPage(ctx, nil, nil)
+	require.NoError(t, err)
 	for i, call := range []func() error{
 		func() error { return errorOf(store.OutboxesDue(ctx)) },
 		func() error { return errorOf(store.OutboxWaiting(ctx, nil, nil)) },
@@ -87,6 +90,13 @@ func TestEachCommandOfTheOutboxesHasATimeLimit(t *testing.T) {
 		func() error { return store.CardOutboxReject(ctx, &changes[0], "home", "a cause") },
 		func() error { return errorOf(store.CardOutboxDelete(ctx, changes)) },
 		func() error { return store.CardOutboxDeleteBelow(ctx, "home", "a", 2) },
+		func() error { return errorOf(store.BoardOutboxPage(ctx, nil, nil)) },
+		func() error { return errorOf(store.BoardOutboxLoad(ctx, &boards[0])) },
+		func() error { return errorOf(store.BoardOutboxStuck(ctx, nil, store.Now())) },
+		func() error { return store.BoardOutboxPostpone(ctx, boards) },
+		func() error { return store.BoardOutboxReject(ctx, &boards[0], "home", "a cause") },
+		func() error { return errorOf(store.BoardOutboxDelete(ctx, boards)) },
+		func() error { return store.BoardOutboxDeleteRejected(ctx, "home", "a", 2) },
 		func() error { return errorOf(store.OutboxIndexesRestore(ctx)) },
 	} {
 		wire.take()
@@ -176,13 +186,14 @@ func TestAMissingIndexOfAnOutboxIsNamedAndRestored(t *testing.T) {
 	store, ctx := testdb.Store(t), t.Context()
 	require.NoError(t, store.Database().Collection("card_outbox").Indexes().DropOne(ctx, "tenant_key_version"))
 	require.NoError(t, store.Database().Collection("event_outbox").Drop(ctx))
+	require.NoError(t, store.Database().Collection("board_outbox").Indexes().DropAll(ctx))
 	var missing *cardoutbox.MissingIndexError
 	require.ErrorAs(t, errorOf(store.CardOutboxOfCard(ctx, "home", "a", 0, 25)), &missing)
 	require.Equal(t, "tenant_key_version", missing.Index)
 
 	created, err := store.OutboxIndexesRestore(ctx)
 	require.NoError(t, err)
-	require.Equal(t, []string{"card_outbox.tenant_key_version", "event_outbox.rejected_tenant"}, created)
+	require.Equal(t, []string{"card_outbox.tenant_key_version", "board_outbox.rejected_tenant_retry", "event_outbox.rejected_tenant"}, created)
 	indexes, err := store.SchemaCheck(ctx)
 	require.NoError(t, err)
 	for _, ix := range indexes {

@@ -28,7 +28,7 @@ func (s *Store) TenantPurge(ctx context.Context, tenantID string, limit int) (to
 		total += n
 	}
 	// These are not counted, so that a program that keeps inserting can't keep its tenant from being removed.
-	return total, errors.Join(s.purgeOutbox(ctx, tenantID), s.purgeCardOutbox(ctx, tenantID))
+	return total, errors.Join(s.purgeOutbox(ctx, tenantID), s.purgeChanges(ctx, collCardOutbox, tenantID), s.purgeChanges(ctx, collBoardOutbox, tenantID))
 }
 
 // purge finds documents by _id and deletes these, so that each command has a bounded

@@ -169,6 +169,7 @@ func indexes() []index {
 		// Building it creates the collection, which a transaction across shards can't do.
 		{coll: collCardOutbox, name: indexChangesDue, keys: asc(fieldRejected, fieldWaiting, "tenant_id", fieldRetryAt, "_id")},
 		{coll: collCardOutbox, name: indexChangesOfCard, keys: asc("tenant_id", "key", "version")},
+		{coll: collBoardOutbox, name: indexBoardsDue, keys: asc(fieldRejected, "tenant_id", fieldRetryAt, "_id")},
 		{coll: collOutbox, name: indexOutbox, keys: asc(fieldRejected, "tenant_id", "_id")},
 		{coll: collAudit, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},
 		{coll: collBulks, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},

@@ -119,7 +119,8 @@ func (s *Store) indexesCreate(ctx context.Context, coll string, models ...mongo.
 // OutboxIndexesRestore implements cardoutbox.Store. Applications write to the outboxes, and their object mappers drop
 // the indexes that they don't know.
 func (s *Store) OutboxIndexesRestore(ctx context.Context) (created []string, err error) {
-	wanted := slices.DeleteFunc(indexes(), func(ix index) bool { return ix.coll != collOutbox && ix.coll != collCardOutbox })
+	outboxes := []string{collOutbox, collCardOutbox, collBoardOutbox}
+	wanted := slices.DeleteFunc(indexes(), func(ix index) bool { return !slices.Contains(outboxes, ix.coll) })
 	there, err := s.indexNames(ctx, schema{indexes: wanted})
 	if err != nil {
 		return nil, err

@@ -198,7 +198,7 @@ func branch(i int, coll string, stages mongo.Pipeline) mongo.Pipeline {
 		return stages
 	}
 	stages = append(stages, bson.D{{Key: "$set", Value: bson.D{{Key: branchField, Value: i}}}})
-	return mongo.Pipeline{{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: coll}, {Key: "pipeline", Value: stages}}}}}
+	return mongo.Pipeline{unionWith(coll, stages)}
 }
 
 // branchOf returns which of n branches has found a document.

@@ -9,7 +9,7 @@
 //     tail leave it events, if the database is fast.
 //   - Worker: Claims and executes rows. Every 200 ms or on wake-up.
 //   - Sweeper: Relays events that a crash left on cards. Every 2 s.
-//   - Event outbox: Turns the documents of event_outbox into custom events, and applies those of card_outbox, 32 tenants at a time. Every 1.35 s.
+//   - Event outbox: Turns the documents of event_outbox into custom events, and applies those of board_outbox and card_outbox, 32 tenants at a time. Every 1.35 s.
 //   - Lane sweep*: Repairs lanes, and releases held rows whose pause has ended. Every 5 s.
 //   - Scheduler*: Appends events for cron schedules, and starts "for" for existing cards, 64 triggers at a time. Every 2 s.
 //   - Announcer*: Serves rows whose announce_at has come, 64 tenants at a time. Every 2 s or on wake-up.

@@ -32,15 +32,29 @@ type cardID struct {
 
 // board is the application's side of the integration.
 type board struct {
-	cards, comments *mongo.Collection
-	triggers        *mongo.Database
+	boards, cards, comments *mongo.Collection
+	triggers                *mongo.Database
 }
 
 func newBoard(own, triggers *mongo.Database) board {
-	return board{cards: own.Collection("cards"), comments: own.Collection("comments"), triggers: triggers}
+	return board{boards: own.Collection("boards"), cards: own.Collection("cards"), comments: own.Collection("comments"), triggers: triggers}
 }
 
 var errNoOwner = errors.New("a finished card needs an assignee")
+
+// setColumns saves a tenant's board, and sends its snapshot in the same transaction.
+func (b board) setColumns(ctx context.Context, tenant string, columns []tracker.Column) error {
+	update := bson.M{"$set": bson.M{"columns": columns}, "$inc": bson.M{"version": 1}}
+	returnSaved := options.FindOneAndUpdate().SetUpsert(true).SetReturnDocument(options.After)
+	return b.inTransaction(ctx, func(ctx context.Context) error {
+		var saved struct{ Version int64 }
+		if err := b.boards.FindOneAndUpdate(ctx, bson.M{"_id": tenant}, update, returnSaved).Decode(&saved); err != nil {
+			return err
+		}
+		snapshot := tracker.BoardChange{Board: "work", Version: saved.Version, Title: "Work", Columns: columns}
+		return boardmongo.InsertBoardChange(ctx, b.triggers, tenant, snapshot)
+	})
+}
 
 func (b board) create(ctx context.Context, id cardID, user, title string) error {
 	content := &tracker.CardContent{Board: "work", Column: "todo", Title: title}
@@ -53,29 +67,33 @@ func (b board) move(ctx context.Context, id cardID, user, column string) error {
 
 // save sets some fields of a card, and sends the change in the same transaction.
 func (b board) save(ctx context.Context, id cardID, fields bson.M, change tracker.CardChange) error {
+	fields["rev"] = 0 // any state of the new version is newer than the card
+	update := bson.M{"$set": fields, "$inc": bson.M{"version": 1}}
+	returnSaved := options.FindOneAndUpdate().SetUpsert(change.Create != nil).SetReturnDocument(options.After)
+	return b.inTransaction(ctx, func(ctx context.Context) error {
+		var saved card
+		if err := b.cards.FindOneAndUpdate(ctx, bson.M{"_id": id}, update, returnSaved).Decode(&saved); err != nil {
+			return err
+		}
+		change.Key = id.Key
+		change.Version = saved.Version
+		if err := boardmongo.InsertCardChange(ctx, b.triggers, id.Tenant, change); err != nil {
+			return err
+		}
+		if saved.Column == "done" && len(saved.Assignees) == 0 {
+			return errNoOwner // any error rolls back both writes
+		}
+		return nil
+	})
+}
+
+func (b board) inTransaction(ctx context.Context, write func(context.Context) error) error {
 	session, err := b.cards.Database().Client().StartSession()
 	if err != nil {
 		return err
 	}
 	defer session.EndSession(ctx)
-	fields["rev"] = 0 // any state of the new version is newer than the card
-	update := bson.M{"$set": fields, "$inc": bson.M{"version": 1}}
-	returnSaved := options.FindOneAndUpdate().SetUpsert(change.Create != nil).SetReturnDocument(options.After)
-	_, err = session.WithTransaction(ctx, func(ctx context.Context) (any, error) {
-		var saved card
-		if err := b.cards.FindOneAndUpdate(ctx, bson.M{"_id": id}, update, returnSaved).Decode(&saved); err != nil {
-			return nil, err
-		}
-		change.Key = id.Key
-		change.Version = saved.Version
-		if err := boardmongo.InsertCardChange(ctx, b.triggers, id.Tenant, change); err != nil {
-			return nil, err
-		}
-		if saved.Column == "done" && len(saved.Assignees) == 0 {
-			return nil, errNoOwner // any error rolls back both writes
-		}
-		return nil, nil
-	})
+	_, err = session.WithTransaction(ctx, func(ctx context.Context) (any, error) { return nil, write(ctx) })
 	return err
 }
 

@@ -1,4 +1,4 @@
-// Ownboard is an application that keeps its cards in its own collection, and embeds triggerd to run rules on them.
+// Ownboard is an application that keeps its own boards and cards, and embeds triggerd to run rules on them.
 // board.go sends the changes and receives the feed. `make ownboard` runs it on a temporary MongoDB.
 //
 // MONGO_URI names a replica set. The program uses the databases ownboard and ownboard_triggers.
@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/seal"
 	"github.com/triggerd/triggerd/pkg/server/apply"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -49,11 +50,18 @@ func run(ctx context.Context, uri, appDatabase, triggersDatabase string, out io.
 		return err
 	}
 	app := newBoard(client.Database(appDatabase), store.Database())
-	triggers, err := start(ctx, store, app, os.Stderr)
+	sealer, err := seal.New(seal.NewKey()) // keep the key if your bots have secrets
+	if err != nil {
+		return err
+	}
+	triggers, err := start(ctx, store, sealer, app, os.Stderr)
 	if err != nil {
 		return err
 	}
 	defer triggers.Stop()
+	if err := signUp(ctx, store, sealer, app); err != nil {
+		return err
+	}
 	return play(ctx, app, out)
 }
 
@@ -88,14 +96,15 @@ func play(ctx context.Context, app board, out io.Writer) error {
 	return err
 }
 
-// rules is a triggers.yaml. Its bot has no URL, because the launcher is Go code.
-const rules = `
-boards:
-  - {name: work, columns: [{id: todo}, {id: ready}, {id: done, terminal: true}]}
+// feed is a triggers.yaml. Its bot has no URL, because the launcher is Go code.
+const feed = `
 bots:
   - name: app
 triggers:
-  - {name: sync, feed: true, bot: app}
+  - {name: sync, feed: true, bot: app}`
+
+// rules are further triggers of that file.
+const rules = `
   - name: claim
     on: {board: work, to: ready}
     do: {assign: ["${actor.login}"], add_labels: [claimed]}
@@ -108,24 +117,42 @@ triggers:
     max_per_minute: 0
 `
 
-// start creates triggerd's collections, applies the rules to the tenant home, and starts the engine.
-func start(ctx context.Context, store *boardmongo.Store, launcher trigger.Launcher, warnings io.Writer) (*engine.Engine, error) {
+// columns are those of the application's board.
+var columns = []tracker.Column{{ID: "todo", Name: "To do"}, {ID: "ready", Name: "Ready"}, {ID: "done", Name: "Done", Terminal: true}}
+
+// start creates triggerd's collections, and starts the engine.
+func start(ctx context.Context, store *boardmongo.Store, sealer trigger.Sealer, launcher trigger.Launcher, warnings io.Writer) (*engine.Engine, error) {
 	if err := store.SchemaApply(ctx); err != nil {
-		return nil, err
-	}
-	sealer, err := seal.New(seal.NewKey()) // keep the key if your bots have secrets
-	if err != nil {
-		return nil, err
-	}
-	file, err := apply.ParseWithGoBots("rules", []byte(rules))
-	if err != nil {
-		return nil, err
-	}
-	params := apply.Params{Store: store, Sealer: sealer, Clock: store, Getenv: os.LookupEnv, ReadFile: os.ReadFile}
-	if _, err := apply.Apply(ctx, file, params); err != nil {
 		return nil, err
 	}
 	logger := zerolog.New(warnings).Level(zerolog.WarnLevel).With().Timestamp().Logger()
 	triggers := engine.New(engine.Params{Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: "ownboard-1"})
 	return triggers, triggers.Start(ctx)
+}
+
+// signUp creates the tenant home with its feed, declares its board, and adds the rules that name the board.
+func signUp(ctx context.Context, store *boardmongo.Store, sealer trigger.Sealer, app board) error {
+	applyFile := func(text string) error {
+		file, err := apply.ParseWithGoBots("rules", []byte(text))
+		if err != nil {
+			return err
+		}
+		_, err = apply.Apply(ctx, file, apply.Params{Store: store, Sealer: sealer, Clock: store, Getenv: os.LookupEnv, ReadFile: os.ReadFile})
+		return err
+	}
+	if err := applyFile(feed); err != nil {
+		return err
+	}
+	if err := app.setColumns(ctx, "home", columns); err != nil {
+		return err
+	}
+	for {
+		switch _, err := store.Boards().Get(ctx, "home", "work"); {
+		case err == nil:
+			return applyFile(feed + rules)
+		case !errors.Is(err, tracker.ErrNotFound):
+			return err
+		}
+		time.Sleep(100 * time.Millisecond) // the engine has yet to read the outbox
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -29,6 +30,10 @@ she moves the card to ready
 the feed returns the results: assignees ["mona"], labels ["claimed" "stale"], comments ["Is anyone working on this?"]
 `, out.String())
 	require.Contains(t, out.String(), manual.Example(t, "README.md", "the feed returns"))
+
+	work, err := store.Boards().Get(ctx, "home", "work")
+	require.NoError(t, err)
+	require.True(t, work.IsDeclared())
 
 	var columns []string
 	require.NoError(t, store.Database().Collection("board_events").Distinct(ctx, "after.column_id", bson.D{}).Decode(&columns))
@@ -65,10 +70,13 @@ func TestALaunchersPanicIsLogged(t *testing.T) {
 	t.Parallel()
 	store := testdb.Store(t)
 	warnings := make(logLines, 100)
-	triggers, err := start(t.Context(), store, brokenLauncher{}, warnings)
+	sealer, err := seal.New(seal.NewKey())
+	require.NoError(t, err)
+	triggers, err := start(t.Context(), store, sealer, brokenLauncher{}, warnings)
 	require.NoError(t, err)
 	t.Cleanup(triggers.Stop)
 	app := newBoard(store.Database().Client().Database(testdb.Name(t)), store.Database())
+	require.NoError(t, signUp(t.Context(), store, sealer, app))
 	require.NoError(t, app.create(t.Context(), cardID{Tenant: "home", Key: "T-1"}, "mona", "A card"))
 	for line := ""; !strings.Contains(line, "panic"); {
 		line = wait.Receive(t, "the warning about the panic", warnings)

@@ -1,5 +1,5 @@
-// Package cardoutbox is the port of a store into which applications insert the changes of their cards, within their
-// own transactions (ADR 50).
+// Package cardoutbox is the port of a store into which applications insert the changes of their cards and boards,
+// within their own transactions (ADR 50).
 package cardoutbox
 
 import (
@@ -9,10 +9,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// Store has the collection card_outbox. Its writes skip the documents that have changed since they were read.
-// A read of either outbox that lacks its index returns a *MissingIndexError.
+// Store has the collections card_outbox and board_outbox. Its writes skip the documents that have changed since they were read.
+// A read of any outbox that lacks its index returns a *MissingIndexError.
 type Store interface {
-	// OutboxIndexesRestore creates the missing indexes of both outboxes, and returns their names once they are ready.
+	BoardStore
+
+	// OutboxPosition returns the value of after at which a page of any outbox begins behind a document's tenant. It differs
+	// from the tenant's id if tenant_id is an ObjectId. Pages follow the order of positions.
+	OutboxPosition(stored []byte) string
+	// OutboxIndexesRestore creates the missing indexes of all outboxes, and returns their names once they are ready.
 	OutboxIndexesRestore(ctx context.Context) (created []string, err error)
 	// OutboxesDue says with one command which pages have documents, so that an idle poll costs no more.
 	OutboxesDue(ctx context.Context) (Due, error)
@@ -54,7 +59,7 @@ func (e *MissingIndexError) Error() string {
 // Due says where a poll would find documents.
 type Due struct {
 	// Events is for event_outbox.
-	Events, NewChanges, WaitingChanges bool
+	Events, NewChanges, WaitingChanges, BoardChanges bool
 }
 
 // Entry is a document of card_outbox.
@@ -74,6 +79,8 @@ type Entry struct {
 	Stored []byte
 	// Size is the size of the document if Stored is only its summary, and otherwise 0.
 	Size int
+	// BoardsFirst is set on all entries of a page or of a card if board_outbox may have an earlier change of their tenant.
+	BoardsFirst bool
 }
 
 // Wait says why and how long a change waits. It is zero for a new document.
@@ -82,6 +89,8 @@ type Wait struct {
 	Since, RetryAt time.Time
 	// Cause is empty if the change only waits for its turn, or behind an earlier document of its card.
 	Cause string
+	// Transient is set while the cause is expected to end by itself. The document then never counts as stuck.
+	Transient bool
 }
 
 // Stuck is a document that needs a person.

@@ -18,6 +18,8 @@ const (
 func (e *Entry) IsSummary() bool { return e.Size > 0 }
 
 // Units returns how much of a read's limit the entry has used.
-func (e *Entry) Units() int {
-	return max((len(e.Stored)+UnitBytes-1)/UnitBytes, (e.Size+UnitScanBytes-1)/UnitScanBytes)
+func (e *Entry) Units() int { return units(len(e.Stored), e.Size) }
+
+func units(read, leftInDatabase int) int {
+	return max((read+UnitBytes-1)/UnitBytes, (leftInDatabase+UnitScanBytes-1)/UnitScanBytes)
 }

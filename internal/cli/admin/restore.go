@@ -83,6 +83,9 @@ func (c *RestoreCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	c.checkSecrets(std, sealer, secrets)
+	if c.MongoURI == "" && r.BoardChanges > 0 {
+		std.Note("Warning: only MongoDB applies the changes in board_outbox, and the archive has %d. They stay in the file and in its backups.", r.BoardChanges)
+	}
 	if c.MongoURI == "" && r.CardChanges > 0 {
 		std.Note("Warning: only MongoDB applies the changes in card_outbox, and the archive has %d. They stay in the file and in its backups.", r.CardChanges)
 	}

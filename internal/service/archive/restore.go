@@ -40,6 +40,8 @@ type Restore struct {
 	Outbox int
 	// CardChanges is the number of documents in card_outbox.
 	CardChanges int
+	// BoardChanges is the number of documents in board_outbox.
+	BoardChanges int
 	// Tenants has the ids of the tenants.
 	Tenants []string
 
@@ -66,6 +68,8 @@ func (r *Restore) Documents(put Put) (err error) {
 			r.Outbox++
 		case "card_outbox":
 			r.CardChanges++
+		case "board_outbox":
+			r.BoardChanges++
 		case "tenants":
 			r.Tenants = append(r.Tenants, text(doc, "id"))
 		}

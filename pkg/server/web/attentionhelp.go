@@ -20,6 +20,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
 	ops.TroubleHook:               "docs/trackers.md#when-the-tracker-fails",
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
+	ops.TroubleBoardChanges:       "docs/reference/board-changes.md#rejected-snapshots",
 	ops.TroubleCardChanges:        "docs/reference/card-changes.md#stuck-changes",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
 	ops.TroubleOutboxIndex:        "docs/event-outbox.md#dropped-indexes",

@@ -29,7 +29,7 @@ const (
 )
 
 // stuckCards returns one document for each card whose changes are rejected, or have waited since before a time.
-func stuckCards(ctx context.Context, store trigger.Store, tenantIDs []string, before time.Time) (out []cardoutbox.Stuck, err error) {
+func stuckCards(ctx context.Context, store trigger.Store, tenantIDs []string, before time.Time) ([]cardoutbox.Stuck, error) {
 	outbox := capability.Of(store).CardOutbox
 	if outbox == nil {
 		return nil, nil
@@ -38,35 +38,20 @@ func stuckCards(ctx context.Context, store trigger.Store, tenantIDs []string, be
 	if err != nil {
 		return nil, fmt.Errorf("read the stuck changes of cards: %w", err)
 	}
-	seen := make(map[[2]string]bool)
-	for _, s := range all {
-		if card := [2]string{s.TenantID, s.Key}; !seen[card] {
-			seen[card] = true
-			out = append(out, s)
-		}
-	}
-	return out, nil
+	return firstOfEachKey(all), nil
 }
 
 // stuckCardTroubles returns the cards of some tenants, or with nil of all, whose changes need a person.
-func stuckCardTroubles(ctx context.Context, store trigger.Store, tenantIDs []string) (out []Trouble, err error) {
+func stuckCardTroubles(ctx context.Context, store trigger.Store, tenantIDs []string) ([]Trouble, error) {
 	cards, err := stuckCards(ctx, store, tenantIDs, store.Now().Add(-healthPatience))
-	named := make(map[string][]int) // the indexes of each tenant's troubles
-	for _, s := range cards {
-		if indexes := named[s.TenantID]; len(indexes) == stuckCardsMax {
-			last := &out[indexes[stuckCardsMax-1]]
-			last.Count++
-			last.AtLeast = last.AtLeast || s.More
-			continue
-		}
-		named[s.TenantID] = append(named[s.TenantID], len(out))
-		t := stuckCardTrouble(s)
-		if t.Next, err = stuckCardAdvice(ctx, store, s); err != nil {
-			return nil, err
-		}
-		out = append(out, t)
+	if err != nil {
+		return nil, err
 	}
-	return out, err
+	return nameFirst(cards, stuckCardsMax, func(s cardoutbox.Stuck) (t Trouble, err error) {
+		t = stuckCardTrouble(s)
+		t.Next, err = stuckCardAdvice(ctx, store, s)
+		return t, err
+	})
 }
 
 func stuckCardTrouble(s cardoutbox.Stuck) Trouble {

@@ -52,6 +52,9 @@ const (
 	ProblemNotTold       Problem = "not_announced"
 	ProblemSchedule      Problem = "schedule_overdue"
 	ProblemCardChange    Problem = "card_change_stuck"
+	ProblemBoardChange   Problem = "board_change_stuck"
+	ProblemBoardList     Problem = "board_list_missing"
+	ProblemBoardTimers   Problem = "board_timers_pending"
 	ProblemSecret        Problem = "secret_in_clear"
 	ProblemSealKey       Problem = "secret_not_opened"
 )
@@ -70,6 +73,9 @@ var whatToDo = map[Problem]string{
 	ProblemHeld:          "Look for warnings of the lane sweeper in the logs of the replicas. If there are none, pause and resume the trigger.",
 	ProblemNotTold:       "Look for warnings of the announcer in the logs of the replicas. If there are none, restart them.",
 	ProblemCardChange:    stuckChangeAdvice,
+	ProblemBoardChange:   "For a rejected change: " + rejectedBoardAdvice + " For a failing one: " + failingBoardAdvice,
+	ProblemBoardList:     "Send the board again, with a higher version. After a restore from a backup this can happen; otherwise please report it.",
+	ProblemBoardTimers:   "A board change was interrupted, and its sender has not repeated it. Send that change again, or a newer one.",
 	ProblemSecret:        "Replace the secret: anyone who can read the database or a backup may know it.",
 	ProblemSpentLost:     "Add the label again. After a restore from a backup this can happen; otherwise please report it.",
 	ProblemLaneNotMarked: "Look for warnings of the lane sweeper in the logs of the replicas. If there are none, restart them.",
@@ -82,7 +88,7 @@ var whatToDo = map[Problem]string{
 type Finding struct {
 	TenantID string  `json:"tenant_id"`
 	Problem  Problem `json:"problem"`
-	// ID is that of what is wrong: an effect, a card, a lane, a subscription, a bot, a hook, a token, or
+	// ID is that of what is wrong: an effect, a card, a board, a lane, a subscription, a bot, a hook, a token, or
 	// the first event that waits or is missing.
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
@@ -139,6 +145,10 @@ func (f *Fsck) look(ctx context.Context, earlier []Finding) (*FsckReport, error)
 	if err := l.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("check the store: %w", err)
 	}
+	wanted := func(tenantID string) bool {
+		hadFinding := slices.ContainsFunc(earlier, func(x Finding) bool { return x.TenantID == tenantID })
+		return !l.deleting[tenantID] && (earlier == nil || hadFinding)
+	}
 	for after := ""; ; {
 		heads, err := l.HeadList(ctx, after, fsckTenants)
 		if err != nil {
@@ -146,7 +156,7 @@ func (f *Fsck) look(ctx context.Context, earlier []Finding) (*FsckReport, error)
 		}
 		for i := range heads {
 			after = heads[i].TenantID
-			if l.deleting[after] || earlier != nil && !slices.ContainsFunc(earlier, func(x Finding) bool { return x.TenantID == after }) {
+			if !wanted(after) {
 				continue
 			}
 			if err := l.tenant(ctx, &heads[i]); err != nil {
@@ -162,6 +172,12 @@ func (f *Fsck) look(ctx context.Context, earlier []Finding) (*FsckReport, error)
 	}
 	if err := l.cardChanges(ctx); err != nil {
 		return nil, fmt.Errorf("check card_outbox: %w", err)
+	}
+	if err := l.boardChanges(ctx); err != nil {
+		return nil, fmt.Errorf("check board_outbox: %w", err)
+	}
+	if err := l.declaredBoards(ctx, wanted); err != nil {
+		return nil, fmt.Errorf("check the declared boards: %w", err)
 	}
 	if err := l.tokens(ctx); err != nil {
 		return nil, fmt.Errorf("check the tokens: %w", err)

@@ -40,6 +40,7 @@ const (
 	TroubleWebhook            TroubleKind = "webhook_refused"
 	TroubleOutbox             TroubleKind = "outbox_rejected"
 	TroubleCardChanges        TroubleKind = "card_changes_stuck"
+	TroubleBoardChanges       TroubleKind = "board_changes_stuck"
 	TroubleOutboxIndex        TroubleKind = "outbox_index_missing"
 	TroublePayload            TroubleKind = "payload_omitted"
 	TroubleReference          TroubleKind = "reference_broken"
@@ -64,14 +65,14 @@ const (
 // troubleKinds lists all kinds, the worst first.
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
-		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutboxIndex, TroubleOutbox, TroubleCardChanges,
+		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutboxIndex, TroubleOutbox, TroubleBoardChanges, TroubleCardChanges,
 		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleBusy, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -113,8 +114,9 @@ type Trouble struct {
 	// Instance, Dir and Next are set for stranded work.
 	Instance string `json:"instance,omitempty" doc:"stranded: the worker that has the worktree"`
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
-	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base, always_busy: what to do"`
-	Document string `json:"document,omitempty" doc:"outbox_rejected, card_changes_stuck: the _id of one of the documents"`
+	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy: what to do"`
+	Document string `json:"document,omitempty" doc:"outbox_rejected, board_changes_stuck, card_changes_stuck: the _id of one of the documents"`
+	Board    string `json:"board,omitempty" doc:"board_changes_stuck: the board that the document names"`
 }
 
 // HealthReport says what is not all right.

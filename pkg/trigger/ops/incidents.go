@@ -140,7 +140,7 @@ func incidentID(t *Trouble, wait wording.WaitCode) string {
 		case waitcause.Of(wait).Severity != waitcause.Expected:
 			return t.hash(string(wait), t.Repository)
 		}
-	case TroubleOutbox, TroubleOutboxIndex, TroubleCardChanges:
+	case TroubleOutbox, TroubleOutboxIndex, TroubleBoardChanges, TroubleCardChanges:
 		return t.hash(string(t.Kind), alike(t.Cause))
 	}
 	if t.Severity == SeverityInfo {

@@ -12,9 +12,9 @@ import (
 
 const missingIndexAdvice = "A running replica restores the index if its MongoDB user may. Otherwise run `triggerd schema apply` as a user with the role readWrite."
 
-// OutboxTroubles returns the rejected documents of the event outbox, by cause, and the cards whose changes are stuck:
-// a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant. A missing index of an
-// outbox is a trouble of every tenant.
+// OutboxTroubles returns the rejected documents of the event outbox, by cause, and the cards and boards whose
+// changes are stuck: a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant.
+// A missing index of an outbox is a trouble of every tenant.
 func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, admin bool) (out []Trouble, err error) {
 	outbox := capability.Of(store).Outbox
 	if outbox == nil {
@@ -37,11 +37,47 @@ func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, a
 			Next: "In MongoDB, fix each document and unset its field `_rejected`, or delete it.",
 		})
 	}
+	boards, err := stuckBoardTroubles(ctx, store, tenants)
+	if out, err = withMissingIndex(append(out, boards...), err); err != nil {
+		return nil, err
+	}
 	cards, err := stuckCardTroubles(ctx, store, tenants)
 	if out, err = withMissingIndex(append(out, cards...), err); err != nil {
 		return nil, err
 	}
 	return withMissingIndex(out, probeCardIndex(ctx, store))
+}
+
+// firstOfEachKey returns the first stuck document of each card or board.
+func firstOfEachKey(all []cardoutbox.Stuck) (out []cardoutbox.Stuck) {
+	seen := make(map[[2]string]bool)
+	for _, s := range all {
+		if key := [2]string{s.TenantID, s.Key}; !seen[key] {
+			seen[key] = true
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// nameFirst returns a trouble for each of a tenant's first documents. The last one also counts the others.
+func nameFirst(stuck []cardoutbox.Stuck, most int, troubleOf func(cardoutbox.Stuck) (Trouble, error)) (out []Trouble, _ error) {
+	named := make(map[string][]int) // the indexes of each tenant's troubles
+	for _, s := range stuck {
+		if indexes := named[s.TenantID]; len(indexes) == most {
+			last := &out[indexes[most-1]]
+			last.Count++
+			last.AtLeast = last.AtLeast || s.More
+			continue
+		}
+		named[s.TenantID] = append(named[s.TenantID], len(out))
+		t, err := troubleOf(s)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, t)
+	}
+	return out, nil
 }
 
 // withMissingIndex turns the error of a read that lacks its index into a further trouble. It returns any other error.

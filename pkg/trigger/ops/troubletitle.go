@@ -89,6 +89,8 @@ func (t *Trouble) Title() string {
 		return "the connection " + t.Hook + " rejected the latest webhook"
 	case TroubleOutboxIndex:
 		return "an outbox can't be read"
+	case TroubleBoardChanges:
+		return t.stuckBoardTitle(least)
 	case TroubleCardChanges:
 		return t.stuckCardTitle(least)
 	case TroubleOutbox:

@@ -61,6 +61,9 @@ func ApplyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, 
 	if changed.Board != nil {
 		err = errors.Join(x.removeUnusedLists(ctx, changed), err)
 	}
+	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && changed.Written {
+		err = outbox.BoardOutboxDeleteRejected(ctx, tenantID, change.Board, change.Version)
+	}
 	if err == nil && changed.Board.Declared.TimersPending {
 		err = x.settleTimers(ctx, b, changed.Board)
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 
@@ -66,10 +67,11 @@ func TestBudget_TenantsTakeTurns(t *testing.T) {
 
 func TestBudget_ATenantGetsAtMostAQuarter(t *testing.T) {
 	var sum limit
-	for _, l := range []limit{eventPageLimit, changeReadLimit, changeReadLimit, changeReadLimit, changeReadLimit, largeChangeLimit, cardLimit} {
+	for _, l := range append(slices.Repeat([]limit{changeReadLimit}, 6), eventPageLimit, largeChangeLimit, cardLimit) {
 		sum.total += l.total
 		sum.tenant += l.tenant
 	}
+	require.Equal(t, 112*mib, sum.total, "as documented")
 	require.LessOrEqual(t, 4*sum.tenant, sum.total)
 	require.LessOrEqual(t, 100*cardoutbox.UnitBytes+cardoutbox.InlineMax, changeReadLimit.tenant, "a page counts in full")
 }

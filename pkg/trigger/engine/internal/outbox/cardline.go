@@ -25,12 +25,16 @@ const (
 	retryPlaceMax  = 10 * time.Second
 	retryGapMax    = time.Minute
 	retryBehindMax = 10 * time.Minute
+
+	causeStoreFailed = "the store has failed to apply it: see the replicas' logs"
 )
 
 // cardLine applies the changes of one card of a page, in the order of their versions (E9, card changes).
 type cardLine struct {
 	page *changePage
 	key  string
+	// applier is newer than the latest read of the card's documents.
+	applier *keyed.Applier
 	// onPage has the page's documents that are still to be handled, by version.
 	onPage []cardoutbox.Entry
 	// hasOthers is set if the card may have documents beside those.
@@ -77,6 +81,9 @@ func (l *cardLine) takeChunk(ctx context.Context) (continues bool, err error) {
 		size += len(chunk[i].Stored)
 	}
 	held.shrink(size)
+	if l.applier, err = l.page.applierFor(ctx, chunk); err != nil {
+		return false, err
+	}
 	defer l.saveNow(ctx)
 	for i, e := range chunk {
 		if more && i == len(chunk)-1 && l.mayPauseAt(e) { // so that other cards don't wait
@@ -207,7 +214,7 @@ func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
 		arrival.At, arrival.Bulk = dateInBacklog(e.CreatedAt, e.Wait.RetryAt)
 	}
 	defer l.page.cards.take(l.page.tenantID, tracker.BodyMaxBytes).release()
-	if _, err := l.page.applier.Apply(ctx, e.Change, arrival); err != nil {
+	if _, err := l.applier.Apply(ctx, e.Change, arrival); err != nil {
 		return err
 	}
 	if !supersedes(*e) || !l.hasOthers {
@@ -239,7 +246,7 @@ func (l *cardLine) record(e cardoutbox.Entry, err error) {
 	default:
 		l.page.fail(err)
 		l.failed = true
-		l.postpone(e, "the store has failed to apply it: see the replicas' logs", retryPlaceMax)
+		l.postpone(e, causeStoreFailed, retryPlaceMax)
 	}
 }
 
@@ -250,7 +257,12 @@ func (l *cardLine) postpone(e cardoutbox.Entry, cause string, pauseMax time.Dura
 	if e.Wait.Cause == cause && e.Wait.RetryAt.After(now) {
 		return
 	}
-	since := cmp.Or(e.Wait.Since, now)
-	e.Wait = cardoutbox.Wait{Since: since, RetryAt: now.Add(min(max(now.Sub(since), retryMin), pauseMax)), Cause: cause}
+	e.Wait = nextWait(e.Wait, now, cause, pauseMax)
 	l.postponed = append(l.postponed, e)
+}
+
+// nextWait returns the wait of a change that can't be applied now.
+func nextWait(last cardoutbox.Wait, now time.Time, cause string, pauseMax time.Duration) cardoutbox.Wait {
+	since := cmp.Or(last.Since, now)
+	return cardoutbox.Wait{Since: since, RetryAt: now.Add(min(max(now.Sub(since), retryMin), pauseMax)), Cause: cause}
 }

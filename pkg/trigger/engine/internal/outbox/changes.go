@@ -13,11 +13,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
 )
 
-// cardsAtOnce is how many cards of a page are changed concurrently. Their writes share commands.
-const cardsAtOnce = 25
+const (
+	// cardsAtOnce is how many cards of a page are changed concurrently. Their writes share commands.
+	cardsAtOnce = 25
+	// bulkInlineMax is how many imports and bulk changes a page of new changes may have. More are set aside.
+	bulkInlineMax = 25
+)
 
 // changeQueue returns the queue of the new changes, or that of the waiting ones. They are separate, so that no
-// number of waiting changes delays a new one. A large change takes long, so it counts as waiting.
+// number of waiting changes delays a new one. Large changes and bulk work take long, so they count as waiting.
 func (r *Reader) changeQueue(waiting bool) *queue[cardoutbox.Entry] {
 	chunks := newBudget(changeReadLimit)
 	from := source[cardoutbox.Entry]{
@@ -25,7 +29,8 @@ func (r *Reader) changeQueue(waiting bool) *queue[cardoutbox.Entry] {
 			return r.changes.CardOutboxPage(ctx, waiting, after, except)
 		},
 		tenantOf: func(e *cardoutbox.Entry) string { return e.TenantID },
-		sizeOf:   func(e *cardoutbox.Entry) int { return len(e.Stored) },
+		storedOf: func(e *cardoutbox.Entry) []byte { return e.Stored },
+		twoRuns:  waiting,
 		pages:    newBudget(changeReadLimit),
 		send: func(ctx context.Context, tenantID string, page []cardoutbox.Entry, waited *backlog) (bool, error) {
 			p := &changePage{Reader: r, tenantID: tenantID, isNew: !waiting, chunks: chunks, backlog: *waited}
@@ -48,8 +53,8 @@ type changePage struct {
 	isNew bool
 	// chunks limits the bytes that the queue has read for single cards.
 	chunks *budget
-	// viewer is the tenant that may see rejections.
-	viewer  string
+	tenant tenantState
+	// applier is for the documents of the page itself.
 	applier *keyed.Applier
 	// backlog is as it was when the page began.
 	backlog backlog
@@ -70,31 +75,61 @@ type results struct {
 }
 
 // send applies a page, each card's changes in the order of their versions.
-func (p *changePage) send(ctx context.Context, page []cardoutbox.Entry) error {
-	viewer, unusable, err := p.checkTenant(ctx, p.tenantID)
-	if err != nil {
+func (p *changePage) send(ctx context.Context, page []cardoutbox.Entry) (err error) {
+	if p.tenant, err = p.checkTenant(ctx, p.tenantID); err != nil {
 		return err
 	}
-	p.viewer = viewer
-	p.applier = keyed.NewApplier(ctx, p.events.Store, p.events.Board, p.tenantID)
+	givesWay := p.isNew && countBulkWork(page) > bulkInlineMax
 	byKey := make(map[string][]cardoutbox.Entry)
 	var unapplied results
 	for _, e := range page {
-		switch e.Invalid = cmp.Or(e.Invalid, unusable); {
+		if wait, waits := p.waitForTenant(p.tenant, e.Wait); waits && e.Invalid == nil {
+			e.Wait = wait
+			unapplied.postponed = append(unapplied.postponed, e)
+			continue
+		}
+		switch e.Invalid = cmp.Or(e.Invalid, p.tenant.unusable); {
 		case e.Invalid != nil:
 			unapplied.rejected = append(unapplied.rejected, e)
-		case e.IsSummary() && p.isNew:
+		case e.IsSummary() && p.isNew, givesWay && isBulkWork(&e):
 			p.setAside(&unapplied, e)
 		default:
 			byKey[e.Change.Key] = append(byKey[e.Change.Key], e)
 		}
 	}
 	p.save(ctx, unapplied)
-	if len(byKey) > 0 {
-		p.applyAll(ctx, byKey)
-		p.save(ctx, p.unsaved)
+	if len(byKey) == 0 {
+		return nil
 	}
+	if p.applier, err = p.applierFor(ctx, page); err != nil {
+		return err
+	}
+	p.applyAll(ctx, byKey)
+	p.save(ctx, p.unsaved)
 	return nil
+}
+
+// isBulkWork reports whether nobody waits for a change in particular.
+func isBulkWork(e *cardoutbox.Entry) bool { return e.Change.Import != nil || e.Change.Bulk != "" }
+
+func countBulkWork(page []cardoutbox.Entry) (n int) {
+	for i := range page {
+		if isBulkWork(&page[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+// applierFor applies the board changes that may precede the documents of a read, and returns an applier for those
+// documents. The applier is new, because an earlier one may have read a board before another reader changed it.
+func (p *changePage) applierFor(ctx context.Context, read []cardoutbox.Entry) (*keyed.Applier, error) {
+	if len(read) > 0 && read[0].BoardsFirst {
+		if err := p.applyBoardChanges(ctx, p.tenant); err != nil {
+			return nil, err
+		}
+	}
+	return keyed.NewApplier(ctx, p.events.Store, p.events.Board, p.tenantID), nil
 }
 
 // setAside makes a document due in the queue of the waiting changes, unless it already is.
@@ -133,7 +168,7 @@ func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox
 		slices.SortStableFunc(entries, func(a, b cardoutbox.Entry) int { return cmp.Compare(a.Change.Version, b.Change.Version) })
 		// If another replica has deleted one of several, an equal count may hide a change that an import would pass.
 		mayHide := len(entries) > 1 && slices.ContainsFunc(entries, supersedes)
-		line := &cardLine{page: p, key: key, onPage: entries, hasOthers: counts[key] != len(entries) || mayHide}
+		line := &cardLine{page: p, key: key, applier: p.applier, onPage: entries, hasOthers: counts[key] != len(entries) || mayHide}
 		running <- struct{}{}
 		cards.Go(func() {
 			defer func() { <-running }()
@@ -157,7 +192,7 @@ func (p *changePage) save(ctx context.Context, r results) {
 	deleted, err := p.changes.CardOutboxDelete(ctx, r.done)
 	p.fail(errors.Join(err, p.changes.CardOutboxPostpone(ctx, r.postponed)))
 	for i := range r.rejected {
-		p.fail(p.changes.CardOutboxReject(ctx, &r.rejected[i], p.viewer, r.rejected[i].Invalid.Error()))
+		p.fail(p.changes.CardOutboxReject(ctx, &r.rejected[i], p.tenant.viewer, r.rejected[i].Invalid.Error()))
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,5 +1,5 @@
 // Package outbox turns the documents that other programs insert in their transactions into custom events (ADR 39)
-// and into changes of keyed cards (ADR 50).
+// and into changes of keyed cards and declared boards (ADR 50).
 package outbox
 
 import (
@@ -42,13 +42,14 @@ type Reader struct {
 
 	newEvents                  *queue[trigger.OutboxEntry]
 	newChanges, waitingChanges *queue[cardoutbox.Entry]
+	boardChanges               *queue[cardoutbox.BoardEntry]
 	senders                    sync.WaitGroup
 
-	// largeChanges and cards are shared by both queues of changes.
-	largeChanges, cards *budget
-	// waitingDue passes the latest poll's result to pollWaiting.
-	waitingDue   chan bool
-	indexMissing loop.Nudge
+	// These are shared by the queues of changes. boardReads is for the board changes that precede card changes.
+	boardReads, largeChanges, cards *budget
+	// waitingDue and boardsDue pass the latest poll's results to pollAside.
+	waitingDue, boardsDue chan bool
+	indexMissing          loop.Nudge
 }
 
 // New returns a reader for the store of events.
@@ -60,7 +61,7 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 		from := source[trigger.OutboxEntry]{
 			read:     r.outbox.OutboxWaiting,
 			tenantOf: func(e *trigger.OutboxEntry) string { return e.TenantID },
-			sizeOf:   func(e *trigger.OutboxEntry) int { return len(e.Stored) },
+			storedOf: func(e *trigger.OutboxEntry) []byte { return e.Stored },
 			pages:    newBudget(eventPageLimit),
 			send:     r.send,
 		}
@@ -73,10 +74,17 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	if r.changes != nil {
 		r.newChanges = r.changeQueue(false)
 		r.waitingChanges = r.changeQueue(true)
+		r.boardChanges = r.boardQueue()
+		r.boardReads = newBudget(changeReadLimit)
 		r.largeChanges = newBudget(largeChangeLimit)
 		r.cards = newBudget(cardLimit)
 		r.waitingDue = make(chan bool, 1)
-		rounds = append(rounds, r.untilStopped(r.pollWaiting), r.untilStopped(r.restoreIndexes))
+		r.boardsDue = make(chan bool, 1)
+		rounds = append(rounds,
+			r.untilStopped(r.waitingChanges.pollAside(r.waitingDue)),
+			r.untilStopped(r.boardChanges.pollAside(r.boardsDue)),
+			r.untilStopped(r.restoreIndexes),
+		)
 	}
 	r.Loop = loop.New(loop.Config{
 		Logger: logger, Interval: pollEvery, Failed: roundFailed,
@@ -94,14 +102,20 @@ func (r *Reader) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	select {
-	case <-r.waitingDue: // outdated
-	default:
-	}
-	r.waitingDue <- due.WaitingChanges
+	replace(r.boardsDue, due.BoardChanges)
+	replace(r.waitingDue, due.WaitingChanges)
 	err = errors.Join(r.newChanges.poll(ctx, due.NewChanges), r.newEvents.poll(ctx, due.Events))
 	r.noticeMissingIndex(err)
 	return err
+}
+
+// replace sends a value to a channel with room for one, and drops an outdated one.
+func replace(latest chan bool, value bool) {
+	select {
+	case <-latest:
+	default:
+	}
+	latest <- value
 }
 
 // untilStopped returns a round that repeats a step, which waits for a signal of its own. The round never returns to the
@@ -116,17 +130,6 @@ func (r *Reader) untilStopped(step func(context.Context) error) func(context.Con
 			}
 		}
 		return nil
-	}
-}
-
-// pollWaiting starts the pages of the waiting changes after the next poll. Those with large changes can occupy all
-// slots for long, so poll must not wait for them.
-func (r *Reader) pollWaiting(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return nil
-	case due := <-r.waitingDue:
-		return r.waitingChanges.poll(ctx, due)
 	}
 }
 
@@ -152,38 +155,23 @@ func (r *Reader) restoreIndexes(ctx context.Context) error {
 // send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if
 // another replica seems to work on them too.
 func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry, waited *backlog) (alone bool, err error) {
-	viewer, unusable, err := r.checkTenant(ctx, tenantID)
+	tenant, err := r.checkTenant(ctx, tenantID)
 	if err != nil {
 		return false, err
 	}
 	var sent []trigger.OutboxEntry
-	if unusable == nil {
+	if tenant.unusable == nil {
 		sent, err = r.sendValid(ctx, page, waited)
 	}
 	deleted, deleteErr := r.outbox.OutboxDelete(ctx, sent)
 	waited.left -= deleted // not the page: another replica may have deleted that before the count
 	var rejectErr error
 	for i := range page {
-		if cause := cmp.Or(page[i].Invalid, unusable); cause != nil {
-			rejectErr = cmp.Or(r.outbox.OutboxReject(ctx, &page[i], viewer, cause.Error()), rejectErr)
+		if cause := cmp.Or(page[i].Invalid, tenant.unusable); cause != nil {
+			rejectErr = cmp.Or(r.outbox.OutboxReject(ctx, &page[i], tenant.viewer, cause.Error()), rejectErr)
 		}
 	}
 	return deleted == len(sent), errors.Join(err, deleteErr, rejectErr)
-}
-
-// checkTenant returns the tenant that may see the rejections, if it exists, and why it takes no events.
-func (r *Reader) checkTenant(ctx context.Context, tenantID string) (viewer string, unusable, err error) {
-	if !tracker.ValidName(tenantID) { // its documents are invalid
-		return "", nil, nil
-	}
-	tenant, err := r.events.Store.Tenants().Get(ctx, "", tenantID)
-	switch {
-	case errors.Is(err, tracker.ErrNotFound):
-		return "", tracker.Fieldf("tenant_id", "there is no tenant %s", tenantID), nil
-	case err == nil && !tenant.DeletingAt.IsZero():
-		unusable = tracker.Fieldf("tenant_id", "the tenant is being deleted")
-	}
-	return tenantID, unusable, err
 }
 
 // sendValid returns the entries that are in the log, also after an error. It sets Invalid on those that Send rejects.
