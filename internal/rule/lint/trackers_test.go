@@ -85,6 +85,7 @@ func supportOfFields() []supportCase {
 		{spec: `on: {schedule: "0 9 * * mon#1", zone: Europe/Berlin}, missed: skip, overlap: queue, bot: agent`},
 		{spec: whenDaily + "digest: true, bot: agent"},
 		{"feed: true, bot: agent", "bot", everywhere}, // that bot reports its runs
+		{whenCreated + "compact: true, bot: agent", "compact", everywhere},
 		{`on: {schedule: "0 9 1-7 * mon"}, bot: agent`, "on.schedule", everywhere},
 		{"on: {board: work, to: doing, zone: Europe/Berlin}, bot: agent", "on.zone", everywhere},
 		{"on: {board: work, to: doing, zone: Europe/Berlin}, do: {due: 3d}", "do.due", "gitea linear jira"},

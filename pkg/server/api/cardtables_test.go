@@ -27,6 +27,8 @@ func boardReads() map[string][2]string {
 		"list-comments":     {card + "/comments", "CardComments"},
 		"get-change":        {card + "/changes/1", "EventListByCard"},
 		"view-board":        {"/v1/tenants/acme/boards/issues/view", "EffectList"},
+		"list-board-people": {"/v1/tenants/acme/boards/declared/people", "BoardGet"},
+		"list-board-labels": {"/v1/tenants/acme/boards/declared/labels", "BoardGet"},
 	}
 }
 
@@ -47,6 +49,7 @@ func (b *bundle) boardWrites(t *testing.T) map[string]call {
 		"create-card":      {http.MethodPost, tenant + "/cards", `{"board":"issues","column":"todo","title":"T"}`, 201, "", "BoardGet"},
 		"run-subscription": {http.MethodPost, tenant + "/subscriptions/greet/run", `{"card":"run-subscription"}`, 201, "", "SubscriptionGet"},
 		"change-card":      {http.MethodPost, tenant + "/card-changes", `{"key":"` + uuid.NewString() + `","version":1,"delete":true}`, 200, "", "CardsGet"},
+		"change-board":     {http.MethodPost, tenant + "/board-changes", goodSnapshot, 200, "", "BoardGet"},
 		"send-event":       {http.MethodPost, tenant + "/events", `{"id":"` + uuid.NewString() + `","kind":"ci.failed","card":"send-event"}`, 202, "", "CardsGet"},
 		"bulk-move-cards":  {http.MethodPost, tenant + "/bulk/cards/move", `{"cards":["bulk-move-cards"],"board":"issues","column":"done"}`, 200, "", "CardsGet"},
 		"bulk-label-cards": {http.MethodPost, tenant + "/bulk/cards/label", `{"cards":["bulk-label-cards"],"add":["x"]}`, 200, "", "CardsGet"},
@@ -92,7 +95,7 @@ func boardBodyMax() map[string]int64 {
 	return map[string]int64{
 		"create-card": 2 << 20, "edit-card": 2 << 20, "label-card": 256 << 10, "preview-card": 256 << 10,
 		"assign-card": 256 << 10, "create-comment": 64 << 10, "answer-effect": 256 << 10, "bulk-move-cards": 512 << 10, "bulk-label-cards": 512 << 10,
-		"change-card": 8 << 20, "send-event": 512 << 10, "fetch-launches": 64 << 10,
+		"change-card": 8 << 20, "change-board": 8 << 20, "send-event": 512 << 10, "fetch-launches": 64 << 10,
 	}
 }
 
@@ -104,6 +107,7 @@ func boardBadParameters() (out []badParameter) {
 		"list-boards": "/boards", "get-board": "/boards/x", "get-event": "/events/1", "list-card-events": "/cards/x/events",
 		"list-card-effects": "/cards/x/effects", "list-comments": "/cards/x/comments", "get-comment": "/cards/x/comments/y",
 		"view-board": "/boards/x/view", "get-change": "/cards/x/changes/1",
+		"list-board-people": "/boards/x/people", "list-board-labels": "/boards/x/labels",
 	} {
 		out = append(out, badParameter{op, "tenant", "/v1/tenants/" + at + path, "path.tenant"})
 		if op[:4] == "list" {
@@ -117,6 +121,11 @@ func boardBadParameters() (out []badParameter) {
 		"get-change": "/changes/1",
 	} {
 		out = append(out, badParameter{op, "card", acme + "/cards/" + at + path, "path.card"})
+	}
+	for op, path := range map[string]string{"list-board-people": "/people", "list-board-labels": "/labels"} {
+		out = append(out,
+			badParameter{op, "name", acme + "/boards/" + at + path, "path.name"},
+			badParameter{op, "search", acme + "/boards/x" + path + "?search=" + in + url.QueryEscape(longText), "query.search"})
 	}
 	return append(out,
 		badParameter{"get-board", "name", acme + "/boards/" + at, "path.name"},

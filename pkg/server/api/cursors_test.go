@@ -65,6 +65,7 @@ func TestTheLongestCursors(t *testing.T) {
 		"list-card-effects":  newCursor("effects/"+card, effect),
 		"log-subscription":   newCursor("log/"+name+"/"+name, "999999999999"),
 		"list-subscriptions": newCursor("subscriptions", id),
+		"list-board-people":  newCursor("people", strings.Repeat("n", 255)+" "+strings.Repeat("i", tracker.LabelMaxBytes)),
 		"list-all-pauses":    newCursor("pauses", name+"/"+id),
 	} {
 		require.NotNil(t, reads[op], op)

@@ -115,6 +115,8 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 		"list-boards": kind("boards", func(id string) error {
 			return mem.Boards().Save(ctx, &tracker.Board{TenantID: "acme", ID: id, Revision: 1, UpdatedAt: at, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "a", Name: "a"}}}})
 		}, mem.Boards().Delete),
+		"list-board-people": b.declaredList(t, "people", name),
+		"list-board-labels": b.declaredList(t, "labels", name),
 		"list-bots": kind("bots", func(id string) error {
 			return mem.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: id, Revision: 1, BotSpec: trigger.BotSpec{URL: "http://h/"}, UpdatedAt: at})
 		}, mem.Bots().Delete),

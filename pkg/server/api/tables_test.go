@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -90,6 +91,7 @@ func filled(t *testing.T) *bundle {
 	b.Subscribe(t)
 	b.tokenAs(t, TokenParams{ID: "tok-1", Name: "tok", Role: trigger.RoleViewer, TenantID: "acme"})
 	b.project(t)
+	b.declare(t, tracker.BoardChange{Board: "declared", Version: 1, People: []tracker.BoardPerson{{ID: "u1"}}, Labels: []tracker.BoardLabel{{ID: "l1"}}})
 	b.merge(t, servertest.Payload(t, "issues.opened"))
 	return b
 }

@@ -336,6 +336,11 @@ func TestWalkBodies(t *testing.T) {
 					"an object": map[string]any{"$ne": ""}, "a list": []any{""}, "too long": strings.Repeat("x", long),
 					"NUL": "x\x00", "an escape": "\x1b[2J", "C1": "x\u0085",
 				} {
+					hasControls := what == "NUL" || what == "an escape" || what == "C1"
+					if hasControls && l.schema.Extensions[replacesInvalid] != nil {
+						require.Contains(t, []string{"change-card", "change-board"}, id, l.field())
+						continue // TestWalkTextsOfAnApplication has them
+					}
 					var body any
 					if w.body != "" {
 						require.NoError(t, json.Unmarshal([]byte(w.body), &body), id)
