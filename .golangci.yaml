@@ -157,6 +157,7 @@ linters:
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/chain
+            - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/loop
             - github.com/google/uuid
             - github.com/rs/zerolog
@@ -181,6 +182,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/service/message
+            - github.com/triggerd/triggerd/internal/service/unblock
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$

@@ -110,8 +110,7 @@ func (p *play) recordCleared(ctx context.Context, closer *rule, before *tracker.
 }
 
 func (p *play) isFinished(card *tracker.Card) bool {
-	board := p.planner.Boards[card.BoardID]
-	return board != nil && slices.ContainsFunc(board.Columns, func(c tracker.Column) bool { return c.ID == card.ColumnID && c.Terminal })
+	return p.planner.Boards[card.BoardID].IsTerminal(card.ColumnID)
 }
 
 // addChanges adds how the card differs from an earlier state.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -97,3 +98,24 @@ func (*sandbox) Replicas() trigger.Table[trigger.Replica]   { return &table[trig
 func (*sandbox) Tenants() trigger.Table[trigger.Tenant]     { return &table[trigger.Tenant]{} }
 func (*sandbox) Tokens() trigger.Table[trigger.Token]       { return &table[trigger.Token]{} }
 func (*sandbox) Usage() trigger.Table[trigger.Usage]        { return &table[trigger.Usage]{} }
+
+// BoardLists returns the stored people and labels of declared boards, which a plan may only read.
+func (s *sandbox) BoardLists() trigger.Table[trigger.BoardList] { return &storedLists{box: s} }
+
+func (*sandbox) BoardsDeclaredCount(context.Context, string) (int, error) {
+	return 0, errors.ErrUnsupported
+}
+
+type storedLists struct {
+	table[trigger.BoardList]
+	box *sandbox
+}
+
+func (l *storedLists) Get(ctx context.Context, tenantID, id string) (*trigger.BoardList, error) {
+	lists := capability.Of(l.box.source).BoardLists
+	if lists == nil {
+		return nil, l.box.failed(errors.ErrUnsupported)
+	}
+	list, err := lists.BoardLists().Get(ctx, tenantID, id)
+	return list, l.box.failed(err)
+}

@@ -33,10 +33,7 @@ func Action(ctx context.Context, log trigger.EventLog, on *tracker.Board, action
 
 // withArchiving returns an action's event and the later ones. Rules' moves between terminal columns count as its own.
 func withArchiving(action trigger.Event, later []trigger.Event, on *tracker.Board) []trigger.Event {
-	finished := func(s *tracker.Snapshot) bool {
-		column := on.Column(s.ColumnID)
-		return column != nil && column.Terminal
-	}
+	finished := func(s *tracker.Snapshot) bool { return on.IsTerminal(s.ColumnID) }
 	events := []trigger.Event{action}
 	for _, e := range later {
 		movedByRule := e.Action != nil && e.Moved()

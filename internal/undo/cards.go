@@ -77,11 +77,10 @@ func boardOf(boards []tracker.Board, card *tracker.Card) *tracker.Board {
 func reverted(card *tracker.Card, l ledger, on *tracker.Board, selected selection) (_ *tracker.Card, result Summary) {
 	current := valuesOf(card.Snapshot())
 	for _, k := range l.keys() {
-		rest, own := splitLatest(l[k], selected)
+		rest, own, latest := l.split(k, on, selected)
 		if len(own) == 0 {
 			if i := slices.IndexFunc(rest, func(c change) bool { return selected(c.origin) }); i >= 0 {
 				value := cardValue(card, on, k, rest[i])
-				latest := rest[len(rest)-1].origin
 				if latest.Action != nil && !latest.IsUndo() {
 					value.Trigger = tracker.NameOf(latest.Actor.ID)
 				}

@@ -33,7 +33,7 @@ func newEdit(card *tracker.Card, l ledger, on *tracker.Board, selected selection
 	e.card, e.result = reverted(card, l, on, selected)
 	values := valuesOf(e.card.Snapshot())
 	for k, changes := range l {
-		rest, own := splitLatest(changes, selected)
+		rest, own, _ := l.split(k, on, selected)
 		if len(own) > 0 && !k.same(values[k], own[0].was) {
 			rest = changes
 			own = nil

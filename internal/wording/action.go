@@ -90,10 +90,55 @@ func skipped(s *trigger.SkippedMove) string {
 	switch {
 	case s == nil:
 		return "the move was skipped"
+	case s.Reason == trigger.SkipRetired:
+		return "the move to " + s.To + " was skipped because the application has removed that column"
 	case s.Reason == trigger.SkipLaterRun:
 		return "the move to " + s.To + " was skipped because a later run has started"
 	}
 	return "the move to " + s.To + " was skipped because " + actor(s.By) + " moved the card to " + Place(s.Column, s.Board)
+}
+
+// Skips is the end of Does for an action of which a declared board does not accept all; otherwise "". move may be nil.
+func Skips(move *trigger.SkippedMove, undeclared *trigger.Undeclared) string {
+	parts := undeclaredParts(undeclared)
+	if move != nil {
+		parts = slices.Insert(parts, 0, "the column "+move.To)
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " (skipping " + strings.Join(parts, ", ") + ", which the board doesn't declare)"
+}
+
+// undeclaredParts names the skipped labels and people. u may be nil.
+func undeclaredParts(u *trigger.Undeclared) (parts []string) {
+	if u == nil {
+		return nil
+	}
+	for _, label := range u.Labels {
+		parts = append(parts, "the label "+label)
+	}
+	for _, person := range u.People {
+		parts = append(parts, "the assignee "+person)
+	}
+	return parts
+}
+
+// withSkipped adds what a declared board has not accepted to the entry of a row that is done.
+func withSkipped(e Entry, row *trigger.Effect) Entry {
+	switch {
+	case row.Outcome == trigger.OutcomePromoted && row.Skipped != nil:
+		e.Text += ", but {skipped}"
+	case !row.Outcome.Applied() || row.Undeclared == nil:
+	case row.Outcome == trigger.OutcomeMoveSkipped:
+		e.More = "The action also skipped {undeclared}, which the board doesn't declare. The rest was applied."
+	case row.Outcome == trigger.OutcomeUnchanged:
+		e.Text += ": it skipped {undeclared}, which the board doesn't declare"
+		e.More = ""
+	default:
+		e.Text += " without {undeclared}, which the board doesn't declare"
+	}
+	return e
 }
 
 // Place names a column, and its board unless that is "".

@@ -141,7 +141,7 @@ func lookUp(row *trigger.Effect) Entry {
 		return stoppedLeft
 	}
 	if e, ok := outcomes[row.Outcome]; ok && row.State == trigger.StateDone {
-		return e
+		return withSkipped(e, row)
 	}
 	if e, ok := reasonEntry(row.Reason); ok && (row.State == trigger.StateFailed || row.State == trigger.StateHeld || row.State == trigger.StateWaiting) {
 		if row.State == trigger.StateFailed && !row.NeedsRetry() {
@@ -237,6 +237,7 @@ func rowArgs(row *trigger.Effect) []string {
 		"by_blockers", blockers,
 		"behind", behind,
 		"skipped", skipped(row.Skipped),
+		"undeclared", strings.Join(undeclaredParts(row.Undeclared), ", "),
 		"left", Left(row.Left),
 		"retry", strconv.Itoa(row.Retries),
 		"failure", failure,

@@ -234,8 +234,7 @@ func (s *Subscription) OverridingMove(row *Effect, card *tracker.Card, board *tr
 	for i, m := range slices.Backward(moves) {
 		boardID := cmp.Or(m.BoardID, card.BoardID)
 		isExpected := boardID == ownBoardID && slices.Contains(expected, m.Column)
-		column := board.Column(m.Column)
-		finishes := boardID == card.BoardID && column != nil && column.Terminal
+		finishes := boardID == card.BoardID && board.IsTerminal(m.Column)
 		own := m.Actor.Kind == tracker.ActorSystem && m.Actor.ID == s.ID
 		switch {
 		case !row.follows(since, m.Rev, m.At):

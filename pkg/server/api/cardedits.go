@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -328,7 +329,8 @@ func editing(e tracker.Edit) edit {
 	}
 }
 
-// labeling returns the edit that adds and removes the names as labels. One that stands for a column moves the card.
+// labeling returns the edit that adds and removes the names as labels. One that stands for a column moves the card,
+// and one of a group replaces the others.
 func (a *API) labeling(b *NamesBody) edit {
 	return func(ctx context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
 		change, err := engine.LabelsAsMove(ctx, a.Store, card, tracker.Edit{AddLabels: texts[string](b.Add), RemoveLabels: texts[string](b.Remove)})
@@ -337,6 +339,13 @@ func (a *API) labeling(b *NamesBody) edit {
 		}
 		if run := callingRun(ctx); run != nil && change.Column != "" && !run.Bot.Allows(trigger.RightMove) {
 			return nil, huma.Error403Forbidden("the label stands for a column, and " + lacksRight(run, trigger.RightMove))
+		}
+		if card.AppKey != "" && len(change.AddLabels) > 0 {
+			boards, err := declared.ReadBoards(ctx, a.Store.Boards(), card.TenantID, card.BoardID)
+			if err != nil {
+				return nil, err
+			}
+			change = boards[card.BoardID].WithGroups(change)
 		}
 		return change.Apply(card)
 	}

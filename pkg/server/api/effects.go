@@ -36,6 +36,7 @@ type Effect struct {
 	Launch          string                 `json:"launch,omitempty" doc:"the launch that the effect reports on GitHub, or whose then it applies"`
 	Then            trigger.Moment         `json:"then,omitempty" doc:"of an action of then: its key, such as succeeded"`
 	Skipped         *trigger.SkippedMove   `json:"skipped,omitempty" doc:"why an action did not move the card"`
+	Undeclared      *trigger.Undeclared    `json:"undeclared,omitempty" doc:"the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each"`
 	Left            *trigger.Departure     `json:"left,omitempty" doc:"the change of the card for which the launch was cancelled or stopped"`
 	MadeGoodBy      string                 `json:"made_good_by,omitempty" doc:"failed: the launch whose later run has succeeded, so that this one needs no attention"`
 	Retries         int                    `json:"retries,omitempty" doc:"how often retry_runs has started the run again"`
@@ -102,8 +103,11 @@ func newEffect(row *trigger.Effect) Effect {
 	if row.Job() == trigger.JobThen {
 		e.Then = row.Cue.Moment
 	}
-	if row.Outcome == trigger.OutcomeMoveSkipped {
+	if row.Outcome == trigger.OutcomeMoveSkipped || row.Outcome == trigger.OutcomePromoted {
 		e.Skipped = row.Skipped
+	}
+	if row.Outcome.Applied() {
+		e.Undeclared = row.Undeclared
 	}
 	if row.State.Live() || row.State == trigger.StateRunning || (row.State == trigger.StateWaiting && row.Reason.AwaitsTime()) {
 		e.NotBefore = &row.NotBefore
@@ -133,6 +137,7 @@ func (e *Effect) Job() trigger.Job {
 // Row returns the fields of the effect that describe its progress, in their stored form.
 func (e *Effect) Row() *trigger.Effect {
 	row := &trigger.Effect{Kind: e.Kind, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Attempts: e.Attempts, RunID: e.RunID, Run: e.Run, Errors: e.Errors, Skipped: e.Skipped}
+	row.Undeclared = e.Undeclared
 	row.Blockers = e.Blockers
 	row.IgnoredBlockers = e.IgnoredBlockers
 	row.Behind = e.Behind

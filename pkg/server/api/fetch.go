@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -208,13 +209,17 @@ func (a *API) finishedCards(ctx context.Context, tenantID string, ids []string) 
 	if err != nil {
 		return nil, err
 	}
-	boards, err := a.Store.Boards().List(ctx, tenantID)
+	var boardIDs []string
+	for _, c := range cards {
+		boardIDs = append(boardIDs, c.BoardID)
+	}
+	boards, err := declared.ReadBoards(ctx, a.Store.Boards(), tenantID, boardIDs...)
 	if err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		return slices.ContainsFunc(cards, func(c *tracker.Card) bool {
-			return c.ID == id && !board.Terminal(boards, c.BoardID, c.ColumnID)
+			return c.ID == id && !boards[c.BoardID].IsTerminal(c.ColumnID)
 		})
 	}), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/unblock"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -35,21 +36,20 @@ func (w BoardWriter) Save(ctx context.Context, was, next *tracker.Board) error {
 	becomesTerminal := func(c tracker.Column) bool {
 		return c.Terminal && was.Column(c.ID) != nil && !was.Column(c.ID).Terminal
 	}
-	if slices.ContainsFunc(next.Columns, becomesTerminal) {
-		// The first request is for a crash after the save. So the second one may fail.
-		if err := w.refreshBlocked(ctx, was.TenantID, refreshAfterCrash); err != nil {
-			return err
-		}
-		defer func() { _ = w.refreshBlocked(ctx, was.TenantID, 0) }()
-	}
-	return w.saveChecked(ctx, was, next, func() error {
-		for _, c := range RemovedColumns(was, next) {
-			if err := w.checkUnused(ctx, was, c.ID); err != nil {
-				return err
+	save := func() error {
+		return w.saveChecked(ctx, was, next, func() error {
+			for _, c := range RemovedColumns(was, next) {
+				if err := w.checkUnused(ctx, was, c.ID); err != nil {
+					return err
+				}
 			}
-		}
-		return nil
-	})
+			return nil
+		})
+	}
+	if slices.ContainsFunc(next.Columns, becomesTerminal) {
+		return unblock.After(ctx, w.Store, w.Clock, was.TenantID, save)
+	}
+	return save()
 }
 
 // Delete first removes the board's columns, so that no card can be created on it, and then the

@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,8 +20,8 @@ const cardsPerRead = 500
 
 // Blockers holds some cards of a tenant, and the cards that block them.
 type Blockers struct {
-	cards  map[string]*tracker.Card // nil for a card that does not exist
-	boards []tracker.Board
+	cards  map[string]*tracker.Card  // nil for a card that does not exist
+	boards map[string]*tracker.Board // those of the cards
 	// abandoned is true for the columns of issues that are not planned, and false for those of completed ones.
 	abandoned map[columnKey]bool
 }
@@ -53,7 +54,7 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 		}
 	}
 	if err == nil {
-		b.boards, err = boards.List(ctx, tenantID)
+		b.boards, err = declared.ReadBoards(ctx, boards, tenantID, b.boardIDs()...)
 	}
 	if err == nil {
 		b.abandoned, err = readAbandoned(ctx, capability.Behind(store), tenantID)
@@ -62,6 +63,17 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 		return nil, fmt.Errorf("read blockers of %s: %w", tenantID, err)
 	}
 	return b, nil
+}
+
+// boardIDs returns the boards of the cards, each once.
+func (b *Blockers) boardIDs() (ids []string) {
+	for _, c := range b.cards {
+		if c != nil {
+			ids = append(ids, c.BoardID)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // ReadCards reads any number of cards, in any order and without deleted ones.
@@ -79,12 +91,12 @@ func ReadCards(ctx context.Context, store tracker.CardReader, tenantID string, i
 // Terminal reports whether a column of one of the boards is terminal.
 func Terminal(boards []tracker.Board, boardID, columnID string) bool {
 	return slices.ContainsFunc(boards, func(b tracker.Board) bool {
-		return b.ID == boardID && b.Column(columnID) != nil && b.Column(columnID).Terminal
+		return b.ID == boardID && b.IsTerminal(columnID)
 	})
 }
 
 // Finished reports whether a blocker is in a terminal column.
-func (b *Blockers) Finished(c *tracker.Card) bool { return Terminal(b.boards, c.BoardID, c.ColumnID) }
+func (b *Blockers) Finished(c *tracker.Card) bool { return b.boards[c.BoardID].IsTerminal(c.ColumnID) }
 
 // Of returns the blockers of a card that exist, finished or not.
 func (b *Blockers) Of(card *tracker.Card) (out []*tracker.Card) {

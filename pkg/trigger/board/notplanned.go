@@ -60,7 +60,7 @@ func (b *Blockers) isAbandoned(c *tracker.Card) bool {
 	}
 	for _, id := range columns {
 		abandoned, givesReason := b.abandoned[columnKey{c.TenantID, c.BoardID, id}]
-		if givesReason || !Terminal(b.boards, c.BoardID, id) {
+		if givesReason || !b.boards[c.BoardID].IsTerminal(id) {
 			return abandoned
 		}
 	}

@@ -101,8 +101,8 @@ type actionsPort struct{ v *Evaluator }
 
 func (p actionsPort) Matcher(sub *trigger.Subscription) *match.Matcher { return p.v.matcher(sub) }
 
-func (p actionsPort) Conditions(ctx context.Context, sub *trigger.Subscription) (*match.Matcher, error) {
-	return p.v.conditions(ctx, sub)
+func (p actionsPort) Conditions(ctx context.Context, sub *trigger.Subscription, row *trigger.Effect, card *tracker.Card) (*match.Matcher, error) {
+	return p.v.conditions(ctx, sub, row, card)
 }
 
 func (p actionsPort) EventFor(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *trigger.Event {

@@ -164,7 +164,7 @@ func InheritedCause(ctx context.Context, store CauseReader, tenantID, boardID, c
 
 // Departure returns the departure that the events add to a row of the matcher's subscription, or nil.
 func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEvent, boards []tracker.Board) *trigger.Departure {
-	return rows.Departure(m, row, events, boards)
+	return rows.Departure(m, row, events, rows.BoardsByID(boards))
 }
 
 // Cancellable reports whether a departure ends the row at once.

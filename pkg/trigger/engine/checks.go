@@ -62,6 +62,8 @@ var checks = []check{
 	{run: (*candidate).checkActivity},
 	// With a timer: no edit of the trigger has changed when the row is due, and the card's repository is active.
 	{run: (*candidate).checkTimer},
+	// With a timer: the card's board is not retired, and has not returned since the timer began.
+	{run: (*candidate).checkSwitch},
 	// With idle: the card has had no activity since its timer was due.
 	{run: (*candidate).checkIdle},
 	// In a sweep: the card's earlier launch has ended, and the card still matches.
@@ -156,6 +158,9 @@ func (c *candidate) checkCard(ctx context.Context) (_ *rows.Obstacle, err error)
 	}
 	c.Card, err = c.v.card(ctx, c.Row)
 	switch e := &c.Row.Event; {
+	case err == nil && c.Card != nil && c.Card.BoardID != e.BoardID: // the matcher lacks the card's new board
+		c.Matcher, err = c.v.conditions(ctx, c.Sub, c.Row, c.Card)
+		return nil, err
 	case !errors.Is(err, tracker.ErrNotFound):
 		return nil, rows.Lookup(err)
 	case e.Kind == tracker.KindDeleted && e.After != nil: // the launch is about the deletion

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -27,8 +28,7 @@ type claimView struct {
 	cards     map[string]*tracker.Card // by id; nil if reading them failed
 	cardsCut  bool                     // the cards that it lacks may exist
 
-	boardsMu sync.Mutex
-	boards   map[string]*tracker.Board // by id; nil until they are read
+	boards rows.BoardCache
 
 	rivals map[int64]int // known.rivals, or nil
 	head   *trigger.Head // or nil
@@ -154,22 +154,12 @@ func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.
 	return card, nil
 }
 
-// boards returns the tenant's boards by id. The rows of a claim share them, so the caller must not change them.
-func (v *Evaluator) boards(ctx context.Context, tenantID string) (map[string]*tracker.Board, error) {
-	c := v.view
-	if c == nil {
-		return rows.ReadBoards(ctx, v.Config.Boards(), tenantID)
+// boards returns some of the tenant's boards by id. The rows of a claim share them, so the caller must not change them.
+func (v *Evaluator) boards(ctx context.Context, tenantID string, ids ...string) (map[string]*tracker.Board, error) {
+	if v.view == nil {
+		return declared.ReadBoards(ctx, v.Config.Boards(), tenantID, ids...)
 	}
-	c.boardsMu.Lock()
-	defer c.boardsMu.Unlock()
-	if c.boards == nil {
-		boards, err := rows.ReadBoards(ctx, c.Boards(), tenantID)
-		if err != nil {
-			return nil, err
-		}
-		c.boards = boards
-	}
-	return c.boards, nil
+	return v.view.boards.Read(ctx, v.Config.Boards(), tenantID, ids)
 }
 
 func (c *claimView) Subscriptions() trigger.Table[trigger.Subscription] { return c.subs }

@@ -136,13 +136,13 @@ func (v *Evaluator) matcher(s *trigger.Subscription) *match.Matcher {
 	return v.root().matchers.Of(s)
 }
 
-// conditions is matcher for evaluating `when`, which may need the tenant's boards.
-func (v *Evaluator) conditions(ctx context.Context, s *trigger.Subscription) (*match.Matcher, error) {
+// conditions is matcher for evaluating `when`, which may need the boards of the row's event and of its card. card may be nil.
+func (v *Evaluator) conditions(ctx context.Context, s *trigger.Subscription, row *trigger.Effect, card *tracker.Card) (*match.Matcher, error) {
 	m := v.matcher(s)
 	if !m.ReadsFinished() {
 		return m, nil
 	}
-	boards, err := v.boards(ctx, s.TenantID)
+	boards, err := v.boards(ctx, s.TenantID, rows.BoardIDs(row, card)...)
 	return m.WithBoards(boards), rows.Lookup(err)
 }
 
@@ -232,7 +232,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	case row.Event.TenantID != row.TenantID:
 		return permanent("the effect and its event belong to different tenants")
 	}
-	m, err := v.conditions(ctx, sub)
+	m, err := v.conditions(ctx, sub, row, nil)
 	if err != nil {
 		return Evaluation{Err: err}
 	}

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/retired"
@@ -34,7 +33,7 @@ func (t *Tail) restartTimers(ctx context.Context, events []trigger.Event, batch 
 				waits[e.CardID] = false
 			}
 		}
-		if err := t.findTimers(ctx, s, waits); err != nil {
+		if err := waiting.FindTimers(ctx, t.Outbox, s, waits); err != nil {
 			return err
 		}
 		for i := range events {
@@ -49,22 +48,6 @@ func (t *Tail) restartTimers(ctx context.Context, events []trigger.Event, batch 
 				batch.rows = slices.DeleteFunc(batch.rows, func(row trigger.Effect) bool { return row.EventSeq == e.Seq && row.SubscriptionID == s.ID })
 				t.matchEvent(batch, new(trigger.RestartEvent(s, e)), batch.targets)
 				waits[e.CardID] = true
-			}
-		}
-	}
-	return nil
-}
-
-// findTimers sets those of the cards to true that have a waiting row of the subscription's timer.
-func (t *Tail) findTimers(ctx context.Context, s *trigger.Subscription, cards map[string]bool) error {
-	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(cards)), rows.PageSize) {
-		q := trigger.EffectQuery{TenantID: s.TenantID, CardIDs: cardIDs, States: []trigger.State{trigger.StateWaiting}}
-		for row, err := range rows.Each(ctx, t.Outbox, q.Select(trigger.ViewSummary)) {
-			if err != nil {
-				return err
-			}
-			if row.State == trigger.StateWaiting && row.SubscriptionID == s.ID && s.Timer.Owns(row) {
-				cards[row.CardID] = true
 			}
 		}
 	}
@@ -87,6 +70,15 @@ func (c *candidate) checkTimer(context.Context) (*rows.Obstacle, error) {
 		return nil, nil
 	}
 	return rows.Suspend(trigger.ReasonNotDue), nil
+}
+
+// checkSwitch applies a retirement or a return of the card's board that the announcer has not seen, as during a pause.
+func (c *candidate) checkSwitch(ctx context.Context) (*rows.Obstacle, error) {
+	if c.Row.Timer == "" || c.Card == nil || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
+		return nil, nil
+	}
+	boards, err := c.v.boards(ctx, c.Row.TenantID, c.Card.BoardID)
+	return waiting.CheckSwitch(c.Row, c.Sub, boards[c.Card.BoardID]), rows.Lookup(err)
 }
 
 // checkConnection also moves the timers that an earlier version has released, whichever lane they are in.
@@ -119,7 +111,7 @@ func (c *candidate) checkIdle(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Row.Idle == "" || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
 		return nil, nil
 	}
-	boards, err := c.v.boards(ctx, c.Row.TenantID)
+	boards, err := c.v.boards(ctx, c.Row.TenantID, c.Card.BoardID)
 	switch {
 	case err != nil:
 		return nil, rows.Lookup(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -112,7 +113,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 type matchTargets struct {
 	trigger.MatchConfig
 	subs *compiledSet
-	// boards are read only if a subscription needs them.
+	// boards has those of the events' boards that a subscription needs.
 	boards map[string]*tracker.Board
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
@@ -146,8 +147,8 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	if err == nil && len(targets.Hooks) > 0 {
 		targets.subs.statusScopes.Store(editplan.StatusScopesOf(targets.Hooks))
 	}
-	if err == nil && targets.subs.needsBoards && t.waits != nil {
-		targets.boards, err = rows.ReadBoards(ctx, t.waits.Store.Boards(), tenantID)
+	if err == nil && t.waits != nil {
+		targets.boards, err = declared.ReadBoards(ctx, t.waits.Store.Boards(), tenantID, targets.subs.boardsFor(events)...)
 	}
 	switch {
 	case err != nil:

@@ -30,7 +30,7 @@ func (c *candidate) checkFormerConditions(ctx context.Context) (*rows.Obstacle, 
 		sub.On = former.On
 		sub.If = former.If
 		sub.When = former.When
-		m, err := c.v.conditions(ctx, &sub)
+		m, err := c.v.conditions(ctx, &sub, row, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -135,12 +135,12 @@ func (v *Evaluator) Fates(ctx context.Context, sub *trigger.Subscription, list [
 		sub.Paused = false
 		sub.Approve = false
 	}
-	m, err := v.conditions(ctx, sub)
-	if err != nil {
-		return nil, err
-	}
 	fates := make([]trigger.Fate, len(list))
 	for i := range list {
+		m, err := v.conditions(ctx, sub, &list[i], nil)
+		if err != nil {
+			return nil, err
+		}
 		c := &candidate{v: v, Candidate: rows.Candidate{Row: &list[i], Sub: sub, Matcher: m}}
 		if fates[i], err = c.fateByConfiguration(ctx); err != nil {
 			return nil, err

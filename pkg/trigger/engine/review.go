@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
@@ -161,10 +162,12 @@ func (t *Tail) leave(ctx context.Context, tenantID string, events []trigger.Even
 		}
 	}
 	byCard := make(map[string][]*trigger.Event)
+	var boardIDs []string
 	for i := range events {
 		for _, m := range leaving {
 			if e := &events[i]; e.Source == trigger.SourceBoard && m.MayLeave(&e.BoardEvent) {
 				byCard[e.CardID] = append(byCard[e.CardID], e)
+				boardIDs = rows.AddBoardIDs(boardIDs, &e.BoardEvent)
 				break
 			}
 		}
@@ -172,7 +175,7 @@ func (t *Tail) leave(ctx context.Context, tenantID string, events []trigger.Even
 	if len(byCard) == 0 || t.waits == nil {
 		return nil
 	}
-	boards, err := t.waits.Store.Boards().List(ctx, tenantID)
+	boards, err := declared.ReadBoards(ctx, t.waits.Store.Boards(), tenantID, boardIDs...)
 	if err != nil {
 		return err
 	}
@@ -189,7 +192,7 @@ func (t *Tail) leave(ctx context.Context, tenantID string, events []trigger.Even
 			if left == nil || !left.Stops && !rows.Cancellable(row) && !row.State.Live() {
 				return nil
 			}
-			step := t.leaveStep(ctx, row, *left)
+			step := rows.LeaveStep(ctx, t.Outbox, row, *left, t.Clock.Now())
 			changed[row.ID] = step.Apply(*row)
 			return &step
 		})
@@ -202,19 +205,4 @@ func (t *Tail) leave(ctx context.Context, tenantID string, events []trigger.Even
 		runs.AfterLeave(ctx, t.Runs, &row)
 	}
 	return nil
-}
-
-// leaveStep returns the step for a row whose card has left.
-func (t *Tail) leaveStep(ctx context.Context, row *trigger.Effect, left trigger.Departure) trigger.Step {
-	cancel := rows.Cancellable(row)
-	if cancel && row.State == trigger.StatePending && !row.ClaimedAt.IsZero() && !row.ConsumeMarked {
-		// With a plan, a write to the card may be in flight, and only a worker can end the row
-		// (Evaluator.close). Lists have no plans.
-		whole, err := t.Outbox.EffectGet(ctx, row.TenantID, row.ID)
-		cancel = err == nil && whole.Plan == nil
-	}
-	if cancel {
-		return row.CancelStep(left, t.Clock.Now())
-	}
-	return row.LeaveStep(left, t.Clock.Now())
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -35,6 +36,8 @@ type compiledSet struct {
 	usesLocks bool
 	// needsBoards is set if a subscription has idle timers, or reads card.finished.
 	needsBoards bool
+	// hasTimers is set if a subscription has timers, which a retired board lacks.
+	hasTimers bool
 	// idle has those with idle timers, by id.
 	idle []*activeSubscription
 	// reviewed has the subscriptions whose existing rows an event can change, by id.
@@ -80,6 +83,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		c.createsLinks = c.createsLinks || m.CreatesLinks()
 		c.usesLocks = c.usesLocks || slices.Contains(s.Requires, trigger.FeatureLocks)
 		c.needsBoards = c.needsBoards || s.IdleTimed() || m.ReadsFinished()
+		c.hasTimers = c.hasTimers || s.Timed()
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
 		}
@@ -235,4 +239,16 @@ func (c *compiledSet) hasExactly(refs []trigger.SubscriptionRef) bool {
 func (c *compiledSet) has(ref trigger.SubscriptionRef) bool {
 	m := c.subs[ref.ID]
 	return m != nil && m.Subscription().Revision == ref.Revision && m.Subscription().UpdatedAt.Equal(ref.UpdatedAt)
+}
+
+// boardsFor returns the ids of the boards that matching some events needs.
+func (c *compiledSet) boardsFor(events []trigger.Event) (ids []string) {
+	for i := range events {
+		e := &events[i]
+		mayBeRetired := e.After != nil && e.After.AppKey != ""
+		if c.needsBoards || (c.hasTimers && mayBeRetired) {
+			ids = rows.AddBoardIDs(ids, &e.BoardEvent)
+		}
+	}
+	return ids
 }

@@ -38,7 +38,7 @@ func (c *candidate) checkSwept(ctx context.Context) (*rows.Obstacle, error) {
 	if !c.Row.Event.Swept() || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
 		return nil, nil
 	}
-	boards, err := c.v.boards(ctx, c.Row.TenantID)
+	boards, err := c.v.boards(ctx, c.Row.TenantID, rows.BoardIDs(c.Row, c.Card)...)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}

@@ -30,9 +30,9 @@ func (c *candidate) checkClosed(ctx context.Context) (*rows.Obstacle, error) {
 	if mayHold := holds || failed != nil; mayHold && inColumn {
 		return nil, nil
 	}
-	boards, err := c.v.boards(ctx, row.TenantID)
+	boards, err := c.v.boards(ctx, row.TenantID, c.Card.BoardID)
 	board := boards[c.Card.BoardID]
-	if board == nil || !rows.IsTerminal(board, c.Card.ColumnID) || rows.IsTerminal(board, row.Event.After.ColumnID) {
+	if !board.IsTerminal(c.Card.ColumnID) || board.IsTerminal(row.Event.After.ColumnID) {
 		return nil, rows.Lookup(err)
 	}
 	return rows.EndAs(trigger.OutcomeNoLongerMatches), nil

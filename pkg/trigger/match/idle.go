@@ -8,7 +8,7 @@ import (
 )
 
 // WithBoards returns a matcher that knows which columns are terminal. boards is indexed by id. Without them, no
-// card counts as finished. Only idle, sweeps and card.finished ask for that.
+// card counts as finished, and no board as retired. Only timers, sweeps and card.finished ask for that.
 func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
 	if boards == nil {
 		return m
@@ -28,13 +28,11 @@ func (m *Matcher) Finished(s *tracker.Snapshot) bool {
 func (m *Matcher) ReadsFinished() bool { return m.when != nil && m.when.finished }
 
 func (m *Matcher) isTerminal(s *tracker.Snapshot) bool {
-	board := m.boards[s.BoardID]
-	if board == nil {
-		return false
-	}
-	column := board.Column(s.ColumnID)
-	return column != nil && column.Terminal
+	return m.boards[s.BoardID].IsTerminal(s.ColumnID)
 }
+
+// onRetiredBoard reports whether the card's application has deleted its board. Timers and sweeps leave such a card out.
+func (m *Matcher) onRetiredBoard(s *tracker.Snapshot) bool { return m.boards[s.BoardID].IsRetired() }
 
 func (m *Matcher) namesColumn(id string) bool {
 	if m.sub.On.To == id || slices.Contains(m.sub.If.Columns, id) {
@@ -50,7 +48,7 @@ func (m *Matcher) holdsPlace(s *tracker.Snapshot) bool {
 		return false
 	}
 	if m.sub.Timed() {
-		return m.inPlace(s)
+		return m.inPlace(s) && !m.onRetiredBoard(s)
 	}
 	boardIsState := !m.onEvent || m.sub.Type().SelectsCards()
 	return !boardIsState || m.isOwnBoard(s.BoardID)
@@ -69,5 +67,12 @@ func (m *Matcher) Restarts(e *trigger.Event) bool {
 func (m *Matcher) describeFinished(v *Verdict, s *tracker.Snapshot) {
 	if m.Finished(s) {
 		v.add("finished", false, "an unfinished card", "one in the terminal column "+quote(m.boards[s.BoardID].ColumnTitle(s.ColumnID)), "it is finished")
+	}
+}
+
+// describeRetired adds the rule that the cards of a retired board are skipped, if it applies.
+func (m *Matcher) describeRetired(v *Verdict, s *tracker.Snapshot) {
+	if s != nil && m.onRetiredBoard(s) {
+		v.add("retired", false, "a board that exists in the application", "one that the application has deleted", "its board is retired")
 	}
 }

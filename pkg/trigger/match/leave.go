@@ -110,7 +110,9 @@ func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 	switch {
 	case worksInPlace && movedBack && to == 0:
 		return true
-	case to < 0, own >= 0 && m.inColumn(e.After):
+	case to < 0: // the column is retired
+		return board.IsTerminal(e.After.ColumnID) && !m.namesColumn(e.After.ColumnID)
+	case own >= 0 && m.inColumn(e.After):
 		return false
 	case own < 0:
 		own = index(working)

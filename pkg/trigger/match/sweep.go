@@ -34,7 +34,7 @@ func (m *Matcher) MayHold(card *tracker.Card) bool {
 	if m.sub.Feed {
 		return card.AppKey != "" // also if it is finished
 	}
-	if m.hidesDormant(s) {
+	if m.hidesDormant(s) || m.onRetiredBoard(s) {
 		return false
 	}
 	return m.inPlace(s) && !m.Finished(s) && m.holds(&cardFacts{s: s})
@@ -71,6 +71,7 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	}
 	f := NewFacts(e)
 	m.describeDormant(&v, e)
+	m.describeRetired(&v, e.After)
 	m.describeFinished(&v, e.After)
 	m.describeState(&v, f, m.boards)
 	m.WithFiles(card).describeWhen(&v, f)

@@ -83,6 +83,9 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		return v
 	}
 	m.describeFilters(&v, f, boards)
+	if m.sub.Timed() {
+		m.describeRetired(&v, f.after.s)
+	}
 	if m.sub.IdleTimed() {
 		m.describeFinished(&v, f.after.s)
 	}

@@ -59,13 +59,13 @@ func (f *forecast) readPlanner(ctx context.Context) (err error) {
 
 // foreseeActions adds what the trigger's actions would do. Those of `then` depend on the run, so their
 // expressions are not evaluated.
-func (f *forecast) foreseeActions(r *fired) {
+func (f *forecast) foreseeActions(ctx context.Context, r *fired) error {
 	board := f.boardsByID[r.row.Event.BoardID]
 	for moment, a := range r.sub.Then.All() {
 		r.Then = append(r.Then, ForeseenAction{Then: moment, Does: wording.Does(a, board)})
 	}
 	if r.sub.Do == nil {
-		return
+		return nil
 	}
 	after := r.row.Event.After
 	card := f.card.Clone()
@@ -75,14 +75,20 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Assignees = after.Assignees
 	card.Due = after.Due
 	card.Locked = after.Locked
-	action := &trigger.CardAction{}
-	if tried, err := tryDo(f.planner, r.Matcher, r.row, card); err != nil {
-		action = r.sub.Do
-		r.fail(err)
-	} else if len(tried.changes) > 0 {
-		action = tried.action
+	declared, err := writestate.ReadDeclared(ctx, f.store, f.boardsByID[card.BoardID], card, r.sub.Do)
+	if err != nil {
+		return err
 	}
-	r.Does = wording.Does(action, board)
+	switch tried, err := tryDo(f.planner, declared, r.Matcher, r.row, card); {
+	case err != nil:
+		r.fail(err)
+		r.Does = wording.Does(r.sub.Do, board)
+	case len(tried.changes) > 0:
+		r.Does = wording.Does(tried.action, board) + tried.skips
+	default:
+		r.Does = wording.Does(&trigger.CardAction{}, board) + tried.skips
+	}
+	return nil
 }
 
 // ForeseenAction is what an action of `then` would do.

@@ -24,7 +24,7 @@ func TestAPreviewKnowsWhetherADueDateChanges(t *testing.T) {
 		{"2027-03-31", "none", false},
 	} {
 		m := match.Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Due: c.action}}})
-		tried, err := tryDo(&editplan.Planner{}, m, &trigger.Effect{}, &tracker.Card{Due: c.card})
+		tried, err := tryDo(&editplan.Planner{}, editplan.Declared{}, m, &trigger.Effect{}, &tracker.Card{Due: c.card})
 		require.NoError(t, err)
 		require.Equal(t, c.unchanged, len(tried.changes) == 0, c)
 	}

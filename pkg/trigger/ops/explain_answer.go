@@ -56,6 +56,9 @@ func (q *question) answer(ctx context.Context) error {
 		q.note("The card was imported closed. Until a person changes it, only sweeps that lock see it.")
 	}
 	q.noteUnexplained()
+	if answered, err := q.byRetiredBoard(ctx); answered || err != nil {
+		return err
+	}
 	if answered, err := q.byWait(ctx); answered || err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -170,10 +171,12 @@ type triedDo struct {
 	// action is evaluated, and has a move in place of status labels.
 	action  *trigger.CardAction
 	changes []cardChange
+	// skips says what the card's board does not accept, or is "".
+	skips string
 }
 
 // tryDo plans the trigger's `do` for the card, in the preview of an event.
-func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, card *tracker.Card) (*triedDo, error) {
+func tryDo(planner *editplan.Planner, declared editplan.Declared, m *match.Matcher, row *trigger.Effect, card *tracker.Card) (*triedDo, error) {
 	s := m.Subscription()
 	board := planner.Boards[card.BoardID]
 	row.Event.CurrentBoard = board
@@ -184,15 +187,24 @@ func tryDo(planner *editplan.Planner, m *match.Matcher, row *trigger.Effect, car
 	if err != nil {
 		return nil, err
 	}
-	result, err := planner.Plan(card.Clone(), action, s.On.Cards)
+	allowed := declared.Allow(card, s.Do, action, row.Event.Actor)
+	if action.Create != nil {
+		if err := editplan.CheckCreation(planner.Boards[cmp.Or(action.Create.BoardID, s.On.BoardID)]); err != nil {
+			return nil, err
+		}
+	}
+	result, err := planner.Plan(card.Clone(), allowed.CardAction, s.On.Cards)
 	if err != nil {
 		return nil, err
 	}
-	effective := *action
+	effective := *allowed.CardAction
 	effective.Move = result.Edit.Column
 	effective.AddLabels = result.Edit.AddLabels
-	effective.RemoveLabels = result.Edit.RemoveLabels
-	return &triedDo{&effective, changesBy(&effective, card, result.After, board)}, nil
+	// Of a group's other labels, only those on the card are worth naming.
+	effective.RemoveLabels = slices.DeleteFunc(slices.Clone(result.Edit.RemoveLabels), func(label string) bool {
+		return !card.HasLabel(label) && !slices.Contains(action.RemoveLabels, label)
+	})
+	return &triedDo{&effective, changesBy(&effective, card, result.After, board), wording.Skips(allowed.Skipped, allowed.Undeclared)}, nil
 }
 
 // changesBy words the changes that an action has made to a card. board may be nil.

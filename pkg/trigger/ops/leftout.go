@@ -83,16 +83,13 @@ func (c *launchCheck) madeGood(rows []trigger.Effect) map[string]trigger.BulkLef
 // obsolete reports whether a failed row was made good, or its card was finished after its event, and
 // says which. card may be nil.
 func (c *launchCheck) obsolete(row *trigger.Effect, card *tracker.Card, why *trigger.BulkLeftOut) bool {
-	var column *tracker.Column
-	if card != nil && c.boards[card.BoardID] != nil {
-		column = c.boards[card.BoardID].Column(card.ColumnID)
-	}
+	finished := card != nil && c.boards[card.BoardID].IsTerminal(card.ColumnID)
 	switch {
 	case row.State != trigger.StateFailed:
 	case !row.NeedsRetry():
 		why.Outcome = trigger.OutcomeSuperseded
 		why.Why = wording.MadeGood
-	case column != nil && column.Terminal && card.ColumnBy.At.After(row.Event.At):
+	case finished && card.ColumnBy.At.After(row.Event.At):
 		why.Outcome = trigger.OutcomeNoLongerMatches
 		why.Why = wording.Finished
 	}

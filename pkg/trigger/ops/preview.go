@@ -169,7 +169,9 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 		s := m.sub
 		m.Matcher = m.WithBoards(f.boardsByID)
 		if s.Sweeps() {
-			f.addSweep(p, m, e)
+			if err := f.addSweep(ctx, p, m, e); err != nil {
+				return err
+			}
 			continue
 		}
 		fires, err := recovered(func() (bool, error) { return m.Fires(facts) })
@@ -190,7 +192,9 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 			p.Waits = append(p.Waits, r.Foreseen)
 			continue
 		}
-		f.foreseeActions(r)
+		if err := f.foreseeActions(ctx, r); err != nil {
+			return err
+		}
 		rows = append(rows, r)
 	}
 	slices.SortFunc(rows, func(a, b *fired) int {

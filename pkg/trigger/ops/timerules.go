@@ -33,6 +33,26 @@ func postponeIdle(ctx context.Context, store trigger.Store, tenantID string, row
 	return err
 }
 
+// byRetiredBoard answers for a timer whose card is on a retired board, unless the timer has fired. It reports whether it
+// has answered.
+func (q *question) byRetiredBoard(ctx context.Context) (bool, error) {
+	if !q.sub.Timed() || q.h.card == nil || !q.h.boards[q.h.card.BoardID].IsRetired() {
+		return false, nil
+	}
+	const why = "The application has deleted the card's board. Its timers have ended, and start from zero if the board returns."
+	row, err := q.lastChangedRow(ctx)
+	if err != nil {
+		return false, err
+	}
+	if row != nil && row.State != trigger.StateWaiting && row.Outcome != trigger.OutcomeNoLongerMatches {
+		q.note(why)
+		return false, nil
+	}
+	q.say(AnswerCondition, why)
+	q.out.Short = "its board is retired"
+	return true, nil
+}
+
 // byIdle answers for an idle timer that is not waiting, with the card's latest row or with the fact that the card
 // is finished. It reports whether it has answered.
 func (q *question) byIdle(ctx context.Context) (bool, error) {
@@ -123,19 +143,22 @@ func (q *question) bySweep(ctx context.Context) error {
 }
 
 // addSweep adds a schedule over cards to a preview, if the event would make the card match at its next time.
-func (f *forecast) addSweep(p *Preview, m compiled, e *trigger.Event) {
+func (f *forecast) addSweep(ctx context.Context, p *Preview, m compiled, e *trigger.Event) error {
 	sweep := nextSweep(m.sub, f.store.Now())
 	after := withChange(f.card, &e.BoardEvent)
 	was, _ := m.Selects(new(m.SweepEvent(sweep, f.card)), f.card) // a failed evaluation counts as false
 	event := m.SweepEvent(sweep, after)
 	if is, _ := m.Selects(&event, after); was || !is {
-		return
+		return nil
 	}
 	r := &fired{row: new(engine.NewRow(m.sub, &event, f.store)), compiled: m, Foreseen: newForeseen(m.sub)}
-	f.foreseeActions(r)
+	if err := f.foreseeActions(ctx, r); err != nil {
+		return err
+	}
 	r.Why = AnswerSchedule
 	r.Short = wording.NextSweep(&m.sub.SubscriptionSpec, sweep.At)
 	p.Waits = append(p.Waits, r.Foreseen)
+	return nil
 }
 
 // restarts reports whether the event would start an idle timer that has fired before.

@@ -95,19 +95,23 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if late, err := x.superseded(ctx, row, card); late || err != nil {
 		return cardWrite{outcome: trigger.OutcomeSuperseded}, err
 	}
-	if action, err = x.render(row, sub, action, card); err != nil {
+	allowed, err := x.allowed(ctx, row, sub, action, card)
+	if err != nil {
 		return w, err
 	}
-	if action, err = x.withoutDecided(ctx, row, sub, action, card); err != nil {
+	if action, err = x.withoutDecided(ctx, row, sub, allowed.CardAction, card); err != nil {
 		return w, err
 	}
 	if action, err = x.withoutOvertaken(ctx, row, sub, action, card); err != nil {
 		return w, err
 	}
-	var edit tracker.Edit
-	if edit, w.skipped, err = x.editOf(ctx, row, sub, action, card); err != nil {
+	action = allowed.declared.WithoutSplitGroups(allowed.CardAction, action)
+	edit, skipped, err := x.editOf(ctx, row, sub, action, card, allowed.board)
+	if err != nil {
 		return w, err
 	}
+	w.skipped = cmp.Or(skipped, allowed.Skipped)
+	w.undeclared = allowed.Undeclared
 	skipsClosing, err := x.skipsClosing(ctx, row, sub, w.skipped, card)
 	if err != nil {
 		return w, err
@@ -146,8 +150,9 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	return w, nil
 }
 
-// editOf returns the effective edit of an evaluated action. Its Column is empty if the card stays.
-func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (edit tracker.Edit, skipped *trigger.SkippedMove, _ error) {
+// editOf returns the effective edit of an evaluated action. Its Column is empty if the card stays. board is the
+// card's, or nil if the caller has not read it.
+func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card, board *tracker.Board) (edit tracker.Edit, skipped *trigger.SkippedMove, _ error) {
 	offBoard, err := x.skipOffBoard(ctx, row, sub, action, card)
 	if err != nil {
 		return edit, nil, err
@@ -156,25 +161,28 @@ func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger
 		action = action.Clone()
 		action.Move = ""
 	}
-	planner, err := x.plannerFor(ctx, action, card)
+	planner, err := x.plannerFor(ctx, action, card, board)
 	if err != nil {
 		return edit, nil, err
 	}
 	if edit, err = planner.EditOf(card, action); err != nil || edit.Column == "" {
 		return edit, offBoard, err
 	}
-	board := planner.Boards[card.BoardID]
+	board = planner.Boards[card.BoardID]
 	edit.Column, skipped, err = x.planMove(ctx, row, sub, board.Column(edit.Column), card, board)
 	return edit, skipped, err
 }
 
 // plannerFor reads what the effective edit of an evaluated action depends on.
-func (x *Executor) plannerFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card) (_ *editplan.Planner, err error) {
+func (x *Executor) plannerFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card, board *tracker.Board) (_ *editplan.Planner, err error) {
 	planner := &editplan.Planner{Boards: make(map[string]*tracker.Board)}
 	if x.Tables != nil {
 		if planner, err = writestate.NewReader(x.Tables, card.TenantID).PlannerFor(ctx, card, actionfield.EditOf(action)); err != nil {
 			return nil, err
 		}
+	}
+	if board != nil {
+		planner.Boards[card.BoardID] = board
 	}
 	if action.Move != "" && planner.Boards[card.BoardID] == nil {
 		planner.Boards[card.BoardID], err = x.board(ctx, card.TenantID, card.BoardID)
@@ -237,6 +245,9 @@ func (x *Executor) planCreate(ctx context.Context, row *trigger.Effect, sub *tri
 	create := action.Create
 	board, err := x.board(ctx, row.TenantID, cmp.Or(create.BoardID, sub.On.BoardID))
 	if err != nil {
+		return w, err
+	}
+	if err := editplan.CheckCreation(board); err != nil {
 		return w, err
 	}
 	column, err := board.FindColumn("create.column", cmp.Or(create.Column, board.Columns[0].ID))

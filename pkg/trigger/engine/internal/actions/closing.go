@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -89,7 +90,7 @@ func (c *Checks) asCloser(ctx context.Context) (*closer, error) {
 	if err != nil || action.hook == nil {
 		return nil, err
 	}
-	if action.boards, err = rows.ReadBoards(ctx, c.Config.Boards(), c.Row.TenantID); err != nil {
+	if action.boards, err = declared.ReadBoards(ctx, c.Config.Boards(), c.Row.TenantID, rows.BoardIDs(c.Row, c.Card)...); err != nil {
 		return nil, rows.Lookup(err)
 	}
 	action.review = closing.Review{Closer: c.Matcher.WithBoards(action.boards), Trust: c.Screen.Trust, Excused: excusedUntil(c.Row)}
@@ -114,11 +115,11 @@ func (c *Checks) closingHook(ctx context.Context) (*trigger.Hook, error) {
 	if c.Sub.Do == nil || !closing.IsOpen(c.Card) {
 		return nil, nil
 	}
-	action, err := c.render(c.Row, c.Sub, c.Sub.Do, c.Card)
+	action, err := c.allowed(ctx, c.Row, c.Sub, c.Sub.Do, c.Card)
 	if err != nil {
 		return nil, err
 	}
-	edit, skipped, err := c.editOf(ctx, c.Row, c.Sub, action, c.Card)
+	edit, skipped, err := c.editOf(ctx, c.Row, c.Sub, action.CardAction, c.Card, action.board)
 	if err != nil {
 		return nil, failedPlan(err).Err
 	}

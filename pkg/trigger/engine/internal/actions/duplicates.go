@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -56,15 +56,14 @@ func (x *Executor) unfinishedCard(ctx context.Context, row *trigger.Effect, boar
 	if err != nil || len(cards) == 0 {
 		return nil, err
 	}
-	boards, err := x.Config.Boards().List(ctx, row.TenantID)
-	if !slices.ContainsFunc(boards, func(b tracker.Board) bool {
-		return b.ID == boardID && slices.ContainsFunc(b.Columns, func(c tracker.Column) bool { return c.Terminal })
-	}) {
+	boards, err := declared.ReadBoards(ctx, x.Config.Boards(), row.TenantID, boardID)
+	board := boards[boardID]
+	if board == nil || !slices.ContainsFunc(board.Columns, func(c tracker.Column) bool { return c.Terminal }) {
 		return nil, err
 	}
 	for _, card := range cards {
 		link := card.Link(row.Event.CardRef)
-		if !card.Deleted && card.BoardID == boardID && link != nil && link.EventSeq != row.EventSeq && !board.Terminal(boards, boardID, card.ColumnID) {
+		if !card.Deleted && card.BoardID == boardID && link != nil && link.EventSeq != row.EventSeq && !board.IsTerminal(card.ColumnID) {
 			return card, nil
 		}
 	}

@@ -8,6 +8,7 @@
 //   - then.go, siblings.go, opposed.go, queue.go and overtaken.go order the actions of a card (A2, in order).
 //   - later.go, expired.go, laterclose.go and boards.go keep what people have decided since (A3, people win).
 //   - state.go and guard.go test the conditions within the write (A4, while the state holds).
+//   - declared.go skips the columns, people and labels that an application has not declared.
 //   - duplicates.go finds an existing card (E8, one card for a link).
 //   - closing.go, confirmissue.go and answers.go have the checks before a close or a lock (W33, a mishap closes nothing).
 package actions
@@ -58,8 +59,8 @@ type Config interface {
 type Evaluator interface {
 	// Matcher returns the compiled subscription.
 	Matcher(sub *trigger.Subscription) *match.Matcher
-	// Conditions is Matcher for evaluating `when`, which may need the tenant's boards.
-	Conditions(ctx context.Context, sub *trigger.Subscription) (*match.Matcher, error)
+	// Conditions is Matcher for evaluating `when`, which may need the boards of the row's event and of its card.
+	Conditions(ctx context.Context, sub *trigger.Subscription, row *trigger.Effect, card *tracker.Card) (*match.Matcher, error)
 	// EventFor returns a copy of the row's event for the subscription's expressions. card may be nil.
 	EventFor(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *trigger.Event
 	// Recheck repeats the checks of whether the candidate's card meets its trigger's conditions.

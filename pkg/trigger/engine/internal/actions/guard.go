@@ -3,6 +3,7 @@ package actions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
@@ -10,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -38,16 +40,19 @@ func (x *Executor) guardEnded(ctx context.Context, row *trigger.Effect, sub *tri
 	if seen == nil || (slices.Equal(seen.Labels, card.Labels) && slices.Equal(seen.Assignees, card.Assignees)) {
 		return false, nil
 	}
-	m, err := x.Evaluator.Conditions(ctx, sub)
+	m, err := x.Evaluator.Conditions(ctx, sub, row, card)
 	if err != nil {
 		return false, err
 	}
 	g := guard{m: m.WithFiles(card), event: &row.Event, seen: seen, applied: card.Clone()}
 	g.applied.Labels = slices.Clone(seen.Labels)
 	g.applied.Assignees = slices.Clone(seen.Assignees)
-	action, err := x.render(row, sub, sub.Do, g.applied)
+	action, err := x.allowed(ctx, row, sub, sub.Do, g.applied)
+	if _, unread := errors.AsType[*rows.LookupError](err); unread {
+		return false, err
+	}
 	if err == nil {
-		_, err = actionfield.EditOf(action).Apply(g.applied)
+		_, err = actionfield.EditOf(action.CardAction).Apply(g.applied)
 	}
 	if err != nil || !g.failsOn(card.Snapshot()) {
 		return false, nil //nolint:nilerr // the action reports its error, if it fails on the current card too

@@ -7,7 +7,6 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // Conditions see an issue's changes in the tracker's order, so a row can belong to an issue that is closed by now.
@@ -16,14 +15,14 @@ import (
 // finishes reports whether a change has brought its card into the terminal columns.
 func finishes(board *tracker.Board, e *trigger.Event) bool {
 	finished := func(s *tracker.Snapshot) bool {
-		return s != nil && s.BoardID == board.ID && rows.IsTerminal(board, s.ColumnID)
+		return s != nil && s.BoardID == board.ID && board.IsTerminal(s.ColumnID)
 	}
 	return !finished(e.Before) && finished(e.After)
 }
 
 // laterClose returns the move that has finished a card, if that was made after the row's event; otherwise nil.
 func (x *Executor) laterClose(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, board *tracker.Board) (*tracker.Move, error) {
-	if !rows.IsTerminal(board, card.ColumnID) {
+	if !board.IsTerminal(card.ColumnID) {
 		return nil, nil
 	}
 	closing := &row.Event

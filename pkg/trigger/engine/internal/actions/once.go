@@ -20,9 +20,10 @@ type cardWrite struct {
 	// card is the card to write, or nil if there is nothing to write. event may be nil.
 	card  *tracker.Card
 	event *tracker.BoardEvent
-	// plan and skipped are saved on the row before the card is written.
-	plan    trigger.LaunchPlan
-	skipped *trigger.SkippedMove
+	// plan, skipped and undeclared are saved on the row before the card is written.
+	plan       trigger.LaunchPlan
+	skipped    *trigger.SkippedMove
+	undeclared *trigger.Undeclared
 }
 
 // writeOnce makes the write of an action or a promotion. plan gets the card as it is now, or nil,
@@ -38,10 +39,15 @@ func (x *Executor) writeOnce(ctx context.Context, row *trigger.Effect, cardID st
 		if w, err = plan(card); err != nil || w.card == nil {
 			return nil, nil, err
 		}
-		if err := x.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CardWriteStep(&w.plan, w.skipped)); err != nil {
+		step := trigger.CardWriteStep(&w.plan, w.skipped)
+		if w.undeclared != nil || row.Undeclared != nil {
+			step = step.WithUndeclared(w.undeclared)
+		}
+		if err := x.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
 			return nil, nil, err
 		}
 		row.Plan = &w.plan
+		row.Undeclared = w.undeclared
 		return w.card, w.event, nil
 	})
 	if err != nil {

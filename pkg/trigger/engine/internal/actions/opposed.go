@@ -180,6 +180,8 @@ func (c *Checks) isOpposedBy(ctx context.Context, q *queue, reader *writestate.R
 	switch {
 	case oppose(sub.Do, c.Sub.Do):
 		return true, nil
+	case mayOpposeByGroup(c.Card, sub.Do, c.Sub.Do):
+		return c.opposeByGroup(ctx, c.Card, sub.Do, c.Sub.Do)
 	case c.Tables == nil || !c.mayOpposeByLabel(c.Card, c.Sub, sub):
 		return false, nil
 	}
@@ -250,7 +252,7 @@ func (x *Executor) mayBeOpposed(sub *trigger.Subscription, card *tracker.Card) b
 	}
 	setsValue := slices.ContainsFunc(actionfield.Of(sub.Do), func(f actionfield.Field) bool { return f.Sets != "" && len(f.Values()) > 0 })
 	opposes := func(other *trigger.Subscription) bool {
-		return oppose(sub.Do, other.Do) || x.mayOpposeByLabel(card, sub, other)
+		return oppose(sub.Do, other.Do) || mayOpposeByGroup(card, sub.Do, other.Do) || x.mayOpposeByLabel(card, sub, other)
 	}
 	return guardsCreation(sub) || (setsValue && x.Evaluator.MayHaveTrigger(sub, opposes))
 }

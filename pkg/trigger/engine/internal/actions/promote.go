@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -44,7 +45,12 @@ func (x *Executor) Promote(ctx context.Context, row *trigger.Effect, bot *trigge
 			if err != nil {
 				return w, err
 			}
-			if board.Column(toColumn) == nil {
+			switch {
+			case board.Column(toColumn) != nil:
+			case board.IsDeclared():
+				w.skipped = editplan.SkipRetired(board, toColumn)
+				toColumn = ""
+			default:
 				return w, rows.Permanent("board %s has no column %s", card.BoardID, toColumn)
 			}
 		}

@@ -88,7 +88,7 @@ func (x *Executor) StateEnded(ctx context.Context, row *trigger.Effect, sub *tri
 	if !NeedsState(row, sub) || card == nil || card.Rev <= row.CardRev {
 		return false, nil
 	}
-	m, err := x.Evaluator.Conditions(ctx, sub)
+	m, err := x.Evaluator.Conditions(ctx, sub, row, card)
 	if err != nil {
 		return false, err
 	}

@@ -20,8 +20,8 @@ import (
 type Reader struct {
 	Matcher *match.Matcher
 	Cards   tracker.CardReader
-	// Boards returns a tenant's boards by id.
-	Boards func(ctx context.Context, tenantID string) (map[string]*tracker.Board, error)
+	// Boards returns some of a tenant's boards by id.
+	Boards func(ctx context.Context, tenantID string, ids ...string) (map[string]*tracker.Board, error)
 	Screen outsiders.Screen
 	// PagesURL is the address of the web UI.
 	PagesURL string
@@ -61,7 +61,7 @@ func (r Reader) digestCards(ctx context.Context, row *trigger.Effect) (list dige
 	slices.SortFunc(cards, func(a, b *tracker.Card) int {
 		return slices.Index(found.CardIDs, a.ID) - slices.Index(found.CardIDs, b.ID)
 	})
-	boards, err := r.Boards(ctx, row.TenantID)
+	boards, err := r.Boards(ctx, row.TenantID, rows.BoardIDsOfCards(cards)...)
 	if err != nil {
 		return list, rows.Lookup(err)
 	}

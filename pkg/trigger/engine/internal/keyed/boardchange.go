@@ -14,9 +14,11 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/unblock"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // formerColumnsMax is how many removed columns a board remembers.
@@ -96,10 +98,20 @@ func (x *boardApplication) attempt(ctx context.Context) (BoardChanged, error) {
 	if err := x.storeLists(ctx, was, next); err != nil {
 		return BoardChanged{}, err
 	}
-	if err := x.store.Boards().Save(ctx, next); err != nil {
+	if err := x.save(ctx, was, next); err != nil {
 		return BoardChanged{}, err
 	}
 	return BoardChanged{Board: next, Before: was, Written: true}, nil
+}
+
+// save stores a board. Even a new column can finish cards, because the application may have moved them there first.
+func (x *boardApplication) save(ctx context.Context, was, next *tracker.Board) error {
+	save := func() error { return x.store.Boards().Save(ctx, next) }
+	becomesTerminal := func(c tracker.Column) bool { return c.Terminal && !was.IsTerminal(c.ID) }
+	if was == nil || !slices.ContainsFunc(next.Columns, becomesTerminal) {
+		return save()
+	}
+	return unblock.After(ctx, x.store, x.store, x.tenantID, save)
 }
 
 // checkBoard rejects the takeover of a connected board, and a board beyond the tenant's limit. was may be nil.
@@ -177,7 +189,7 @@ func groupsOf(labels []tracker.BoardLabel) (groups [][]string) {
 
 // settleTimers lets the timers follow the board's latest switch, and then clears the request.
 func (x *boardApplication) settleTimers(ctx context.Context, b *board.Board, switched *tracker.Board) error {
-	if err := followSwitch(ctx, x.store, b, switched); err != nil {
+	if err := waiting.FollowSwitch(ctx, x.store, b, switched); err != nil {
 		return fmt.Errorf("update the timers of board %s: %w", switched.Name(), err)
 	}
 	settled := *switched

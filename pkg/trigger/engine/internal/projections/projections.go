@@ -55,6 +55,8 @@ func (x *Executor) Project(ctx context.Context, row *trigger.Effect) (trigger.Ou
 		return "", rows.Permanent("the projection %s mirrors onto the board %s, which does not exist", p.Name(), p.ToBoardID)
 	case err != nil:
 		return "", rows.Lookup(err)
+	case board.IsDeclared():
+		return "", rows.Permanent("the projection %s mirrors onto the board %s, whose cards only its application may create and move", p.Name(), board.Name())
 	case board.Column(column) == nil:
 		return "", rows.Permanent("the projection %s maps to the column %q, which the board %s does not have", p.Name(), column, board.Name())
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -27,14 +29,14 @@ func CardRecreated(row *trigger.Effect, card *tracker.Card) bool {
 
 // Departure returns the departure that the events add to a row of the matcher's subscription, or
 // nil. Of several, it returns the first that stops a run, or else the first.
-func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEvent, boards []tracker.Board) (first *trigger.Departure) {
+func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEvent, boards map[string]*tracker.Board) (first *trigger.Departure) {
 	if row.Job() == trigger.JobThen || row.State.Over() || row.Run.Ended() || row.Stopping() {
 		return nil
 	}
 	for _, e := range events {
 		var board *tracker.Board
-		if i := slices.IndexFunc(boards, func(b tracker.Board) bool { return e.After != nil && b.ID == e.After.BoardID }); i >= 0 {
-			board = &boards[i]
+		if e.After != nil {
+			board = boards[e.After.BoardID]
 		}
 		switch left := m.Departure(row, e, board); {
 		case left == nil:
@@ -50,6 +52,21 @@ func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEve
 // Cancellable reports whether a departure ends the row at once.
 func Cancellable(row *trigger.Effect) bool {
 	return row.Unsent() && (row.State == trigger.StatePending || row.State == trigger.StateHeld || row.State == trigger.StateWaiting)
+}
+
+// LeaveStep returns the step for a row whose card has left.
+func LeaveStep(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, left trigger.Departure, now time.Time) trigger.Step {
+	cancel := Cancellable(row)
+	if cancel && row.State == trigger.StatePending && !row.ClaimedAt.IsZero() && !row.ConsumeMarked {
+		// With a plan, a write to the card may be in flight, and only a worker can end the row
+		// (Evaluator.close). Lists have no plans.
+		whole, err := outbox.EffectGet(ctx, row.TenantID, row.ID)
+		cancel = err == nil && whole.Plan == nil
+	}
+	if cancel {
+		return row.CancelStep(left, now)
+	}
+	return row.LeaveStep(left, now)
 }
 
 // ReadDeparture returns how the row's card has left, or nil. It does not wait for the tail.
@@ -85,6 +102,10 @@ func ReadDeparture(ctx context.Context, cards *board.Board, boards trigger.Table
 	if !slices.ContainsFunc(events, m.MayLeave) {
 		return nil, nil
 	}
-	all, err := boards.List(ctx, row.TenantID)
-	return Departure(m, row, events, all), err
+	var boardIDs []string
+	for _, e := range events {
+		boardIDs = AddBoardIDs(boardIDs, e)
+	}
+	byID, err := declared.ReadBoards(ctx, boards, row.TenantID, boardIDs...)
+	return Departure(m, row, events, byID), err
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -218,7 +219,7 @@ func (r *Runs) orRetry(ctx context.Context, row *trigger.Effect, step trigger.St
 	if r.matchers != nil { // otherwise the next attempt checks it
 		m := r.matchers.Of(sub)
 		if m.ReadsFinished() {
-			boards, err := rows.ReadBoards(ctx, r.links.Store.Boards(), row.TenantID)
+			boards, err := declared.ReadBoards(ctx, r.links.Store.Boards(), row.TenantID, rows.BoardIDs(row, nil)...)
 			if err != nil {
 				return step, err
 			}

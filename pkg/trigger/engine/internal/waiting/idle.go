@@ -2,13 +2,14 @@ package waiting
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// readIdle reads the boards, and the rows of the cards, if some of the due rows may be replaced or await a warning
+// readIdle reads the rows of the cards, if some of the due rows may be replaced or await a warning
 // or a connection.
 func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitView) (err error) {
 	q := trigger.EffectQuery{TenantID: due[0].TenantID}
@@ -22,9 +23,6 @@ func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitVi
 	}
 	slices.Sort(q.CardIDs)
 	q.CardIDs = slices.Compact(q.CardIDs)
-	if view.boards, err = rows.ReadBoards(ctx, w.Store.Boards(), q.TenantID); err != nil {
-		return err
-	}
 	view.rows, err = rows.ByCard(ctx, w.Store, q.Select(trigger.ViewSummary))
 	return err
 }
@@ -47,4 +45,20 @@ func replaced(row *trigger.Effect, ofCard []trigger.Effect) bool {
 		fired := o.State != trigger.StateWaiting && o.State != trigger.StateDiscarded && !o.LaunchAnyway
 		return o.EventSeq < row.EventSeq && fired && !o.DueAt.Before(idleAt)
 	})
+}
+
+// FindTimers sets those of the cards to true that have a waiting row of the subscription's timer.
+func FindTimers(ctx context.Context, outbox trigger.EffectOutbox, s *trigger.Subscription, cards map[string]bool) error {
+	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(cards)), rows.PageSize) {
+		q := trigger.EffectQuery{TenantID: s.TenantID, CardIDs: cardIDs, States: []trigger.State{trigger.StateWaiting}}
+		for row, err := range rows.Each(ctx, outbox, q.Select(trigger.ViewSummary)) {
+			if err != nil {
+				return err
+			}
+			if row.State == trigger.StateWaiting && row.SubscriptionID == s.ID && s.Timer.Owns(row) {
+				cards[row.CardID] = true
+			}
+		}
+	}
+	return nil
 }

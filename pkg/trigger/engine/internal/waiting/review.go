@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -151,8 +151,16 @@ func (w *Waits) blockerChanges(ctx context.Context, tenantID string, events []tr
 	if !slices.ContainsFunc(subs, func(m *match.Matcher) bool { return m.Subscription().WaitForBlockers }) {
 		return nil, nil
 	}
-	var cardIDs, finished []string
-	var boards []tracker.Board
+	var cardIDs, finished, boardIDs []string
+	for i := range events {
+		if e := &events[i]; e.Source == trigger.SourceBoard && e.Moved() {
+			boardIDs = rows.AddBoardIDs(boardIDs, &e.BoardEvent)
+		}
+	}
+	boards, err := declared.ReadBoards(ctx, w.Store.Boards(), tenantID, boardIDs...)
+	if err != nil {
+		return nil, err
+	}
 	for i := range events {
 		e := &events[i]
 		if e.Source != trigger.SourceBoard || e.After == nil {
@@ -161,12 +169,7 @@ func (w *Waits) blockerChanges(ctx context.Context, tenantID string, events []tr
 		if e.Kind == tracker.KindDeleted || e.Before != nil && !slices.Equal(e.Before.BlockedBy, e.After.BlockedBy) {
 			cardIDs = append(cardIDs, e.CardID)
 		}
-		if e.Moved() && boards == nil {
-			if boards, err = w.Store.Boards().List(ctx, tenantID); err != nil {
-				return nil, err
-			}
-		}
-		if e.Kind == tracker.KindDeleted || e.Moved() && board.Terminal(boards, e.After.BoardID, e.After.ColumnID) {
+		if e.Kind == tracker.KindDeleted || (e.Moved() && boards[e.After.BoardID].IsTerminal(e.After.ColumnID)) {
 			finished = append(finished, e.CardID)
 		}
 	}

@@ -59,7 +59,7 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 		_, err = moveSchedule(ctx, w.Store, sub, sub.WithSweep(sub.Schedule.Sweep, until))
 		return err
 	}
-	boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
+	boards, err := rows.ReadBoardsOf(ctx, w.Store.Boards(), sub)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, swee
 
 // SelectAll calls visit once for each card that meets the conditions of a new sweep.
 func SelectAll(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, visit func(*Selected)) error {
-	boards, err := rows.ReadBoards(ctx, store.Boards(), m.Subscription().TenantID)
+	boards, err := rows.ReadBoardsOf(ctx, store.Boards(), m.Subscription())
 	if err != nil {
 		return err
 	}

@@ -76,14 +76,11 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 // backfill appends the timer's events for the next page of cards, and returns how far it has come.
 func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigger.Backfill, error) {
 	read := loop.WallTime()
-	boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
+	boards, err := rows.ReadBoardsOf(ctx, w.Store.Boards(), sub)
 	if err != nil {
 		return trigger.Backfill{}, err
 	}
-	m := w.Matchers.Of(sub)
-	if sub.IdleTimed() || m.ReadsFinished() {
-		m = m.WithBoards(boards)
-	}
+	m := w.Matchers.Of(sub).WithBoards(boards)
 	had := HadTimer(sub, boards)
 	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
 	if err != nil {

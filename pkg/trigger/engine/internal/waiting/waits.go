@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -116,9 +117,10 @@ type waitView struct {
 	head *trigger.Head
 	// lines has the first rows of the rows' lines, by order key.
 	lines map[string][]trigger.Effect
-	// boards and rows are read for idle and retimed timers. rows has all rows of their cards, and is read after head.
+	// boards has those of the cards. It is read for timers and sweeps.
 	boards map[string]*tracker.Board
-	rows   map[string][]trigger.Effect
+	// rows is read for idle and retimed timers. It has all rows of their cards, and is read after head.
+	rows map[string][]trigger.Effect
 	// latePolls and outbox are read before the cards.
 	latePolls []latePoll
 	outbox    outboxView
@@ -163,6 +165,11 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 		return nil, err
 	}
 	timed := slices.ContainsFunc(view.due, func(row trigger.Effect) bool { return row.Timer != "" || row.Event.Swept() })
+	if timed {
+		if view.boards, err = declared.ReadBoards(ctx, w.Store.Boards(), tenantID, rows.BoardIDsOfCards(cards)...); err != nil {
+			return nil, err
+		}
+	}
 	if timed && slices.ContainsFunc(cards, func(card *tracker.Card) bool { return card.External != nil }) {
 		if view.hooks, err = w.Store.Hooks().List(ctx, tenantID); err != nil {
 			return nil, err
@@ -212,13 +219,6 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		}
 		view.subs[row.SubscriptionID] = sub
 	}
-	if view.boards == nil && sub != nil && w.Matchers.Of(sub).ReadsFinished() {
-		boards, err := rows.ReadBoards(ctx, w.Store.Boards(), row.TenantID)
-		if err != nil {
-			return trigger.WaitResult{}, err
-		}
-		view.boards = boards
-	}
 	fate := row.WaitFate(sub)
 	card := view.cards[row.CardID]
 	switch {
@@ -232,6 +232,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return ended(trigger.OutcomeCardGone), nil
 	case awaitsRetiming(row, sub):
 		return w.retime(row, sub, card, view), nil
+	case PredatesReturn(row, sub, view.boards[card.BoardID]):
+		return trigger.WaitResult{Fate: notDue, CheckAt: dueAfterSwitch(sub, view.boards[card.BoardID]), Postponed: true}, nil
 	case row.DueAt.After(view.now):
 		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt, Postponed: true}, nil
 	case row.Timer != "":
