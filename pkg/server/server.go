@@ -60,6 +60,8 @@ type Params struct {
 	TLSCert, TLSKey string
 	// OpenID, if set, lets people sign in with an identity provider.
 	OpenID *web.OpenID
+	// Application, if set, is the product whose customers are members.
+	Application *web.Application
 	// Name identifies the replica. It is stored on the rows that the replica claims.
 	Name string
 	// Version of the program, for people. If it is a release, links to the repository use its tag.
@@ -285,7 +287,7 @@ func (s *Server) handler() http.Handler {
 			return s.api.SessionStart(r.Context(), p, r.RemoteAddr)
 		},
 		EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.p.Store, token) },
-		OpenID:   s.p.OpenID, PublicURL: s.base, Manual: s.p.Manual, Version: s.p.Version,
+		OpenID:   s.p.OpenID, PublicURL: s.base, Manual: s.p.Manual, Version: s.p.Version, Application: s.p.Application,
 	})
 	for _, prefix := range web.Prefixes {
 		s.handle(handlerWeb, prefix, s.pages.ServeHTTP)

@@ -69,6 +69,7 @@ type ServeCmd struct {
 
 	MemberNetworks []netip.Prefix `help:"Non-public networks that members' bots may be in. --bot-networks does not apply to them." placeholder:"CIDR"`
 	openIDFlags
+	applicationFlags
 	storage.StoreFlags
 	storage.LogFlags
 	debugFlags
@@ -82,6 +83,9 @@ func (c *ServeCmd) Check() error {
 		return tracker.Fieldf("--public-url", "must be an http:// or https:// URL, such as https://triggerd.example.com")
 	}
 	if _, err := c.openID(c.PublicURL); err != nil {
+		return err
+	}
+	if _, err := c.application(); err != nil {
 		return err
 	}
 	return errors.Join(c.check(), c.StoreFlags.Check(), c.checkDebug())
@@ -142,9 +146,14 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	if err != nil {
 		return err
 	}
+	application, err := c.application()
+	if err != nil {
+		return err
+	}
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
+		Application: application,
 	})
 	if err != nil {
 		return err

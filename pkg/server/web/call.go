@@ -125,6 +125,7 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 		}
 		me = visitorIn(me, c.Tenant)
 		c.Me = &me
+		p.rememberMember(c)
 		if me.Tenant != "" && c.Tenant != "" && c.Tenant != me.Tenant {
 			p.respond(c, errorPage(http.StatusNotFound, api.NotFound))
 			return

@@ -62,6 +62,8 @@ func (p *Pages) invited(show func(*call) (*page, error)) http.HandlerFunc {
 		c.api = p.client(r, r.FormValue("code"))
 		shown, err := show(c)
 		switch {
+		case isStatus(err, http.StatusUnauthorized) && p.Application != nil:
+			p.respond(c, p.usedLink())
 		case isStatus(err, http.StatusUnauthorized):
 			p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one, or open a new link from your application"))
 		case err != nil:
@@ -72,22 +74,55 @@ func (p *Pages) invited(show func(*call) (*page, error)) http.HandlerFunc {
 	}
 }
 
+// usedLink returns the page for a sign-in link that no longer works.
+func (p *Pages) usedLink() *page {
+	data := p.signInPage("/")
+	data.LinkEnded = true
+	return &page{Template: "sign-in", Title: "This link no longer works", Class: "door", Data: data, Status: http.StatusGone}
+}
+
+// hasOtherSession reports whether the browser has a session that is not the invited person's.
+func (p *Pages) hasOtherSession(c *call, invited *api.Token) bool {
+	token := p.session(c.Request)
+	if token == "" {
+		return false
+	}
+	var me api.Me
+	if _, err := p.client(c.Request, token).Get(c.Context(), client.Path("me"), nil, &me); err != nil {
+		return !isStatus(err, http.StatusUnauthorized)
+	}
+	return me.Name != invited.Name || me.Role != invited.Role || me.Tenant != invited.Tenant
+}
+
 // invitationPage is an invitation, or once that is accepted, its token.
 type invitationPage struct {
 	api.MadeToken
 	Server string
-	// SignedIn is set if accepting ends another session.
+	// SignedIn is set if accepting ends another person's session.
 	SignedIn bool
+	// FromApplication is set for the link with which the application signs its member in.
+	FromApplication bool
 	// Next is the page after the one that shows the token.
 	Next string
 }
 
 // invitation only shows the invitation, because chat programs and mail scanners open links.
 func (p *Pages) invitation(c *call) (*page, error) {
-	data := &invitationPage{SignedIn: p.session(c.Request) != ""}
-	_, err := c.api.Get(c.Context(), client.Path("invitation"), nil, &data.Token)
+	data := &invitationPage{}
+	if _, err := c.api.Get(c.Context(), client.Path("invitation"), nil, &data.Token); err != nil {
+		return nil, err
+	}
 	data.Text = c.FormValue("code")
-	return &page{Template: "invitation", Title: "Invitation", Class: "door", Data: data}, err
+	data.SignedIn = p.hasOtherSession(c, &data.Token)
+	data.FromApplication = p.Application != nil && data.Session && data.Role == trigger.RoleMember
+	shown := &page{Template: "invitation", Title: "Invitation", Class: "door", Data: data}
+	if data.FromApplication {
+		shown.Title = "Sign in"
+	}
+	if data.FromApplication && !data.SignedIn {
+		shown.Scripts = []string{"enter.js"}
+	}
+	return shown, nil
 }
 
 func (p *Pages) invitationAccept(c *call) (*page, error) { return p.accept(c, c.api, "/") }

@@ -36,6 +36,8 @@ type keptForm struct {
 	signInPage
 	Action string
 	Fields url.Values
+	// ForMember is set if the ended session was that of the application's member.
+	ForMember bool
 }
 
 // keepForm responds to a form that was sent to an address without a session.
@@ -44,6 +46,7 @@ func (p *Pages) keepForm(c *call, address string) {
 		return
 	}
 	data := keptForm{signInPage: p.signInPage("/"), Action: keptPath + "?to=" + url.QueryEscape(address), Fields: url.Values{}}
+	data.ForMember = p.formerTenant(c.Request) != ""
 	maps.Copy(data.Fields, c.PostForm)
 	data.Fields.Set(keptFrom, c.back())
 	c.Me = nil
@@ -62,6 +65,8 @@ func (p *Pages) resendForm(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		c.form.Problem = "The sign-in could not be checked. Retry in a moment."
+	case why != "" && typed == "" && p.formerTenant(r) != "":
+		c.form.Problem = "This browser is not signed in yet. Open this page from " + p.Application.Name + " in another tab."
 	case why != "" && typed == "":
 		c.form.Problem = "This browser is not signed in yet. Enter your token, or use another tab to sign in."
 	case why != "":

@@ -77,9 +77,7 @@ func (p *Pages) signInByLink(w http.ResponseWriter, r *http.Request) {
 	case token != "" || p.session(r) != "":
 		p.newCall(w, r).redirect(next)
 	default:
-		data := p.signInPage("/")
-		data.LinkEnded = true
-		p.respond(p.newCall(w, r), &page{Template: "sign-in", Title: "This link no longer works", Class: "door", Data: data, Status: http.StatusGone})
+		p.respond(p.newCall(w, r), p.usedLink())
 	}
 }
 

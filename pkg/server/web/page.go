@@ -46,6 +46,8 @@ type view struct {
 	CanEdit bool
 	// Member says that the visitor has that role.
 	Member bool
+	// Application is the product that the visitor comes from; nil if there is none.
+	Application *applicationLink
 	Theme  string
 	// Here is the address of the page.
 	Here string
@@ -66,12 +68,13 @@ func (p *Pages) respond(c *call, pg *page) {
 		return
 	}
 	if pg.Status == http.StatusForbidden && c.isMember() {
-		pg.Title = "Members can’t do this"
+		pg.Title = "You can’t do this here"
 	}
 	if pg.Class == "" && pg.Main == "" {
 		pg.Main = "page"
 	}
 	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Member: c.isMember(), Here: c.here(), Said: c.said, Form: c.form}
+	v.Application = p.applicationFor(c)
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}

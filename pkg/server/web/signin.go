@@ -21,6 +21,9 @@ func (p *Pages) signInRoutes() {
 
 // signIn shows the sign-in page.
 func (p *Pages) signIn(c *call) (*page, error) {
+	if sentHere := c.URL.Query().Has("to"); sentHere {
+		p.leadToApplication(c)
+	}
 	return &page{Template: "sign-in", Title: "Sign in", Class: "door", Data: p.signInPage(cmp.Or(c.FormValue("to"), "/"))}, nil
 }
 

@@ -32,6 +32,8 @@ type Params struct {
 	EndToken func(ctx context.Context, token string) error
 	// OpenID, if set, lets people sign in with an identity provider.
 	OpenID *OpenID
+	// Application, if set, is the product whose customers are members.
+	Application *Application
 	// Manual has the files of docs/. Without them, /manual redirects to the repository.
 	Manual fs.FS
 	// Version is the program's. If it is a release, the manual links to that tag of the repository.

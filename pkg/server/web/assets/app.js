@@ -59,7 +59,9 @@ const signedOutText = 'Your sign-in has ended. What you entered stays here.'
 function signedOut() {
   const link = root + 'sign-in?to=' + encodeURIComponent(location.pathname.replace(root, '/') + location.search)
   if (!edited && !typing() && !document.querySelector('.once, [role=alert], [aria-invalid]')) return location.assign(link)
-  if (!saysSignedOut()) say(signedOutText, { bad: true, link: root + 'sign-in', label: 'Sign in (new tab)', target: '_blank' })
+  const { application, applicationUrl } = document.documentElement.dataset
+  const label = application ? `Sign in through ${application} (new tab)` : 'Sign in (new tab)'
+  if (!saysSignedOut()) say(signedOutText, { bad: true, link: applicationUrl ?? root + 'sign-in', label, target: '_blank' })
 }
 function signedIn() { if (saysSignedOut()) say('You are signed in again.') }
 const saysSignedOut = () => document.getElementById('say').textContent.startsWith(signedOutText)

@@ -58,6 +58,11 @@ addEventListener('DOMContentLoaded', () => {
     let page
     try {
       const answer = await fetch(form.dataset.preview, { method: 'POST', body: values, signal: mine.signal })
+      if (answer.status === 401) {
+        edited = true // a template's values count too
+        return signedOut()
+      }
+      signedIn()
       page = new DOMParser().parseFromString(await answer.text(), 'text/html')
     } catch (err) {
       if (err.name !== 'AbortError') say('The server did not respond.', { bad: true })
@@ -135,8 +140,8 @@ addEventListener('DOMContentLoaded', () => {
   }
   form.addEventListener('input', suggestNext)
   form.addEventListener('focusin', suggestNext)
-  // The missing bot may have been added in another tab.
-  addEventListener('focus', () => { if (document.getElementById('lacking')) later(0) })
+  // The reader may have added the missing bot, or signed in again, in another tab.
+  addEventListener('focus', () => { if (document.getElementById('lacking') || saysSignedOut()) later(0) })
   // Enter does not save what is half written.
   form.addEventListener('keydown', e => {
     if (e.key !== 'Enter' || e.target.form !== form || !e.target.matches('input:not([type=radio], [type=checkbox])')) return
