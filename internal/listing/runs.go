@@ -72,9 +72,11 @@ type RunFilter struct {
 	// Since is a duration, such as 24h.
 	Since string
 	// All adds timers, actions and write-backs.
-	All   bool
-	After string
-	Limit int
+	All bool
+	// ForMember adds the actions of triggers, and leaves out the feed.
+	ForMember bool
+	After     string
+	Limit     int
 }
 
 // Runs is a page of runs: those in progress, however old they are, and then the newest.
@@ -182,7 +184,7 @@ func (r *runReader) readPage(ctx context.Context, query url.Values) (page api.Pa
 		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page)
 		return page, err
 	}
-	if r.All || r.Trigger != "" {
+	if r.All || r.listsActions() {
 		return WithChanges(query, get)
 	}
 	return get(query)
@@ -209,16 +211,18 @@ func (r *runReader) readsMax() int {
 	return reads
 }
 
+func (r *runReader) listsActions() bool { return r.Trigger != "" || r.ForMember }
+
 func (r *runReader) shows(e *api.Effect) bool {
 	switch {
-	case r.listed[e.ID], !strings.Contains(tracker.Fold(e.Title), r.title):
+	case r.listed[e.ID], r.ForMember && e.Feed, !strings.Contains(tracker.Fold(e.Title), r.title):
 		return false
 	case r.State.stored == trigger.StateRunning:
 		asks := e.Row().Question() != ""
 		return asks == (r.State.Status == wording.NeedsInput)
 	case r.State.stored == trigger.StateWaiting, r.All:
 		return true
-	case r.Trigger != "" && e.Job() == trigger.JobDo:
+	case r.listsActions() && e.Job() == trigger.JobDo:
 		return !wording.Background(e.Job(), e.State, e.Reason)
 	}
 	return IsWork(e)

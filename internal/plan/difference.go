@@ -98,10 +98,16 @@ func (p *Plan) differenceWords() string {
 // Compare words what unsaved configuration changes in a tenant's plan. It stops after a time, and then says so. The
 // result is empty if no card differs, or if the tenant has neither timers nor sweeps.
 func Compare(ctx context.Context, store *planned.Store, tenantID string, limit time.Duration) (string, error) {
+	sentence, _, err := CompareOrCut(ctx, store, tenantID, limit)
+	return sentence, err
+}
+
+// CompareOrCut is Compare, and also reports whether the time ended before all cards were compared.
+func CompareOrCut(ctx context.Context, store *planned.Store, tenantID string, limit time.Duration) (sentence string, cut bool, err error) {
 	saved, err := store.Store.Subscriptions().List(ctx, tenantID)
 	actsByTime := func(s trigger.Subscription) bool { return !s.Disabled && (s.Timed() || s.Sweeps()) }
 	if err != nil || !slices.ContainsFunc(slices.Concat(saved, store.NewTriggers), actsByTime) {
-		return "", err
+		return "", false, err
 	}
 	p := Params{Store: store, Baseline: store.Store, TenantID: tenantID}
 	deadline := time.Now().Add(limit)
@@ -110,7 +116,7 @@ func Compare(ctx context.Context, store *planned.Store, tenantID string, limit t
 		p.Time = time.Until(deadline)
 		page, next, err := Page(ctx, p)
 		if err != nil {
-			return "", err
+			return "", false, err
 		}
 		sum.Add(page)
 		if next != nil && time.Now().Before(deadline) {
@@ -121,10 +127,10 @@ func Compare(ctx context.Context, store *planned.Store, tenantID string, limit t
 		switch {
 		case next != nil:
 			return sum.Difference.Text + " Incomplete: the comparison was cut after " + wording.Many(sum.Scanned, "card") +
-				". To compare all, run triggerd plan FILE --diff.", nil
+				". To compare all, run triggerd plan FILE --diff.", true, nil
 		case sum.Difference.Cards == 0:
-			return "", nil
+			return "", false, nil
 		}
-		return sum.Difference.Text, nil
+		return sum.Difference.Text, false, nil
 	}
 }

@@ -71,7 +71,7 @@ func TestForecast_SaysWhatARunForAllCardsTakes(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		w.call(http.MethodPost, "cards", map[string]string{"board": "team", "column": "todo", "title": "New"})
 		rule := strings.Replace(staleRule, "1h", "2m", 1)
-		require.Regexp(t, `4 cards wait, the first are due .*\(run --all\) would take 3 cards today`, w.dryRun(rule))
+		require.Regexp(t, `4 cards wait, the first are due .*a run for all cards would take 3 cards today`, w.dryRun(rule))
 		w.apply(rule)
 		w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{All: true})
 		time.Sleep(time.Minute)

@@ -42,7 +42,11 @@ func (a *API) differenceOfDraft(ctx context.Context, draft *trigger.Subscription
 	if quick {
 		limit = quickDifferenceTime
 	}
-	return plan.Compare(ctx, store, draft.TenantID, limit)
+	sentence, cut, err := plan.CompareOrCut(ctx, store, draft.TenantID, limit)
+	if cut && isMember(ctx) { // who can't run the command that compares all cards
+		return "", err
+	}
+	return sentence, err
 }
 
 // differencesOfFile words what a file changes in each tenant's plan. Call it before the file is applied, because saved

@@ -71,6 +71,7 @@ type Effect struct {
 
 	Corrected bool `json:"corrected,omitempty" doc:"failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"`
 	ByMember  bool `json:"by_member,omitempty" doc:"it is from a member's trigger, so members may decide about it"`
+	Feed      bool `json:"feed,omitempty" doc:"it is a launch of the feed"`
 
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
@@ -85,7 +86,7 @@ func newEffect(row *trigger.Effect) Effect {
 		CardID: row.CardID, Card: row.Event.Card, Title: row.Title(), Subscription: tracker.NameOf(row.SubscriptionID), Projection: tracker.NameOf(row.ProjectionID), Bot: tracker.NameOf(row.BotID), Replay: row.Replay, Consume: row.Consume, Consumed: row.ConsumeMarked,
 		Attempts: row.Attempts, Generation: row.Generation, RunID: row.RunID, Run: row.Run, Worker: row.Worker, Errors: row.Errors, Decided: ops.LatestDecision(row),
 		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, IgnoredBlockers: row.IgnoredBlockers, Left: row.Left, Retries: row.Retries,
-		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle, WaitsFor: row.WaitsFor, ByMember: row.Members != "",
+		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle, WaitsFor: row.WaitsFor, ByMember: row.Members != "", Feed: row.Feed,
 	}
 	if w := row.WaitsFor; w != nil {
 		e.RunnerAbsent = w.Code == string(waitcause.RunnerAbsent)

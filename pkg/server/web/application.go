@@ -146,11 +146,3 @@ func (v *view) Product() string {
 	}
 	return "triggerd"
 }
-
-// Help returns a section of the manual for the template "help". Members get none, because the manual is for operators.
-func (v *view) Help(section string) string {
-	if v.Member {
-		return ""
-	}
-	return section
-}

@@ -212,7 +212,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 		}
 	}
 	c.setSubject(data.ByMember)
-	data.Latest = latest.Items
+	data.Latest = c.withoutFeeds(latest.Items)
 	data.EditorsPause = slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool {
 		return pause.Bot == name && !pause.ByMember && !member.MayEnd(pause.By)
 	})
@@ -222,7 +222,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 		return nil, err
 	}
 	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}}
-	subs, err := all[api.Subscription](c, "subscriptions")
+	subs, err := c.triggers()
 	if err != nil {
 		return nil, err
 	}

@@ -39,12 +39,13 @@ type call struct {
 	kept keptFields
 	// answer, if set, is shown in place of a redirect. It has a secret that is shown once.
 	answer *page
-	// problems is shared by all calls.
+	// problems and feeds are shared by all calls.
 	problems *cache.Map[string, recentProblems]
+	feeds    *cache.Map[string, feedState]
 }
 
 func (p *Pages) newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems}
+	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems, feeds: &p.feeds}
 }
 
 // client returns a client of the API with a visitor's token.
@@ -78,7 +79,13 @@ func pageURL(tenant string, segments ...string) string {
 func (c *call) boards() ([]api.Board, error) { return all[api.Board](c, "boards") }
 
 // bots returns the workspace's bots.
-func (c *call) bots() ([]api.Bot, error) { return all[api.Bot](c, "bots") }
+func (c *call) bots() ([]api.Bot, error) {
+	bots, err := all[api.Bot](c, "bots")
+	if err != nil {
+		return nil, err
+	}
+	return c.withoutFeedBot(bots)
+}
 
 // hooks returns the workspace's connections. A member sees none.
 func (c *call) hooks() ([]api.Hook, error) {

@@ -150,7 +150,7 @@ func (d *cardPage) readBoard(c *call) (err error) {
 	if d.words, err = c.vocabulary(); err != nil {
 		return err
 	}
-	if d.triggers, err = all[api.Subscription](c, "subscriptions"); err != nil {
+	if d.triggers, err = c.triggers(); err != nil {
 		return err
 	}
 	d.Under, err = c.board(d.Board, url.Values{})

@@ -2,6 +2,7 @@ package web
 
 import (
 	"html/template"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -59,11 +60,19 @@ type triggerSummary struct {
 	*api.Subscription
 	Sentence template.HTML
 	Log      []triggerDeed
+	Why      *triggerWhy
 }
 
 func (c *call) triggerSummary(d *triggerPage) (*page, error) {
+	if c.hides(d.Stored) {
+		return errorPage(http.StatusNotFound, api.NotFound), nil
+	}
 	log, err := c.triggerLog(d.Name)
-	data := &triggerSummary{d.Stored, styled(d.Rule(&d.Stored.SubscriptionSpec).Sentence()).html(), log}
+	if err != nil {
+		return nil, err
+	}
+	data := &triggerSummary{Subscription: d.Stored, Sentence: styled(d.Rule(&d.Stored.SubscriptionSpec).Sentence()).html(), Log: log}
+	data.Why, err = c.triggerWhy(d.Stored)
 	return &page{Template: "trigger-summary", Title: shownName(d.Stored), Tab: "triggers", Data: data}, err
 }
 

@@ -48,13 +48,15 @@ type view struct {
 	Member bool
 	// Application is the product that the visitor comes from; nil if there is none.
 	Application *applicationLink
-	Theme  string
+	Theme       string
 	// Here is the address of the page.
 	Here string
 	Said said
 	Form Form
 	// Attention is how many things wait for a person.
 	Attention badge
+	// Late says that results of a member's triggers have not reached the application.
+	Late bool
 }
 
 // To returns the address of a page of the workspace.
@@ -79,6 +81,7 @@ func (p *Pages) respond(c *call, pg *page) {
 		v.Theme = cookie.Value
 	}
 	v.Attention, _ = c.badge() // none without an answer
+	v.Late = c.resultsAreLate()
 	status := cmp.Or(pg.Status, http.StatusOK)
 	if pg.Status == 0 && c.form.Values != nil {
 		status = http.StatusUnprocessableEntity
@@ -110,7 +113,11 @@ func (p *Pages) fragment(c *call, file, name string, data any) {
 // as if the server were at the root.
 func (p *Pages) render(file, name string, data any) (string, error) {
 	var out strings.Builder
-	if err := templates()[file].ExecuteTemplate(&out, name, data); err != nil {
+	sets := templates
+	if v, ok := data.(*view); ok && v.Member {
+		sets = memberTemplates
+	}
+	if err := sets()[file].ExecuteTemplate(&out, name, data); err != nil {
 		return "", err
 	}
 	if p.public.Prefix == "" {
@@ -148,7 +155,13 @@ var files embed.FS
 
 // templates returns a set for each page: the shared templates, and the page's own. They are parsed for the first
 // page, because that takes as long as the rest of a command's start.
-var templates = sync.OnceValue(func() map[string]*template.Template {
+var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates() })
+
+// memberTemplates is templates for members, whose own definitions replace others.
+var memberTemplates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates("templates/member/*.html") })
+
+// parseTemplates parses each page with the shared templates, and then with the files that match the patterns.
+func parseTemplates(patterns ...string) map[string]*template.Template {
 	shared := template.Must(template.New("").Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
 	out := make(map[string]*template.Template)
 	names, err := fs.Glob(files, "templates/*.html")
@@ -156,11 +169,11 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		panic(err)
 	}
 	for _, name := range names {
-		set := template.Must(template.Must(shared.Clone()).ParseFS(files, name))
+		set := template.Must(template.Must(shared.Clone()).ParseFS(files, append([]string{name}, patterns...)...))
 		out[strings.TrimSuffix(path.Base(name), ".html")] = set
 	}
 	return out
-})
+}
 
 // version identifies the assets, so that browsers may keep them for ever.
 var version = func() string {

@@ -36,7 +36,7 @@ func (p *Pages) runs(c *call) (*page, error) {
 	data.Runs, err = listing.ReadRuns(c.Context(), c.api, &listing.RunFilter{
 		Tenant: c.Tenant, Bot: f["bot"], Trigger: f["trigger"],
 		State: listing.RunStateNamed(f["state"]), Card: f["card"], Since: f["since"], All: f["all"] != "",
-		After: c.URL.Query().Get("after"),
+		ForMember: c.isMember(), After: c.URL.Query().Get("after"),
 	})
 	noCard := isStatus(err, http.StatusNotFound) && f["card"] != ""
 	if noCard || isStatus(err, http.StatusUnprocessableEntity) {

@@ -44,6 +44,6 @@ func (p *Pages) boardSweeps(c *call) {
 
 // hasSweep reports whether a board has an enabled schedule over its cards; false after an error.
 func (c *call) hasSweep(board string) bool {
-	triggers, _ := all[api.Subscription](c, "subscriptions")
+	triggers, _ := c.triggers()
 	return slices.ContainsFunc(triggers, func(s api.Subscription) bool { return s.Sweeps() && !s.Disabled && s.On.BoardID == board })
 }

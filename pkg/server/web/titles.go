@@ -23,7 +23,7 @@ func titlesOf(triggers []api.Subscription) titles {
 
 // titles reads the tenant's titles. After an error, the page shows names.
 func (c *call) titles() titles {
-	triggers, _ := all[api.Subscription](c, "subscriptions")
+	triggers, _ := c.triggers()
 	return titlesOf(triggers)
 }
 
@@ -73,7 +73,7 @@ func compareShown(a, b string) int { return cmp.Compare(tracker.Fold(a), tracker
 
 // triggersByTitle reads the tenant's triggers, sorted by what pages call them.
 func (c *call) triggersByTitle() ([]api.Subscription, error) {
-	triggers, err := all[api.Subscription](c, "subscriptions")
+	triggers, err := c.triggers()
 	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(shownName(&a), shownName(&b)) })
 	return triggers, err
 }

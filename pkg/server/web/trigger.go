@@ -39,6 +39,7 @@ type triggerPage struct {
 	Would  would
 	Offer  runOffer
 	Log    []triggerDeed
+	Why    *triggerWhy
 	// Template is what a new trigger started from. Without one, Templates may offer them.
 	Template  *gallery.Template
 	Templates *templateMenu
@@ -121,6 +122,9 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		if err == nil && d.Name != "" {
 			d.Log, err = c.triggerLog(d.Name)
 		}
+		if err == nil && d.Name != "" {
+			d.Why, err = c.triggerWhy(d.Stored)
+		}
 		if d.Name != "" {
 			// The page is also where people stop a sweep, so it has to open without this.
 			_, _ = c.api.Get(c.Context(), c.path("subscriptions", d.Name, "progress"), nil, &d.Progress)
@@ -137,7 +141,7 @@ func (c *call) builder(words *editor.Vocabulary) *editor.Builder {
 // wholeVocabulary is vocabulary with the tenant's triggers.
 func (c *call) wholeVocabulary() (words *editor.Vocabulary, err error) {
 	if words, err = c.vocabulary(); err == nil {
-		words.Triggers, err = all[api.Subscription](c, "subscriptions")
+		words.Triggers, err = c.triggers()
 	}
 	if err == nil {
 		words.Hooks, err = c.hooks()

@@ -113,7 +113,11 @@ func (p *Pages) triggers(c *call) (*page, error) {
 		return nil, err
 	}
 	list.Offer = c.runOffer()
-	if len(list.Rows) == 0 && len(list.Filter) == 0 {
+	hasNone := len(list.Rows) == 0
+	if c.isMember() {
+		hasNone = !slices.ContainsFunc(found, func(t foundTrigger) bool { return t.ByMember }) && after == ""
+	}
+	if hasNone && len(list.Filter) == 0 {
 		list.Templates = c.templateMenu(words)
 	}
 	return &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}, nil
@@ -140,6 +144,9 @@ func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
 		}
 		for i := range subs.Items {
 			s := &subs.Items[i]
+			if c.hides(s) {
+				continue
+			}
 			l.policies[s.Policy] = l.policies[s.Policy].with(s)
 			if len(l.Filter) == 0 || l.passes(s) {
 				found = append(found, foundTrigger{s, cursor, l.Marks(&s.SubscriptionSpec)})

@@ -56,6 +56,8 @@ type Pages struct {
 	links *strings.Replacer
 	// problems has those of each tenant, for the badge.
 	problems cache.Map[string, recentProblems]
+	// feeds has the state of each tenant's feed, for members.
+	feeds cache.Map[string, feedState]
 }
 
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.

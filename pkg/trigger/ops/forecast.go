@@ -65,7 +65,7 @@ func (x *Explainer) runAllLine(ctx context.Context, m *match.Matcher, found *Mat
 	if err != nil || repeats {
 		return nil, err
 	}
-	return []string{"a run for all cards (run --all) would take " + wording.Plural(today.Total, "card") + " today"}, nil
+	return []string{"a run for all cards would take " + wording.Plural(today.Total, "card") + " today"}, nil
 }
 
 // pastLines say for how many cards the past events of a period would have fired the trigger, and what the log lacks.

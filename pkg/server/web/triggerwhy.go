@@ -1,0 +1,88 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/server/api"
+)
+
+// triggerWhy is the part of a trigger's page in which the visitor picks a card, and reads what the trigger did for it.
+type triggerWhy struct {
+	// Text is what the visitor searches for. Cards are what the search has found, and More says that there are others.
+	Text  string
+	Cards []api.ListedCard
+	More  bool
+	// Card is the chosen one, if any. Why is nil if the trigger does not concern that card.
+	Card *api.CardDetail
+	Why  *why
+}
+
+// whyCardsMax is how many cards the picker offers.
+const whyCardsMax = 50
+
+// triggerWhy returns nil for a trigger that has no cards.
+func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
+	hasNoCards := s.Alerts() || (s.Type().Scheduled() && !s.Type().SelectsCards())
+	if hasNoCards {
+		return nil, nil
+	}
+	query := c.URL.Query()
+	w := &triggerWhy{Text: strings.TrimSpace(query.Get("find"))}
+	var found api.Page[api.ListedCard]
+	search := url.Values{"board": {s.On.BoardID}, "text": {w.Text}, "limit": {strconv.Itoa(whyCardsMax)}}
+	if _, err := c.api.Get(c.Context(), c.path("cards"), search, &found); err != nil && !isRejection(err) {
+		return nil, err
+	}
+	w.Cards = found.Items
+	w.More = found.Next != ""
+	chosen := query.Get("why")
+	if w.Text != "" && len(w.Cards) == 1 {
+		chosen = w.Cards[0].ID
+	}
+	if chosen == "" {
+		return w, nil
+	}
+	err := w.explain(c, s, chosen)
+	if isRejection(err) { // the card was deleted
+		w.Card = nil
+		return w, nil
+	}
+	return w, err
+}
+
+// isRejection reports whether the API does not know what a request names, or can't accept the name.
+func isRejection(err error) bool {
+	return isStatus(err, http.StatusNotFound) || isStatus(err, http.StatusUnprocessableEntity)
+}
+
+// explain asks the card's own page, so that both pages give the same answer.
+func (w *triggerWhy) explain(visitor *call, s *api.Subscription, card string) error {
+	c := new(*visitor)
+	c.Request = visitor.Clone(visitor.Context())
+	c.SetPathValue("card", card)
+	d := &cardPage{At: c.cardURL()}
+	if _, err := c.api.Get(c.Context(), c.cardPath(), nil, &d.CardDetail); err != nil {
+		return err
+	}
+	c.setSubject(d.Key == "")
+	if err := d.readBoard(c); err != nil {
+		return err
+	}
+	d.triggers = slices.DeleteFunc(d.triggers, func(other api.Subscription) bool { return other.Name != s.Name })
+	if err := d.readWhys(c); err != nil {
+		return err
+	}
+	w.Card = &d.CardDetail
+	if len(d.Whys) > 0 {
+		w.Why = &d.Whys[0]
+		w.Why.Open = true
+	}
+	if w.Why != nil && !c.canEdit() {
+		w.Why.Fixes = nil
+	}
+	return nil
+}
