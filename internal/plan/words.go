@@ -121,8 +121,17 @@ func dayOf(at, now time.Time) string {
 }
 
 // Summary words the totals: "In 60 days: 70 cards change, 68 issues close, 45 are locked, 0 launches."
-func (p *Plan) Summary() string {
+func (p *Plan) Summary() string { return p.summary(true) }
+
+// SummaryForMembers is Summary without counts of 0 that concern trackers.
+func (p *Plan) SummaryForMembers() string { return p.summary(false) }
+
+func (p *Plan) summary(withTrackers bool) string {
 	t := &p.Totals
+	finished := "card"
+	if withTrackers {
+		finished = "local card"
+	}
 	closed := wording.Many(t.ClosedIssues, "issue")
 	if t.ClosedPulls > 0 {
 		closed += " and " + wording.Many(t.ClosedPulls, "pull request") + " close"
@@ -130,10 +139,11 @@ func (p *Plan) Summary() string {
 		closed += verb(t.ClosedIssues, " closes", " close")
 	}
 	parts := phrases{wording.Many(t.Changed, "card") + verb(t.Changed, " changes", " change")}
-	parts.addIf(t.ClosedIssues+t.ClosedPulls > 0 || t.Finished == 0, closed)
-	parts.addIf(t.Finished > 0, wording.Many(t.Finished, "local card")+verb(t.Finished, " closes", " close"))
+	parts.addIf(t.ClosedIssues+t.ClosedPulls > 0 || (withTrackers && t.Finished == 0), closed)
+	parts.addIf(t.Finished > 0, wording.Many(t.Finished, finished)+verb(t.Finished, " closes", " close"))
 	parts.addIf(t.MayClose > 0, wording.Grouped(t.MayClose)+" may close")
-	parts = append(parts, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked", wording.Many(t.Launches, "launch"))
+	parts.addIf(withTrackers || t.Locked > 0, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked")
+	parts = append(parts, wording.Many(t.Launches, "launch"))
 	parts.addIf(t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
 	parts.addIf(t.Failed > 0, wording.Many(t.Failed, "card")+" with a failure")
 	text := "In " + wording.Plural(p.Days, "day") + ": " + strings.Join(parts, ", ") + "."

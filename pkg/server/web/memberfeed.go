@@ -76,7 +76,7 @@ func (c *call) isLate(feed string) (bool, error) {
 		query url.Values
 		late  func(api.Effect) bool
 	}{
-		{trigger.StatePending, url.Values{}, func(e api.Effect) bool { return len(e.Errors) > 1 }},
+		{trigger.StatePending, url.Values{}, func(e api.Effect) bool { return len(e.Errors) > 0 }},
 		{trigger.StatePending, url.Values{"older_than": {feedLateAfter.String()}}, every},
 		{trigger.StateHeld, url.Values{}, every},
 		{trigger.StateFailed, url.Values{"newer_than": {feedFailureShownFor.String()}}, func(e api.Effect) bool { return e.MadeGoodBy == "" }},

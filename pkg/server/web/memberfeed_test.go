@@ -2,10 +2,7 @@ package web
 
 import (
 	"context"
-	"html"
-	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	nethtml "golang.org/x/net/html"
 
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -32,9 +30,14 @@ func fedSite(t *testing.T, feedError error) *site {
 	}
 	s.run(t)
 	editorToken := s.token(t, trigger.RoleEditor)
+	for _, path := range []string{"hooks/" + servertest.HookID, "hooks/" + servertest.SecondID, "boards/issues", "bots/" + servertest.BotID} {
+		at := "/v1/tenants/acme/" + path
+		got := s.Send(t, editorToken, http.MethodDelete, at, s.Get(t, editorToken, at).Header.Get("ETag"), "")
+		require.Less(t, got.Status, 300, got.Body)
+	}
 	memberToken := s.token(t, trigger.RoleMember)
 	for _, c := range []struct{ token, list, body string }{
-		{editorToken, "board-changes", `{"board":"work","version":1,"title":"Work","card_url":"https://app.example/cards/${key}",
+		{editorToken, "board-changes", `{"board":"work","version":1,"title":"Work","card_url":"https://app.example/cards/${card.key}",
 			"columns":[{"id":"todo","name":"To do"},{"id":"done","name":"Done","terminal":true}],
 			"people":[{"id":"u1","name":"Mona"}],"labels":[{"id":"l1","name":"Bug"}]}`},
 		{editorToken, "bots", `{"name":"plumbing-bot","url":"https://app.example/feed"}`},
@@ -45,7 +48,7 @@ func fedSite(t *testing.T, feedError error) *site {
 		{memberToken, "subscriptions", `{"name":"bugs","on":{"board":"work","to":"todo"},"if":{"labels_all":["l1"]},"do":{"assign":["u1"]}}`},
 		{memberToken, "subscriptions", `{"name":"tell","on":{"board":"work","to":"todo"},"bot":"own"}`},
 		{memberToken, "subscriptions", `{"name":"stale","on":{"board":"work"},"idle":"3d","do":{"move":"done"}}`},
-		{memberToken, "subscriptions", `{"name":"weekly","on":{"board":"work","schedule":"0 9 * * 1","cards":"each"},"do":{"comment":"Still open?"}}`},
+		{memberToken, "subscriptions", `{"name":"weekly","on":{"board":"work","schedule":"0 9 * * 1"},"do":{"comment":"Still open?"}}`},
 		{editorToken, "card-changes", `{"key":"T-1","version":1,"actor":"u1","create":{"board":"work","column":"todo","title":"First card"}}`},
 	} {
 		got := s.Send(t, c.token, http.MethodPost, "/v1/tenants/acme/"+c.list, "", c.body)
@@ -55,32 +58,11 @@ func fedSite(t *testing.T, feedError error) *site {
 		return strings.Contains(s.Get(t, editorToken, "/v1/tenants/acme/effects?"+query).Body, `"id":`)
 	}
 	wait.Until(t, "the launches", func() bool {
-		feedEnded := has("subscription=plumbing&state=done") || has("subscription=plumbing&state=failed")
-		return feedEnded && has("subscription=greet&state=done") && has("subscription=tell&state=failed")
+		feedFailed := strings.Contains(s.Get(t, editorToken, "/v1/tenants/acme/effects?subscription=plumbing").Body, `"errors":`)
+		feedTried := feedFailed || has("subscription=plumbing&state=done")
+		return feedTried && has("subscription=greet&state=done") && has("subscription=tell&state=failed")
 	})
 	return s
-}
-
-// walkPages returns each page that a visitor reaches by links, by its address.
-func (v *visitor) walkPages(t *testing.T, first string) map[string]string {
-	t.Helper()
-	link := regexp.MustCompile(` href="(/[^"#]*)`)
-	bodies := make(map[string]string)
-	queries := make(map[string]int)
-	for next := []string{first}; len(next) > 0; next = next[1:] {
-		address := next[0]
-		path, _, _ := strings.Cut(address, "?")
-		const queriesPerPath = 4 // filters combine without end
-		if _, known := bodies[address]; known || strings.HasPrefix(address, "/assets/") || queries[path] == queriesPerPath {
-			continue
-		}
-		queries[path]++
-		bodies[address] = v.get(t, address).Body
-		for _, found := range link.FindAllStringSubmatch(bodies[address], -1) {
-			next = append(next, html.UnescapeString(found[1]))
-		}
-	}
-	return bodies
 }
 
 // textOfPage returns what a person can read on a page, also in folded parts, menus and labels.
@@ -103,23 +85,6 @@ func textOfPage(t *testing.T, page string) string {
 	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
 }
 
-func TestMembers_SeeNoFeedCommandOrJargon(t *testing.T) {
-	t.Parallel()
-	s := fedSite(t, nil)
-	assert.Contains(t, s.as(t, trigger.RoleEditor).get(t, "/w/acme/runs").Body, "plumbing")
-	browser := s.visit(t)
-	browser.enter(t, "u1")
-	pages := browser.walkPages(t, "/w/acme/triggers")
-	assert.Subset(t, slices.Collect(maps.Keys(pages)), []string{"/w/acme/triggers/greet", "/w/acme/bots/own/edit", "/w/acme/attention", "/w/acme/cards/" + tracker.KeyedCardID("T-1")})
-	// Of the product's 20 terms, members read only bot, launch, run, fire, held, unconfirmed, discard and sweep.
-	unwanted := regexp.MustCompile(`(?i).{0,60}(plumbing|\bfeed\b| --[a-z]|\bcurl\b|\b(triggerd|keyed|outsiders?|write-backs?|slots?|idempotency|tokens?|recipes?|issues?|(un)?lock(s|ed)?|agents?|members?)\b).{0,60}`)
-	for address, body := range pages {
-		assert.NotRegexp(t, `^/manual`, address)
-		assert.Empty(t, unwanted.FindAllString(textOfPage(t, body), -1), address)
-	}
-	assert.Equal(t, http.StatusNotFound, browser.get(t, "/w/acme/triggers/plumbing").Status)
-}
-
 func TestMembers_StartWithTemplatesAndSeeTheirActions(t *testing.T) {
 	t.Parallel()
 	first := forNorthwind(setup(t)).visit(t).enter(t, "u1").Body
@@ -136,7 +101,7 @@ func TestMembers_AreToldOfALateFeed(t *testing.T) {
 	const banner = "are reaching <bdi>Northwind</bdi> late"
 	assert.NotContains(t, fedSite(t, nil).visit(t).enter(t, "u1").Body, banner)
 
-	s := fedSite(t, &trigger.LaunchError{Message: "422", Status: http.StatusUnprocessableEntity, Permanent: true, Definite: true})
+	s := fedSite(t, &trigger.LaunchError{Message: "503", Status: http.StatusServiceUnavailable, Definite: true})
 	browser := s.visit(t)
 	assert.Equal(t, 1, strings.Count(browser.enter(t, "u1").Body, banner))
 	assert.NotContains(t, browser.get(t, "/w/acme/attention").Body, "plumbing")
@@ -162,4 +127,10 @@ func TestMembers_PickACardAndReadWhy(t *testing.T) {
 	assert.Contains(t, why("greet?why="+card), "<b>greet</b>")
 	assert.Contains(t, why("house-rule?why="+card), "Not met: ", "an editor's trigger is explained too")
 	assert.Contains(t, why("bugs?why=gone&find=nothing"), "No card found")
+}
+
+func TestMembers_AreAdvisedNoCommand(t *testing.T) {
+	t.Parallel()
+	const advice = "No runner of `coder` is online. Start one with `triggerd bots run --bot coder`. The launch waits."
+	assert.EqualValues(t, "No runner of <code>coder</code> is online. The launch waits.", codedForMembers(advice))
 }

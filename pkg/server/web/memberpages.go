@@ -85,6 +85,13 @@ func (c *call) usableTemplates() []gallery.Template {
 	return slices.DeleteFunc(slices.Clone(gallery.All()), func(t gallery.Template) bool { return slices.ContainsFunc(t.Parse().Triggers, lacksCard) })
 }
 
+// codedForMembers is coded without the sentences that advise a command, which members can't run.
+func codedForMembers(text string) template.HTML {
+	sentences := strings.SplitAfter(text, ". ")
+	advisesCommand := func(sentence string) bool { return strings.Contains(sentence, "`triggerd ") }
+	return coded(strings.TrimSpace(strings.Join(slices.DeleteFunc(sentences, advisesCommand), "")))
+}
+
 // usableFixes returns the buttons that the visitor may use.
 func (q *whyNot) usableFixes(fixes []fix) []fix {
 	if !q.isMember() || startableByMembers(q.s) {

@@ -155,14 +155,17 @@ var files embed.FS
 
 // templates returns a set for each page: the shared templates, and the page's own. They are parsed for the first
 // page, because that takes as long as the rest of a command's start.
-var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates() })
+var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates(nil) })
 
 // memberTemplates is templates for members, whose own definitions replace others.
-var memberTemplates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates("templates/member/*.html") })
+var memberTemplates = sync.OnceValue(func() map[string]*template.Template {
+	return parseTemplates(template.FuncMap{"coded": codedForMembers}, "templates/member/*.html")
+})
 
 // parseTemplates parses each page with the shared templates, and then with the files that match the patterns.
-func parseTemplates(patterns ...string) map[string]*template.Template {
-	shared := template.Must(template.New("").Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
+// replaced has functions that take the place of the usual ones.
+func parseTemplates(replaced template.FuncMap, patterns ...string) map[string]*template.Template {
+	shared := template.Must(template.New("").Funcs(funcs).Funcs(replaced).ParseFS(files, "templates/shared/*.html"))
 	out := make(map[string]*template.Template)
 	names, err := fs.Glob(files, "templates/*.html")
 	if err != nil {

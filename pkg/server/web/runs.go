@@ -108,7 +108,10 @@ func (p *Pages) run(c *call) (*page, error) {
 	data.Happened = append(attempts(&e), progress(&e, ofAgent)...)
 	slices.SortStableFunc(data.Happened, func(a, b happened) int { return a.At.Compare(b.At) })
 	if e.Request != nil {
-		data.Request, data.Curl = requestText(e.Request), curl(e.Request)
+		data.Request = requestText(e.Request)
+	}
+	if e.Request != nil && !c.isMember() {
+		data.Curl = curl(e.Request)
 	}
 	data.Requests = requestsOf(e.Exchanges)
 	data.Remedy = c.remedy(cmp.Or(e.Wait, string(e.Reason)), &e.Effect)

@@ -107,7 +107,7 @@ func (q *question) answer(ctx context.Context) error {
 		return nil
 	case q.importedThere():
 		q.see(&q.events[0])
-		q.say(AnswerAlreadyTrue, "The card was in this column before triggerd first saw it, so nothing was launched. To start the bot, move the card away and back, or run `triggerd triggers run`.")
+		q.say(AnswerAlreadyTrue, "The card was in this column before triggerd first saw it, so nothing was launched. To start the bot, move the card away and back. You can also run `triggerd triggers run`.")
 		return nil
 	}
 	return q.byEvent(ctx, &q.events[0])
