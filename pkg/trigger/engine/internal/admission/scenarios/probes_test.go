@@ -56,6 +56,21 @@ func TestW35_ReplicasShareTheProbesOfADeadBot(t *testing.T) {
 	})
 }
 
+// Each new launch marks the lane as due, so rescheduling the lane doesn't space these probes.
+func TestW35_NewLaunchesDoNotAddProbes(t *testing.T) {
+	play(t, 2, failsAll, func(t *testing.T, s *scene) {
+		s.send("c", 40)
+		enginetest.Pass(8 * time.Minute)
+		began := time.Now()
+		for range 120 {
+			s.send("new", 1)
+			enginetest.Pass(time.Second)
+		}
+		const probes = 30
+		require.InDelta(t, probes+2, len(s.since(began)), 4, "one probe in four seconds, and about one other request in a minute")
+	})
+}
+
 func TestW35_ProbesDoNotStopTheRetries(t *testing.T) {
 	play(t, 1, failsAll, func(_ *testing.T, s *scene) {
 		good := s.send("good", 12)
