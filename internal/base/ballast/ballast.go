@@ -16,6 +16,8 @@ import (
 
 const (
 	size = 32 << 20
+	// enoughGarbage is where the ballast ends. A larger heap is collected rarely anyway, and its replica may lack memory.
+	enoughGarbage = 48 << 20
 
 	// The server is busy if it has allocated busyBytes between two samples, and until quietFor after that.
 	sampleEvery = time.Second
@@ -48,7 +50,7 @@ func Hold(ctx context.Context) {
 			collected = nextCollection()
 		}
 		if l.busy {
-			debug.SetGCPercent(percentWithBallast())
+			debug.SetGCPercent(percentWithBallast(sum("/gc/heap/live:bytes", "/gc/scan/stack:bytes", "/gc/scan/globals:bytes")))
 		} else if wasBusy {
 			debug.SetGCPercent(defaultPercent)
 			debug.FreeOSMemory()
@@ -78,10 +80,11 @@ func nextCollection() <-chan struct{} {
 	return collected
 }
 
-// percentWithBallast returns the GOGC that allows the ballast's size in addition to the default amount of garbage.
-func percentWithBallast() int {
-	base := sum("/gc/heap/live:bytes", "/gc/scan/stack:bytes", "/gc/scan/globals:bytes")
-	return defaultPercent + int(100*size/max(base, smallestHeap))
+// percentWithBallast returns the GOGC that allows the ballast in addition to the default amount of garbage, which
+// equals the live memory.
+func percentWithBallast(live uint64) int {
+	live = min(max(live, smallestHeap), enoughGarbage)
+	return defaultPercent + int(100*min(size, enoughGarbage-live)/live)
 }
 
 func allocatedBytes() uint64 { return sum("/gc/heap/allocs:bytes") }

@@ -35,6 +35,12 @@ func TestLoad_FollowsTheAllocations(t *testing.T) {
 	require.False(t, l.busy)
 }
 
+func TestALargeHeapGetsNoBallast(t *testing.T) {
+	for liveMiB, garbageMiB := range map[int]int{4: 36, 16: 48, 32: 48, 48: 48, 100: 100} {
+		require.Equal(t, garbageMiB, liveMiB*percentWithBallast(uint64(liveMiB)<<20)/100, "beside %d MiB", liveMiB)
+	}
+}
+
 // garbageAllowed returns how much the process may allocate between two collections.
 func garbageAllowed() uint64 { return sum("/gc/heap/goal:bytes") - sum("/gc/heap/live:bytes") }
 
@@ -61,13 +67,13 @@ func TestHold_AllowsGarbageOnlyUnderLoad(t *testing.T) {
 		return garbageAllowed() >= size-2*busyBytes
 	})
 
-	const grown = 64 << 20
+	const grown = 12 << 20
 	live := make([]byte, grown)
 	runtime.GC()
 	wait.Until(t, "a ballast of the same size beside a larger heap", func() bool {
 		garbage = make([]byte, busyBytes)
 		allowed := garbageAllowed()
-		return grown+size-2*busyBytes < allowed && allowed < grown+2*size
+		return grown+size-2*busyBytes < allowed && allowed < 2*size
 	})
 	runtime.KeepAlive(live)
 

@@ -116,9 +116,9 @@ func (r sizedReplica) batches(t *testing.T, tenantID string) (sizes []int64) {
 
 func TestT6_ABatchEndsAfterSomeRows(t *testing.T) {
 	withSizedReplica(t, func(t *testing.T, r sizedReplica) {
-		const triggers, cards, perMinute = 100, 40, 33
+		const triggers, cards, perMinute = 100, 30, 23
 		r.backlog(t, "acme", triggers, cards, 0, func(s *trigger.Subscription) { s.MaxPerMinute = new(perMinute) })
-		require.Equal(t, []int64{30, 10}, r.batches(t, "acme"))
+		require.Equal(t, []int64{20, 10}, r.batches(t, "acme"))
 
 		rows, err := r.Store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 10_000})
 		require.NoError(t, err)

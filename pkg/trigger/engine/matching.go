@@ -49,6 +49,9 @@ type matchedBatch struct {
 // add adds a row of the event that is being matched.
 func (b *matchedBatch) add(row trigger.Effect) {
 	b.meter.AddRows(1)
+	if len(b.rows) == cap(b.rows) { // a row has kilobytes, and append's smaller steps would copy each one five times
+		b.rows = append(make([]trigger.Effect, 0, max(1, 2*len(b.rows))), b.rows...)
+	}
 	b.rows = append(b.rows, row)
 }
 

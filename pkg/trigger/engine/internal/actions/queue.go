@@ -31,6 +31,8 @@ const (
 	queueAgeMax     = 10 * time.Minute
 	// firstListPage is small, because the rows of later events follow those that a check needs.
 	firstListPage = 32
+	// searchPageMax is small too, because each settle in flight may search a queue.
+	searchPageMax = 64
 )
 
 // Queues caches what the actions of a card would each read again. The zero value is ready. A nil Queues caches nothing.
@@ -72,6 +74,8 @@ type entry struct {
 	seq   int64
 	rank  int
 	subID unique.Handle[string]
+	// needsNoWake is set once Next has found that the row is not about to be applied.
+	needsNoWake bool
 }
 
 func entryOf(row *trigger.Effect) entry {
@@ -206,7 +210,7 @@ func (q *queue) drop(passed ...entry) {
 // first reads the rows of some entries in growing pages, until one passes the test. It returns that row, or nil, and
 // a copy of the entries before it.
 func (q *queue) first(ctx context.Context, outbox trigger.EffectOutbox, entries []entry, test func(*trigger.Effect) (bool, error)) (_ *trigger.Effect, passed []entry, _ error) {
-	for size := 2; len(entries) > 0; size = min(4*size, rows.PageSize) {
+	for size := 2; len(entries) > 0; size = min(4*size, searchPageMax) {
 		page := entries[:min(size, len(entries))]
 		entries = entries[len(page):]
 		ids := make([]string, len(page))
@@ -242,9 +246,17 @@ func (qs *Queues) Next(ctx context.Context, outbox trigger.EffectOutbox, ended *
 	defer qs.unlock(q)
 	q.drop(entryOf(ended))
 	behind, _ := q.find(entryOf(ended))
-	next, _, err := q.first(ctx, outbox, q.entries[behind:], func(row *trigger.Effect) (bool, error) { return isAboutToAct(row, now), nil })
+	// A pause ends many rows together. Each of them would otherwise read all the others.
+	followers := q.entries[behind:]
+	for len(followers) > 0 && followers[0].needsNoWake {
+		followers = followers[1:]
+	}
+	next, passed, err := q.first(ctx, outbox, followers, func(row *trigger.Effect) (bool, error) { return isAboutToAct(row, now), nil })
 	if err != nil {
 		return nil, err
+	}
+	for i := range passed {
+		followers[i].needsNoWake = true
 	}
 	if next == nil {
 		qs.histories.Delete(q.card)

@@ -29,7 +29,7 @@ var (
 	smallBatch = batchSize{rows: 128, bytes: 256 << 10}
 	// smallBatchMax is how far a small batch may grow to complete its last event. Beyond that, it waits to become large.
 	smallBatchMax = batchSize{rows: 2 * smallBatch.rows, bytes: 2 * smallBatch.bytes}
-	largeBatch    = batchSize{rows: 3000, bytes: bytelimit.Page}
+	largeBatch    = batchSize{rows: 2000, bytes: bytelimit.Page}
 )
 
 const (
