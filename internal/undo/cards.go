@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -16,13 +17,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// revertCards ends what the changes of some cards have caused, and then reverts each card with one write. It returns
+// revertCards ends what the changes among some events have caused, and then reverts each card with one write. It returns
 // false if it has to be repeated, because the engine is still working on such a change.
-func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) (bool, error) {
+func (u *Undo) revertCards(ctx context.Context, events []trigger.Event, out *Summary) (bool, error) {
+	cardIDs := u.cardsOf(events)
 	if len(cardIDs) == 0 {
 		return true, nil
 	}
-	p, err := u.readPage(ctx, cardIDs)
+	maxBytes := pageBytes
+	if len(events) == 1 || len(cardIDs) == 1 { // a shorter page would not help
+		maxBytes = math.MaxInt
+	}
+	p, err := u.readPage(ctx, cardIDs, maxBytes)
 	if err != nil || len(p.traces) == 0 {
 		return true, err
 	}

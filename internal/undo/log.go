@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -66,11 +67,16 @@ func (u *Undo) locate(ctx context.Context, out *Summary) error {
 // revertPage reverts the cards that the trigger has changed in the next page of the log.
 func (u *Undo) revertPage(ctx context.Context, out *Summary) error {
 	upTo := min(u.Seq+pageSize, u.To)
-	events, err := u.Store.EventList(ctx, u.TenantID, u.Seq, upTo)
+	events, err := u.Store.EventList(bytelimit.Bare(ctx), u.TenantID, u.Seq, upTo)
 	if err != nil {
 		return err
 	}
-	settled, err := u.revertCards(ctx, u.cardsOf(events), out)
+	settled, err := u.revertCards(ctx, events, out)
+	for errors.Is(err, errTooLarge) {
+		events = events[:len(events)/2]
+		upTo = events[len(events)-1].Seq
+		settled, err = u.revertCards(ctx, events, out)
+	}
 	if err != nil {
 		return err
 	}

@@ -2,8 +2,10 @@ package undo
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -13,6 +15,8 @@ import (
 
 // rowsPerRead is the size of a page of rows.
 const rowsPerRead = 1000
+
+var errTooLarge = errors.New("the cards of the page, or their histories, are too large")
 
 // page has what the undo has read about the cards of one page of the log.
 //
@@ -34,7 +38,8 @@ type page struct {
 	matchers map[string]*match.Matcher
 }
 
-func (u *Undo) readPage(ctx context.Context, cardIDs []string) (*page, error) {
+// readPage returns errTooLarge if the cards or their histories exceed maxBytes.
+func (u *Undo) readPage(ctx context.Context, cardIDs []string, maxBytes int) (*page, error) {
 	head, err := u.Store.HeadGet(ctx, u.TenantID)
 	if err != nil {
 		return nil, err
@@ -49,14 +54,31 @@ func (u *Undo) readPage(ctx context.Context, cardIDs []string) (*page, error) {
 	if p.rows, err = u.rowsOf(ctx, cardIDs); err != nil {
 		return nil, err
 	}
-	cards, err := board.ReadCards(ctx, u.Store, u.TenantID, cardIDs)
+	var cards []*tracker.Card
+	err = readWithin(ctx, maxBytes, func(ctx context.Context) (err error) {
+		cards, err = board.ReadCards(ctx, u.Store, u.TenantID, cardIDs)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	if p.histories, err = history.ReadAhead(ctx, u.Store, u.TenantID, cards, u.From); err != nil {
+	err = readWithin(ctx, maxBytes, func(ctx context.Context) (err error) {
+		p.histories, err = history.ReadAhead(ctx, u.Store, u.TenantID, cards, u.From)
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	return p, p.traceAll(ctx, cards)
+}
+
+// readWithin calls read, and returns errTooLarge if the store has left out documents to stay within maxBytes.
+func readWithin(ctx context.Context, maxBytes int, read func(context.Context) error) error {
+	_, cut, err := bytelimit.Read(ctx, maxBytes, func(ctx context.Context) ([]struct{}, error) { return nil, read(ctx) })
+	if cut {
+		return errTooLarge
+	}
+	return err
 }
 
 // traceAll fills traces. The trace of a mirror depends on that of its source, so it may take several passes.

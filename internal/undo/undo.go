@@ -13,8 +13,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// pageSize is how many events or rows are handled at once.
-const pageSize = 200
+const (
+	// pageSize is how many events or rows are handled at once.
+	pageSize = 200
+	// pageBytes is how large the cards of a page may be together, and how large their histories.
+	pageBytes = 8 << 20
+)
 
 // Undo is one undo, or its dry run.
 type Undo struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -55,6 +56,32 @@ func TestA5_RestoresEveryField(t *testing.T) {
 		again := w.undo("sweep")
 		require.Zero(t, again.Cards+again.CardsLeft)
 		require.Equal(t, seq, w.head().Seq)
+	})
+}
+
+func TestA5_APageOfLargeCardsIsShortened(t *testing.T) {
+	onBothStores(t, func(t *testing.T, w *world) {
+		const cards = 40
+		const perPage = pageBytes/tracker.BodyMaxBytes + 1
+		seed(t, w.Replica, cards, tracker.Edit{AddLabels: []string{"stale"}})
+		for i := range cards {
+			w.edit("s"+strconv.Itoa(i), tracker.Edit{Body: new(strings.Repeat("x", tracker.BodyMaxBytes))})
+		}
+		w.Drain(t, tenant)
+
+		restored := 0
+		for u := newUndo(w.Replica, "sweep", w.since); !u.Finished(); {
+			step, err := u.Step(t.Context(), 0)
+			require.NoError(t, err)
+			require.LessOrEqual(t, step.Cards, perPage)
+			restored += step.Cards
+		}
+		require.Equal(t, cards, restored)
+		for i := range cards {
+			card := w.card("s" + strconv.Itoa(i))
+			require.Empty(t, card.Labels)
+			require.Len(t, card.Body, tracker.BodyMaxBytes)
+		}
 	})
 }
 

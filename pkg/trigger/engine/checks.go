@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -229,7 +230,7 @@ func (c *candidate) holdsAfterBlockers(ctx context.Context) (bool, error) {
 	if holds, _, err := c.Matcher.StillHolds(c.Row, c.Card); holds {
 		return true, err
 	}
-	all, err := history.Read(ctx, c.v.Board.Log, c.Card)
+	all, err := history.Read(bytelimit.Bare(ctx), c.v.Board.Log, c.Card)
 	if err != nil {
 		return false, rows.Lookup(err)
 	}

@@ -3,6 +3,7 @@ package actions
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -15,14 +16,14 @@ const (
 	historyBytesMax = 2 << 20
 )
 
-// changes returns the latest changes of the row's card. Each of an event's actions adds one, so a sibling reads only
-// those that the one before it has not.
+// changes returns the latest changes of the row's card, without their bodies. Each of an event's actions adds one, so a
+// sibling reads only those that the one before it has not.
 func (x *Executor) changes(ctx context.Context, row *trigger.Effect, card *tracker.Card) (history.Recent, error) {
 	var known history.Recent
 	if x.Queues != nil {
 		known, _ = x.Queues.histories.Get(cardKeyOf(row))
 	}
-	recent, err := known.Update(ctx, x.Board.Log, card)
+	recent, err := known.Update(bytelimit.Bare(ctx), x.Board.Log, card)
 	if err != nil {
 		return recent, rows.Lookup(err)
 	}

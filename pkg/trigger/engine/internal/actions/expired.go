@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -26,7 +27,7 @@ func (x *Executor) withoutUnexplained(ctx context.Context, row *trigger.Effect, 
 		return action, recent.Changes, nil
 	}
 	if recent.UnreadUpTo > row.CardRev && card.LastActive().After(row.Event.At) {
-		if recent, err = history.ReadRecent(ctx, x.Board.Log, card, deepHistoryMax); err != nil {
+		if recent, err = history.ReadRecent(bytelimit.Bare(ctx), x.Board.Log, card, deepHistoryMax); err != nil {
 			return nil, nil, rows.Lookup(err)
 		}
 		x.Queues.keepChanges(row, recent)

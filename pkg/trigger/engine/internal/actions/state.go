@@ -101,8 +101,14 @@ func (x *Executor) StateEnded(ctx context.Context, row *trigger.Effect, sub *tri
 		return false, err
 	}
 	_, since := recent.Changes.Split(row.CardRev)
-	if mayBePiece && endedAndResumed(m, since) {
-		return true, nil
+	if mayBePiece && slices.ContainsFunc(since, func(e trigger.Event) bool { return e.Actor.Kind == tracker.ActorHuman }) {
+		whole, err := history.Read(ctx, x.Board.Log, card) // the conditions may test the bodies
+		if err != nil {
+			return false, rows.Lookup(err)
+		}
+		if _, later := whole.Split(row.CardRev); endedAndResumed(m, later) {
+			return true, nil
+		}
 	}
 	holds, err := HoldsUnaffected(m, row, card, since)
 	if err != nil {

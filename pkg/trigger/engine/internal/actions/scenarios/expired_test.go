@@ -1,7 +1,9 @@
 package scenarios_test
 
 import (
+	"context"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -142,4 +144,35 @@ func TestA3_AChangeWinsBehindManyEvents(t *testing.T) {
 	w.settle()
 	assert.Equal(t, "2030-01-01", w.card("T-1").Due)
 	assert.Empty(t, w.card("T-1").Labels)
+}
+
+// bodyCounter counts the bytes of the bodies in the histories that are read.
+type bodyCounter struct {
+	*boardmem.Store
+	bytes atomic.Int64
+}
+
+func (s *bodyCounter) EventListByCard(ctx context.Context, tenantID, cardID string, before int64, limit int) ([]trigger.Event, error) {
+	events, err := s.Store.EventListByCard(ctx, tenantID, cardID, before, limit)
+	for i := range events {
+		if body := events[i].Body; body != nil {
+			s.bytes.Add(int64(len(*body)))
+		}
+	}
+	return events, err
+}
+
+func TestA3_ALongHistoryIsReadWithoutItsBodies(t *testing.T) {
+	t.Parallel()
+	store := &bodyCounter{Store: boardmem.New()}
+	w := newAppWorld(t, store)
+	w.rules("name: rule, on: {board: work, to: doing}, do: {due: 2027-05-05}")
+	w.create("T-1")
+	w.send("T-1", tracker.CardChange{Actor: "mona", Due: new("2030-01-01")})
+	for n := range 210 {
+		w.send("T-1", tracker.CardChange{Actor: "mona", Body: new(strconv.Itoa(n))})
+	}
+	w.settle()
+	assert.Equal(t, "2030-01-01", w.card("T-1").Due)
+	assert.Zero(t, store.bytes.Load())
 }
