@@ -36,6 +36,11 @@ start: build ## Serve on this machine, and print a link to sign in
 demo: build ## Watch two launches, a plan, an undo, and the repair of a failing bot (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
+.PHONY: kanban
+kanban: build bin/testdb ## Run the example of an Express and Mongoose application, with triggerd and a temporary MongoDB
+	@scripts/install-kanban-packages
+	@TRIGGERD_TEST_MONGO_URI= exec bin/testdb scripts/kanban
+
 .PHONY: ownboard
 ownboard: bin/testdb ## Run the example of an application with its own cards, on a temporary MongoDB
 	$(FAST) TRIGGERD_TEST_MONGO_URI= bin/testdb sh -c 'MONGO_URI=$$TRIGGERD_TEST_MONGO_URI go run ./docs/examples/ownboard'

@@ -38,12 +38,23 @@ func Require(t testing.TB) {
 // Modules returns the directory of the packages that scripts can load, for NODE_PATH.
 func Modules(t testing.TB) string {
 	t.Helper()
+	return modulesIn(t, "bin/npm")
+}
+
+// KanbanModules is Modules for the packages of docs/examples/kanban, which has its own package.json.
+func KanbanModules(t testing.TB) string {
+	t.Helper()
+	return modulesIn(t, "bin/kanban")
+}
+
+func modulesIn(t testing.TB, installation string) string {
+	t.Helper()
 	tier.Needs(t, "npm packages")
-	modules := filepath.Join(dir, "node_modules")
+	modules := filepath.Join(inputs.Root, installation, "node_modules")
 	if _, err := os.Stat(modules); err != nil {
 		t.Fatal(notInstalled(err))
 	}
-	inputs.Files(t, "bin/npm/checksum") // Node.js reads the modules
+	inputs.Files(t, installation+"/checksum") // Node.js reads the modules
 	return modules
 }
 

@@ -2,6 +2,7 @@ package npm
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"testing"
 
@@ -18,18 +19,27 @@ func TestAMissingFileNamesTheMakeTarget(t *testing.T) {
 
 func TestPackagesArePinnedWithoutARegistry(t *testing.T) {
 	t.Parallel()
-	content, err := os.ReadFile("package-lock.json")
+	checkPinned(t, "package-lock.json")
+	checkPinned(t, "../../../docs/examples/kanban/package-lock.json")
+}
+
+func checkPinned(t *testing.T, lockFile string) {
+	t.Helper()
+	content, err := os.ReadFile(lockFile)
 	require.NoError(t, err)
 	require.NotContains(t, string(content), `"resolved"`)
 	var lock struct {
 		Packages map[string]struct {
-			Integrity       string
-			DevDependencies map[string]string
+			Integrity                     string
+			Dependencies, DevDependencies map[string]string
 		}
 	}
 	require.NoError(t, json.Unmarshal(content, &lock))
-	require.NotEmpty(t, lock.Packages[""].DevDependencies)
-	for name, version := range lock.Packages[""].DevDependencies {
+	direct := make(map[string]string)
+	maps.Copy(direct, lock.Packages[""].Dependencies)
+	maps.Copy(direct, lock.Packages[""].DevDependencies)
+	require.NotEmpty(t, direct)
+	for name, version := range direct {
 		require.Regexp(t, `^\d+\.\d+\.\d+$`, version, name)
 	}
 	delete(lock.Packages, "")

@@ -1,0 +1,47 @@
+const mongoose = require("mongoose");
+
+const { ObjectId } = mongoose.Schema.Types;
+const name = { type: String, required: true };
+const id = { type: ObjectId, required: true };
+const priorities = ["low", "medium", "high"];
+const isTimeZone = (timeZone) => Boolean(new Intl.DateTimeFormat("en", { timeZone })); // it throws for an unknown zone
+
+const Team = mongoose.model("Team", new mongoose.Schema({
+  name,
+  timeZone: { ...name, validate: isTimeZone },
+  members: [{ name }],
+  cardCount: { type: Number, default: 0 },
+}));
+
+const Board = mongoose.model("Board", new mongoose.Schema({
+  team: { ...id, index: true },
+  title: name,
+  lists: [{ name, isDone: Boolean }],
+  labels: [{ name }],
+}));
+
+const Card = mongoose.model("Card", new mongoose.Schema({
+  team: { ...id, index: true },
+  board: id,
+  list: id,
+  number: Number,
+  title: name,
+  description: String,
+  labels: [ObjectId],
+  assignees: [ObjectId],
+  priority: { type: String, enum: priorities, default: null },
+  completed: { type: Boolean, default: false },
+  locked: { type: Boolean, default: false },
+  dueAt: { type: Date, default: null },
+  createdBy: ObjectId,
+}, { timestamps: true }));
+
+const Comment = mongoose.model("Comment", new mongoose.Schema({
+  team: { ...id, index: true },
+  card: { ...id, index: true },
+  author: ObjectId,
+  text: name,
+  externalId: String,
+}, { timestamps: true }));
+
+module.exports = { Team, Board, Card, Comment, priorities };
