@@ -116,6 +116,7 @@ func fillEveryCollection(t *testing.T, store archive.Source) {
 	_, err = store.EffectMaterialize(ctx, "acme", []trigger.Effect{row})
 	require.NoError(t, errors.Join(err,
 		store.CardsWrite(ctx, tracker.CardWrite{Next: card, Event: &tracker.BoardEvent{EID: "board:1"}, Comment: &tracker.Comment{ID: "first"}})[0],
+		store.(trigger.BoardListStore).BoardLists().Save(ctx, &trigger.BoardList{TenantID: "acme", ID: "work:people:1", Revision: 1}),
 		store.EventFillVoids(ctx, "acme", []int64{1}),
 		store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: "acme", Lane: "bot:b", Due: time.Now()}}),
 		store.(trigger.RunOutputs).RunOutputPut(ctx, &trigger.RunOutput{TenantID: "acme", EffectID: row.ID, Text: "done"}),
