@@ -79,6 +79,10 @@ func (d declarer) requireWhole(version int64) {
 	require.Equal(d.t, want.Columns, stored.Columns)
 	require.Equal(d.t, []declared.Entry{{ID: want.People[0].ID}}, people.Entries())
 	require.Equal(d.t, want.Labels, labels.Entries())
+	for _, ref := range []tracker.ListRef{stored.Declared.People, stored.Declared.Labels} {
+		_, err := capability.Of(d.store).BoardLists.BoardLists().Get(d.t.Context(), d.tenantID, ref.ID)
+		require.NoError(d.t, err, "only the cache has the list %s", ref.ID)
+	}
 }
 
 func (d declarer) lists() []trigger.BoardList {
