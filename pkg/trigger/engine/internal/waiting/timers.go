@@ -80,7 +80,10 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 	if err != nil {
 		return trigger.Backfill{}, err
 	}
-	m := w.Matchers.Of(sub).WithBoards(boards)
+	m := w.Matchers.Of(sub)
+	if sub.IdleTimed() || m.ReadsFinished() { // with boards, the list would lack the finished cards that `for` includes
+		m = m.WithBoards(boards)
+	}
 	had := HadTimer(sub, boards)
 	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
 	if err != nil {
