@@ -30,19 +30,35 @@ type history struct {
 	// versions has the version that triggerd must have of each key, and applied the changes that led there.
 	versions map[string]int64
 	applied  []change
+	// boardsQueued are on their way. known has the snapshots that triggerd has accepted, by board and in order.
+	boardsQueued []boardChange
+	known        map[string][]knownBoard
 	// happened has the kinds of things that the histories have covered.
 	happened *sync.Map
 }
 
+// everyHistory has what the histories of any application must cover.
+var everyHistory = []string{
+	"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported",
+	"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait",
+}
+
 func TestW39_TheCopiesAgree(t *testing.T) {
+	playHistories(t, feed+rules, everyHistory, func(*history) {})
+}
+
+func TestW39_TheCopiesAgreeOnDeclaredBoards(t *testing.T) {
+	playHistories(t, compactFeed+rules+declaredRules, slices.Concat(everyHistory, declaredHistory), (*history).declareBoards)
+}
+
+// playHistories plays a history for each seed, and requires that together they cover some kinds of things.
+func playHistories(t *testing.T, triggers string, covered []string, prepare func(*history)) {
+	t.Helper()
 	tier.Slow(t)
 	t.Parallel()
 	happened := &sync.Map{}
 	t.Cleanup(func() {
-		for _, what := range []string{
-			"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported",
-			"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait",
-		} {
+		for _, what := range covered {
 			_, ok := happened.Load(what)
 			assert.True(t, ok, "no history has: %s", what)
 		}
@@ -50,8 +66,12 @@ func TestW39_TheCopiesAgree(t *testing.T) {
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer[uint64](8); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			virtual(t, feed+rules, func(_ *testing.T, w *world) {
-				h := &history{world: w, random: rand.New(rand.NewPCG(seed, 1)), versions: make(map[string]int64), happened: happened}
+			virtual(t, triggers, func(_ *testing.T, w *world) {
+				h := &history{
+					world: w, random: rand.New(rand.NewPCG(seed, 1)), happened: happened,
+					versions: make(map[string]int64), known: make(map[string][]knownBoard),
+				}
+				prepare(h)
 				h.play(rand.New(rand.NewPCG(seed, 2)))
 			})
 		})
@@ -69,6 +89,9 @@ func (h *history) play(faults *rand.Rand) {
 		})
 		for range steps {
 			h.step()
+			if h.app.boards != nil {
+				h.declaredStep()
+			}
 		}
 		h.comeToRest()
 		events := h.changesOfCards()
@@ -76,6 +99,9 @@ func (h *history) play(faults *rand.Rand) {
 		h.checkApplied(h.applied, events)
 		h.checkComments(h.app, events)
 		h.checkTimers(events)
+		h.checkEchoes(events)
+		h.checkBoards()
+		h.checkActions(events)
 		for _, e := range events {
 			h.happened.Store(string(e.Kind), true)
 			h.happened.Store(e.Actor.Name, true)
@@ -147,7 +173,7 @@ func (h *history) editInTriggerd(c *tracker.Card) {
 	column := pick(h.random, "todo", "ready", "review")
 	switch {
 	case c == nil:
-	case comments:
+	case comments, h.latestKnown(tracker.NameOf(c.BoardID)).retires(column):
 		h.call("POST cards/"+c.ID+"/comments", `{"body": "From the operator."}`)
 	default:
 		h.call("POST cards/"+c.ID+"/move", fmt.Sprintf(`{"column": %q}`, column))
@@ -176,13 +202,17 @@ func (h *history) deliverChange() {
 		h.happened.Store("gap", true)
 		require.Equal(h.t, http.StatusConflict, status, about)
 		return
+	case h.awaitsBoard(&h.queued[i]):
+		h.happened.Store("card before its board", true)
+		require.Equal(h.t, http.StatusUnprocessableEntity, status, about)
+		return
 	default:
 		if c.Version > next {
 			h.happened.Store("overtaking", true)
 		}
 		require.Less(h.t, status, 300, about)
 		h.versions[c.Key] = c.Version
-		h.applied = append(h.applied, c)
+		h.applied = append(h.applied, h.withKnownGroups(&h.queued[i]))
 	}
 	if h.random.IntN(4) > 0 {
 		h.dequeue(i)
@@ -217,14 +247,30 @@ func (h *history) storeLaunch(position float64, repeats bool) {
 	}
 	i := int(position * float64(len(h.launches)))
 	require.NoError(h.t, h.app.receive(h.launches[i]))
+	h.enqueueRefusals()
 	if !repeats {
 		h.launches = slices.Delete(h.launches, i, i+1)
 	}
 }
 
+// comeToRest delivers everything, also the changes with which the application refuses results.
 func (h *history) comeToRest() {
 	h.failWith(nil)
 	h.resubmit()
+	for len(h.boardsQueued) > 0 {
+		h.deliverBoard()
+	}
+	const exchangesMax = 10
+	for range exchangesMax {
+		if h.exchange(); len(h.queued) == 0 {
+			return
+		}
+	}
+	require.Fail(h.t, "the application and the rules never come to rest", "%+v", h.queued)
+}
+
+// exchange delivers all card changes, and then all launches.
+func (h *history) exchange() {
 	for len(h.queued) > 0 {
 		h.deliverChange()
 	}

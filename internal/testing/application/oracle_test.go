@@ -106,6 +106,8 @@ func (s *site) checkEffect(c *change, e *trigger.Event) {
 	if c.Delete {
 		return
 	}
+	wasLocked := e.Before != nil && e.Before.Locked
+	assert.Equal(s.t, c.lockAfter(wasLocked), e.After.Locked, about)
 	var want values
 	switch {
 	case c.Create != nil:
@@ -117,6 +119,9 @@ func (s *site) checkEffect(c *change, e *trigger.Event) {
 	}
 	if c.Move != "" {
 		want.Column = c.Move
+	}
+	if c.Due != "" || c.RemoveDue {
+		want.Due = c.Due
 	}
 	want.Labels = edited(want.Labels, c.AddLabels, c.RemoveLabels)
 	want.Assignees = edited(want.Assignees, c.Assign, c.Unassign)

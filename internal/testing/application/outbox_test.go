@@ -14,6 +14,8 @@ import (
 type committed struct {
 	change
 	at time.Time
+	// board is the card's after the change.
+	board string
 	// rejected is set until an operator has corrected the change, and unversioned if its version is what is wrong.
 	rejected, unversioned bool
 }
@@ -75,6 +77,7 @@ func (w *world) commit(c change) {
 
 func (w *world) enqueue(c committed) {
 	c.at = time.Now()
+	c.board = w.app.card(c.Key).board
 	w.queued = append(w.queued, c)
 	w.commits = append(w.commits, c)
 	w.outbox.set(w.queued)

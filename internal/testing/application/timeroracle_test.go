@@ -28,7 +28,8 @@ func (r timerRule) endedBy(c *change) bool {
 	if c.Import != nil {
 		return c.Import.Board != "work" || !r.holdsIn(c.Import.Column)
 	}
-	return c.Delete || c.Board == "side" || (c.Move != "" && !r.holdsIn(c.Move))
+	leavesBoard := c.Board != "" && c.Board != "work"
+	return c.Delete || leavesBoard || (c.Move != "" && !r.holdsIn(c.Move))
 }
 
 // checkTimers requires that no timer has acted on a card that had left its state, or was active, before the timer was
@@ -46,6 +47,7 @@ func (h *history) checkTimers(events []trigger.Event) {
 		if row.Postponed != nil && row.Postponed.Cause == string(waitcause.CardChanges) {
 			h.happened.Store(act.Actor.Name+" after a wait", true)
 		}
+		h.checkBoardWasLive(rule, act)
 		due := row.Event.At.Add(rule.delay)
 		left := false // by a change that an import has discarded
 		for _, c := range h.changesDuring(row, act, events) {
@@ -68,6 +70,22 @@ func (h *history) checkTimers(events []trigger.Event) {
 		}
 		assert.False(h.t, left, "%s has acted, although its card had not returned", row.ID)
 		assert.False(h.t, act.At.Before(due), "%s has acted at %s, but was due at %s", row.ID, act.At, due)
+	}
+}
+
+// checkBoardWasLive requires that a timer has run its whole delay since triggerd last knew the board to be deleted.
+// An idle timer counts like any other here, because a board's return starts its timers from zero.
+func (h *history) checkBoardWasLive(rule timerRule, act *trigger.Event) {
+	h.t.Helper()
+	snapshots := h.known["work"]
+	for i, snapshot := range snapshots {
+		if !snapshot.Delete || !snapshot.confirmedAt.Before(act.At) {
+			continue
+		}
+		require.Less(h.t, i+1, len(snapshots), "%s has acted on a deleted board", act.Action.Effect)
+		due := snapshots[i+1].sentAt.Add(rule.delay)
+		assert.False(h.t, act.At.Before(due), "%s has acted at %s, but its board's return made it due at %s", act.Action.Effect, act.At, due)
+		h.happened.Store("timer after a return", true)
 	}
 }
 
