@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -84,7 +85,7 @@ func (d Declared) isRetired(text string, computed bool) bool {
 
 // SkipRetired describes a move into a retired column.
 func SkipRetired(board *tracker.Board, columnID string) *trigger.SkippedMove {
-	return &trigger.SkippedMove{To: tracker.Clip(board.ColumnTitle(columnID), tracker.LabelMaxBytes), Reason: trigger.SkipRetired}
+	return &trigger.SkippedMove{To: tracker.Clip(display.Of(board).Column(columnID), tracker.LabelMaxBytes), Reason: trigger.SkipRetired}
 }
 
 // CheckCreation returns a *tracker.FieldError if no action can create a card on a board, which may be nil.

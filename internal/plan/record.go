@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -19,7 +20,13 @@ import (
 
 func (p *play) record(step CardStep) {
 	step.At = p.box.now.UTC().Truncate(time.Second)
-	step.Text = step.words()
+	names := display.On(p.names, p.box.card.BoardID)
+	shown := step
+	shown.AddLabels = names.Labels(step.AddLabels)
+	shown.RemoveLabels = names.Labels(step.RemoveLabels)
+	shown.Assign = names.People(step.Assign)
+	shown.Unassign = names.People(step.Unassign)
+	step.Text = shown.words()
 	p.steps = append(p.steps, step)
 }
 
@@ -123,7 +130,7 @@ func (p *play) addChanges(step *CardStep, before *tracker.Card) {
 	step.Locks = after.Locked && !before.Locked
 	step.Unlocks = before.Locked && !after.Locked
 	if after.ColumnID != before.ColumnID {
-		step.Move = p.planner.Boards[after.BoardID].ColumnTitle(after.ColumnID)
+		step.Move = display.Of(p.planner.Boards[after.BoardID]).Column(after.ColumnID)
 		step.Finishes = after.External == nil && p.isFinished(after) && !p.isFinished(before)
 	}
 	if after.Due != before.Due {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/handover"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/internal/service/writestate"
@@ -29,6 +30,8 @@ type tenant struct {
 	connections Connections
 	box         *sandbox
 	engine      *engine.Stepper
+	// names has the display names for the texts of steps.
+	names tracker.NameSource
 	// handover is nil unless the store shows a policy's file.
 	handover *handover.Handover
 	// baseline has the saved configuration, if the plan is compared with that.
@@ -80,6 +83,7 @@ func readTenant(ctx context.Context, p Params, subs []trigger.Subscription, now 
 	if err := t.box.readConfig(ctx, p.TenantID); err != nil {
 		return nil, err
 	}
+	t.names = declared.NamesOf(ctx, p.Store, p.TenantID, t.box.boards.byID)
 	var err error
 	if t.planner, err = writestate.ReadPlanner(ctx, p.Store, p.TenantID, p.BoardID, maps.Clone(t.box.boards.byID)); err != nil {
 		return nil, err

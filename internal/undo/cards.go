@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -165,8 +166,8 @@ func (k key) reversal(c change) tracker.Edit {
 func cardValue(card *tracker.Card, on *tracker.Board, k key, c change) CardValue {
 	v := CardValue{Card: card.Name(), Field: k.Field, Before: c.was, After: c.is}
 	if k.Field == history.Column {
-		v.Before = on.ColumnTitle(c.was)
-		v.After = on.ColumnTitle(c.is)
+		v.Before = display.Of(on).Column(c.was)
+		v.After = display.Of(on).Column(c.is)
 	}
 	return v
 }

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -119,7 +121,11 @@ func (p *page) traceOf(ctx context.Context, card *tracker.Card) (*trace, error) 
 	if err != nil {
 		return nil, err
 	}
-	return p.newTrace(card, events), nil
+	on := boardOf(p.boards, card)
+	names := display.On(declared.NamesOf(ctx, p.Store, p.TenantID, display.Boards{card.BoardID: on}), card.BoardID)
+	t := p.newTrace(card, withActorNames(events, names))
+	t.edit.result.useNames(names)
+	return t, nil
 }
 
 // rowsOf returns all rows of some cards, by card.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -74,6 +75,28 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 	return cmp.Or(strings.Join(steps, ""), "change nothing")
 }
 
+// DoesOn is Does with the display names of a board's columns, labels and people.
+func DoesOn(a *trigger.CardAction, names display.Names) string { return Does(Named(a, names), nil) }
+
+// Named returns a copy of an action for display, with names in place of its ids. Expressions stay.
+func Named(a *trigger.CardAction, names display.Names) *trigger.CardAction {
+	a = a.Clone()
+	for field, text := range a.Texts() {
+		if strings.Contains(*text, "${") {
+			continue
+		}
+		switch list, _, _ := strings.Cut(field, "["); list {
+		case "move":
+			*text = names.Column(*text)
+		case "add_labels", "remove_labels":
+			*text = names.Label(*text)
+		case "assign", "unassign":
+			*text = names.Person(*text)
+		}
+	}
+	return a
+}
+
 // setsDue says what an action's due does.
 func setsDue(text string) string {
 	if date, err := duedate.Parse(text); err == nil && date == "" {
@@ -116,12 +139,20 @@ func undeclaredParts(u *trigger.Undeclared) (parts []string) {
 		return nil
 	}
 	for _, label := range u.Labels {
-		parts = append(parts, "the label "+label)
+		parts = append(parts, unlessOpaque("the label ", label, display.DeletedLabel))
 	}
 	for _, person := range u.People {
-		parts = append(parts, "the assignee "+person)
+		parts = append(parts, unlessOpaque("the assignee ", person, display.UnknownPerson))
 	}
 	return parts
+}
+
+// unlessOpaque names an id that its board doesn't declare, or returns a phrase if the id means nothing to people.
+func unlessOpaque(noun, id, phrase string) string {
+	if display.IsOpaque(id) {
+		return phrase
+	}
+	return noun + id
 }
 
 // withSkipped adds what a declared board has not accepted to the entry of a row that is done.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -194,6 +195,7 @@ func rowArgs(row *trigger.Effect) []string {
 		run.Text = QuestionLine(question, run.Confirm)
 	}
 	decision := lastDecision(row)
+	names := display.On(row.Event.Names, row.Event.BoardID)
 	var runID, confirmed, blockers, failure string
 	if n := len(run.Steps); n > 0 {
 		failure = run.Steps[n-1].Text
@@ -205,7 +207,7 @@ func rowArgs(row *trigger.Effect) []string {
 		runID = ", run " + row.RunID
 	}
 	if decision.Action == trigger.ActionConfirm {
-		confirmed = ", as " + Who(decision.By) + " confirmed"
+		confirmed = ", as " + WhoOn(decision.By, names) + " confirmed"
 	}
 	behind := "any earlier launch"
 	if row.Behind != "" {
@@ -225,12 +227,12 @@ func rowArgs(row *trigger.Effect) []string {
 		"run", runID,
 		"text", run.Text,
 		"started", Time(run.StartedAt),
-		"stopped_by", Who(run.StopBy),
-		"decided_by", Who(decision.By),
+		"stopped_by", WhoOn(run.StopBy, names),
+		"decided_by", WhoOn(decision.By, names),
 		"decided_at", Time(decision.At),
 		"note", decision.Note,
 		"confirmed", confirmed,
-		"labels", `"` + strings.Join(row.Consume, `", "`) + `"`,
+		"labels", `"` + strings.Join(names.Labels(row.Consume), `", "`) + `"`,
 		"login", row.Event.Account.Login,
 		"outsider", outsider(&row.Event),
 		"loop", loop,

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,6 +78,14 @@ func Who(by string) string {
 		return "apply"
 	}
 	return cmp.Or(strings.TrimPrefix(pausedby.Person(by), "token:"), "an operator")
+}
+
+// WhoOn is Who with the name that an application has declared for that person.
+func WhoOn(by string, names display.Names) string {
+	if by == "" {
+		return Who(by)
+	}
+	return strings.TrimPrefix(names.Person("token:"+Who(by)), "token:")
 }
 
 // Colon returns ": text", or nothing if the text is empty.

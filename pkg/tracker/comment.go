@@ -75,6 +75,9 @@ type CommentText struct {
 	AnswerTo string `json:"answer_to,omitempty"`
 	// Markdown is an action's comment for the card's tracker: the trigger's text, with its values escaped.
 	Markdown string `json:"markdown,omitempty"`
+	// Mentions has the ids of the people whom an action's comment mentions by their declared names. It is a pointer, so
+	// that the type stays comparable.
+	Mentions *[]string `json:"-" bson:"mentions,omitempty"`
 }
 
 // Command is a /name at the start of a comment.

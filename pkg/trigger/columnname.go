@@ -5,5 +5,8 @@ import "slices"
 // featureColumnName is card.column_name.
 const featureColumnName = "column_name"
 
+// featureDisplayNames is exprtext.DisplayNamePaths.
+const featureDisplayNames = "display_names"
+
 // ReadsColumnName reports whether an expression of the stored subscription needs Event.CurrentBoard.
 func (s *Subscription) ReadsColumnName() bool { return slices.Contains(s.Requires, featureColumnName) }

@@ -37,6 +37,8 @@ type LaunchComment struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
 	URL  string    `json:"url,omitempty"`
+	// Mentions is only in a feed's comment: see tracker.CommentText.
+	Mentions *[]string `json:"mentions,omitempty"`
 }
 
 // NewConversation returns the conversation for the row's launch, given its card's comments.

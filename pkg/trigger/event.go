@@ -54,6 +54,8 @@ type Event struct {
 	PagesURL string `json:"-"`
 	// CurrentBoard is not stored. It is the card's board, from which expressions get card.column_name.
 	CurrentBoard *tracker.Board `json:"-"`
+	// Names is not stored. Texts for people get their display names from it. If it is nil, they have ids.
+	Names tracker.NameSource `json:"-"`
 	// Undecodable is the error if the stored event can't be read. Then only tenant
 	// and seq are set.
 	Undecodable string `json:"-"`

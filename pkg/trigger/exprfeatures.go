@@ -26,6 +26,7 @@ var pathFeatures = []struct {
 	{featureComments, inWhen | inArgs, []exprtext.Path{"event.comment", "event.command", "event.effect.url", "event.effect.text"}},
 	{featureCardInArgs, inArgs, []exprtext.Path{"card.name", "card.body", "card.url"}},
 	{featureColumnName, inArgs | inActions, []exprtext.Path{"card.column_name"}},
+	{featureDisplayNames, inArgs | inActions, exprtext.DisplayNamePaths},
 	{featureDigestTotal, inArgs, []exprtext.Path{"total"}},
 	{featureEffects, inWhen | inArgs, []exprtext.Path{"event.effect"}},
 	{featurePulls, anywhere, []exprtext.Path{"card.open_pull_requests", "event.before.open_pull_requests"}},

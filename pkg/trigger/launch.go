@@ -149,6 +149,17 @@ func (b *LaunchBody) About() string {
 	return b.Card.Name + ": " + b.Card.Title
 }
 
+// LaunchNames has the display names that the wording of a message needs.
+type LaunchNames struct {
+	// Card is empty if only the card's title is shown.
+	Card string `json:"card,omitempty"`
+	// Actor, Added and Removed stand for the event's fields, and FromBoard for the board that the card has left.
+	Actor     string   `json:"actor,omitempty"`
+	Added     []string `json:"added,omitempty"`
+	Removed   []string `json:"removed,omitempty"`
+	FromBoard string   `json:"from_board,omitempty"`
+}
+
 // LaunchEvent is the event that fired the subscription.
 type LaunchEvent struct {
 	ID string `json:"id"`
@@ -158,6 +169,8 @@ type LaunchEvent struct {
 	ColumnNames map[string]string `json:"column_names,omitempty"`
 	// TriggerTitles has the titles of the triggers that a message names, by name. Only bots of the kind slack get it.
 	TriggerTitles map[string]string `json:"trigger_titles,omitempty"`
+	// DisplayNames is set if the launch is about a declared board. Only bots of the kind slack get it.
+	DisplayNames *LaunchNames `json:"display_names,omitempty"`
 }
 
 // LaunchCard is the card's text at the time of the launch. The event's snapshots

@@ -123,4 +123,6 @@ type DigestCard struct {
 	Assignees *[]string `json:"assignees,omitempty"`
 	// Key is the application's id of a keyed card.
 	Key string `json:"key,omitempty"`
+	// DisplayName is what people call a card of a declared board, if it has such a name.
+	DisplayName string `json:"display_name,omitempty"`
 }

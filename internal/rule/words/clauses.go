@@ -63,7 +63,7 @@ var clauses = map[rule.Field]entry{
 	},
 	rule.Board: {
 		outline:   "on {}",
-		condition: listing("the card is on the board {}", (*Rule).resource, "or"),
+		condition: listing("the card is on the board {}", (*Rule).board, "or"),
 	},
 	rule.Cards: { // see Noun
 		outline:   "cards: {}",
@@ -94,7 +94,7 @@ var clauses = map[rule.Field]entry{
 		outline:   "assigned to {}",
 		attribute: listing("assigned to {}", (*Rule).person, "or"),
 		predicate: listing("is assigned to {}", (*Rule).person, "or"),
-		condition: repeating("the card is assigned to {}", (*Rule).resource, " or "),
+		condition: repeating("the card is assigned to {}", (*Rule).actor, " or "),
 		steps:     anyOne(Assign),
 	},
 	rule.When: {
@@ -105,7 +105,7 @@ var clauses = map[rule.Field]entry{
 	rule.Actors: {
 		outline:   "by {}",
 		aside:     listing(", and {} did it", (*Rule).person, "or"),
-		condition: repeating("{} makes the change", (*Rule).resource, " or "),
+		condition: repeating("{} makes the change", (*Rule).actor, " or "),
 	},
 	rule.Sources: {
 		outline:   "source {}",
@@ -154,14 +154,26 @@ func (r *Rule) inPosition(cs rule.Clauses, position func(entry) form) (said []Ph
 	return said, rest
 }
 
-func (r *Rule) column(id string) Phrase  { return strong(r.names.Board.ColumnTitle(id)) }
+func (r *Rule) column(id string) Phrase  { return strong(r.shown.Column(id)) }
+func (r *Rule) board(id string) Phrase   { return strong(r.shown.Other(id).Board()) }
 func (*Rule) resource(id string) Phrase  { return strong(tracker.NameOf(id)) }
-func (*Rule) person(login string) Phrase { return strong(strings.TrimPrefix(login, "bot:")) }
 func (*Rule) command(name string) Phrase { return code("/" + tracker.CommandName(name)) }
 
-func (r *Rule) label(text string) Phrase {
-	if r.consumes(text) {
-		return Phrase{{ConsumedLabel, text}}
+func (r *Rule) person(login string) Phrase {
+	return strong(strings.TrimPrefix(r.shown.Person(login), "bot:"))
+}
+
+// actor is person for a text that tells bots from people.
+func (r *Rule) actor(id string) Phrase {
+	if name := r.shown.Person(id); name != id {
+		return strong(name)
 	}
-	return Phrase{{Label, text}}
+	return r.resource(id)
+}
+
+func (r *Rule) label(id string) Phrase {
+	if r.consumes(id) {
+		return Phrase{{ConsumedLabel, r.shown.Label(id)}}
+	}
+	return Phrase{{Label, r.shown.Label(id)}}
 }

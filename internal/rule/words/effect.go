@@ -63,16 +63,16 @@ func (r *Rule) deed() Phrase {
 
 // Does says what one of the trigger's actions does.
 func (r *Rule) Does(a *trigger.CardAction) string {
-	a = a.Clone()
+	a = wording.Named(a, r.shown)
 	for i, assignee := range a.Assign {
 		if people := phrasebook.ReadTurns(assignee); people != nil {
-			a.Assign[i] = join(each(people, plain), "or").String()
+			a.Assign[i] = join(each(r.shown.People(people), plain), "or").String()
 		}
 	}
 	for _, text := range a.Texts() {
 		*text = phrasebook.Shorten(*text, r.spec.On.Zone)
 	}
-	return wording.Does(a, r.names.Board)
+	return wording.Does(a, nil)
 }
 
 // Then says what each action of `then` does: "; when it starts, move the card to Doing".

@@ -52,6 +52,12 @@ func (r *Rule) whenAttributes() (said []Phrase, ok bool) {
 
 // term is termWords with the term's time zone, unless the trigger's schedule names the same.
 func (r *Rule) term(t phrasebook.Term, words phrasebook.Words) Phrase {
+	switch t.Phrase().Takes {
+	case phrasebook.Labels:
+		t.Values = r.shown.Labels(t.Values)
+	case phrasebook.People:
+		t.Values = r.shown.People(t.Values)
+	}
 	sameZone := r.Type.Scheduled() && t.Zone == cmp.Or(r.spec.On.Zone, "UTC")
 	if t.Zone == "" || sameZone {
 		return termWords(t, words)

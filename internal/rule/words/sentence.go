@@ -124,7 +124,7 @@ func (r *Rule) place(cs rule.Clauses) Phrase {
 	}
 	out := separated(columns, " and also")
 	if cs.Has(rule.Board) {
-		out = say("{} on {}", out, r.resource(r.spec.On.BoardID))
+		out = say("{} on {}", out, r.board(r.spec.On.BoardID))
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -15,6 +16,8 @@ import (
 type Names struct {
 	// Board is the board whose columns the trigger names.
 	Board *tracker.Board
+	// Source, if set, replaces Board for names, and adds those of people, labels and the board.
+	Source tracker.NameSource
 	// OnlyBoard says that the reader sees no other board, so a sentence about cards omits the board.
 	OnlyBoard bool
 	// Channel says that the trigger's bot is a Slack channel.
@@ -29,12 +32,17 @@ type Rule struct {
 
 	spec     *trigger.SubscriptionSpec
 	names    Names
+	shown    display.Names
 	consumes func(label string) bool
 }
 
 // Of returns the words of a trigger.
 func Of(s *trigger.SubscriptionSpec, names Names) *Rule {
-	return &Rule{Rule: rule.Of(s), spec: s, names: names, consumes: tracker.InFold(s.Consume)}
+	source := names.Source
+	if source == nil {
+		source = display.Boards{s.On.BoardID: names.Board}
+	}
+	return &Rule{Rule: rule.Of(s), spec: s, names: names, shown: display.On(source, s.On.BoardID), consumes: tracker.InFold(s.Consume)}
 }
 
 // Outline lists the clauses with their values as they were written, for the command line: "to ready, with ship-it".

@@ -1,9 +1,10 @@
 package message
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -13,16 +14,16 @@ type Sources struct {
 	Row      *trigger.Effect
 	Trigger  *trigger.Subscription
 	Card     *tracker.Card
-	Boards   trigger.Table[tracker.Board]
 	Triggers trigger.Table[trigger.Subscription]
 }
 
 // Complete adds what only the wording of a message needs: the card's link, the time that the trigger has waited,
-// the titles of triggers, and the names of the event's columns.
+// the titles of triggers, and the display names, which it takes from Event.Names.
 func Complete(ctx context.Context, body *trigger.LaunchBody, from Sources) error {
 	event := &body.Event
+	names := display.On(event.Names, cmp.Or(event.BoardID, from.Trigger.On.BoardID))
 	if from.Card != nil && !from.Card.Deleted {
-		body.Card.URL = from.Card.URL(event.PagesURL)
+		body.Card.URL = names.CardURL(from.Card, event.PagesURL)
 	}
 	if event.Kind != trigger.KindSubscriptionRun {
 		body.Subscription.Idle = from.Trigger.Idle
@@ -30,25 +31,46 @@ func Complete(ctx context.Context, body *trigger.LaunchBody, from Sources) error
 			body.Subscription.For = from.Trigger.For
 		}
 	}
-	if err := addTitles(ctx, event, from); err != nil {
-		return err
+	addNames(body, from.Card, names)
+	return addTitles(ctx, event, from)
+}
+
+// addNames adds the names of the event's columns, and all others if its board is declared. card may be nil.
+func addNames(body *trigger.LaunchBody, card *tracker.Card, names display.Names) {
+	event := &body.Event
+	left := names
+	if id := event.FromBoardID(); id != "" {
+		left = names.Other(id)
 	}
-	if event.ToColumn == "" {
-		return nil
-	}
-	board, err := from.Boards.Get(ctx, from.Row.TenantID, event.BoardID)
-	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-		return err
-	}
-	event.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
-	if event.FromColumn == "" || event.FromColumn == event.ToColumn {
-		return nil
-	}
-	if left := event.FromBoardID(); left != "" {
-		if board, err = from.Boards.Get(ctx, from.Row.TenantID, left); err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return err
+	if event.ToColumn != "" {
+		event.ColumnNames = map[string]string{event.ToColumn: names.Column(event.ToColumn)}
+		if event.FromColumn != "" && event.FromColumn != event.ToColumn {
+			event.ColumnNames[event.FromColumn] = left.Column(event.FromColumn)
 		}
 	}
-	event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
-	return nil
+	if !names.Declared() && !left.Declared() {
+		return
+	}
+	event.DisplayNames = &trigger.LaunchNames{
+		Actor: names.Actor(event.Actor).Name, Added: names.Changed(event.Kind, event.Added), Removed: names.Changed(event.Kind, event.Removed),
+	}
+	if card != nil {
+		event.DisplayNames.Card = names.Card(card)
+	}
+	if event.FromBoardID() != "" {
+		event.DisplayNames.FromBoard = left.Board()
+	}
+}
+
+// namesOf returns the body's display names, or else the names and ids of its card and event.
+func namesOf(body *trigger.LaunchBody) *trigger.LaunchNames {
+	if body.Event.DisplayNames != nil {
+		return body.Event.DisplayNames
+	}
+	e := &body.Event
+	names := &trigger.LaunchNames{Actor: e.Actor.Name, Added: e.Added, Removed: e.Removed, FromBoard: tracker.NameOf(e.FromBoardID())}
+	if body.Card != nil {
+		names.Card = body.Card.Name
+	}
+	return names
 }

@@ -29,14 +29,15 @@ func (s *style) line(text string) string { return s.escape(strings.Join(strings.
 func (s *style) strong(text string) string { return s.emphasis + text + s.emphasis }
 
 // card returns the card's name and title, with a link if it has a page.
-func (s *style) card(card *trigger.LaunchCard) string {
-	switch {
+func (s *style) card(body *trigger.LaunchBody) string {
+	switch card := body.Card; {
 	case card == nil:
 		return ""
 	case card.External == nil:
-		return s.link(card.URL, card.Name+" "+card.Title)
+		return s.link(card.URL, namesOf(body).Card+" "+card.Title)
+	default:
+		return s.link(card.External.URL, card.Name+" "+card.Title)
 	}
-	return s.link(card.External.URL, card.Name+" "+card.Title)
 }
 
 // triggerName returns what a message calls the launch's trigger. The caller escapes it.
@@ -46,7 +47,7 @@ func (s *style) triggerName(body *trigger.LaunchBody) string {
 
 // event says in words what happened.
 func (s *style) event(body *trigger.LaunchBody) string {
-	card := s.card(body.Card)
+	card := s.card(body)
 	if problem := body.Event.Problem; problem != nil {
 		return s.problem(body.Event.Kind, problem)
 	}
@@ -169,9 +170,10 @@ func happened(body *trigger.LaunchBody) string {
 	if e.Kind == tracker.KindPlanningChanged && e.Notice != nil {
 		return "had " + wording.PullChange(notice)
 	}
+	names := namesOf(body)
 	return strings.NewReplacer(
-		"{from}", wording.Place(column(e.FromColumn), tracker.NameOf(e.FromBoardID())), "{to}", column(e.ToColumn),
-		"{added}", strings.Join(e.Added, ", "), "{removed}", strings.Join(e.Removed, ", "),
+		"{from}", wording.Place(column(e.FromColumn), names.FromBoard), "{to}", column(e.ToColumn),
+		"{added}", strings.Join(names.Added, ", "), "{removed}", strings.Join(names.Removed, ", "),
 		"{notice}", notice.Name, "{result}", strings.ReplaceAll(notice.Result, "_", " "),
 	).Replace(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Card, string(e.Kind)))
 }
@@ -188,7 +190,11 @@ func (s *style) digestHeading(body *trigger.LaunchBody) string {
 func (s *style) digest(heading string, body *trigger.LaunchBody, listed int) string {
 	lines := []string{heading}
 	for _, card := range body.Cards[:listed] {
-		line := "• " + s.link(card.URL, card.Name+" "+tracker.Clip(card.Title, digestTitleMax))
+		name := card.Name
+		if body.Event.DisplayNames != nil {
+			name = card.DisplayName
+		}
+		line := "• " + s.link(card.URL, name+" "+tracker.Clip(card.Title, digestTitleMax))
 		if card.Due != "" {
 			line += " (due " + s.line(card.Due) + ")"
 		}

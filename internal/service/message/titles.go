@@ -56,5 +56,5 @@ func actorOf(body *trigger.LaunchBody) string {
 	if byTrigger(e) {
 		return titleOf(body, e.Actor.ID)
 	}
-	return cmp.Or(e.Actor.Name, tracker.NameOf(e.Actor.ID))
+	return cmp.Or(namesOf(body).Actor, tracker.NameOf(e.Actor.ID))
 }

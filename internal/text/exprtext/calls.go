@@ -45,3 +45,6 @@ func ListsAssignees(source string) bool {
 func MentionsAssignees(text string) bool {
 	return slices.ContainsFunc(All(text), func(source string) bool { return strings.Contains(text, "@${"+source+"}") && ListsAssignees(source) })
 }
+
+// DisplayNamePaths are the variables that change when an application renames something. Only ${…} has them.
+var DisplayNamePaths = []Path{"card.display_name", "card.assignee_names", "card.label_names", "card.board_title", "actor.display_name"}

@@ -186,6 +186,7 @@ func (a *API) register(api *routeTable) {
 	a.registerTokens(api)
 	a.registerPeople(api)
 	a.registerAssignees(api)
+	a.registerDisplayNames(api)
 	a.registerInvitations(api)
 	a.registerMe(api)
 	subscriptionResource(a).register(api)

@@ -156,7 +156,7 @@ func (e *Effect) Row() *trigger.Effect {
 		row.NotBefore = *e.NotBefore
 	}
 	if d := e.Decided; d != nil {
-		row.History = []trigger.HistoryEntry{{Action: d.Action, By: d.By, Note: d.Note, At: d.At}}
+		row.History = []trigger.HistoryEntry{{Action: d.Action, By: cmp.Or(d.ByName, d.By), Note: d.Note, At: d.At}}
 	}
 	return row
 }

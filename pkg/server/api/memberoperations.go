@@ -47,6 +47,7 @@ var memberOperations = map[string]memberOperation{
 	"list-card-pull-requests": {},
 	"list-comments":           {},
 	"get-comment":             {},
+	"get-display-names":       {},
 
 	// API.changer rejects keyed cards.
 	"create-card":      {source: fromStore},

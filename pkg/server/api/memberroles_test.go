@@ -28,7 +28,7 @@ import (
 func TestT13_TheRoleMatrix(t *testing.T) {
 	t.Parallel()
 	allowed := strings.Fields(`get-me get-tenant list-assignees list-pauses get-progress stream-events dry-run-plan
-		list-boards get-board view-board list-board-people list-board-labels
+		list-boards get-board view-board list-board-people list-board-labels get-display-names
 		list-cards get-card get-card-timeline get-change explain-card preview-card
 		list-card-effects list-card-pull-requests list-comments create-comment
 		create-card edit-card move-card reorder-card label-card assign-card delete-card bulk-label-cards bulk-move-cards

@@ -45,7 +45,8 @@ func calls() map[string]string {
 		// No engine runs, so the stream ends immediately.
 		"stream-events": "/v1/tenants/acme/events/stream?after=1",
 
-		"list-assignees": "/v1/tenants/acme/assignees",
+		"list-assignees":    "/v1/tenants/acme/assignees",
+		"get-display-names": "/v1/tenants/acme/display-names",
 
 		"export-tenant": "/v1/tenants/acme/export",
 		"list-cards":    "/v1/tenants/acme/cards?bot=" + servertest.BotID,
@@ -193,6 +194,11 @@ func badParameters() []badParameter {
 		{"list-assignees", "board", "/v1/tenants/acme/assignees?board=" + in, "query.board"},
 		{"list-assignees", "after", "/v1/tenants/acme/assignees?after=" + in, "query.after"},
 		{"list-assignees", "limit", "/v1/tenants/acme/assignees?limit=" + in, "query.limit"},
+		{"get-display-names", "tenant", "/v1/tenants/" + at + "/display-names", "path.tenant"},
+		{"get-display-names", "board", "/v1/tenants/acme/display-names?board=" + in, "query.board"},
+		{"get-display-names", "person", "/v1/tenants/acme/display-names?person=" + in + strings.Repeat("&person=x", 100), "query.person"},
+		{"get-display-names", "label", "/v1/tenants/acme/display-names?label=" + in + strings.Repeat("&label=x", 100), "query.label"},
+		{"get-display-names", "card_name", "/v1/tenants/acme/display-names?card_name=" + in + strings.Repeat("&card_name=x", 100), "query.card_name"},
 		{"list-people", "tenant", "/v1/people?tenant=" + in, "query.tenant"},
 		{"list-people", "role", "/v1/people?role=" + in, "query.role"},
 		{"list-people", "after", "/v1/people?after=" + in, "query.after"},

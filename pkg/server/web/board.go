@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
@@ -51,8 +52,11 @@ type boardPage struct {
 	CanEdit bool
 	// Member is set if the visitor may edit only cards, and only those without a key.
 	Member bool
-	// Boards are all of the workspace.
-	Boards []api.Board
+	// Boards are all of the workspace. They are not read with single cards.
+	Boards []option
+	// Names are the board's. Retired is set if its application has deleted the board.
+	Names   display.Names
+	Retired bool
 	// Text is what the visitor looks for.
 	Text string
 	// Long is the column that shows as many cards as it can.
@@ -97,7 +101,7 @@ func (p *Pages) board(c *call) (*page, error) {
 		return nil, err
 	}
 	p.setCookie(c.w, boardCookie, b.Name, int(sessionAge.Seconds()))
-	return &page{Template: "board", Title: b.Name, Tab: "board", Class: "full", Scripts: []string{"board.js"}, Data: b}, nil
+	return &page{Template: "board", Title: b.Names.Board(), Tab: "board", Class: "full", Scripts: []string{"board.js"}, Data: b}, nil
 }
 
 // showNew marks a card that was just created, and adds it if its column is cut before it.
@@ -135,18 +139,48 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	}
 	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{Columns: columns}}}
 	b.words.Boards[0].Name = b.Name
+	b.readNames(c)
 	var spent []string
 	for i := range b.Triggers {
 		spent = append(spent, b.Triggers[i].Consume...)
 	}
 	b.spends = tracker.InFold(spent)
-	if !query.Has("cards") {
-		b.Sweeps, _ = c.sweeps(b.Name) // the board has to open without this
+	if query.Has("cards") {
+		return b, nil
 	}
-	var err error
-	b.Boards, err = c.boards()
+	b.Sweeps, _ = c.sweeps(b.Name) // the board has to open without this
+	boards, err := c.boards()
+	b.Boards = boardOptions(boards)
 	return b, err
 }
+
+// readNames reads the display names of the board, and of its cards' people and labels.
+func (b *boardPage) readNames(c *call) {
+	source := c.names()
+	b.Names = source.On(b.Name)
+	b.words.Names = source
+	if !b.Declared {
+		source.Add(b.words.Boards[0])
+		return
+	}
+	board := source.Board(b.Name)
+	b.Retired = board.IsRetired()
+	var people, labels []string
+	for i := range b.Columns {
+		column := &b.Columns[i]
+		if board.IsDeclared() && board.AnyColumn(column.ID) == nil { // a list of boards lacks the retired columns
+			board.Declared.FormerColumns = append(board.Declared.FormerColumns, column.Column)
+		}
+		for j := range column.Cards {
+			people = append(people, column.Cards[j].Assignees...)
+			labels = append(labels, column.Cards[j].Labels...)
+		}
+	}
+	source.Expect(b.Name, people, labels)
+}
+
+// AddsCards reports whether the visitor may create a card here. Only its application fills a declared board.
+func (b *boardPage) AddsCards() bool { return b.CanEdit && !b.Declared }
 
 // To returns the address of a page of the workspace.
 func (b *boardPage) To(segments ...string) string { return pageURL(b.Tenant, segments...) }
@@ -169,6 +203,9 @@ type cardFace struct {
 	// Number is "#12", or "hello#12" if the board has issues of several repositories.
 	Number  string
 	DueDate dueDate
+	// Link is where its title leads, and Names are those of its board.
+	Link  string
+	Names display.Names
 
 	spends func(label string) bool
 }
@@ -205,7 +242,13 @@ func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
-	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, Number: cardNumber(card.Name), spends: b.spends}
+	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, spends: b.spends}
+	f.Names = b.Names
+	f.Number = cardNumber(card.Name)
+	f.Link = f.To()
+	if b.Member {
+		f.Link = cmp.Or(b.Names.ApplicationURL(shownCard(&card.CardHead)), f.Link)
+	}
 	if b.Member && card.Key != "" {
 		f.CanEdit = false
 	}
@@ -216,6 +259,9 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 	}
 	if b.severalRepos {
 		f.Number = card.Name[strings.LastIndexByte(card.Name, '/')+1:]
+	}
+	if b.Declared {
+		f.Number = besideTitle(&card.CardHead, b.Names)
 	}
 	return f
 }
@@ -232,7 +278,7 @@ func (b *boardPage) titled(e *api.Effect) *api.Effect {
 // Search returns the texts that Find cards searches while somebody types, one on a line. They are
 // those that tracker.CardListParams.Search covers after Enter.
 func (f cardFace) Search() string {
-	return strings.Join(slices.Concat([]string{f.Title, f.Name}, f.Labels, f.Assignees), "\n")
+	return strings.Join(slices.Concat([]string{f.Title, besideTitle(&f.CardHead, f.Names)}, f.Names.Labels(f.Labels), f.Names.People(f.Assignees)), "\n")
 }
 
 // About says what the card's run does, after its state.
@@ -266,7 +312,7 @@ func (f cardFace) About() template.HTML {
 // Missing says what keeps the card from starting something in its column: "no ship-it label".
 func (f cardFace) Missing() template.HTML {
 	c := &f.Lacks.Condition
-	chip := func(l string) label { return label{text: l} }
+	chip := func(l string) label { return label{text: f.Names.Label(l)} }
 	if len(c.Lacks) > 0 {
 		return phrase{"no ", join(each(c.Lacks, chip), "or"), " label"}.html()
 	}

@@ -71,6 +71,14 @@ var botKinds = []botKind{
 type botRow struct {
 	api.Bot
 	Health ops.BotHealth
+	// PausedBy names who has paused the bot; "" if nobody has.
+	PausedBy string
+}
+
+func (b *botRow) namePauser(c *call) {
+	if b.Health.By != "" {
+		b.PausedBy = c.who(b.Health.By)
+	}
 }
 
 // Is returns the kind.
@@ -161,6 +169,7 @@ func (p *Pages) bots(c *call) (*page, error) {
 		if i := slices.IndexFunc(health.Items, func(h ops.BotHealth) bool { return h.Bot == b.Name }); i >= 0 {
 			row.Health = health.Items[i]
 		}
+		row.namePauser(c)
 		if row.Health.State == ops.BotFails {
 			data.Failing++
 		}
@@ -213,6 +222,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	}
 	c.setSubject(data.ByMember)
 	data.Latest = c.withoutFeeds(latest.Items)
+	data.namePauser(c)
 	data.EditorsPause = slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool {
 		return pause.Bot == name && !pause.ByMember && !member.MayEnd(pause.By)
 	})
@@ -221,7 +231,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}}
+	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}, Names: c.names()}
 	subs, err := c.triggers()
 	if err != nil {
 		return nil, err

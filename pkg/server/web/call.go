@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/triggerd/triggerd/internal/apinames"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
@@ -39,6 +40,8 @@ type call struct {
 	kept keptFields
 	// answer, if set, is shown in place of a redirect. It has a secret that is shown once.
 	answer *page
+	// shown is set by the first call of names.
+	shown *apinames.Source
 	// problems and feeds are shared by all calls.
 	problems *cache.Map[string, recentProblems]
 	feeds    *cache.Map[string, feedState]
@@ -76,7 +79,11 @@ func pageURL(tenant string, segments ...string) string {
 }
 
 // boards returns the workspace's boards.
-func (c *call) boards() ([]api.Board, error) { return all[api.Board](c, "boards") }
+func (c *call) boards() ([]api.Board, error) {
+	boards, err := all[api.Board](c, "boards")
+	c.names().Add(boards...)
+	return boards, err
+}
 
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
@@ -59,6 +60,9 @@ type cardPage struct {
 	// Gone says that the card was deleted. Then only Log is set.
 	Gone bool
 
+	// Names are those of the card's board.
+	Names display.Names
+
 	words    *editor.Vocabulary
 	triggers []api.Subscription
 	// launches are the card's latest effects, newest first.
@@ -71,12 +75,39 @@ type cardPage struct {
 
 // Column returns the name of the card's column.
 func (d *cardPage) Column() string {
+	if d.Names.Declared() {
+		return d.Names.Column(d.CardHead.Column)
+	}
 	for _, m := range d.Moves {
 		if m.Here {
 			return m.Name
 		}
 	}
 	return "No column"
+}
+
+// Beside returns what stands above the card's title. It may be empty.
+func (d *cardPage) Beside() string { return besideTitle(&d.CardHead, d.Names) }
+
+// ApplicationURL returns the card's address in its application, if it has one.
+func (d *cardPage) ApplicationURL() string { return d.Names.ApplicationURL(shownCard(&d.CardHead)) }
+
+// LabelOptions pairs the ids of labels with their names.
+func (d *cardPage) LabelOptions(ids []string) []option { return namedOptions(ids, d.Names.Label) }
+
+// PersonOptions does the same for people.
+func (d *cardPage) PersonOptions(ids []string) []option { return namedOptions(ids, d.Names.Person) }
+
+// BlockerOptions returns the blockers that the card's page can remove.
+func (d *cardPage) BlockerOptions() []option {
+	return namedOptions(d.LocalBlockers(), func(name string) string { return name })
+}
+
+func namedOptions(ids []string, name func(id string) string) (options []option) {
+	for _, id := range ids {
+		options = append(options, option{id, name(id)})
+	}
+	return options
 }
 
 // Text returns the card's text.
@@ -120,6 +151,7 @@ func (p *Pages) card(c *call) (*page, error) {
 		if d.words, err = c.vocabulary(); err != nil {
 			return nil, err
 		}
+		d.Names = c.names().On("")
 		d.Gone, pg.Title, pg.Status = true, "This card was deleted", http.StatusNotFound
 		return pg, d.readLog(c)
 	}
@@ -127,6 +159,7 @@ func (p *Pages) card(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Close = c.to("boards", d.Board)
+	d.Names = c.names().On(d.Board)
 	c.setSubject(d.Key == "")
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
 	for _, read := range []func(*call) error{d.readBoard, d.readCardAgain, d.readWork, d.readWhys, d.readNext, d.readLog} {
@@ -170,14 +203,18 @@ func (d *cardPage) readBoard(c *call) (err error) {
 		d.Under.Tracker = c.trackerOf(d.Board).Title
 		d.People = c.knownPeople(d.Board)
 		d.Known, err = c.labels()
+		c.names().Expect(d.Board, d.People.Names(), d.Known)
 	}
 	return err
 }
 
-// preview says what a change of the card would start.
-func (c *call) preview(change *api.PreviewBody) ([]ops.Preview, error) {
+// preview says what a change of the card, which is on a board, would start.
+func (c *call) preview(board string, change *api.PreviewBody) ([]ops.Preview, error) {
 	var found api.Page[ops.Preview]
 	_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPost, Path: c.cardPath("preview"), Body: change, Reads: true}, &found)
+	for i := range found.Items {
+		namePreview(&found.Items[i], c.names().On(board))
+	}
 	return found.Items, err
 }
 

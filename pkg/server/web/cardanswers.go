@@ -35,11 +35,11 @@ func (q *whyNot) words() phrase {
 		return phrase{"started at ", at(q.x.Row.CreatedAt)}
 	case ops.AnswerActor:
 		if len(q.s.On.Actors) > 0 {
-			return phrase{"only ", join(people(q.s.On.Actors), "or"), " can fire it"}
+			return phrase{"only ", join(people(q.names().On(q.s.On.BoardID).People(q.s.On.Actors)), "or"), " can fire it"}
 		}
 	case ops.AnswerHeldByPause:
 		if q.s.Paused {
-			return phrase{who(q.s.PausedBy) + " paused the trigger" + wording.Colon(q.s.PausedWhy)}
+			return phrase{q.who(q.s.PausedBy) + " paused the trigger" + wording.Colon(q.s.PausedWhy)}
 		}
 	case ops.AnswerOneShotSpent:
 		if q.x.Taker != nil {
@@ -100,7 +100,7 @@ func again(q *whyNot) []fix {
 		return runNow(q)
 	}
 	return []fix{{
-		Text: "Add " + labels[i] + " again", To: q.d.At + "/relabel", Name: "label", Value: labels[i], Main: true,
+		Text: "Add " + q.d.Names.Label(labels[i]) + " again", To: q.d.At + "/relabel", Name: "label", Value: labels[i], Main: true,
 		Note: phrase{"This removes the label and adds it again, which starts ", strong(cmp.Or(q.s.BotID, q.s.Name)), "."}.html(),
 	}}
 }

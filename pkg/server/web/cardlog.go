@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -162,7 +163,7 @@ func (t *told) hostOf(e *api.TimelineEntry) string {
 }
 
 func (t *told) entry(e *api.TimelineEntry) logEntry {
-	name := actorOf(t.titles.inChange(&e.TimelineEntry))
+	name := actorOf(t.shown(e))
 	out := logEntry{Who: avatar(name), At: e.At, Did: append(phrase{strong(name), " "}, t.did(e)...).html()}
 	if e.Actor.Kind != tracker.ActorHuman {
 		out.Who = robot(name)
@@ -192,7 +193,17 @@ func (t *told) entry(e *api.TimelineEntry) logEntry {
 }
 
 func (t *told) did(e *api.TimelineEntry) phrase {
-	return did(t.titles.inChange(&e.TimelineEntry), func(id string) strong { return strong(t.words.BoardNamed(t.Board).ColumnTitle(id)) })
+	return did(t.shown(e), func(id string) strong { return strong(t.namesAt(e).Column(id)) })
+}
+
+// namesAt returns the names of the board on which a change has left the card.
+func (t *told) namesAt(e *api.TimelineEntry) display.Names {
+	return t.Names.Other(cmp.Or(e.Board, t.Board))
+}
+
+// shown returns a copy of a change with display names.
+func (t *told) shown(e *api.TimelineEntry) *ops.TimelineEntry {
+	return t.titles.inChange(namedChange(&e.TimelineEntry, t.namesAt(e)))
 }
 
 // actorOf returns the subject of the sentence about an entry.
@@ -319,7 +330,7 @@ func (t *told) missing(list []ops.Missing) phrase {
 		m.Bot = cmp.Or(m.Bot, t.titles.of(m.Subscription))
 		switch {
 		case len(m.Lacks) == 1:
-			none = append(none, phrase{"no ", label{text: m.Lacks[0]}})
+			none = append(none, phrase{"no ", label{text: t.Names.Label(m.Lacks[0])}})
 		case required != "":
 			others = append(others, phrase{strong(m.Bot), " starts only if " + required})
 		default:
@@ -362,7 +373,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	}
 	fires := phrase{to("triggers", e.Subscription), " fired"}
 	if e.Consumed {
-		fires = append(fires, " and consumed ", join(each(e.Consume, spentLabel), "and"))
+		fires = append(fires, " and consumed ", join(each(t.Names.Labels(e.Consume), spentLabel), "and"))
 	}
 	launched := e.AcceptedAt != nil || e.Outcome.Launched()
 	if launched && len(e.Errors) == 0 && !e.Consumed {
@@ -384,7 +395,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	}
 	out = append(out, earlierResults(&e.Effect)...)
 	if d := e.Decided; d != nil && d.Action != trigger.ActionDiscard { // the outcome says that
-		out = append(out, came{Icon: "arrow", What: phrase{strong(who(d.By)), " " + wording.Actions[d.Action].Past}.html(), Of: e.Bot, At: d.At})
+		out = append(out, came{Icon: "arrow", What: phrase{strong(cmp.Or(d.ByName, who(d.By))), " " + wording.Actions[d.Action].Past}.html(), Of: e.Bot, At: d.At})
 	}
 	if t.leads(e.ID) {
 		return out
@@ -447,7 +458,7 @@ func (t *told) outcome(e *api.Effect) came {
 		if e.Left != nil && e.Left.Stops {
 			line.Steps = append(line.Steps, latest.html())
 		} else if !e.Run.StopAt.IsZero() {
-			line.Steps = append(line.Steps, phrase{who(e.Run.StopBy), " asked it to stop"}.html())
+			line.Steps = append(line.Steps, phrase{t.call.who(e.Run.StopBy), " asked it to stop"}.html())
 		}
 		line.At = e.Run.HeardAt
 	case e.State == trigger.StateFailed:

@@ -163,7 +163,7 @@ func (q *whyNot) mend() ([]fix, error) {
 	var texts []string
 	has := tracker.InFold(card.Labels)
 	add := func(l string) {
-		change.Add, texts = append(change.Add, api.NameText(l)), append(texts, "Add "+l)
+		change.Add, texts = append(change.Add, api.NameText(l)), append(texts, "Add "+q.d.Names.Label(l))
 		out.Name, out.Value = "add", l
 	}
 	for _, l := range cond.LabelsAll {
@@ -176,7 +176,7 @@ func (q *whyNot) mend() ([]fix, error) {
 	}
 	for _, l := range cond.LabelsNone {
 		if has(l) {
-			change.Remove, texts = append(change.Remove, api.NameText(l)), append(texts, "Remove "+l)
+			change.Remove, texts = append(change.Remove, api.NameText(l)), append(texts, "Remove "+q.d.Names.Label(l))
 			out.Name, out.Value = "remove", l
 		}
 	}
@@ -219,7 +219,7 @@ func (q *whyNot) previewOf(change *api.PreviewBody) (*ops.Preview, error) {
 	if p, ok := q.previews[string(key)]; ok || len(q.previews) >= previewsMax {
 		return p, nil
 	}
-	found, err := q.preview(change)
+	found, err := q.preview(q.d.Board, change)
 	if err != nil {
 		return nil, err
 	}

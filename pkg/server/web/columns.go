@@ -35,6 +35,9 @@ func (p *Pages) columns(c *call) (*page, error) {
 	if _, err := c.api.Get(c.Context(), c.path("boards", c.PathValue("board"), "view"), nil, &board); err != nil {
 		return nil, err
 	}
+	if board.Declared {
+		return errorPage(http.StatusNotFound, "this board’s columns are edited in its application"), nil
+	}
 	data := &columnsPage{Board: board.Name, Focus: c.URL.Query().Get("focus")}
 	if data.InUse = c.form.Errors["do"]; data.InUse != "" {
 		data.Removing = strings.TrimPrefix(c.form.Values.Get("do"), "remove:")

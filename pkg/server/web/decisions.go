@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"html/template"
@@ -45,7 +46,7 @@ func becameOf(e *api.Effect, question string, since time.Time) string {
 	}
 	switch {
 	case e.Decided != nil && !e.Decided.At.Before(since):
-		return who(e.Decided.By) + " " + wording.Actions[e.Decided.Action].Past
+		return cmp.Or(e.Decided.ByName, who(e.Decided.By)) + " " + wording.Actions[e.Decided.Action].Past
 	case e.State == trigger.StateHeld:
 		return "Changed since"
 	case row.Question() == "":
@@ -85,7 +86,7 @@ func (p *Pages) runAccept(c *call) (string, error) {
 	case len(ends) > 1:
 		return c.to("cards", card.ID, "move"), nil
 	}
-	c.say("Moved " + card.Name + " to " + ends[0].Title() + ".")
+	c.say("Moved " + c.cardName(card.Name) + " to " + ends[0].Title() + ".")
 	return "", c.api.Post(c.Context(), c.path("cards", card.ID, "move"), api.MoveBody{Column: ends[0].ID}, nil)
 }
 

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
@@ -161,10 +162,13 @@ func (p *Pages) serveNotifications(c *call) {
 		item := newInboxItem(&inbox.Items[i])
 		to := c.to("attention")
 		if item.CardID != "" {
-			to = c.to("cards", item.CardID)
+			to = cmp.Or(c.cardLink(item.CardID), to)
+		}
+		if isPage(to) {
+			to = p.public.Add(to)
 		}
 		if item.matches(c.filter("person")) {
-			out = append(out, notification{item.ID, item.Name(), item.Says(), p.public.Add(to)})
+			out = append(out, notification{item.ID, item.Name(), item.Says(), to})
 		}
 	}
 	api.WriteJSON(c.w, http.StatusOK, out)

@@ -59,13 +59,14 @@ func (c *call) moves() (*movesPage, error) {
 	if _, err := c.api.Get(c.Context(), c.path("boards", m.Card.Board), nil, &board); err != nil {
 		return nil, err
 	}
-	previews, err := c.preview(&api.PreviewBody{})
+	c.names().Add(board)
+	previews, err := c.preview(m.Card.Board, &api.PreviewBody{})
 	if err != nil {
 		return nil, err
 	}
 	for i := range board.Columns {
 		column := &board.Columns[i]
-		move := cardMove{ID: column.ID, Name: column.Title(), Here: column.ID == m.Card.Column}
+		move := cardMove{ID: column.ID, Name: c.names().On(board.Name).Column(column.ID), Here: column.ID == m.Card.Column}
 		if j := slices.IndexFunc(previews, func(p ops.Preview) bool { return p.Column == column.ID }); j >= 0 {
 			move.Preview = &previews[j]
 		}

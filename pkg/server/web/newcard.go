@@ -30,6 +30,9 @@ func (p *Pages) cardNew(c *call) (*page, error) {
 	if _, err := c.api.Get(c.Context(), c.path("boards", c.PathValue("board")), nil, &board); err != nil {
 		return nil, err
 	}
+	if board.Declared {
+		return errorPage(http.StatusNotFound, "this board’s cards are created in its application"), nil
+	}
 	data := newCard{Name: board.Name, Columns: board.Columns, Tracker: c.trackerOf(board.Name).Title}
 	return &page{Template: "new-card", Title: "New card", Tab: "board", Main: "page narrow", Data: data}, nil
 }

@@ -57,6 +57,8 @@ type view struct {
 	Attention badge
 	// Late says that results of a member's triggers have not reached the application.
 	Late bool
+
+	call *call
 }
 
 // To returns the address of a page of the workspace.
@@ -77,6 +79,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	}
 	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Member: c.isMember(), Here: c.here(), Said: c.said, Form: c.form}
 	v.Application = p.applicationFor(c)
+	v.call = c
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}

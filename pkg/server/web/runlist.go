@@ -44,6 +44,7 @@ func (p *Pages) runs(c *call) (*page, error) {
 		data.Problem = refusal(rejected)
 		err = nil
 	}
+	expectCards(c, data.Rows, func(e *api.Effect) string { return e.Card })
 	titles := titlesOf(data.Triggers)
 	for i := range data.Rows {
 		data.Rows[i].Subscription = titles.of(data.Rows[i].Subscription) // no row links to its trigger

@@ -14,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -86,17 +85,14 @@ func (p *Pages) run(c *call) (*page, error) {
 	if _, err := c.api.Get(c.Context(), c.path("effects", c.PathValue("effect")), nil, &e); err != nil {
 		return nil, err
 	}
-	var board api.Board
-	if e.Event.Kind == tracker.KindMoved || e.Event.Kind == tracker.KindCreated {
-		if _, err := c.api.Get(c.Context(), c.path("boards", tracker.NameOf(e.Event.BoardID)), nil, &board); err != nil && !isStatus(err, http.StatusNotFound) {
-			return nil, err
-		}
-	}
+	names := c.names().On(e.Event.BoardID)
+	e.Consume = names.Labels(e.Consume)
+	nameDeciders(&e, c)
 	titles := c.titles()
 	shown := e.Effect
 	shown.Subscription = titles.of(e.Subscription)
 	data := &runPage{
-		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&shown), Trigger: shown.Subscription, Change: changeWords(&e, board.Columns, titles).html(),
+		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&shown), Trigger: shown.Subscription, Change: changeWords(&e, names, titles).html(),
 	}
 	entries := runlog.Parse(e.Output)
 	ofAgent := runlog.OfAgent(entries)
@@ -117,9 +113,20 @@ func (p *Pages) run(c *call) (*page, error) {
 	data.Remedy = c.remedy(cmp.Or(e.Wait, string(e.Reason)), &e.Effect)
 	title := data.About
 	if e.Card != "" {
-		title += " on " + cardNumber(e.Card)
+		title += " on " + cardNumber(c.cardName(e.Card))
 	}
 	return &page{Template: "run", Title: title, Tab: "runs", Data: data}, nil
+}
+
+// nameDeciders replaces those who have decided about a launch by their display names.
+func nameDeciders(e *api.EffectDetail, c *call) {
+	named := func(by string) string { return "token:" + c.who(by) } // as who expects it
+	for i := range e.History {
+		e.History[i].By = named(e.History[i].By)
+	}
+	if e.Run != nil && e.Run.StopBy != "" {
+		e.Run.StopBy = named(e.Run.StopBy)
+	}
 }
 
 // runOf names what acts: a bot, or what follows the card elsewhere.

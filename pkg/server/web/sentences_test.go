@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,7 +37,7 @@ func TestTheBotIsTheSubjectOfAReport(t *testing.T) {
 	t.Parallel()
 	e := &trigger.Event{Payload: `{"bot":"coder~k3f9x2"}`}
 	e.Kind = trigger.KindRunFailed
-	require.Equal(t, "coder failed", changeWords(&api.EffectDetail{Event: *e}, nil, nil).text())
+	require.Equal(t, "coder failed", changeWords(&api.EffectDetail{Event: *e}, display.Names{}, nil).text())
 }
 
 // If no worker runs, the menu, the confirmation and the card agree.

@@ -91,7 +91,7 @@ func (c *call) sayEffects(text string, effects []api.Effect) {
 			starts = append(starts, bot)
 			c.linkRun(e)
 			if e.Consumed {
-				for _, l := range e.Consume {
+				for _, l := range c.names().On("").Labels(e.Consume) {
 					spent = append(spent, phrase{l})
 				}
 			}

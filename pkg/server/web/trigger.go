@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -70,7 +71,7 @@ func (d *triggerPage) PausedWords() string {
 	if d.Stored.PausedBy == trigger.StormGuard {
 		return "It fired too often, so it was paused. If such bursts are normal, set “Firings per minute” to 0, and give an HTTP bot a rate."
 	}
-	return who(d.Stored.PausedBy) + " paused it" + wording.Colon(d.Stored.PausedWhy) + "."
+	return wording.WhoOn(who(d.Stored.PausedBy), display.On(d.Names, d.Stored.On.BoardID)) + " paused it" + wording.Colon(d.Stored.PausedWhy) + "."
 }
 
 // trigger shows the builder: for a new trigger, a stored one, or one that the visitor has changed

@@ -25,6 +25,7 @@ type triggerDeed struct {
 func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 	var log api.Page[ops.LogEntry]
 	_, err := c.api.Get(c.Context(), c.path("subscriptions", name, "log"), url.Values{"recent": {"true"}, "limit": {"20"}}, &log)
+	expectCards(c, log.Items, func(e *ops.LogEntry) string { return e.Card })
 	for i := range log.Items {
 		e := &log.Items[i]
 		deed := triggerDeed{
@@ -33,7 +34,7 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 			Link: c.to("runs", trigger.ShortID(e.ID)), At: e.UpdatedAt,
 		}
 		if e.Changed != "" {
-			deed.Link = c.to("cards", e.CardID)
+			deed.Link = cmp.Or(c.cardLink(e.CardID), deed.Link)
 		}
 		if e.Undone != "" {
 			deed.state = state{wording.Skipped.Class, wording.Capital(e.Undone)}

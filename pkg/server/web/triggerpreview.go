@@ -126,6 +126,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Warnings = d.Advise(dry.Warnings)
 	w.StartedBy = startedByWords(d.Mentions(d.StartedBy(d.Name, &s)))
 	w.Sample = dry.Sample
+	if w.Sample != nil {
+		w.Sample.Card = c.cardName(w.Sample.Card)
+	}
 	w.Difference = dry.Difference
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
 		w.IfSaved = asSentences(dry.IfSaved)
@@ -156,11 +159,12 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	if from := duration.Later(dry.From, dry.LogFrom); from.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
 		w.Since = from
 	}
+	expectCards(c, dry.Verdicts, func(v *ops.DryRunVerdict) string { return v.Card })
 	for i := range dry.Verdicts {
 		v := &dry.Verdicts[i]
 		card := wouldCard{Title: cmp.Or(v.Title, v.Card, string(v.EventKind)), At: v.At}
 		if name := cmp.Or(v.Card, v.CardID); name != "" {
-			card.Link = c.to("cards", name)
+			card.Link = c.cardLink(name)
 		}
 		switch missing := v.Unmet(); {
 		case v.Outsider != "" && !v.LoopCut:
@@ -214,8 +218,9 @@ func (c *call) dryRun(name string, s *trigger.SubscriptionSpec, query url.Values
 
 func (w *would) listMatching(c *call, matching *ops.Matching) {
 	w.Matching = matching
+	expectCards(c, matching.Cards[:w.listed(len(matching.Cards))], func(m *ops.MatchingCard) string { return m.Name })
 	for _, m := range matching.Cards[:w.listed(len(matching.Cards))] {
-		card := wouldCard{Title: m.Title, Link: c.to("cards", cmp.Or(m.Name, m.ID)), Why: m.Error}
+		card := wouldCard{Title: m.Title, Link: c.cardLink(cmp.Or(m.Name, m.ID)), Why: m.Error}
 		if m.DueAt.After(matching.At) {
 			card.At = m.DueAt
 		}

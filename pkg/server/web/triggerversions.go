@@ -44,6 +44,9 @@ func (c *call) versionList(d *triggerPage) (list versionList) {
 	}
 	for _, v := range page.Items {
 		query := url.Values{"version": {strconv.FormatInt(v.Revision, 10)}, "versions": c.URL.Query()["versions"]}
+		if v.ChangedBy != "" {
+			v.ChangedBy = c.who(v.ChangedBy)
+		}
 		sentence := styled(d.Vocabulary.Rule(&v.Spec).Sentence()).html()
 		list.Rows = append(list.Rows, versionRow{v, sentence, editsBetween(v.Spec, d.Stored.SubscriptionSpec), d.At + "?" + query.Encode()})
 	}

@@ -178,9 +178,7 @@ func (d *upcomingPage) readMenus(c *call) error {
 	if err != nil {
 		return err
 	}
-	for i := range boards {
-		d.Boards = append(d.Boards, option{boards[i].Name, boards[i].Name})
-	}
+	d.Boards = boardOptions(boards)
 	triggers, err := c.triggersByTitle()
 	for i := range triggers {
 		d.Triggers = append(d.Triggers, option{triggers[i].Name, shownName(&triggers[i])})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -12,7 +13,7 @@ import (
 )
 
 // changeWords says what happened: "Codertocat moved it from Backlog to Ready".
-func changeWords(launch *api.EffectDetail, columns []tracker.Column, titles titles) phrase {
+func changeWords(launch *api.EffectDetail, names display.Names, titles titles) phrase {
 	e := &launch.Event
 	if e.Kind == trigger.KindScheduleDue {
 		return phrase{"the schedule was due"}
@@ -38,9 +39,11 @@ func changeWords(launch *api.EffectDetail, columns []tracker.Column, titles titl
 	if report := (trigger.EffectReport{}); trigger.IsEffectEvent(e.Kind) && json.Unmarshal([]byte(e.Payload), &report) == nil {
 		change.Report = &ops.TimelineReported{Bot: tracker.NameOf(report.Bot)}
 	}
-	return phrase{strong(actorOf(&change)), " ", did(&change, func(id string) strong {
-		return strong((&tracker.Board{BoardSpec: tracker.BoardSpec{Columns: columns}}).ColumnTitle(id))
-	})}
+	if names.Other(e.FromBoardID()).Declared() {
+		change.FromBoard = tracker.NameOf(e.FromBoardID())
+	}
+	shown := namedChange(&change, names)
+	return phrase{strong(actorOf(shown)), " ", did(shown, func(id string) strong { return strong(names.Column(id)) })}
 }
 
 // causeTitle says why effects wait, as a heading.

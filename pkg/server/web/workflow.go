@@ -48,7 +48,7 @@ func (p *Pages) workflowApply(c *call) (string, error) {
 // OffersWorkflow reports whether the visitor may add the workflow to a board that has no trigger of its own,
 // and none for the changes of any board's cards.
 func (b *boardPage) OffersWorkflow() bool {
-	return b.CanEdit && !b.Member && !slices.ContainsFunc(b.Triggers, func(t api.BoardTrigger) bool {
+	return b.AddsCards() && !b.Member && !slices.ContainsFunc(b.Triggers, func(t api.BoardTrigger) bool {
 		return t.On.BoardID == b.Name || (t.Everywhere && editor.ByPeople(t.On.Kinds))
 	})
 }

@@ -71,9 +71,9 @@ func (v *Evaluator) urlValues(
 	}
 	values, err := v.bot(b).URLValues(launch, earlier)
 	if err != nil {
-		return nil, rows.Permanent("bot %s: %v", b.Name(), err)
+		return nil, cmp.Or(rows.NamesRead(row), rows.Permanent("bot %s: %v", b.Name(), err))
 	}
-	return values, nil
+	return values, rows.NamesRead(row)
 }
 
 func (v *Evaluator) storeAddress(ctx context.Context, row *trigger.Effect, values trigger.URLValues, body string) error {

@@ -38,7 +38,7 @@ func addFeed(body *trigger.LaunchBody, s *trigger.Subscription, card *tracker.Ca
 		Labels: append([]string{}, card.Labels...), Assignees: append([]string{}, card.Assignees...),
 	}
 	if e := &body.Event; e.Comment != nil && !e.FromApplication() {
-		body.Comment = &trigger.LaunchComment{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text}
+		body.Comment = &trigger.LaunchComment{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text, Mentions: e.Comment.Mentions}
 	}
 }
 

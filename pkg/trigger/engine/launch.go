@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -116,9 +117,9 @@ func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *tr
 func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
 	args, err := v.matcher(s).LaunchArgs(v.eventFor(row, s, card), card)
 	if err != nil {
-		return nil, rows.Permanent("%v", err)
+		return nil, cmp.Or(rows.NamesRead(row), rows.Permanent("%v", err))
 	}
-	return args, nil
+	return args, rows.NamesRead(row)
 }
 
 // newLaunch returns what a bot's templates read of a row: its event, its card, which may be nil, its digest and its args.
@@ -153,7 +154,8 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if s.Rounds > 0 {
 		received = append(received, rounds.Passed)
 	}
-	if body, err = v.renderBody(ctx, row, s, b, card, feedback); err != nil || len(received)+len(row.Received) == 0 {
+	body, err = v.renderBody(ctx, row, s, b, card, feedback)
+	if err = cmp.Or(rows.NamesRead(row), err); err != nil || len(received)+len(row.Received) == 0 {
 		return body, err
 	}
 	stored := body

@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var envOfActions = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType, "run": runType})
+var envOfActions = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": launchedActorType, "run": runType})
 
 // actionTextMax limits a text of an action before it is clipped. The expressions of a comment
 // stay below it.
@@ -165,6 +165,7 @@ func oneLine(text string) string {
 // actionFacts returns what the expressions of an action can read.
 func actionFacts(e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) *Facts {
 	f := NewFacts(e)
+	f.forPeople = true
 	f.after.now = &tracker.Card{}
 	if card != nil {
 		f.after = cardFacts{s: card.Snapshot(), now: card}

@@ -13,6 +13,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,6 +23,8 @@ var (
 	cardType = types.NewObjectType("Card")
 	// launchedCardType is a card with its texts as they are at the launch.
 	launchedCardType = types.NewObjectType(launchedCard)
+	// launchedActorType is an actor with the name that it has at the launch.
+	launchedActorType = types.NewObjectType(launchedActor)
 	// conditionCardType is a card with the body that its event carries.
 	conditionCardType = types.NewObjectType(conditionCard)
 
@@ -42,6 +45,7 @@ type exprTypes struct{ *types.Registry }
 const (
 	launchedCard  = "LaunchedCard"
 	conditionCard = "ConditionCard"
+	launchedActor = "LaunchedActor"
 )
 
 var exprFields = map[string]map[string]*types.FieldType{
@@ -49,9 +53,16 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"title": textField(func(c *cardFacts) string { return c.now.Title }),
 		"body":  textField(func(c *cardFacts) string { return withLineEnds(unmarked(c.now.Body), c.seesCR) }),
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
-		"url":   textField(func(c *cardFacts) string { return c.now.URL(c.event.PagesURL) }),
+		"url":   textField(func(c *cardFacts) string { return c.names().CardURL(c.now, c.event.PagesURL) }),
 
-		"column_name": textField(func(c *cardFacts) string { return c.event.CurrentBoard.ColumnTitle(c.s.ColumnID) }),
+		"column_name":    textField((*cardFacts).columnName),
+		"board_title":    textField(func(c *cardFacts) string { return c.names().Board() }),
+		"display_name":   textField(func(c *cardFacts) string { return c.names().CardOrTitle(c.now) }),
+		"label_names":    namesField(func(s *tracker.Snapshot) []string { return s.Labels }, display.Names.Labels),
+		"assignee_names": namesField(func(s *tracker.Snapshot) []string { return s.Assignees }, display.Names.People),
+	},
+	launchedActor: { // and the fields of Actor
+		"display_name": textField(actorDisplayName),
 	},
 	conditionCard: { // and the fields of Card
 		"body":     {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
@@ -228,6 +239,9 @@ func (exprTypes) FindStructFieldType(name, fieldName string) (*types.FieldType, 
 	if !ok && (name == launchedCard || name == conditionCard) {
 		f, ok = exprFields["Card"][fieldName]
 	}
+	if !ok && name == launchedActor {
+		f, ok = exprFields["Actor"][fieldName]
+	}
 	if !ok && name == conditionPull {
 		f, ok = pullFields[fieldName]
 	}
@@ -348,15 +362,15 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		return &cost.SizeEstimate{Min: 0, Max: tracker.TextMaxBytes}
 	}
 	switch last := path[len(path)-1]; last {
-	case "labels", "added", "removed":
+	case "labels", "label_names", "added", "removed":
 		most = tracker.LabelsMax
-	case "assignees":
+	case "assignees", "assignee_names":
 		most = tracker.AssigneesMax
 	case "milestone", "type", "priority":
 		most = tracker.LabelMaxBytes
 	case "@items", "author", "login":
 		most = max(tracker.LabelMaxBytes, tracker.AssigneeMaxBytes)
-	case "title":
+	case "title", "display_name", "board_title":
 		most = tracker.TitleMaxBytes
 	case "text":
 		most = tracker.CommentTextMaxBytes

@@ -43,6 +43,8 @@ type Facts struct {
 	launch *Launch
 	// run is set for the texts of an action.
 	run *trigger.RunFacts
+	// forPeople makes @${card.assignees} yield display names.
+	forPeople bool
 	// Whens counts the evaluations of `when`.
 	Whens int
 }

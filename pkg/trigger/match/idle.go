@@ -3,6 +3,7 @@ package match
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -66,7 +67,7 @@ func (m *Matcher) Restarts(e *trigger.Event) bool {
 // describeFinished adds the rule that a finished card is skipped, if it applies.
 func (m *Matcher) describeFinished(v *Verdict, s *tracker.Snapshot) {
 	if m.Finished(s) {
-		v.add("finished", false, "an unfinished card", "one in the terminal column "+quote(m.boards[s.BoardID].ColumnTitle(s.ColumnID)), "it is finished")
+		v.add("finished", false, "an unfinished card", "one in the terminal column "+quote(display.Of(m.boards[s.BoardID]).Column(s.ColumnID)), "it is finished")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -58,7 +59,7 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 		left.How = trigger.LeftByDeletion
 	case takenBack, e.Moved() && !begun && (m.inColumn(e.Before) && !m.inColumn(e.After) || m.breaksConditions(row, e)):
 		left.How = trigger.LeftByMove
-		left.Column = board.ColumnTitle(e.After.ColumnID)
+		left.Column = display.Of(board).Column(e.After.ColumnID)
 	case e.Moved() || !m.breaksConditions(row, e):
 		return nil
 	}

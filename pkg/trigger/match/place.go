@@ -3,7 +3,7 @@ package match
 import (
 	"cmp"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,13 +30,13 @@ func (m *Matcher) acceptsBoard(e *trigger.Event) bool {
 }
 
 // describeFrom adds the condition on.from.
-func (m *Matcher) describeFrom(v *Verdict, e *trigger.Event, boards map[string]*tracker.Board) {
+func (m *Matcher) describeFrom(v *Verdict, e *trigger.Event, names display.Names) {
 	on := &m.sub.On
-	from := boards[cmp.Or(e.FromBoardID(), e.BoardID)].ColumnTitle(e.FromColumn)
-	wanted := "a move from the column " + quote(boards[on.BoardID].ColumnTitle(on.From))
+	from := names.Other(cmp.Or(e.FromBoardID(), e.BoardID)).Column(e.FromColumn)
+	wanted := "a move from the column " + quote(m.asked(names).Column(on.From))
 	where := ""
 	if from != "" && e.FromBoardID() != "" {
-		where = " on the board " + tracker.NameOf(e.FromBoardID())
+		where = " on the board " + names.Other(e.FromBoardID()).Board()
 	}
 	v.add("on.from", m.acceptsFrom(e), wanted, column(from, "no move from a column", "from ")+where, moveWords("it came from ", from)+where)
 }

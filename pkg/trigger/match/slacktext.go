@@ -2,6 +2,7 @@ package match
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/slackmarkup"
 )
@@ -19,7 +20,7 @@ func (m *Matcher) SlackText(l *Launch) (string, error) {
 	}
 	f := l.argFacts()
 	var parts []slackmarkup.Part
-	for _, p := range text {
+	for i, p := range text {
 		if p.x == nil {
 			parts = append(parts, slackmarkup.Part{Text: p.text})
 			continue
@@ -27,6 +28,10 @@ func (m *Matcher) SlackText(l *Launch) (string, error) {
 		var value string
 		v, err := p.x.value(f, &f.after)
 		if err == nil {
+			wantsSlackID := strings.HasSuffix(text[i-1].text, "<") // a text precedes each expression
+			if p.mentions && !wantsSlackID {
+				v = mentioned(v, f.after.names())
+			}
 			value, err = p.format(v, nil)
 		}
 		if err != nil {

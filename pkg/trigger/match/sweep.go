@@ -60,11 +60,12 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 		v.Error = tracker.Clip(err.Error(), textMax)
 	}
 	on := &m.sub.On
-	board := tracker.NameOf(card.BoardID)
-	v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), "the board "+quote(board), "it is on the board "+board)
+	names := verdictNames(e, m.boards).Other(card.BoardID)
+	board := names.Board()
+	v.add("on.board", m.acceptsBoard(e), "the board "+quote(m.asked(names).Board()), "the board "+quote(board), "it is on the board "+board)
 	if on.To != "" {
-		in := m.boards[card.BoardID].ColumnTitle(card.ColumnID)
-		v.add("on.to", on.To == card.ColumnID, "in the column "+quote(m.boards[on.BoardID].ColumnTitle(on.To)), "in the column "+quote(in), "it is in "+in)
+		in := names.Column(card.ColumnID)
+		v.add("on.to", on.To == card.ColumnID, "in the column "+quote(m.asked(names).Column(on.To)), "in the column "+quote(in), "it is in "+in)
 	}
 	if retired.Is(card) {
 		v.add("repository", false, "an active repository", "an archived or deleted one", "its repository is archived or deleted")
@@ -73,7 +74,7 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	m.describeDormant(&v, e)
 	m.describeRetired(&v, e.After)
 	m.describeFinished(&v, e.After)
-	m.describeState(&v, f, m.boards)
+	m.describeState(&v, f, names)
 	m.WithFiles(card).describeWhen(&v, f)
 	if idle := m.sub.Idle; idle != "" {
 		active := "activity at " + m.quietSince(card).UTC().Format(time.RFC3339)

@@ -222,6 +222,9 @@ func (t template) render(f *Facts, limit int, escape func(string) string) (strin
 			if err != nil {
 				return "", err
 			}
+			if p.mentions && f.forPeople {
+				v = mentioned(v, f.after.names())
+			}
 			if text, err = p.format(v, escape); err != nil {
 				return "", err
 			}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -42,7 +43,7 @@ type Condition struct {
 	Lacks []string `json:"lacks,omitempty"`
 	// Extra has the labels that the card has and should not have.
 	Extra []string `json:"extra,omitempty"`
-	// Has is what the card has: the name of its column, its labels, or its assignees.
+	// Has is what the card has: the names of its column, its labels, or its assignees.
 	Has []string `json:"has,omitempty"`
 	// Operand is set if `when` is false.
 	Operand string `json:"operand,omitempty" doc:"the first operand of && in when that is false, or else all of when"`
@@ -63,7 +64,8 @@ const textMax = 500
 // and only if all conditions held.
 func (m *Matcher) Verdict(e *trigger.Event) Verdict { return m.VerdictOn(nil, e) }
 
-// VerdictOn is Verdict with the names of columns for their ids. boards is indexed by id.
+// VerdictOn is Verdict with the names of columns for their ids. boards is indexed by id. People and labels get their
+// names from Event.Names.
 func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) Verdict {
 	m = m.WithBoards(boards)
 	f := m.Seen(NewFacts(e))
@@ -82,15 +84,16 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		v.Summary = v.summary(true)
 		return v
 	}
-	m.describeFilters(&v, f, boards)
+	names := verdictNames(e, boards)
+	m.describeFilters(&v, f, names)
 	if m.sub.Timed() {
 		m.describeRetired(&v, f.after.s)
 	}
 	if m.sub.IdleTimed() {
 		m.describeFinished(&v, f.after.s)
 	}
-	m.describeState(&v, f, boards)
-	m.describeAdded(&v, f)
+	m.describeState(&v, f, names)
+	m.describeAdded(&v, f, names)
 	m.describeWhen(&v, f)
 	if !m.onEvent {
 		m.describeEdge(&v, f)
@@ -151,7 +154,7 @@ func (v *Verdict) summary(onEvent bool) string {
 }
 
 // describeFilters adds the conditions on the event.
-func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*tracker.Board) {
+func (m *Matcher) describeFilters(v *Verdict, f *Facts, names display.Names) {
 	e, on := f.e, &m.sub.On
 	if e.Source == trigger.SourceVoid {
 		v.add("snapshot", false, "an event", "an unused sequence number", "nothing happened")
@@ -181,11 +184,11 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		v.add("on.command", m.acceptsCommand(f), "a comment with the command "+wanted, found, "it has no command "+wanted)
 	}
 	if on.From != "" {
-		m.describeFrom(v, e, boards)
+		m.describeFrom(v, e, names)
 	}
 	if on.To != "" {
-		to := boards[e.BoardID].ColumnTitle(m.entered(e))
-		wanted := quote(boards[on.BoardID].ColumnTitle(on.To))
+		to := names.Column(m.entered(e))
+		wanted := quote(m.asked(names).Column(on.To))
 		if m.sub.Timed() {
 			v.add("on.to", m.acceptsTo(e), "in the column "+wanted, column(to, "in no column", "in the column "), "it is in "+orNone(to, "no column"))
 		} else {
@@ -193,11 +196,11 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		}
 	}
 	if on.BoardID != "" {
-		found := tracker.NameOf(e.BoardID)
+		found := names.Board()
 		if m.acceptsBoard(e) { // the card may have left it
-			found = tracker.NameOf(on.BoardID)
+			found = m.asked(names).Board()
 		}
-		v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), column(found, "no board", "the board "), "it is on the board "+found)
+		v.add("on.board", m.acceptsBoard(e), "the board "+quote(m.asked(names).Board()), column(found, "no board", "the board "), "it is on the board "+found)
 	}
 	if len(on.Sources) > 0 {
 		sources := make([]string, len(on.Sources))
@@ -215,19 +218,28 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 	if len(on.Actors) > 0 {
 		actors := make([]string, len(on.Actors))
 		for i, a := range on.Actors {
-			actors[i] = tracker.NameOf(a)
+			actors[i] = m.asked(names).Person(a)
+			if actors[i] == a {
+				actors[i] = tracker.NameOf(a)
+			}
 		}
 		name, wanted = "on.actors", "caused by "+eitherOf("", quoted(actors))
 	}
-	found := orNone(quote(tracker.NameOf(e.Actor.ID)), "an unknown actor")
+	actor := e.Actor
+	shown := tracker.NameOf(actor.ID)
+	if named := names.Actor(actor); named != actor {
+		shown = named.Name
+		actor.ID = shown
+	}
+	found := orNone(quote(shown), "an unknown actor")
 	if e.Actor.Kind != "" {
 		found = string(e.Actor.Kind) + " " + found
 	}
-	v.add(name, m.acceptsActor(f), wanted, found, actorWords(e.Actor)+" did this")
+	v.add(name, m.acceptsActor(f), wanted, found, actorWords(actor)+" did this")
 }
 
 // describeState adds the conditions on the card, except `when`.
-func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker.Board) {
+func (m *Matcher) describeState(v *Verdict, f *Facts, names display.Names) {
 	m.describeCards(v, f)
 	is, cond := &f.after, &m.sub.If
 	known := f.e.After != nil
@@ -242,7 +254,11 @@ func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker
 		}
 		return &v.Conditions[len(v.Conditions)-1]
 	}
-	labels := list(is.s.Labels, "no labels")
+	own := names.Other(is.s.BoardID)
+	asked := m.asked(names)
+	has := own.Labels(is.s.Labels)
+	assigned := own.People(is.s.Assignees)
+	labels := list(has, "no labels")
 	var lacks, extra, lacksAny []string
 	if known && !m.holdsAll(is) {
 		lacks = slices.DeleteFunc(slices.Clone(cond.LabelsAll), tracker.InFold(is.s.Labels))
@@ -254,32 +270,32 @@ func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker
 	if known && !m.holdsAny(is) {
 		lacksAny = cond.LabelsAny
 	}
-	in := boards[is.s.BoardID].ColumnTitle(is.s.ColumnID)
+	in := own.Column(is.s.ColumnID)
 	columns := make([]string, len(cond.Columns))
 	for i, id := range cond.Columns {
-		columns[i] = boards[m.sub.On.BoardID].ColumnTitle(id)
+		columns[i] = asked.Column(id)
 	}
 	where := ""
 	if !m.isOwnBoard(is.s.BoardID) {
-		where = " on the board " + tracker.NameOf(is.s.BoardID)
+		where = " on the board " + own.Board()
 	}
 	add("if.columns", columns, m.holdsColumns(is), "in the column "+eitherOf("", quoted(columns)), column(in, "in no column", "in the column ")+where, "it is in "+orNone(in, "no column")+where).Has = []string{in}
-	all := add("if.labels_all", cond.LabelsAll, m.holdsAll(is), "all of the labels "+list(cond.LabelsAll, ""), labels, "it has no "+strings.Join(lacks, " and no "))
+	all := add("if.labels_all", cond.LabelsAll, m.holdsAll(is), "all of the labels "+list(asked.Labels(cond.LabelsAll), ""), labels, "it has no "+strings.Join(asked.Labels(lacks), " and no "))
 	all.Lacks = lacks
-	all.Has = is.s.Labels
-	add("if.labels_none", cond.LabelsNone, m.holdsNone(is), "none of the labels "+list(cond.LabelsNone, ""), labels, "it has "+strings.Join(extra, " and ")).Extra = extra
-	one := add("if.labels_any", cond.LabelsAny, m.holdsAny(is), "one of the labels "+list(cond.LabelsAny, ""), labels, "it has no "+eitherOf("", cond.LabelsAny))
+	all.Has = has
+	add("if.labels_none", cond.LabelsNone, m.holdsNone(is), "none of the labels "+list(asked.Labels(cond.LabelsNone), ""), labels, "it has "+strings.Join(own.Labels(extra), " and ")).Extra = extra
+	one := add("if.labels_any", cond.LabelsAny, m.holdsAny(is), "one of the labels "+list(asked.Labels(cond.LabelsAny), ""), labels, "it has no "+eitherOf("", asked.Labels(cond.LabelsAny)))
 	one.Lacks = lacksAny
-	one.Has = is.s.Labels
-	add("if.assignees", cond.Assignees, m.holdsAssignees(is), "assigned to one of "+list(cond.Assignees, ""), list(is.s.Assignees, "nobody assigned"), "it is not assigned to "+eitherOf("", cond.Assignees)).Has = is.s.Assignees
+	one.Has = has
+	add("if.assignees", cond.Assignees, m.holdsAssignees(is), "assigned to one of "+list(asked.People(cond.Assignees), ""), list(assigned, "nobody assigned"), "it is not assigned to "+eitherOf("", asked.People(cond.Assignees))).Has = assigned
 }
 
-func (m *Matcher) describeAdded(v *Verdict, f *Facts) {
+func (m *Matcher) describeAdded(v *Verdict, f *Facts, names display.Names) {
 	if !m.asksAdded(f.e) {
 		return
 	}
-	asked := append(append([]string(nil), m.sub.If.LabelsAll...), m.sub.If.LabelsAny...)
-	v.add("added", m.addedAsked(f), "just labelled with one of "+list(asked, ""), "added: "+list(f.e.Added, "no labels"), eitherOf("", asked)+" was not added by this event")
+	asked := m.asked(names).Labels(slices.Concat(m.sub.If.LabelsAll, m.sub.If.LabelsAny))
+	v.add("added", m.addedAsked(f), "just labelled with one of "+list(asked, ""), "added: "+list(names.Labels(f.e.Added), "no labels"), eitherOf("", asked)+" was not added by this event")
 }
 
 func (m *Matcher) describeWhen(v *Verdict, f *Facts) {

@@ -129,12 +129,12 @@ func compileWhen(source, zone string, onEvent bool) (*expression, error) {
 var (
 	whenOfCard  = exprEnv(map[string]*cel.Type{"card": conditionCardType})
 	whenOfEvent = exprEnv(map[string]*cel.Type{"card": conditionCardType, "event": eventType, "actor": actorType})
-	envOfArgs   = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType})
+	envOfArgs   = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": launchedActorType})
 	envOfLaunch = exprEnv(map[string]*cel.Type{
-		"card": launchedCardType, "event": eventType, "actor": actorType, "args": cel.MapType(cel.StringType, cel.StringType), "key": cel.StringType, "report_url": cel.StringType,
+		"card": launchedCardType, "event": eventType, "actor": launchedActorType, "args": cel.MapType(cel.StringType, cel.StringType), "key": cel.StringType, "report_url": cel.StringType,
 		"conversation": cel.StringType, "cards": cel.DynType, "total": cel.IntType, "message": cel.StringType,
 	})
-	envOfDigestArgs = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType, "total": cel.IntType})
+	envOfDigestArgs = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": launchedActorType, "total": cel.IntType})
 	envOfAnswer     = exprEnv(map[string]*cel.Type{"status": cel.IntType, "answer": cel.DynType})
 )
 
@@ -300,6 +300,9 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 	}
 	if strings.HasPrefix(first.Message, "undefined field 'finished'") {
 		x.message = "finished can be used only in when, as card.finished"
+	}
+	if message := displayNameInCondition(first.Message); message != "" {
+		x.message = message
 	}
 	if strings.HasPrefix(first.Message, "undefined field 'files'") {
 		x.message = "files can be used only in when, as card.pull_request.files"

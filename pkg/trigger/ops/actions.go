@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -60,9 +61,9 @@ func (f *forecast) readPlanner(ctx context.Context) (err error) {
 // foreseeActions adds what the trigger's actions would do. Those of `then` depend on the run, so their
 // expressions are not evaluated.
 func (f *forecast) foreseeActions(ctx context.Context, r *fired) error {
-	board := f.boardsByID[r.row.Event.BoardID]
+	names := display.On(f.names, r.row.Event.BoardID)
 	for moment, a := range r.sub.Then.All() {
-		r.Then = append(r.Then, ForeseenAction{Then: moment, Does: wording.Does(a, board)})
+		r.Then = append(r.Then, ForeseenAction{Then: moment, Does: wording.DoesOn(a, names)})
 	}
 	if r.sub.Do == nil {
 		return nil
@@ -82,11 +83,11 @@ func (f *forecast) foreseeActions(ctx context.Context, r *fired) error {
 	switch tried, err := tryDo(f.planner, declared, r.Matcher, r.row, card); {
 	case err != nil:
 		r.fail(err)
-		r.Does = wording.Does(r.sub.Do, board)
+		r.Does = wording.DoesOn(r.sub.Do, names)
 	case len(tried.changes) > 0:
-		r.Does = wording.Does(tried.action, board) + tried.skips
+		r.Does = wording.DoesOn(tried.action, names) + tried.skips
 	default:
-		r.Does = wording.Does(&trigger.CardAction{}, board) + tried.skips
+		r.Does = wording.DoesOn(&trigger.CardAction{}, names) + tried.skips
 	}
 	return nil
 }

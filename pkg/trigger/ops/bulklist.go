@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -54,6 +55,7 @@ func (l *bulkLister) tenant(ctx context.Context, p *BulkParams) error {
 		return err
 	}
 	check := launchCheck{dl: l.dl, tenantID: p.TenantID, matching: p.Matching, boards: boards, matchers: make(map[string]*match.Matcher)}
+	check.names = declared.NamesOf(ctx, l.dl.Tables, p.TenantID, boards)
 	budgets := newBudgetCheck(l.dl.Tables, l.dl.Outbox, l.bulk.CreatedAt)
 	evaluates := p.Matching || p.Only.Text != "" || len(p.Only.Causes) > 0
 	after := ""

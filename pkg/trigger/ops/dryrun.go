@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -137,6 +138,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	sim = sim.on(sim.boards)
+	sim.names = declared.NamesOf(ctx, x.store, tenantID, sim.boards)
 	head, err := readHead(ctx, x.store, tenantID)
 	if err != nil {
 		return nil, wrap(err)

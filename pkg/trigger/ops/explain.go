@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -167,6 +169,7 @@ type cardHistory struct {
 	events []trigger.Event
 	more   bool // there are older events
 	boards map[string]*tracker.Board
+	names  tracker.NameSource
 }
 
 // Explain explains a card for one subscription. It returns tracker.ErrNotFound if
@@ -279,6 +282,10 @@ func (x *Explainer) history(ctx context.Context, tenantID, cardID string) (*card
 		}
 	}
 	h.events = append(pendingEvents(card, logged), logged...)
+	h.names = declared.NamesOf(ctx, x.store, tenantID, h.boards)
+	for i := range h.events {
+		h.events[i].Names = h.names
+	}
 	return h, x.normalize(ctx, tenantID, h.events)
 }
 
@@ -378,6 +385,7 @@ type Decided struct {
 	By     string         `json:"by"`
 	Note   string         `json:"note,omitempty"`
 	At     time.Time      `json:"at"`
+	ByName string         `json:"by_name,omitempty" doc:"the name that an application has declared for that person"`
 }
 
 // LatestDecision returns the latest decision of an operator about a row, or nil.
@@ -386,7 +394,11 @@ func LatestDecision(row *trigger.Effect) *Decided {
 		return nil
 	}
 	h := row.History[len(row.History)-1]
-	return &Decided{h.Action, h.By, h.Note, h.At}
+	decided := &Decided{Action: h.Action, By: h.By, Note: h.Note, At: h.At}
+	if name := wording.WhoOn(h.By, display.On(row.Event.Names, row.Event.BoardID)); name != wording.Who(h.By) {
+		decided.ByName = name
+	}
+	return decided
 }
 
 // logEntry describes a row after NameWaits. sub may have changed since it created the row.
@@ -417,7 +429,7 @@ func eventText(e *trigger.Event) string {
 	if e.Kind == "" {
 		return what
 	}
-	return fmt.Sprintf("%s (%s by %s)", what, e.Kind, actorText(e.Actor))
+	return fmt.Sprintf("%s (%s by %s)", what, e.Kind, actorText(actorOf(e)))
 }
 
 func actorText(a tracker.Actor) string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -46,8 +47,9 @@ func (q *question) answer(ctx context.Context) error {
 		return nil
 	}
 	q.sim = q.sim.on(q.h.boards)
+	q.sim.names = q.h.names
 	if q.sub.Paused {
-		q.note("The trigger was paused by %s. Its launches are held until it is resumed.", wording.Who(q.sub.PausedBy))
+		q.note("The trigger was paused by %s. Its launches are held until it is resumed.", wording.WhoOn(q.sub.PausedBy, display.On(q.h.names, q.sub.On.BoardID)))
 	}
 	if q.sub.Timed() && q.h.card != nil && retired.Is(q.h.card) {
 		q.note("The card's repository is archived or deleted, so its timers don't fire.")
@@ -335,7 +337,7 @@ func (q *question) withoutRow(e *trigger.Event, v match.Verdict) {
 	case q.sub.Disabled:
 		q.say(AnswerDisabled, "The trigger is disabled. %s would not have fired it anyway%s.", wording.Capital(event), wording.Colon(q.lacked()))
 	case q.sim.firesForAnybody(e) && match.FiresOnEvent(q.sub):
-		q.say(AnswerActor, "%s would have fired the trigger, but it ignores changes by %s.", wording.Capital(event), actorText(e.Actor))
+		q.say(AnswerActor, "%s would have fired the trigger, but it ignores changes by %s.", wording.Capital(event), actorText(actorOf(e)))
 	case q.sim.firesForAnybody(e):
 		q.say(AnswerEdgeSpent, "The conditions became true with %s, which the trigger ignores. "+
 			"It fires the next time they become true.", event)

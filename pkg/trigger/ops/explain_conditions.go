@@ -67,7 +67,7 @@ func (q *question) lacked() string {
 }
 
 func (q *question) words() *words.Rule {
-	return words.Of(&q.sub.SubscriptionSpec, words.Names{Board: q.h.boards[q.sub.On.BoardID], Private: q.Private})
+	return words.Of(&q.sub.SubscriptionSpec, words.Names{Board: q.h.boards[q.sub.On.BoardID], Source: q.h.names, Private: q.Private})
 }
 
 // needs returns the event that the trigger waits for, and the conditions that the card does not meet now.

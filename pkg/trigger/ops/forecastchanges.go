@@ -13,8 +13,10 @@ import (
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/writestate"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -69,6 +71,8 @@ type changeCount struct {
 	until    time.Time
 	unplayed int
 	played   int
+	// names has the display names for the counts.
+	names tracker.NameSource
 	// listMax is how many of the cards Matching lists.
 	listMax int
 	// err is the first error of add.
@@ -88,6 +92,7 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 	hooks, err := plan.ReadConnections(ctx, store, planner.Hooks, s.On.BoardID)
 	return &changeCount{
 		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, until: time.Now().Add(countTime), listMax: matchingMax,
+		names:  declared.NamesOf(ctx, store, s.TenantID, boards),
 		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err
 }
@@ -160,7 +165,7 @@ func (t *changeCount) changesOf(c *dueCard, step *plan.FirstStep) []cardChange {
 	if !step.Comment {
 		done.Comment = ""
 	}
-	if changes := changesBy(&done, c.Card, step.After, t.boards[c.Card.BoardID]); len(changes) > 0 {
+	if changes := changesBy(&done, c.Card, step.After, display.On(t.names, c.Card.BoardID)); len(changes) > 0 {
 		return changes
 	}
 	return []cardChange{leavesAlone}
@@ -204,19 +209,19 @@ func tryDo(planner *editplan.Planner, declared editplan.Declared, m *match.Match
 	effective.RemoveLabels = slices.DeleteFunc(slices.Clone(result.Edit.RemoveLabels), func(label string) bool {
 		return !card.HasLabel(label) && !slices.Contains(action.RemoveLabels, label)
 	})
-	return &triedDo{&effective, changesBy(&effective, card, result.After, board), wording.Skips(allowed.Skipped, allowed.Undeclared)}, nil
+	return &triedDo{&effective, changesBy(&effective, card, result.After, display.On(row.Event.Names, card.BoardID)), wording.Skips(allowed.Skipped, allowed.Undeclared)}, nil
 }
 
-// changesBy words the changes that an action has made to a card. board may be nil.
-func changesBy(action *trigger.CardAction, card, after *tracker.Card, board *tracker.Board) (changes []cardChange) {
+// changesBy words the changes that an action has made to a card.
+func changesBy(action *trigger.CardAction, card, after *tracker.Card, names display.Names) (changes []cardChange) {
 	differences := history.Differences(card.Snapshot(), after.Snapshot())
 	for _, f := range actionfield.Of(action) {
 		if f.Sets == "" && len(f.Values()) > 0 {
-			changes = append(changes, changeBy(f, "", board))
+			changes = append(changes, changeBy(f, "", names))
 		}
 		for _, d := range differences {
 			if f.Makes(d.Key, d.Is) {
-				changes = append(changes, changeBy(f, cmp.Or(d.Is, d.Was), board))
+				changes = append(changes, changeBy(f, cmp.Or(d.Is, d.Was), names))
 			}
 		}
 	}
@@ -227,9 +232,14 @@ func changesBy(action *trigger.CardAction, card, after *tracker.Card, board *tra
 }
 
 // changeBy words the change that a field of an action makes with a value.
-func changeBy(f actionfield.Field, value string, board *tracker.Board) cardChange {
-	if f.Sets == history.Column {
-		value = board.ColumnTitle(value)
+func changeBy(f actionfield.Field, value string, names display.Names) cardChange {
+	switch f.Sets {
+	case history.Column:
+		value = names.Column(value)
+	case history.Label:
+		value = names.Label(value)
+	case history.Assignee:
+		value = names.Person(value)
 	}
 	ranks := map[string]changeRank{history.Column: rankMove, history.Label: rankLabel, history.Assignee: rankPeople}
 	verb, rest, _ := strings.Cut(f.Forecast, " #")

@@ -23,6 +23,7 @@ type launchCheck struct {
 	matchers map[string]*match.Matcher
 	// boards give columns their names.
 	boards map[string]*tracker.Board
+	names  tracker.NameSource
 }
 
 // leftOutCards is how many cards are read with one query. They come with their texts.
@@ -176,6 +177,7 @@ func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *track
 	e.Before, e.After = nil, now
 	e.Earlier = nil
 	e.Body = card.BodyForEvent()
+	e.Names = c.names
 	v := m.WithFiles(card).VerdictOn(c.boards, &e)
 	if i := slices.IndexFunc(v.Unmet(), match.Condition.OfCard); i >= 0 {
 		why.Why = v.Unmet()[i].Short

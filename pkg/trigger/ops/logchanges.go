@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -50,6 +52,7 @@ func (x *Explainer) RecentLog(ctx context.Context, tenantID, subscriptionID stri
 	rows = append(rows, unevaluated...)
 	slices.SortFunc(rows, latestFirst)
 	rows = rows[:min(len(rows), limit)]
+	nameRows(ctx, x.store, tenantID, pointersTo(rows))
 	page := &LogPage{Entries: []LogEntry{}}
 	for i := range rows {
 		page.Entries = append(page.Entries, logEntry(&rows[i], sub))
@@ -77,10 +80,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 	if len(applied) == 0 {
 		return nil
 	}
-	boards, err := readBoards(ctx, x.store, tenantID)
-	if err != nil {
-		return err
-	}
+	names := declared.NewNames(ctx, x.store.Boards(), x.store, tenantID)
 	slices.Sort(cardIDs)
 	byCard, err := history.ByCard(ctx, x.store, tenantID, slices.Compact(cardIDs), firstSeq, timelineEvents)
 	if err != nil {
@@ -92,7 +92,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 		var parts []string
 		for j := range slices.Backward(events) {
 			if e := &events[j]; e.Action != nil && e.Action.Effect == entry.ID {
-				parts = append(parts, changeWords(&e.BoardEvent, boards[e.BoardID])...)
+				parts = append(parts, changeWords(&e.BoardEvent, display.On(names, e.BoardID))...)
 				if e.After != nil && e.After.External != nil {
 					ofIssues[entry] = e
 				}
@@ -111,10 +111,10 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 }
 
 // changeWords returns each change of an action's event, in the words of the timeline.
-func changeWords(e *tracker.BoardEvent, board *tracker.Board) (parts []string) {
+func changeWords(e *tracker.BoardEvent, names display.Names) (parts []string) {
 	for _, c := range append([]tracker.BoardEvent{*e}, e.Also()...) {
-		fill := strings.NewReplacer("{from}", board.ColumnTitle(c.FromColumn), "{to}", board.ColumnTitle(c.ToColumn),
-			"{added}", strings.Join(c.Added, ", "), "{removed}", strings.Join(c.Removed, ", "))
+		fill := strings.NewReplacer("{from}", names.Column(c.FromColumn), "{to}", names.Column(c.ToColumn),
+			"{added}", strings.Join(names.Changed(c.Kind, c.Added), ", "), "{removed}", strings.Join(names.Changed(c.Kind, c.Removed), ", "))
 		switch {
 		case c.Kind == tracker.KindPlanningChanged: // of those fields, an action changes only the lock
 		case c.Kind != tracker.KindEdited:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -74,6 +75,7 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if f.boardsByID, err = readBoards(ctx, x.store, card.TenantID); err != nil {
 		return nil, wrap(err)
 	}
+	f.names = declared.NamesOf(ctx, x.store, card.TenantID, f.boardsByID)
 	if err := f.readPlanner(ctx); err != nil {
 		return nil, wrap(err)
 	}
@@ -127,6 +129,7 @@ func (x *Explainer) enabled(ctx context.Context, tenantID, boardID string) ([]co
 // forecast is what the answers of one Preview share.
 type forecast struct {
 	*Explainer
+	names      tracker.NameSource
 	card       *tracker.Card
 	checker    *engine.Checker
 	matchers   []compiled
@@ -163,6 +166,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 	if f.PagesURL != nil {
 		e.PagesURL = f.PagesURL()
 	}
+	e.Names = f.names
 	var rows []*fired
 	facts := match.NewFacts(e)
 	for _, m := range f.matchers {

@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -53,6 +56,7 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 	if x.PagesURL != nil {
 		event.PagesURL = x.PagesURL()
 	}
+	event.Names = declared.NewNames(ctx, x.store.Boards(), x.store, s.TenantID)
 	out := &Sample{Results: []SampleResult{}}
 	if card != nil {
 		out.Card = card.Name()
@@ -176,7 +180,10 @@ func (s *Sample) addActions(m *match.Matcher, e *trigger.Event, card *tracker.Ca
 			run = &trigger.RunFacts{Text: "(the run's result)", URL: "(the run's link)"}
 		}
 		done, err := m.Action(action, e, card, run)
-		results := textsByField(cmp.Or(done, action))
+		results := textsByField(action)
+		if err == nil {
+			results = textsByField(wording.Named(done, display.On(e.Names, e.BoardID)))
+		}
 		written := textsByField(action)
 		for _, field := range slices.Sorted(maps.Keys(written)) {
 			if slices.ContainsFunc(written[field], match.HasExpression) {

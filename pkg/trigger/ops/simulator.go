@@ -17,6 +17,8 @@ type simulator struct {
 	loose *match.Matcher
 	// boards, by id, has the names of columns for verdicts.
 	boards map[string]*tracker.Board
+	// names has the display names for verdicts, or is nil.
+	names tracker.NameSource
 	// bot is the kind of the subscription's bot, for its policy on outsiders. Only a dry run sets it.
 	bot trigger.BotKind
 }
@@ -69,7 +71,7 @@ func (sim simulator) on(boards map[string]*tracker.Board) simulator {
 func (sim simulator) verdict(e *trigger.Event) match.Verdict {
 	why := e.Undecodable
 	if why == "" {
-		v, err := recovered(func() (match.Verdict, error) { return sim.m.VerdictOn(sim.boards, e), nil })
+		v, err := recovered(func() (match.Verdict, error) { return sim.m.VerdictOn(sim.boards, withNames(e, sim.names)), nil })
 		if err == nil {
 			if v.Conditions == nil {
 				v.Conditions = []match.Condition{} // a JSON list in every answer

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -46,6 +47,7 @@ type TimelineEntry struct {
 	EventBrief
 	FromColumn  string             `json:"from_column,omitempty"`
 	ToColumn    string             `json:"to_column,omitempty"`
+	Board       string             `json:"board,omitempty" doc:"the board of a keyed card after the change"`
 	FromBoard   string             `json:"from_board,omitempty" doc:"the board of from_column, if the card changed boards"`
 	Added       []string           `json:"added,omitempty" doc:"labels or assignees"`
 	Removed     []string           `json:"removed,omitempty" doc:"labels or assignees"`
@@ -123,6 +125,7 @@ func (x *Explainer) Timeline(ctx context.Context, tenantID, cardID string, after
 // timeline is what one page is made of.
 type timeline struct {
 	*Explainer
+	names    tracker.NameSource
 	until    time.Time
 	head     trigger.Head
 	events   []trigger.Event // newest first
@@ -168,6 +171,7 @@ func (t *timeline) read(ctx context.Context, tenantID, cardID string, after *Tim
 	if err := NameWaits(ctx, t.store, tenantID, pointersTo(t.rows)...); err != nil {
 		return err
 	}
+	t.names = declared.NewNames(ctx, t.store.Boards(), t.store, tenantID)
 	t.bound()
 	if after == nil {
 		t.events = append(pendingEvents(card, t.events), t.events...)
@@ -310,6 +314,9 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		Unread: e.Seq == 0 || e.Seq > t.head.Cursor,
 	}
 	out.FromBoard = tracker.NameOf(e.FromBoardID())
+	if e.OfKeyedCard() {
+		out.Board = tracker.NameOf(e.BoardID)
+	}
 	out.Action = e.Action
 	out.Lock = wording.NewLock(&e.BoardEvent)
 	out.Write = t.writes[e]
@@ -390,7 +397,7 @@ func (t *timeline) missing(e *trigger.Event) (out []Missing) {
 		if time.Now().After(t.until) {
 			return out
 		}
-		sim := simulator{m: t.matchers.Of(s)}
+		sim := simulator{m: t.matchers.Of(s), names: t.names}
 		if c := sim.missing(e); c != nil && !sim.m.ReadsFinished() { // the timeline has no boards to evaluate that with
 			out = append(out, Missing{s.Name(), tracker.NameOf(s.BotID), *c})
 		}

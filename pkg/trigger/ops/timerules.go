@@ -99,7 +99,7 @@ func (q *question) lastChangedRow(ctx context.Context) (*trigger.Effect, error) 
 func (q *question) bySweep(ctx context.Context) error {
 	sweep := nextSweep(q.sub, q.store.Now())
 	event := q.sim.m.SweepEvent(sweep, q.h.card)
-	verdict := q.sim.m.SweepVerdict(&event, q.h.card)
+	verdict := q.sim.m.SweepVerdict(withNames(&event, q.h.names), q.h.card)
 	row, err := q.newestRow(ctx)
 	if err != nil {
 		return err

@@ -67,6 +67,7 @@ func (r *waitReader) name(ctx context.Context, tenantID string, rows []*trigger.
 	if err != nil {
 		return err
 	}
+	nameRows(ctx, r.store, tenantID, rows)
 	cycles := make(map[string]string, len(cards))
 	for _, card := range cards {
 		cycles[card.ID] = wording.Cycle(blockers.Cycle(card))

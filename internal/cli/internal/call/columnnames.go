@@ -4,80 +4,128 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/url"
-	"slices"
-	"strconv"
 	"strings"
-	"sync"
 
+	"github.com/triggerd/triggerd/internal/apinames"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// columnFields has the fields with ids of columns, by the object that has them; "" is the top.
-var columnFields = map[string][]string{
-	"": {"column", "from_column", "to_column"}, "event": {"from_column", "to_column"}, "after": {"column_id"},
-	"on": {"from", "to"}, "if": {"columns"}, "columns": {"open", "closed", "not_planned"},
-	"do": {"move"}, "then.started": {"move"}, "then.needs_input": {"move"}, "then.succeeded": {"move"}, "then.failed": {"move"}, "then.stopped": {"move"},
-}
+// idFields has fields with ids, by the object that has them; "" is the top, and "do" stands for each action.
+type idFields map[string][]string
 
-// NameColumns returns a function that replaces the ids of columns by their names in a response
-// from a path of a tenant. Only the default table gets names. The ids stay if the boards can't be
-// read, as with a bot's token.
+var (
+	columnFields = idFields{
+		"": {"column", "from_column", "to_column"}, "event": {"from_column", "to_column"}, "after": {"column_id"},
+		"on": {"from", "to"}, "if": {"columns"}, "columns": {"open", "closed", "not_planned"}, "do": {"move"},
+	}
+	labelFields = idFields{
+		"": {"labels", "consume"}, "after": {"labels"}, "if": {"labels_all", "labels_any", "labels_none"}, "do": {"add_labels", "remove_labels"},
+	}
+	personFields = idFields{"": {"assignees"}, "after": {"assignees"}, "on": {"actors"}, "if": {"assignees"}, "do": {"assign", "unassign"}}
+	boardFields  = idFields{"": {"board", "from_board"}, "on": {"board"}}
+
+	actionPaths = []string{"do", "then.started", "then.needs_input", "then.succeeded", "then.failed", "then.stopped"}
+)
+
+// titleAsNameMax limits a title that stands for its card.
+const titleAsNameMax = 30
+
+// NameColumns returns a function that replaces the ids of columns by their names in a response from a path of a
+// tenant. On a declared board, it does the same for the board, people, labels and cards. Only the default table gets
+// names. The ids stay if the boards can't be read, as with a bot's token.
 func (f OutputFlag) NameColumns(ctx context.Context, a *APIClient, path string) func(json.RawMessage) json.RawMessage {
 	tenant, _, _ := strings.Cut(strings.TrimPrefix(path, client.Path("tenants")+"/"), "/")
-	boards := sync.OnceValue(func() *api.Page[api.Board] {
-		var page api.Page[api.Board]
-		_, _ = a.Get(ctx, TenantPath(tenant, "boards"), url.Values{"limit": {strconv.Itoa(tracker.BoardsMax)}}, &page)
-		return &page
-	})
-	boardOf := func(name string) *tracker.Board {
-		page := boards()
-		if at := slices.IndexFunc(page.Items, func(b api.Board) bool { return b.Name == name }); at >= 0 {
-			return &tracker.Board{BoardSpec: page.Items[at].BoardSpec}
-		}
-		if page.Next == "" {
-			return nil
-		}
-		var board api.Board // declared boards may fill further pages
-		_, _ = a.Get(ctx, TenantPath(tenant, "boards", name), nil, &board)
-		board.Name = name
-		page.Items = append(page.Items, board)
-		return &tracker.Board{BoardSpec: board.BoardSpec}
-	}
+	source := apinames.New(ctx, a.Client, tenant)
 	return func(text json.RawMessage) json.RawMessage {
 		i, err := output.DecodeItem(text)
-		name := tracker.NameOf(cmp.Or(i.Str("board"), i.Str("board_id"), i.Str("event.board_id"), i.Str("on.board")))
-		if err != nil || f.Output != "table" || name+i.Str("from") == "" {
+		if err != nil || f.Output != "table" || !strings.HasPrefix(path, client.Path("tenants")+"/") {
 			return text
 		}
-		if name == "" { // a projection maps the columns of one board to those of another
-			named := make(map[string]any)
-			for from, to := range output.Mapping(i["columns"]) {
-				named[boardOf(i.Str("from")).ColumnTitle(from)] = boardOf(i.Str("to")).ColumnTitle(output.Cell("", to))
-			}
-			i["columns"] = named
+		useNames(i, source)
+		text, _ = json.Marshal(i) // it was decoded
+		return text
+	}
+}
+
+func useNames(i output.Item, source *apinames.Source) {
+	board := tracker.NameOf(cmp.Or(i.Str("board"), i.Str("board_id"), i.Str("event.board_id"), i.Str("on.board")))
+	names := source.On(board)
+	if board == "" && i.Str("from") != "" { // a projection maps the columns of one board to those of another
+		named := make(map[string]any)
+		for from, to := range output.Mapping(i["columns"]) {
+			named[source.On(i.Str("from")).Column(from)] = source.On(i.Str("to")).Column(output.Cell("", to))
 		}
-		board := boardOf(name)
-		for group, fields := range columnFields {
+		i["columns"] = named
+		return
+	}
+	if card := i.Str("card"); card != "" {
+		shown := source.Card(card)
+		i["shown_name"] = cmp.Or(shown.Name, tracker.Clip(shown.Title, titleAsNameMax))
+	}
+	if isCard := i["rev"] != nil && i["column"] != nil; isCard && names.Declared() {
+		i["shown_name"] = cmp.Or(display.Clean(i.Str("display_name")), tracker.Clip(i.Str("title"), titleAsNameMax))
+	}
+	nameEvent(i, names)
+	nameEvent(output.Mapping(i["event"]), names)
+	columnFields.replace(i, func(id string) string {
+		if id == i.Str("from_column") && i.Str("before.board_id") != "" {
+			return names.Other(i.Str("before.board_id")).Column(id)
+		}
+		return names.Column(id)
+	})
+	labelFields.replace(i, names.Label)
+	personFields.replace(i, names.Person)
+	boardFields.replace(i, func(id string) string { return names.Other(id).Board() })
+}
+
+// nameEvent names the actor of an event or a comment, and what an event has added or removed.
+func nameEvent(event output.Item, names display.Names) {
+	actor := tracker.Actor{Kind: tracker.ActorKind(event.Str("actor.kind")), ID: event.Str("actor.id")}
+	if name := names.Actor(actor).Name; name != "" {
+		output.Mapping(event["actor"])["name"] = name
+	}
+	idFields{"": {"added", "removed"}}.replace(event, func(id string) string {
+		return names.Changed(tracker.Kind(event.Str("kind")), []string{id})[0]
+	})
+}
+
+// replace replaces each id in the fields of an item by its name. Expressions stay.
+func (fields idFields) replace(i output.Item, nameOf func(id string) string) {
+	named := func(id string) string {
+		if strings.Contains(id, "${") {
+			return id
+		}
+		return nameOf(id)
+	}
+	for group, names := range fields {
+		paths := []string{group}
+		if group == "do" {
+			paths = actionPaths
+		}
+		for _, path := range paths {
 			object := i
-			for key := range strings.FieldsFuncSeq(group, func(r rune) bool { return r == '.' }) {
+			for key := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
 				object = output.Mapping(object[key])
 			}
-			for _, field := range fields {
-				switch v := object[field].(type) {
-				case string:
-					object[field] = board.ColumnTitle(v)
-				case []any:
-					for n := range v {
-						v[n] = board.ColumnTitle(output.Cell("", v[n]))
-					}
+			replaceIn(object, names, named)
+		}
+	}
+}
+
+func replaceIn(object output.Item, fields []string, named func(id string) string) {
+	for _, field := range fields {
+		switch v := object[field].(type) {
+		case string:
+			object[field] = named(v)
+		case []any:
+			for n := range v {
+				if id, ok := v[n].(string); ok {
+					v[n] = named(id)
 				}
 			}
 		}
-		text, _ = json.Marshal(i) // it was decoded
-		return text
 	}
 }

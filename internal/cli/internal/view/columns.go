@@ -97,10 +97,12 @@ func onOff(i output.Item) string {
 }
 
 // CardName is what people call a card.
-func CardName(i output.Item) string { return cmp.Or(i.Str("name"), i.Str("id")) }
+func CardName(i output.Item) string { return cmp.Or(i.Str("shown_name"), i.Str("name"), i.Str("id")) }
 
 // CardOf is what people call the card of an event or effect.
-func CardOf(i output.Item) string { return cmp.Or(i.Str("card"), i.Str("card_id")) }
+func CardOf(i output.Item) string {
+	return cmp.Or(i.Str("shown_name"), i.Str("card"), i.Str("card_id"))
+}
 
 // actorOf returns the name of the actor of an event or a comment.
 func actorOf(i output.Item) string {

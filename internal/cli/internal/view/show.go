@@ -178,7 +178,7 @@ func ShowEffect(w io.Writer, row output.Item, tenantHint string) error {
 		next = append(next, [2]string{"Answer:", "triggerd runs answer " + id + " 'TEXT'"})
 	}
 	if state == trigger.StateHeld && (e.Reason == trigger.ReasonOutsider || e.Reason == trigger.ReasonOutsiderEdit) && CardOf(row) != "" {
-		next = append(next, [2]string{"Read first:", "triggerd cards show " + CardOf(row)})
+		next = append(next, [2]string{"Read first:", "triggerd cards show " + cmp.Or(e.Card, e.CardID)})
 	}
 	switch {
 	case state == trigger.StateRunning, e.Row().Deferred():

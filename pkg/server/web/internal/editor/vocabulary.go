@@ -22,6 +22,8 @@ type Vocabulary struct {
 	Triggers []api.Subscription
 	// Hooks say on which boards pull requests have cards.
 	Hooks []api.Hook
+	// Names has the display names of declared boards. Without it, sentences have ids.
+	Names tracker.NameSource
 	// ByMember is set if the trigger that is being edited belongs to the members.
 	ByMember bool
 }
@@ -100,5 +102,5 @@ func (v *Vocabulary) BoardNamed(name string) *tracker.Board {
 // Rule returns the words of a trigger.
 func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	board := v.BoardNamed(s.On.BoardID)
-	return words.Of(s, words.Names{Board: board, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true})
+	return words.Of(s, words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true})
 }

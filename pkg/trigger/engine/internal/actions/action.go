@@ -74,11 +74,10 @@ func (x *Executor) create(ctx context.Context, row *trigger.Effect, sub *trigger
 
 // render evaluates the expressions of a row's action. card may be nil.
 func (x *Executor) render(row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.CardAction, error) {
-	var run *trigger.RunFacts
-	if row.Job() == trigger.JobThen {
-		run = &row.Cue.Run
+	rendered, err := x.Evaluator.Matcher(sub).Action(action, x.Evaluator.EventFor(row, sub, card), card, runOf(row))
+	if unread := rows.NamesRead(row); unread != nil {
+		return nil, unread
 	}
-	rendered, err := x.Evaluator.Matcher(sub).Action(action, x.Evaluator.EventFor(row, sub, card), card, run)
 	if err == nil {
 		err = sub.ResolveDue(rendered, row, card)
 	}
@@ -88,6 +87,14 @@ func (x *Executor) render(row *trigger.Effect, sub *trigger.Subscription, action
 	return rendered, nil
 }
 
+// runOf returns what the expressions of a `then` know of their run; nil for any other row.
+func runOf(row *trigger.Effect) *trigger.RunFacts {
+	if row.Job() != trigger.JobThen {
+		return nil
+	}
+	return &row.Cue.Run
+}
+
 // planEdit applies an action to the row's card, together with the mark that records it. The mark is
 // written even if nothing else changes: a retry must not undo what a person does in between.
 func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (w cardWrite, err error) {
@@ -95,6 +102,7 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if late, err := x.superseded(ctx, row, card); late || err != nil {
 		return cardWrite{outcome: trigger.OutcomeSuperseded}, err
 	}
+	mentions := x.Evaluator.Matcher(sub).Mentions(action, x.Evaluator.EventFor(row, sub, card), card, runOf(row))
 	allowed, err := x.allowed(ctx, row, sub, action, card)
 	if err != nil {
 		return w, err
@@ -134,6 +142,7 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 		w.event = cmp.Or(w.event, commented)
 		w.event.CommentID = commented.CommentID
 		w.event.Comment = &tracker.CommentText{Text: action.Comment, Markdown: x.Evaluator.Matcher(sub).TrackerComment(sub.ActionOf(row), row, card)}
+		w.event.Comment.Mentions = mentions
 		w.event.NewComment = commented.NewComment
 	}
 	if w.event != nil {

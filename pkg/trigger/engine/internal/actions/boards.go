@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -35,7 +36,7 @@ func (x *Executor) skipOffBoard(ctx context.Context, row *trigger.Effect, sub *t
 	if err != nil {
 		return nil, err
 	}
-	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipOtherBoard, Column: board.ColumnTitle(card.ColumnID)}
+	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipOtherBoard, Column: display.Of(board).Column(card.ColumnID)}
 	if overriding := sub.OverridingMove(row, card, board); overriding != nil {
 		if skipped, err = x.skippedFor(ctx, overriding, to, board); err != nil {
 			return nil, err
@@ -49,7 +50,7 @@ func (x *Executor) skipOffBoard(ctx context.Context, row *trigger.Effect, sub *t
 
 // skippedFor describes a move to the column with the title to, which an earlier move overrides. board is the card's.
 func (x *Executor) skippedFor(ctx context.Context, m *tracker.Move, to string, board *tracker.Board) (_ *trigger.SkippedMove, err error) {
-	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipFinished, By: m.Actor, Column: board.ColumnTitle(m.Column)}
+	skipped := &trigger.SkippedMove{To: to, Reason: trigger.SkipFinished, By: m.Actor, Column: display.Of(board).Column(m.Column)}
 	if m.ByPerson {
 		skipped.Reason = trigger.SkipPersonMoved
 	}
@@ -66,5 +67,5 @@ func (x *Executor) columnTitle(ctx context.Context, tenantID, boardID, columnID 
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return "", rows.Lookup(err)
 	}
-	return board.ColumnTitle(columnID), nil
+	return display.Of(board).Column(columnID), nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -80,13 +81,17 @@ func (r Reader) Read(ctx context.Context, row *trigger.Effect, b *trigger.Bot) (
 	}
 	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: list.total}
 	for _, card := range list.cards {
+		names := display.On(row.Event.Names, card.BoardID)
 		title, err := r.digestTitle(ctx, row, b, card)
 		if err != nil {
 			return nil, rows.Lookup(fmt.Errorf("check the title of %s: %w", card.Name(), err))
 		}
 		digest.Cards = append(digest.Cards, trigger.DigestCard{
-			Name: card.Name(), Key: card.AppKey, Title: title, URL: card.URL(r.PagesURL), Due: card.Due, Assignees: new(append([]string{}, card.Assignees...)),
+			Name: card.Name(), Key: card.AppKey, Title: title, URL: names.CardURL(card, r.PagesURL), Due: card.Due, Assignees: new(append([]string{}, card.Assignees...)),
 		})
+		if names.Declared() {
+			digest.Cards[len(digest.Cards)-1].DisplayName = names.Card(card)
+		}
 	}
 	return digest, nil
 }

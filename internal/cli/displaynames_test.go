@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/rs/zerolog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+func TestTablesShowDeclaredNames(t *testing.T) {
+	t.Parallel()
+	const site, todo, mona, bug = "65f1e2b923ff76bf6fe38301", "65f1e2b923ff76bf6fe38302", "65f1e2b923ff76bf6fe38303", "65f1e2b923ff76bf6fe38304"
+	o := newOps(t)
+	cards := board.New(o.store, zerolog.Nop())
+	_, err := engine.ApplyBoardChange(t.Context(), o.store, cards, "acme", tracker.BoardChange{
+		Board: site, Version: 1, Title: "Website", Columns: []tracker.Column{{ID: todo, Name: "To do"}},
+		People: []tracker.BoardPerson{{ID: mona, Name: "Mona"}}, Labels: []tracker.BoardLabel{{ID: bug, Name: "Bug"}},
+	})
+	require.NoError(t, err)
+	_, err = engine.ApplyCardChange(t.Context(), o.store, cards, "acme", tracker.CardChange{Key: "k", Version: 1, Actor: mona, Create: &tracker.CardContent{
+		Board: site, Column: todo, Title: "Door", DisplayName: "NW-1", Labels: []string{bug}, Assignees: []string{mona},
+	}})
+	require.NoError(t, err)
+	do := func(args ...string) string { return o.ok(t, append(args, "--tenant", "acme")...) }
+	do("triggers", "create", "triage", "--board", site, "--to", todo, "--label", bug, "--do", "assign="+mona)
+
+	list := do("cards", "ls", "--board", site)
+	assert.Regexp(t, `NW-1 +Door +To do +Bug +Mona`, list)
+	for _, table := range []string{list, do("cards", "show", "key:k"), do("triggers", "ls"), do("triggers", "show", "triage")} {
+		assert.Contains(t, table, "Mona")
+		assert.NotContains(t, table, "65f1e2b9")
+	}
+	assert.Contains(t, do("cards", "ls", "--board", site, "-o", "wide"), bug)
+}
