@@ -42,6 +42,9 @@ type botFlags struct {
 
 	ForMembers *bool `field:"for_members" negatable:"" env:"-" help:"Members' triggers may launch the bot, with their own args."`
 
+	Title *string  `field:"title" env:"-" help:"What the editor calls the bot among the actions, such as 'Create a card'. Empty for none." placeholder:"TEXT"`
+	Input []string `sep:"none" env:"-" help:"An arg that the editor asks for, such as 'owner:person?=Assign to'. TYPE is text, board, column, person or label, and ? makes it optional. Repeat the flag for each input; an empty one removes all." placeholder:"NAME[:TYPE][?][=TITLE]"`
+
 	AnswerStatuses *string `env:"-" help:"With --kind http: further HTTP statuses that count like 2xx, such as 302,409. Empty for none." placeholder:"LIST"`
 
 	Exchange   *string `field:"amqp.exchange" env:"-" help:"With --kind amqp: the exchange to publish to." placeholder:"NAME"`
@@ -69,6 +72,7 @@ func (f *botFlags) Set(body output.Item) error {
 	}
 	output.Given(body, "headers", headers, len(headers) > 0)
 	resource.SetFields(body, f)
+	setInputs(body, f.Input)
 	if f.AnswerStatuses != nil {
 		statuses, err := botanswer.Parse(*f.AnswerStatuses)
 		if err != nil {

@@ -28,9 +28,14 @@ func shownBot(b *trigger.Bot) trigger.Bot {
 	if b.OfMembers() {
 		return *b
 	}
-	return trigger.Bot{TenantID: b.TenantID, ID: b.ID, Revision: b.Revision, UpdatedAt: b.UpdatedAt, BotSpec: trigger.BotSpec{
+	out := trigger.Bot{TenantID: b.TenantID, ID: b.ID, Revision: b.Revision, UpdatedAt: b.UpdatedAt, BotSpec: trigger.BotSpec{
 		Kind: b.KindOf(), ForMembers: b.ForMembers, Replay: b.Replay, RetryFor: b.RetryFor, Rate: b.Rate, Reports: b.Reports, RunningMax: b.RunningMax,
+		Title: b.Title,
 	}}
+	if b.ForMembers {
+		out.Inputs = b.Inputs
+	}
+	return out
 }
 
 func shownTrigger(s *trigger.Subscription) trigger.Subscription {

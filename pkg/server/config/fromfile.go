@@ -58,7 +58,7 @@ func (r *References) excusedMarks(v any) []string {
 	if s, ok := v.(*trigger.Subscription); ok && s.ByMember {
 		return Dangling(r, &Subscriptions, s)
 	}
-	fields := r.declaredMarks(v)
+	fields := append(r.declaredMarks(v), r.inputMarks(v)...)
 	for _, c := range ColumnRefs(v) {
 		if b := r.Board(c.BoardID); b.IsDeclared() && !b.IsRetired() && b.Column(c.Column) == nil {
 			fields = append(fields, c.Field)

@@ -181,7 +181,8 @@ var (
 			if !launch.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}
-			return faults(append(launch.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)
+			found := checkInputs(&b.BotSpec)
+			return append(found, faults(append(launch.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)...)
 		},
 		Edited:  func(b *trigger.Bot, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
 		Compile: match.BotFaults, Expressions: match.BotExpressionBytes,
@@ -223,7 +224,7 @@ var (
 		},
 		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
 		Check: func(refs *References, was, s *trigger.Subscription) []tracker.FieldError {
-			found := slices.Concat(refs.resolveNames(was, s), refs.checkColumns(s), refs.checkActions(s))
+			found := slices.Concat(refs.resolveNames(was, s), refs.checkColumns(s), refs.checkActions(s), refs.resolveInputs(s))
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)

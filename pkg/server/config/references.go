@@ -304,7 +304,7 @@ func Dangling[T any](refs *References, k *Kind[T], v *T) (fields []string) {
 			fields = append(fields, c.Field)
 		}
 	}
-	return append(fields, refs.declaredMarks(v)...)
+	return slices.Concat(fields, refs.declaredMarks(v), refs.inputMarks(v))
 }
 
 // faults returns the *tracker.FieldErrors among errs.
