@@ -71,8 +71,12 @@ func (a Ask) Check(answer string) error {
 }
 
 // fill gives a trigger an answer. example is the trigger without any answers.
-func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string) {
-	list := entries(answer)
+// picked, if set, has the answer's entries.
+func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string, picked []string) {
+	list := picked
+	if list == nil {
+		list = entries(answer)
+	}
 	days, _ := phrasebook.ParseDays(answer) // Check has accepted it
 	switch a.Kind {
 	case Column:
@@ -98,13 +102,13 @@ func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string) {
 	case People:
 		s.Do.Assign = []string{phrasebook.Turns(tracker.ParsePeople(list))}
 	case Person:
-		s.Do.Assign = tracker.ParsePeople(entries(literal(answer)))
+		s.Do.Assign = tracker.ParsePeople(literals(list))
 	case Words:
 		editPhrase(s, func(t *phrasebook.Term) { t.Values = list })
 	case Patterns:
 		editPhrase(s, func(t *phrasebook.Term) { t.Values = phrasebook.SplitPatterns(answer) })
 	case Label:
-		a.fillLabels(s, answer)
+		a.fillLabels(s, example, list)
 	}
 }
 
@@ -123,22 +127,29 @@ func (a Ask) fillColumn(s, example *trigger.SubscriptionSpec, answer string) {
 	}
 }
 
-func (a Ask) fillLabels(s *trigger.SubscriptionSpec, answer string) {
-	replace := func(list *[]string, labels []string) {
-		if i := slices.Index(*list, a.Example); i >= 0 {
+func (a Ask) fillLabels(s, example *trigger.SubscriptionSpec, labels []string) {
+	replace := func(list *[]string, original, labels []string) {
+		if i := slices.Index(*list, a.Example); i >= 0 && slices.Contains(original, a.Example) { // else it is another answer
 			*list = slices.Replace(*list, i, i+1, labels...)
 		}
 	}
-	if labels := entries(answer); len(labels) > 1 && slices.Equal(s.If.LabelsAll, []string{a.Example}) { // one of them is enough
+	if len(labels) > 1 && slices.Equal(example.If.LabelsAll, []string{a.Example}) { // one of them is enough
 		s.If.LabelsAll = nil
 		s.If.LabelsAny = labels
 	}
-	replace(&s.If.LabelsAll, entries(answer))
-	replace(&s.If.LabelsNone, entries(answer))
+	replace(&s.If.LabelsAll, example.If.LabelsAll, labels)
+	replace(&s.If.LabelsNone, example.If.LabelsNone, labels)
 	if s.Do != nil {
-		replace(&s.Do.AddLabels, entries(literal(answer)))
-		replace(&s.Do.RemoveLabels, entries(literal(answer)))
+		replace(&s.Do.AddLabels, example.Do.AddLabels, literals(labels))
+		replace(&s.Do.RemoveLabels, example.Do.RemoveLabels, literals(labels))
 	}
+}
+
+func literals(texts []string) (escaped []string) {
+	for _, text := range texts {
+		escaped = append(escaped, literal(text))
+	}
+	return escaped
 }
 
 // editPhrase changes the first phrase of a trigger's `when`.

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,8 @@ type Template struct {
 	Name, Title, About string
 	Asks               []Ask
 	File               string
+	// OnDeclared replaces texts of the file for a declared board, whose cards have display names and no tracker.
+	OnDeclared map[string]string `yaml:"declared"`
 }
 
 //go:embed templates.yaml
@@ -71,6 +74,10 @@ type Values struct {
 	Repository string
 	// Answers has those to the template's asks, by their fields. The example stays where one is missing.
 	Answers map[string]string
+	// IDs has the entries of the answers that were picked from a board's lists. An id may contain a comma.
+	IDs map[string][]string
+	// Declared says that an application declares Board.
+	Declared bool
 }
 
 // Fill returns the template's triggers with the given values.
@@ -79,6 +86,9 @@ func (t *Template) Fill(v *Values) []apply.Subscription {
 	examples := t.Parse().Triggers
 	for i := range triggers {
 		s := &triggers[i].SubscriptionSpec
+		if v.Declared {
+			t.fitDeclared(s)
+		}
 		if s.On.Zone != "" {
 			replaceText(s, strconv.Quote(s.On.Zone), strconv.Quote(v.Zone))
 		}
@@ -93,11 +103,21 @@ func (t *Template) Fill(v *Values) []apply.Subscription {
 		}
 		for _, ask := range t.Asks {
 			if answer := v.Answers[ask.Field()]; answer != "" && answer != ask.Default() {
-				ask.fill(s, &examples[i].SubscriptionSpec, answer)
+				ask.fill(s, &examples[i].SubscriptionSpec, answer, v.IDs[ask.Field()])
 			}
 		}
 	}
 	return triggers
+}
+
+// fitDeclared adapts a trigger to a declared board.
+func (t *Template) fitDeclared(s *trigger.SubscriptionSpec) {
+	if s.On.Cards == trigger.CardsIssues {
+		s.On.Cards = ""
+	}
+	for _, text := range slices.Sorted(maps.Keys(t.OnDeclared)) {
+		replaceText(s, text, t.OnDeclared[text])
+	}
 }
 
 func replaceIfSet(field *string, value string) {

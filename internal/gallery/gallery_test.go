@@ -38,7 +38,7 @@ func TestFillLeavesNoExample(t *testing.T) {
 	t.Parallel()
 	values := &Values{Board: "b", Bot: "x", Zone: "Asia/Tokyo", Schedule: "5 7 1 * *", Answers: map[string]string{
 		"column": "c", "reopen": "r", "text": "Pay ${5}", "person": "mona", "people": `@eve, o"neil,, li`, "label": "A, ${b}", "words": `Invoice, "x"`,
-		"patterns": "web/**, *.{css,js}", "idle": "9", "warn": "7", "close": "2 weeks", "ahead": "3",
+		"mark": "old", "patterns": "web/**, *.{css,js}", "idle": "9", "warn": "7", "close": "2 weeks", "ahead": "3",
 	}}
 	for _, template := range All() {
 		for _, s := range template.Fill(values) {

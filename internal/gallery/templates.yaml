@@ -1,5 +1,6 @@
 # The templates of the web UI, which `make docs` also writes into docs/automations.md.
 # The board, columns, bots and time zone of a file are examples: Template.Fill replaces them.
+# `declared` has texts to replace on a declared board.
 # Each of `asks` names an example that the user replaces. The web UI also asks for a schedule and its zone.
 - name: urgent
   title: Notify Slack
@@ -62,6 +63,7 @@
   asks:
     - {kind: column, label: Column for reviews, example: review}
     - {kind: person, label: Reviewer, example: octocat}
+  declared: {"Does ${card.name} have tests and docs?": "@${card.assignees} Please review ${card.display_name}."}
   file: |
     triggers:
       - name: review
@@ -120,7 +122,9 @@
     - {kind: column, label: Column for abandoned cards, example: dropped}
     - {kind: idle, name: warn, label: Days without activity before the warning, example: 60d, says: 60 days}
     - {kind: idle, name: close, label: Days between the warning and closing, example: 7d, says: a week}
+    - {kind: label, name: mark, label: Label that marks a stale card, example: stale}
     - {kind: label, label: Label that keeps a card open, example: pinned}
+  declared: {"card.open_pull_requests == 0 && !has(card.milestone) && !card.locked": ""}
   file: |
     triggers:
       - name: stale
@@ -168,6 +172,7 @@
     - {kind: column, label: Column for abandoned pull requests, example: dropped}
     - {kind: idle, name: warn, label: Days without activity before the warning, example: 30d, says: 30 days}
     - {kind: idle, name: close, label: Days between the warning and closing, example: 7d, says: a week}
+    - {kind: label, name: mark, label: Label that marks a stale pull request, example: stale}
     - {kind: label, label: Label that keeps a pull request open, example: pinned}
   file: |
     triggers:
@@ -208,6 +213,7 @@
   about: Comment on the day before a card is due.
   asks:
     - {kind: ahead, label: Days before the due date, example: 1d, says: tomorrow}
+  declared: {"This is due": "@${card.assignees} This is due"}
   file: |
     triggers:
       - name: due-tomorrow
@@ -242,7 +248,7 @@
         do:
           create: {board: team, issue: true, title: 'Update dependencies, week ${date(event.at, "%V", "Europe/Berlin")}'}
 - name: deploy
-  title: Call a service
+  title: Call a webhook
   about: Send a signed request when a card is finished.
   asks:
     - {kind: column, label: Column for finished cards, example: done}

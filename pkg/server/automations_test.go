@@ -37,7 +37,7 @@ func TestAutomations(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	scenarios := map[string]func(*automation){
-		"Call a service":              (*automation).callsService,
+		"Call a webhook":              (*automation).callsService,
 		"Notify Slack":                (*automation).notifiesSlack,
 		followGitHub:                  (*automation).followsIssues,
 		"Mirror cards":                (*automation).mirrors,

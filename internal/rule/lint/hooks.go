@@ -2,10 +2,12 @@ package lint
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,7 +21,7 @@ func (r *Tenant) warnOfHooks(w *warnings, s *trigger.Subscription) {
 		}
 		hooks, known := r.hooksOf(s.On.BoardID)
 		// The practice board and the presets have a trigger for merges before they have a connection.
-		early := len(hooks) == 0 && kind == tracker.KindMerged
+		early := len(hooks) == 0 && kind == tracker.KindMerged && r.featuresOf(s).MayConnect()
 		if !known || early || slices.ContainsFunc(hooks, emits) {
 			continue
 		}
@@ -31,6 +33,15 @@ func (r *Tenant) warnOfHooks(w *warnings, s *trigger.Subscription) {
 		}
 		w.add(fmt.Sprintf("on.kinds[%d]", i), "no connection of %s can fire %s: it needs %s", scopeOf(s), kind, needs)
 	}
+}
+
+// featuresOf returns what the subscription's board has, or without one the tenant.
+func (r *Tenant) featuresOf(s *trigger.Subscription) features.Set {
+	if r.board(s.On.BoardID).IsDeclared() {
+		return features.OfDeclaredBoard()
+	}
+	hooks, _ := r.Hooks()
+	return features.Of(slices.Collect(maps.Values(r.Boards)), slices.Collect(maps.Values(hooks)))
 }
 
 // warnOfPayload warns that only some events have the payload that the subscription reads.

@@ -65,6 +65,9 @@ func placeholders(zone string) map[string]string {
 		"‹all labels›": "card.labels", "‹labels›": `card.labels.join(", ")`, "‹all assignees›": "card.assignees", "‹assignees›": `card.assignees.join(", ")`,
 		"‹who did it›": "actor.login", "‹comment›": "event.comment.text", "‹date›": Date("%F", zone), "‹week›": Date("%V", zone),
 		"‹month›": Date("%B", zone),
+
+		"‹card›": "card.display_name", "‹board›": "card.board_title", "‹name of who did it›": "actor.display_name",
+		"‹label names›": `card.label_names.join(", ")`, "‹assignee names›": `card.assignee_names.join(", ")`,
 	}
 }
 

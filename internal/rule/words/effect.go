@@ -55,6 +55,8 @@ func (r *Rule) deed() Phrase {
 		return say("assign {} to the card and move it to {}", bot, r.column(s.ToColumn))
 	case s.Mode == trigger.ModePromote:
 		return say("assign {} to the card", bot)
+	case r.names.BotTitle != "":
+		return strong(r.names.BotTitle)
 	case r.names.Channel:
 		return say("notify {} on Slack", bot)
 	}

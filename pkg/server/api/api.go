@@ -187,6 +187,7 @@ func (a *API) register(api *routeTable) {
 	a.registerPeople(api)
 	a.registerAssignees(api)
 	a.registerDisplayNames(api)
+	a.registerFeatures(api)
 	a.registerInvitations(api)
 	a.registerMe(api)
 	subscriptionResource(a).register(api)

@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/message"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -160,10 +161,6 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		Title: "A test launch", Body: "This card does not exist. Somebody tries whether the bot answers.", Labels: []string{"test"},
 		OpenedBy: actor(ctx).Login(),
 	}
-	event := trigger.Event{TenantID: bot.TenantID, Source: trigger.SourceBoard, PagesURL: a.PagesURL(), BoardEvent: tracker.BoardEvent{
-		EID: key, Kind: tracker.KindMoved, At: now, Actor: actor(ctx), BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: 1,
-		ToColumn: card.ColumnID, After: card.Snapshot(),
-	}}
 	sub := &trigger.Subscription{ID: "test", Revision: 1}
 	subs, err := a.Store.Subscriptions().List(ctx, bot.TenantID)
 	if err != nil {
@@ -175,6 +172,14 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 			break
 		}
 	}
+	if err := a.likeRealCard(ctx, card, sub, subs); err != nil {
+		return nil, err
+	}
+	event := trigger.Event{TenantID: bot.TenantID, Source: trigger.SourceBoard, PagesURL: a.PagesURL(), BoardEvent: tracker.BoardEvent{
+		EID: key, Kind: tracker.KindMoved, At: now, Actor: actor(ctx), BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: 1,
+		ToColumn: card.ColumnID, After: card.Snapshot(),
+	}}
+	event.Names = declared.NewNames(ctx, a.Store.Boards(), a.Store, bot.TenantID)
 	args, err := match.Stored(sub).LaunchArgs(&event, card)
 	if err != nil {
 		return nil, &trigger.RefusedError{Why: "the args of the trigger " + sub.Name() + " can't be evaluated for a sample card: " + err.Error()}
@@ -193,6 +198,11 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		Card:         &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Key: card.AppKey, Rev: card.Rev, Title: card.Title, Body: card.Body},
 		Subscription: trigger.LaunchSubscription{ID: sub.ID, Name: sub.Name(), Revision: sub.Revision},
 		Bot:          trigger.LaunchBot{ID: bot.ID, Name: bot.Name()}, Args: args, Vars: vars,
+	}
+	if isWorded := bot.KindOf() == trigger.BotSlack || bot.Body != ""; isWorded && card.OnDeclaredBoard {
+		if err := message.Complete(ctx, &body, message.Sources{Row: &trigger.Effect{}, Trigger: sub, Card: card, Triggers: a.Store.Subscriptions()}); err != nil {
+			return nil, err
+		}
 	}
 	sample := &match.Launch{Event: &event, Card: card, Args: args, Key: key, Message: message.Plain(&body)}
 	if bot.KindOf() == trigger.BotSlack {

@@ -24,6 +24,7 @@ type memberOperation struct {
 // memberOperations defines the role member (T13, members). Every other operation of a tenant is denied.
 var memberOperations = map[string]memberOperation{
 	"get-tenant":     {},
+	"get-features":   {},
 	"list-assignees": {},
 	"list-pauses":    {},
 	"get-progress":   {},

@@ -47,6 +47,7 @@ func calls() map[string]string {
 
 		"list-assignees":    "/v1/tenants/acme/assignees",
 		"get-display-names": "/v1/tenants/acme/display-names",
+		"get-features":      "/v1/tenants/acme/features",
 
 		"export-tenant": "/v1/tenants/acme/export",
 		"list-cards":    "/v1/tenants/acme/cards?bot=" + servertest.BotID,
@@ -190,6 +191,7 @@ func badParameters() []badParameter {
 		{"list-fleet-audit", "limit", "/v1/audit?limit=" + in, "query.limit"},
 		{"list-tokens", "after", "/v1/tokens?after=" + in, "query.after"},
 		{"list-tokens", "limit", "/v1/tokens?limit=" + in, "query.limit"},
+		{"get-features", "tenant", "/v1/tenants/" + at + "/features", "path.tenant"},
 		{"list-assignees", "tenant", "/v1/tenants/" + at + "/assignees", "path.tenant"},
 		{"list-assignees", "board", "/v1/tenants/acme/assignees?board=" + in, "query.board"},
 		{"list-assignees", "after", "/v1/tenants/acme/assignees?after=" + in, "query.after"},

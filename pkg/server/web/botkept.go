@@ -29,7 +29,7 @@ func showsRuns(s *trigger.BotSpec) bool {
 
 // Kept returns the fields of the bot that its form has no input for.
 func (f *botForm) Kept() (out []string) {
-	shown := append([]string{"kind", "for_members"}, botInputs[f.KindOf()]...)
+	shown := append([]string{"kind", "for_members", "title"}, botInputs[f.KindOf()]...)
 	if showsRuns(&f.BotSpec) {
 		shown = append(shown, runInputs...)
 	}

@@ -373,7 +373,7 @@ func (p *Pages) typed(c *call, data *botForm) {
 func readBot(form url.Values, b *api.Bot) error {
 	kind := trigger.BotKind(form.Get("kind"))
 	if kind != b.KindOf() {
-		b.BotSpec = trigger.BotSpec{}
+		b.BotSpec = trigger.BotSpec{Title: b.Title, Inputs: b.Inputs}
 	}
 	b.Kind = kind
 	b.Secret = form.Get("secret")
@@ -381,6 +381,9 @@ func readBot(form url.Values, b *api.Bot) error {
 		b.Secret = ""
 	}
 	b.ForMembers = form.Has("for_members")
+	if form.Has("title") {
+		b.Title = form.Get("title")
+	}
 	readRights(form, &b.BotSpec)
 	readRecord(form, &b.BotSpec)
 	var errs []error

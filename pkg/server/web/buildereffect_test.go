@@ -101,14 +101,14 @@ func TestEditor_AnActionHasOnlyTheStepsShown(t *testing.T) {
 func TestEditor_LeadsToAMissingBot(t *testing.T) {
 	t.Parallel()
 	v := setup(t).as(t, trigger.RoleEditor)
-	e := v.edit(t, "new").set("event", "created", "bot", newBot+"notify")
-	require.Contains(t, e.page.Body, "/w/acme/bots/new?recipe=slack")
+	e := v.edit(t, "new").set("event", "created", "bot", newBot+"launch")
+	require.Contains(t, e.page.Body, `href="/w/acme/bots/new" target="_blank"`)
 	require.False(t, e.save())
-	v.post(t, "/w/acme/bots/new", "kind", "slack", "name", "channel", "url", "https://slack.example/hook")
+	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "coder")
 	e.preview()
-	require.Equal(t, "channel", e.shown().Get("bot"))
-	require.Contains(t, v.get(t, "/w/acme/bots/channel").Body, "/triggers/new?bot=channel")
-	require.Equal(t, "channel", v.edit(t, "new?bot=channel").shown().Get("bot"))
+	require.Equal(t, "coder", e.shown().Get("bot"))
+	require.Contains(t, v.get(t, "/w/acme/bots/coder").Body, "/triggers/new?bot=coder")
+	require.Equal(t, "coder", v.edit(t, "new?bot=coder").shown().Get("bot"))
 }
 
 func TestEditor_ShowsResultsForARealCard(t *testing.T) {

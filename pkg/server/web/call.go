@@ -45,10 +45,13 @@ type call struct {
 	// problems and feeds are shared by all calls.
 	problems *cache.Map[string, recentProblems]
 	feeds    *cache.Map[string, feedState]
+	// directories is likewise shared. directoryErr is the first error of reading one.
+	directories  *directoryCache
+	directoryErr error
 }
 
 func (p *Pages) newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems, feeds: &p.feeds}
+	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems, feeds: &p.feeds, directories: &p.directories}
 }
 
 // client returns a client of the API with a visitor's token.

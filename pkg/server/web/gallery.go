@@ -26,7 +26,7 @@ type templatePage struct {
 	*gallery.Template
 	gallery.Values
 	Questions []editor.Control
-	// Lacking is the kind of bot that the visitor has to add first, if any.
+	// Lacking is the kind of bot whose address the page asks for, if any.
 	Lacking  *editor.BotUse
 	Triggers []apply.Subscription
 	// Taken has the template's names that the tenant already uses.
@@ -40,7 +40,9 @@ type templatePage struct {
 	Plan       *plan.Plan
 	YAML       string
 	NotPlanned notPlannedSetup
-	People     knownPeople
+	Lists      []suggestionList
+	// Tested is what came of a test launch to that address.
+	Tested said
 
 	words *editor.Vocabulary
 	form  url.Values
@@ -50,7 +52,11 @@ type templatePage struct {
 
 // Sentence says what one of the triggers does.
 func (d *templatePage) Sentence(s *apply.Subscription) template.HTML {
-	return styled(d.words.Rule(&s.SubscriptionSpec).Sentence()).html()
+	spec := s.SubscriptionSpec
+	if d.Lacking != nil {
+		spec.BotID = "a new " + d.Lacking.Noun
+	}
+	return styled(d.words.Rule(&spec).Sentence()).html()
 }
 
 // TitleOf returns the title of one of the tenant's triggers, if it has one.
@@ -79,8 +85,12 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	_ = c.ParseForm() // an answer that can't be read is asked for again
 	d.form = c.Form
 	d.Board = board.Name
-	d.People = c.knownPeople(d.Board)
+	d.Declared = board.Declared
+	if d.AsksBoard() {
+		d.ask(editor.Control{Name: "board", Label: "Board", Value: d.Board, Options: d.boardChoices()})
+	}
 	d.Answers = make(map[string]string)
+	d.IDs = make(map[string][]string)
 	d.hooks = slices.DeleteFunc(slices.Clone(d.words.Hooks), func(h api.Hook) bool { return h.BoardID != d.Board })
 	for _, ask := range d.Asks {
 		if ask.Example == droppedColumn {
@@ -107,10 +117,47 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	}
 	d.Triggers = d.Fill(&d.Values)
 	d.chooseNames()
-	return d, nil
+	return d, c.directoryErr
+}
+
+// AsksBoard reports whether the board is one of the questions.
+func (d *templatePage) AsksBoard() bool { return d.Declared && len(d.words.Boards) > 1 }
+
+// boardChoices returns the boards that the template goes with, and the chosen one.
+func (d *templatePage) boardChoices() []editor.Option {
+	triggers := d.Parse().Triggers
+	return slices.DeleteFunc(d.words.BoardOptions(), func(o editor.Option) bool {
+		return o.Value != d.Board && !d.words.FeaturesOf(o.Value).Fits(&triggers[0].SubscriptionSpec)
+	})
+}
+
+// answerLists has the board's list for each kind of answer that names people or labels.
+var answerLists = map[gallery.Kind]string{gallery.Label: editor.LabelList, gallery.Person: editor.PeopleList, gallery.People: editor.PeopleList}
+
+// answerByName asks for entries of one of the board's lists, and returns their ids.
+func (d *templatePage) answerByName(ask gallery.Ask, list string) string {
+	directory := d.words.Directory(d.Board, list)
+	question := editor.Control{Name: ask.Field(), Label: ask.Label, List: list, Hint: "type to search"}
+	if id, found := directory.ID(ask.Default()); found {
+		question.Value = directory.Text(id)
+	}
+	entries := editor.SplitList(d.ask(question))
+	for i, entry := range entries {
+		id, found := directory.ID(entry)
+		if !found {
+			d.Questions[len(d.Questions)-1].Wrong = directory.Why(editor.Nouns[list], entry)
+			return ""
+		}
+		entries[i] = id
+	}
+	d.IDs[ask.Field()] = entries
+	return strings.Join(entries, ", ")
 }
 
 func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string {
+	if list := answerLists[ask.Kind]; list != "" && d.words.Directory(d.Board, list).Picker != nil {
+		return d.answerByName(ask, list)
+	}
 	question := editor.Control{Name: ask.Field(), Label: ask.Label, Value: ask.Default(), Hint: "such as " + ask.Example}
 	switch ask.Kind {
 	case gallery.People:
@@ -120,9 +167,9 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 		columns = d.withoutNotPlanned(columns)
 		stages := workflow.StagesOf(columns)
 		question.Value = cmp.Or(map[string]string{"ready": stages.Ready, "review": stages.Review, "done": stages.Done}[ask.Example], stages.Todo)
+		question.Options = d.words.ColumnOptions(d.Board, columns)
 		var certain []string
 		for _, c := range columns {
-			question.Options = append(question.Options, editor.Option{Value: c.ID, Text: c.Title()})
 			if strings.EqualFold(c.Title(), ask.Example) || (c.Terminal && ask.Example == "done") {
 				certain = append(certain, c.ID)
 			}
@@ -133,20 +180,27 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 	}
 	answer := d.ask(question)
 	if err := ask.Check(answer); err != nil {
-		d.Questions[len(d.Questions)-1].Wrong = err.Error()
+		d.Questions[len(d.Questions)-1].Wrong = "It " + err.Error() + "."
 		return ""
 	}
 	return answer
 }
 
 func (d *templatePage) chooseBot(use *editor.BotUse) {
-	switch names := d.words.BotsFor(use); len(names) {
-	case 0:
-		d.Lacking = use
-	case 1:
+	switch names := d.words.BotsFor(use); {
+	case len(names) == 0:
+		d.Bot = use.Placeholder()
+	case len(names) == 1 && !d.words.ByMember:
 		d.Bot = names[0]
 	default:
-		d.Bot = d.ask(menuOf("bot", "Which "+use.Noun, names))
+		question := menuOf("bot", "Which "+use.Noun, names)
+		question.Options = append(question.Options, editor.Option{Value: use.Placeholder(), Text: "another " + use.Noun})
+		d.Bot = d.ask(question)
+	}
+	if d.Bot == use.Placeholder() {
+		d.Lacking = use
+		d.Bot = ""
+		d.ask(use.AddressControl())
 	}
 }
 
@@ -189,9 +243,6 @@ func (d *templatePage) chooseNames() {
 
 // unfinished says what the visitor has to do before the template can be added, if anything.
 func (d *templatePage) unfinished() string {
-	if d.Lacking != nil {
-		return "add the " + d.Lacking.Noun + " first"
-	}
 	for _, q := range d.Questions {
 		if strings.Trim(q.Value, ", ") == "" && q.Name != "zone" {
 			return "fill in “" + q.Label + "” first"
@@ -214,7 +265,7 @@ func (d *templatePage) check(c *call) error {
 		} else if err != nil {
 			return err
 		}
-		d.Warnings = slices.Compact(append(d.Warnings, editor.WarningWords(dry.Warnings)...))
+		d.Warnings = slices.Compact(append(d.Warnings, d.words.WarningWords(d.Board, dry.Warnings)...))
 		starters = append(starters, d.words.StartedBy(d.Triggers[i].Name, &d.Triggers[i].SubscriptionSpec)...)
 	}
 	slices.Sort(starters)
@@ -242,7 +293,14 @@ func (p *Pages) template(c *call) (*page, error) {
 		}
 		d.YAML += text
 	}
-	if d.unfinished() == "" {
+	lists := []editor.NameList{{ID: editor.PeopleList, Board: d.Board, List: editor.PeopleList}, {ID: editor.LabelList, Board: d.Board, List: editor.LabelList}}
+	if d.Lists, err = c.suggestions(d.words, lists); err != nil {
+		return nil, err
+	}
+	if d.Tested, err = c.testAddress(d.words, d.Lacking); err != nil {
+		return nil, err
+	}
+	if d.unfinished() == "" && d.Lacking == nil {
 		err = d.check(c)
 		if !c.isMember() { // the plan takes a file
 			err = cmp.Or(err, d.readPlan(c))
@@ -257,11 +315,26 @@ func (p *Pages) templateAdd(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if missing := d.unfinished(); missing != "" {
+		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: missing}
+	}
+	if d.Lacking == nil {
+		return d.add(c)
+	}
+	return c.withNewBot(d.words, d.Lacking, strings.TrimSpace(d.form.Get(editor.AddressField)), func(bot string) (string, error) {
+		d.Bot = bot
+		d.Triggers = d.Fill(&d.Values)
+		d.chooseNames()
+		return d.add(c)
+	})
+}
+
+func (d *templatePage) add(c *call) (string, error) {
 	if err := d.check(c); err != nil {
 		return "", err
 	}
-	if d.unfinished() != "" || len(d.Errors) > 0 {
-		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: cmp.Or(d.unfinished(), "nothing was added")}
+	if len(d.Errors) > 0 {
+		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "nothing was added. " + strings.Join(d.Errors, " ")}
 	}
 	if err := d.NotPlanned.apply(c, d.Board); err != nil {
 		return "", err

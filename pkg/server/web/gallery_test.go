@@ -75,7 +75,7 @@ func TestTemplatesFitTheBoard(t *testing.T) {
 	v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Icebox, Up next, Doing, Ready for review, Shipped")
 
 	stale := v.openTemplate(t, "stale")
-	require.Equal(t, []string{"column", "warn", "close", "label"}, stale.questions())
+	require.Equal(t, []string{"column", "warn", "close", "mark", "label"}, stale.questions())
 	require.True(t, stale.set("column", "shipped").save())
 	require.Equal(t, "shipped", s.savedTrigger(t, "stale-close").Do.Move)
 	v.get(t, "/w/acme/triggers/new?template=stale").shows(t, "stale-close-2", "You may have added this template before")
@@ -88,7 +88,7 @@ func TestTemplatesFitTheBoard(t *testing.T) {
 
 	require.False(t, v.openTemplate(t, "due-tomorrow").set("zone", "Mars").save())
 	notify := v.openTemplate(t, "notify")
-	require.Contains(t, notify.page.Body, `/w/acme/bots/new?recipe=slack"`)
+	require.Contains(t, notify.questions(), "address")
 	require.False(t, notify.save())
 	require.Equal(t, http.StatusNotFound, v.get(t, "/w/acme/templates/none").Status)
 	stored, err := s.Mem.Subscriptions().List(t.Context(), "acme")

@@ -55,12 +55,10 @@ func (d *templatePage) withoutNotPlanned(columns []tracker.Column) []tracker.Col
 // such column, it proposes a new one.
 func (d *templatePage) chooseNotPlanned(ask gallery.Ask, board *api.Board) string {
 	question := editor.Control{Name: ask.Field(), Label: ask.Label, Value: d.notPlannedColumn(board.Columns)}
-	for _, c := range board.Columns {
-		question.Options = append(question.Options, editor.Option{Value: c.ID, Text: c.Title()})
-	}
+	question.Options = d.words.ColumnOptions(d.Board, board.Columns)
 	added := tracker.NewColumn("Dropped", board.Columns)
 	added.Terminal = true
-	if question.Value == "" && d.words.ByMember { // they can't add a column
+	if question.Value == "" && (d.words.ByMember || board.Declared) { // the visitor can't add a column
 		question.Value = workflow.StagesOf(board.Columns).Done
 	} else if question.Value == "" {
 		question.Value = added.ID

@@ -6,10 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/gallery"
-	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -74,15 +71,6 @@ func (c *call) triggerSummary(d *triggerPage) (*page, error) {
 	data := &triggerSummary{Subscription: d.Stored, Sentence: styled(d.Rule(&d.Stored.SubscriptionSpec).Sentence()).html(), Log: log}
 	data.Why, err = c.triggerWhy(d.Stored)
 	return &page{Template: "trigger-summary", Title: shownName(d.Stored), Tab: "triggers", Data: data}, err
-}
-
-// usableTemplates returns the templates whose triggers the visitor may create.
-func (c *call) usableTemplates() []gallery.Template {
-	if !c.isMember() {
-		return gallery.All()
-	}
-	lacksCard := func(s apply.Subscription) bool { return !member.MayUseKinds(s.On.Kinds) }
-	return slices.DeleteFunc(slices.Clone(gallery.All()), func(t gallery.Template) bool { return slices.ContainsFunc(t.Parse().Triggers, lacksCard) })
 }
 
 // codedForMembers is coded without the sentences that advise a command, which members can't run.

@@ -2,6 +2,8 @@ package web
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,11 +35,12 @@ type triggerPage struct {
 	// Edited says that the page has changes that are not saved.
 	Edited bool
 	// At is the address of the trigger. A preview has another one.
-	At     string
-	YAML   string
-	Labels []string
-	People knownPeople
-	Would  would
+	At    string
+	YAML  string
+	Lists []suggestionList
+	Would would
+	// Tested is what came of a test launch to a new address.
+	Tested said
 	Offer  runOffer
 	Log    []triggerDeed
 	Why    *triggerWhy
@@ -61,6 +64,11 @@ func (d *triggerPage) Typed(name string) string {
 		return d.form.Get(name)
 	}
 	return d.Values().Get(name)
+}
+
+// Fingerprint stands for YAML on a member's page. The script compares it to detect unsaved changes.
+func (d *triggerPage) Fingerprint() string {
+	return base64.RawURLEncoding.EncodeToString(new(sha256.Sum256([]byte(d.YAML)))[:])
 }
 
 // CopyOf returns the trigger that a new one duplicates, if any.
@@ -108,6 +116,8 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		c.form.Problem = "" // each stands at its field
 	}
 	d.Suggested = d.NameFrom(d.Template)
+	// A preview needs no address.
+	unreadable = slices.DeleteFunc(unreadable, func(f client.Field) bool { return f.Field == editor.AddressField })
 	if d.Would.Hint = d.Note(unreadable, false); d.Would.Hint == "" {
 		if d.Would, err = c.would(d); err != nil {
 			return nil, err
@@ -117,20 +127,19 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if d.YAML, err = (apply.Subscription{Named: named, SubscriptionSpec: d.Spec}).YAML(); err != nil {
 		return nil, err
 	}
-	if form.Get("live") == "" { // the script has them already
-		d.People = c.knownPeople("")
-		d.Labels, err = c.labels()
-		if err == nil && d.Name != "" {
-			d.Log, err = c.triggerLog(d.Name)
-		}
-		if err == nil && d.Name != "" {
+	if d.Lists, err = c.suggestions(words, d.NameLists()); err != nil {
+		return nil, err
+	}
+	if d.Tested, err = c.testAddress(words, d.NewBot()); err != nil {
+		return nil, err
+	}
+	if form.Get("live") == "" && d.Name != "" { // the script has them already
+		if d.Log, err = c.triggerLog(d.Name); err == nil {
 			d.Why, err = c.triggerWhy(d.Stored)
 		}
-		if d.Name != "" {
-			// The page is also where people stop a sweep, so it has to open without this.
-			_, _ = c.api.Get(c.Context(), c.path("subscriptions", d.Name, "progress"), nil, &d.Progress)
-			d.Versions = c.versionList(d)
-		}
+		// The page is also where people stop a sweep, so it has to open without this.
+		_, _ = c.api.Get(c.Context(), c.path("subscriptions", d.Name, "progress"), nil, &d.Progress)
+		d.Versions = c.versionList(d)
 	}
 	return pg, err
 }
@@ -147,6 +156,9 @@ func (c *call) wholeVocabulary() (words *editor.Vocabulary, err error) {
 	if err == nil {
 		words.Hooks, err = c.hooks()
 	}
+	if err == nil {
+		err = c.describe(words)
+	}
 	return words, err
 }
 
@@ -162,15 +174,17 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 	d.Template = gallery.Named(c.FormValue("template"))
 	d.Draft = editor.DraftFrom(trigger.SubscriptionSpec{})
 	switch {
-	case c.Method == http.MethodPost:
+	case c.Method == http.MethodPost && (d.Template == nil || c.PostForm.Has("base")): // a template's form has no draft
 		d.ETag = c.PostForm.Get("etag")
 		d.Draft, err = editor.BaseOf(c.PostForm)
 		return c.PostForm, err
 	case d.Name != "" && query.Has("version"):
 		err = d.loadVersion(c)
+		d.Draft.MarkStored()
 	case d.Name != "":
 		d.Template = nil
 		d.Draft = editor.DraftFrom(d.Stored.SubscriptionSpec)
+		d.Draft.MarkStored()
 	case query.Has("copy"):
 		var original api.Subscription
 		_, err = c.api.Get(c.Context(), c.path("subscriptions", query.Get("copy")), nil, &original)
@@ -178,6 +192,7 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		original.Title = ""
 		d.Draft = editor.DraftFrom(original.SubscriptionSpec)
 		d.Draft.CopyOf = original.Name
+		d.Draft.MarkStored()
 	case query.Has("notify"):
 		var original api.Subscription
 		_, err = c.api.Get(c.Context(), c.path("subscriptions", query.Get("notify")), nil, &original)
@@ -235,6 +250,9 @@ func (c *call) labels() ([]string, error) {
 // triggerSave saves the trigger, or creates it.
 func (p *Pages) triggerSave(c *call) (string, error) {
 	words, err := c.vocabulary()
+	if err == nil {
+		err = c.describe(words)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -242,12 +260,26 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	if b.Draft, err = editor.BaseOf(c.PostForm); err != nil {
 		return "", err
 	}
-	if wrong := b.Read(c.PostForm); len(wrong) > 0 {
+	wrong := b.Read(c.PostForm)
+	if c.directoryErr != nil {
+		return "", c.directoryErr
+	}
+	if len(wrong) > 0 {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Fields: wrong}
 	}
 	if b.Unseen {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "not saved yet: your last choice has changed other parts of the trigger. Check them, then save again"}
 	}
+	if b.NewBot() == nil {
+		return p.triggerWrite(c, b)
+	}
+	return c.withNewBot(words, b.NewBot(), b.Address, func(bot string) (string, error) {
+		b.UseNewBot(bot)
+		return p.triggerWrite(c, b)
+	})
+}
+
+func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
 	body := api.Subscription{SubscriptionSpec: b.Spec}
 	if body.Name = c.PathValue("name"); body.Name == "" {
 		return p.triggerCreate(c, &body, b.NameFrom(gallery.Named(c.PostForm.Get("template"))))
@@ -257,7 +289,7 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 		match = "*"
 	}
 	var saved api.Subscription
-	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path("subscriptions", body.Name), Body: body, IfMatch: match}, &saved)
+	_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path("subscriptions", body.Name), Body: body, IfMatch: match}, &saved)
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusPreconditionFailed {
 		refused.Fields = []client.Field{{Field: "etag", Message: wording.Sentence(refused.Detail)}}
 	}

@@ -95,12 +95,15 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Timed = s.Type() == ruletype.Timer
 	if s.Do == nil && s.BotID == "" {
 		needsCertainKind := d.Type() == ruletype.Digest || s.Feed
-		usable := slices.IndexFunc(d.Bots, d.MayLaunch)
-		if usable < 0 || d.Lacking() != nil || needsCertainKind {
+		switch s.BotID = d.StandIn(); {
+		case d.NewBot() != nil && s.BotID == "":
+			w.Hint = "Paste the address and save. This panel then shows what the trigger would do."
+			return w, nil
+		case d.NewBot() != nil:
+		case s.BotID == "" || d.Lacking() != nil || needsCertainKind:
 			w.Hint = d.Note([]client.Field{{Field: "bot"}}, false)
 			return w, nil
 		}
-		s.BotID = d.Bots[usable].Name // which one does not matter here
 	}
 	w.All = c.wantsAll()
 	if c.canEdit() {
@@ -138,9 +141,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	switch {
 	case !s.Sweeps() && !s.Timed() && !onPushes:
 		w.CanFire = d.Mentions(dry.CanFire)
-		w.Forecast = dry.Incomplete
+		w.Forecast = d.ForVisitor(dry.Incomplete)
 	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
-		w.Forecast = dry.Forecast
+		w.Forecast = d.ForVisitor(dry.Forecast)
 	}
 	if s.Alerts() {
 		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
@@ -251,7 +254,7 @@ func (c *call) times(d *triggerPage, w *would) error {
 		return nil
 	}
 	if skipped := d.Stored.Skipped; skipped.Why != "" {
-		why := "triggerd was down, or the trigger was paused"
+		why := "The server was down, or the trigger was paused"
 		if skipped.Why == trigger.SkipOverlap {
 			why = "The previous run was still in progress"
 		}

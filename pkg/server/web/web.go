@@ -58,6 +58,8 @@ type Pages struct {
 	problems cache.Map[string, recentProblems]
 	// feeds has the state of each tenant's feed, for members.
 	feeds cache.Map[string, feedState]
+	// directories has the people and labels of declared boards, for the editor.
+	directories directoryCache
 }
 
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.

@@ -52,7 +52,7 @@ func TestARejectedBodyIsCorrected(t *testing.T) {
 	p := s.open(t, "/w/acme/boards/work")
 	p.Click("[data-column=ready] .add-trigger", "")
 	p.Fill("Name", "ship")
-	p.Fill("What it does", "call a service: desk")
+	p.Fill("What it does", "call a webhook: desk")
 	p.See("#says", "would have fired for no card")
 	p.Click(".head button", "Save")
 	p.See("#say", "ship")

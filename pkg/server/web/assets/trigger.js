@@ -6,7 +6,7 @@ addEventListener('DOMContentLoaded', () => {
   const form = document.getElementById('trigger')
   if (!form?.dataset.preview) return
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone // schedules begin with it
-  const yaml = () => document.getElementById('yaml').textContent
+  const yaml = () => document.getElementById('yaml')?.textContent
   const saved = 'edited' in form.dataset ? null : yaml()
   let timer, running, behind = false, leaving = false
 
@@ -43,7 +43,7 @@ addEventListener('DOMContentLoaded', () => {
     if (!old.matches('input, select, textarea') || old.form !== form) return
     const typing = old === document.activeElement && old.matches('textarea, input:not([type=radio], [type=checkbox])')
     const onlyTrimmed = old.matches('.expression > *') && typed.trim() === value // a variable may follow the space
-    const wanted = typing || onlyTrimmed ? typed : value
+    const wanted = typing || onlyTrimmed || 'secret' in old.dataset ? typed : value // no page repeats a secret
     if (old.value !== wanted) old.value = wanted
     old.checked = checked
   }
@@ -54,6 +54,7 @@ addEventListener('DOMContentLoaded', () => {
     const values = new URLSearchParams(new FormData(form))
     values.set('live', '1')
     values.set('here', here)
+    for (const list of lists()) values.append('has', list.dataset.of)
     if (button) values.set(button.name, button.value)
     let page
     try {
@@ -69,19 +70,29 @@ addEventListener('DOMContentLoaded', () => {
       return
     }
     if (mine !== running || !page.getElementById('says')) return
+    show(page)
+    if (button) nextAfter(button)?.focus()
+  }
+
+  function show(page) {
     // The hidden draft and the controls change together, so the form always means what it shows.
     for (const old of form.querySelectorAll('[data-swap]')) patch(old, page.getElementById(old.id))
+    for (const list of page.querySelectorAll('#suggestions > :not([data-kept])')) {
+      document.getElementById(list.id)?.remove()
+      document.getElementById('suggestions').append(list)
+    }
+    suggest({ target: document.activeElement })
     const name = form.elements.name, suggested = page.querySelector('[name=name]')
     if (name && suggested) name.placeholder = suggested.placeholder
     behind = false
     times(form)
     if (target) offerVariables()
-    if (button) nextAfter(button)?.focus()
   }
 
   // The control that gets the focus after a button, which may be gone by now.
   function nextAfter({ name, value }) {
     if (name === 'all') return form.querySelector('#cards li a')
+    if (value === 'test') return null
     if (name === 'press') return form.querySelector('[popovertarget=and]') ?? form.elements.event
     if (!value.startsWith('phrase.')) return [...form.querySelectorAll(`[name="${value}"]`)].find(e => !e.value)
     const menu = [...form.querySelectorAll('select[name^="phrase."]')].at(-1)
@@ -132,14 +143,24 @@ addEventListener('DOMContentLoaded', () => {
       input.dispatchEvent(new Event('input', { bubbles: true }))
     }
   })
-  // A browser compares suggestions with the whole input, so in a list each begins with the entries before it.
-  function suggestNext({ target: input }) {
-    if (!input.matches('[list=people], [list=labels]') || !input.list) return
+  // A board can have thousands of people, so a list holds only the first that match what is being typed.
+  const lists = () => document.getElementById('suggestions').children
+  const suggestionsMax = 100
+  function suggest({ target: input }) {
+    const list = input?.list
+    if (!list?.dataset.of) return
+    list.entries ??= [...list.options].map(({ value }) => ({ value, folded: value.toLowerCase() }))
+    // A browser compares suggestions with the whole input, so in a list each begins with the entries before it.
     const before = input.value.match(/^.*,\s*/)?.[0] ?? ''
-    for (const option of input.list.options) option.value = before + (option.dataset.entry ??= option.value)
+    const typed = input.value.slice(before.length).trim().toLowerCase()
+    const first = list.entries.filter(e => e.folded.startsWith(typed))
+    const others = list.entries.filter(e => e.folded.indexOf(typed) > 0)
+    const values = [...first, ...others].slice(0, suggestionsMax).map(e => before + e.value)
+    const same = values.length === list.options.length && values.every((value, i) => value === list.options[i].value)
+    if (!same) list.replaceChildren(...values.map(value => new Option('', value)))
   }
-  form.addEventListener('input', suggestNext)
-  form.addEventListener('focusin', suggestNext)
+  form.addEventListener('input', suggest)
+  form.addEventListener('focusin', suggest)
   // The reader may have added the missing bot, or signed in again, in another tab.
   addEventListener('focus', () => { if (document.getElementById('lacking') || saysSignedOut()) later(0) })
   // Enter does not save what is half written.
@@ -148,8 +169,36 @@ addEventListener('DOMContentLoaded', () => {
     e.preventDefault()
     later(0)
   })
-  form.addEventListener('submit', () => { leaving = true })
-  addEventListener('pageshow', () => { leaving = false })
+  form.addEventListener('submit', e => {
+    const saves = !e.submitter?.hasAttribute('formaction')
+    if (saves && form.querySelector('[data-secret]')?.value) {
+      e.preventDefault()
+      saveInPlace(e.submitter)
+    } else leaving = true
+  })
+  // The page of a rejected form lacks the address that was pasted, so the script stays on this one.
+  let saving = false
+  async function saveInPlace(button) {
+    if (saving) return
+    saving = true
+    clearTimeout(timer)
+    running = null
+    try {
+      const answer = await fetch(form.getAttribute('action'), { method: 'POST', body: new URLSearchParams(new FormData(form, button)) })
+      const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
+      leaving = answer.redirected || answer.status === 401
+      if (answer.redirected) return location.assign(answer.url)
+      if (leaving) return form.submit() // the next page keeps the form during the sign-in
+      if (page.getElementById('says')) show(page)
+      const why = page.querySelector('main [role=alert], main .error:not(:empty)')
+      say(why?.textContent.trim() || 'The trigger was not saved.', { bad: true })
+    } catch {
+      say('The server did not respond.', { bad: true })
+    } finally {
+      saving = leaving
+    }
+  }
+  addEventListener('pageshow', () => { leaving = saving = false })
   addEventListener('beforeunload', e => {
     if (!leaving && !('template' in form.dataset) && (behind || yaml() !== saved)) e.preventDefault()
   })

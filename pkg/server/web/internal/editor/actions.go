@@ -100,7 +100,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 			f.Value = *f.text
 		}
 		if f.Options != nil {
-			f.Options = withValue(f.Options, f.Value)
+			f.Options = b.withValue(f.Options, f.Value)
 		} else if name != "create.repository" {
 			f.Path = f.Name
 			f.Value = b.shorten(f.Value)
@@ -124,7 +124,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 	c := a.Create
 	creates = []actionField{
 		field("create.title", "", actionField{text: &c.Title}),
-		field("create.board", "", actionField{text: &c.BoardID, Control: Control{Options: b.boardMenu("the trigger’s board")}}),
+		field("create.board", "", actionField{text: &c.BoardID, Control: Control{Options: b.newCardBoards()}}),
 		field("create.column", "by default, the first", actionField{text: &c.Column}),
 		field("create.labels", "", actionField{list: &c.Labels}),
 		field("create.assignees", "", actionField{list: &c.Assignees, Control: Control{List: "people"}}),
@@ -132,7 +132,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		field("create.links", "", actionField{list: &c.Links}),
 		field("create.body", "", actionField{text: &c.Body, Control: Control{Multiline: true}}),
 	}
-	if b.Type().Allows(ruletype.NewIssue) && !b.ByMember {
+	if b.Type().Allows(ruletype.NewIssue) && !b.ByMember && (b.Features.Connection || c.Issue) {
 		where := []Option{{"", "a card on the board only"}, {flagText(true), "an issue on the board’s tracker"}}
 		creates = append(creates, field("create.issue", "", actionField{flag: &c.Issue, Control: Control{Options: where}}))
 		if c.Issue {
@@ -140,6 +140,23 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		}
 	}
 	return edits, creates
+}
+
+// newCardBoards returns the boards on which an action can create a card.
+func (b *Builder) newCardBoards() []Option {
+	own := "the trigger’s board"
+	if !b.Has().NewCards {
+		own = "which board?"
+	}
+	return slices.DeleteFunc(b.boardMenu(own), func(o Option) bool { return o.Value != "" && !b.FeaturesOf(o.Value).NewCards })
+}
+
+// shownEdits returns the fields of an action in `then` as the page has them.
+func (b *Builder) shownEdits(edits []actionField) []actionField {
+	for i, f := range edits {
+		edits[i].Value = b.named(b.board(), f.List, f.Value)
+	}
+	return slices.DeleteFunc(edits, func(f actionField) bool { return f.lock != nil && f.Value == "" && !b.offersStep(stepLock) })
 }
 
 // lockMenu returns the states that an action can give a conversation.
@@ -172,8 +189,9 @@ func (b *Builder) Actions() (forms []actionForm) {
 	for _, slot := range b.actionSlots() {
 		form := actionForm{Path: slot.path, Title: slot.title, Does: "Nothing"}
 		form.Edits, form.NewCard = b.actionFields(slot.path, editable(*slot.action))
+		form.Edits = b.shownEdits(form.Edits)
 		form.Open = b.Error(slot.path) != ""
-		form.Creates = !b.HasCard() || (*slot.action != nil && (*slot.action).Create != nil)
+		form.Creates = (!b.HasCard() && b.offersStep(stepCreate)) || (*slot.action != nil && (*slot.action).Create != nil)
 		if !b.HasCard() {
 			form.Edits = nil
 		}

@@ -29,6 +29,8 @@ type Builder struct {
 	IsNew bool
 	// SavedAs is the name of a stored trigger.
 	SavedAs string
+	// Address is that of a new bot. It may have a secret, so the draft does not keep it.
+	Address string
 	// addsColumn gives the sentence another menu of columns.
 	addsColumn bool
 	// Unseen says that the form's menus have changed the trigger in a way that its page did not show.
@@ -220,8 +222,11 @@ func (b *Builder) Shows(field string) bool {
 	t := b.Type()
 	timed := t.Scheduled() || t.Timed()
 	hasActor := !timed && b.Event != EventCustom && ByPeople(s.On.Kinds)
-	takesArgs := s.BotID != "" && !b.isChannel(s.BotID)
+	takesArgs := s.BotID != "" && !b.isChannel(s.BotID) && len(b.inputs()) == 0
 	_, args := b.splitPairs()
+	if b.ByMember && len(b.inputs()) > 0 { // saving drops them
+		args = nil
+	}
 	launches := s.BotID != "" && s.Launches()
 	runs := launches && !b.isChannel(s.BotID)
 	mayRepeat := runs && slices.ContainsFunc(s.On.Kinds, followsRun)
@@ -262,6 +267,7 @@ func (d *Draft) bound() {
 		*inputs = bounded(*inputs, listMaxBytes)
 	}
 	d.Whole = d.Whole[:min(len(d.Whole), entriesMax)]
+	d.Stored = d.Stored[:min(len(d.Stored), entriesMax)]
 	d.Turns.Typed = tracker.Clip(d.Turns.Typed, listMaxBytes)
 	d.Phrases = slices.DeleteFunc(d.Phrases[:min(len(d.Phrases), phrasesMax+1)], func(p phrase) bool { return p.row() == nil })
 	for i := range d.Phrases {
@@ -337,18 +343,36 @@ func (b *Builder) name() string {
 	}
 	s := &b.Spec
 	about := map[bool]string{true: b.Event, false: "trigger"}[b.Event != "is"]
-	for _, text := range append(asked(s), s.On.To, strings.Join(s.If.Columns, "-")) {
+	if b.Event == eventSweep && b.ByMember {
+		about = eventSchedule
+	}
+	labels := b.named(b.board(), LabelList, first(asked(s)))
+	for _, text := range []string{labels, b.columnWord(s.On.To), b.columnWord(s.If.Columns...)} {
 		if text != "" {
 			about = text
 			break
 		}
 	}
 	does := s.BotID
+	if use := b.NewBot(); use != nil {
+		does = use.name
+	}
 	if s.Do != nil {
 		does = strings.Fields(b.steps()[0].words)[0]
 	}
 	name := tracker.NameFor(about + "-" + does)
 	return strings.TrimRight(name[:min(len(name), 60)], "-") // there is room for a number
+}
+
+// columnWord returns columns as a part of a name. The ids of a declared board's columns mean nothing to people.
+func (b *Builder) columnWord(ids ...string) string {
+	words := slices.Clone(ids)
+	if names := b.namesOn(b.board()); names.Declared() {
+		for i, id := range ids {
+			words[i] = names.Column(id)
+		}
+	}
+	return strings.Join(words, "-")
 }
 
 // NameFrom suggests the name of a new trigger. template may be nil.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -127,6 +128,7 @@ func TestLongListsAreCutBeforeTheyAreShown(t *testing.T) {
 
 func testWords() *Vocabulary {
 	return &Vocabulary{
+		Features: features.Set{Connection: true, NewCards: true},
 		Boards: []api.Board{{Named: config.Named{Name: "plan"}, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{
 			{ID: "todo"}, {ID: "ready", Name: "Ready"}, {ID: "review", Name: "In review"},
 		}}}},

@@ -101,8 +101,9 @@ func (b *Builder) Advise(warnings []match.Warning) (out []Advice) {
 	repairs := b.repairs()
 	for _, w := range warnings {
 		advice := warningAdvice(w)
+		advice.Text = b.withNames(b.board(), advice.Text)
 		if i := slices.IndexFunc(repairs, func(r lint.Repair) bool { return r.Warning == w }); i >= 0 {
-			advice.Button = &Option{pressRepair + w.String(), repairs[i].Label}
+			advice.Button = &Option{pressRepair + w.String(), b.withNames(b.board(), repairs[i].Label)}
 		}
 		if !slices.ContainsFunc(out, func(other Advice) bool { return other.Text == advice.Text }) {
 			out = append(out, advice)

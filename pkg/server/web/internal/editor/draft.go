@@ -11,7 +11,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -64,8 +63,13 @@ type Draft struct {
 	Reshaped bool `json:"reshaped"`
 	// OpenSuggested says that the editor has added the line "it is open", which the visitor may have removed since.
 	OpenSuggested bool `json:"open_suggested"`
+	// Stored has the people and labels of the stored trigger that the draft began with. They are ids.
+	Stored []string `json:"stored"`
 	// CopyOf is the trigger that a new one duplicates.
 	CopyOf string `json:"copy_of"`
+
+	// resolve is Builder.resolve, or nil.
+	resolve func(list string, entries []string) []string
 }
 
 // arg is a text that the bot receives.
@@ -168,12 +172,17 @@ func (b *Builder) apply() {
 	for _, list := range conditionLists(s) {
 		*list = d.entries(*list)
 	}
+	d.resolve = b.resolve
+	b.resolveAll(conditionNames(s))
 	s.When = d.when()
 	b.applyEvent()
+	b.resolveAll(actorNames(&s.On))
 	b.applyCards()
 	b.applyType()
 	b.applyBot()
+	b.applyInputs()
 	b.applyActions()
+	b.resolveAll(actionNames(s))
 	b.applyTurns()
 	b.applyBoard()
 	b.applyOutsiders()
@@ -377,9 +386,7 @@ func (b *Builder) applyBoard() {
 
 // onBoard returns the column, or "" if it was chosen for another board. A deleted column stays.
 func (b *Builder) onBoard(id string) string {
-	has := func(c tracker.Column) bool { return c.ID == id }
-	elsewhere := slices.ContainsFunc(b.Boards, func(board api.Board) bool { return slices.ContainsFunc(board.Columns, has) })
-	if b.Draft.Reshaped && elsewhere && !Offers(b.columnMenu(""), id) {
+	if b.Draft.Reshaped && b.isColumn(id) && !Offers(b.columnMenu(""), id) {
 		return ""
 	}
 	return id

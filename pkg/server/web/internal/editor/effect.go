@@ -25,7 +25,10 @@ type actionStep struct {
 	hint          string
 }
 
-const stepCreate = "create.title"
+const (
+	stepCreate = "create.title"
+	stepLock   = "lock"
+)
 
 var actionSteps = []actionStep{
 	{"move", "move it", "to", "which column?"},
@@ -36,7 +39,7 @@ var actionSteps = []actionStep{
 	{"unassign", "unassign", "", "whom?"},
 	{"due", "set its due date", "to", "3d, a date, or none"},
 	{"comment", "comment", "", "such as: Please have a look"},
-	{"lock", "lock or unlock it", "so that it is", "which?"},
+	{stepLock, "lock or unlock it", "so that it is", "which?"},
 	{stepCreate, "create a card", "titled", "what?"},
 }
 
@@ -51,7 +54,7 @@ func stepOf(field string) string {
 
 // stepsOf returns the steps that an action has, in the order of the menu.
 func stepsOf(a *trigger.CardAction, takesTurns bool) (steps []string) {
-	has := map[string]bool{stepCreate: a.Create != nil, stepTurns: takesTurns, "lock": a.Lock != nil}
+	has := map[string]bool{stepCreate: a.Create != nil, stepTurns: takesTurns, stepLock: a.Lock != nil}
 	for field := range a.Texts() {
 		has[stepOf(field)] = true
 	}
@@ -100,17 +103,27 @@ func (b *Builder) hasStep(field string) bool {
 // BotUse is what a trigger does with a kind of bot.
 type BotUse struct {
 	name string
-	// verb precedes a bot's name in the menu, and lacking is the entry if the tenant has no such bot.
-	verb, lacking string
+	// verb precedes a bot's name in the menu. lacking is the entry for a first such bot, and another that for a further one.
+	verb, lacking, another string
+	// addressLabel and addressHint describe the field for a new bot's address, if the sentence has one.
+	addressLabel, addressHint string
 	// Noun names such a bot, and Query opens its form.
 	Noun, Query string
 }
 
 var (
-	useNotify = &BotUse{"notify", "notify ", "notify a Slack channel", "Slack channel", "?recipe=slack"}
-	useCall   = &BotUse{"call", "call a service: ", "call a service", "service", "?kind=http"}
-	useLaunch = &BotUse{"launch", "launch ", "launch an agent or a script", "agent or script", ""}
-	botUses   = []*BotUse{useNotify, useCall, useLaunch}
+	useNotify = &BotUse{
+		name: "notify", verb: "notify ", lacking: "notify a Slack channel", another: "notify another Slack channel",
+		addressLabel: "Slack webhook address", addressHint: "https://hooks.slack.com/services/…", Noun: "Slack channel",
+	}
+	useCall = &BotUse{
+		name: "call", verb: "call a webhook: ", lacking: "call a webhook", another: "call another webhook",
+		addressLabel: "Webhook address", addressHint: "https://…", Noun: "webhook", Query: "?kind=http",
+	}
+	useLaunch = &BotUse{name: "launch", verb: "launch ", lacking: "launch an agent or a script", Noun: "agent or script"}
+	// useOffered is for a bot with a title, which the menu lists among the actions.
+	useOffered = &BotUse{name: "offered"}
+	botUses    = []*BotUse{useNotify, useCall, useLaunch}
 )
 
 // Placeholder returns the menu's value for such a bot while the tenant has none.
@@ -119,6 +132,8 @@ func (u *BotUse) Placeholder() string { return newBot + u.name }
 // UseOf returns what a trigger does with a bot.
 func UseOf(bot *trigger.BotSpec) *BotUse {
 	switch {
+	case bot.Title != "":
+		return useOffered
 	case bot.KindOf() == trigger.BotSlack:
 		return useNotify
 	case bot.KindOf() == trigger.BotHTTP && !bot.KnowsRuns():
@@ -150,7 +165,12 @@ func (b *Builder) effectMenu() (menu []Option) {
 		menu = append(menu, Option{"", "do what?"})
 	}
 	for _, step := range b.possibleSteps() {
-		menu = append(menu, Option{noBot + step.field, step.words})
+		if b.offersStep(step.field) || b.isChosen(step.field) {
+			menu = append(menu, Option{noBot + step.field, step.words})
+		}
+	}
+	for _, name := range b.BotsFor(useOffered) {
+		menu = append(menu, Option{name, b.botNamed(name).Title})
 	}
 	for _, use := range botUses {
 		verb := use.verb
@@ -162,12 +182,17 @@ func (b *Builder) effectMenu() (menu []Option) {
 			menu = append(menu, Option{name, verb + name})
 		}
 		mayAdd := !b.ByMember || use != useLaunch
-		if (len(bots) == 0 && mayAdd) || b.Lacking() == use {
+		if len(bots) > 0 && use.TakesAddress() {
+			menu = append(menu, Option{use.Placeholder(), use.another})
+		} else if (len(bots) == 0 && mayAdd) || b.Lacking() == use {
 			menu = append(menu, Option{use.Placeholder(), use.lacking})
 		}
 	}
 	return menu
 }
+
+// isChosen reports whether the action has a step.
+func (b *Builder) isChosen(field string) bool { return b.Draft.acts() && b.hasStep(field) }
 
 // effectLines returns the lines that say what the trigger does.
 func (b *Builder) effectLines() []line {
@@ -177,12 +202,16 @@ func (b *Builder) effectLines() []line {
 		menu.Value = noBot + b.steps()[0].field
 		out = b.stepLines()
 	}
-	menu.Options = withValue(b.effectMenu(), menu.Value)
+	menu.Options = b.withValue(b.effectMenu(), menu.Value)
 	out[0].Word = "then"
 	out[0].Parts = append([]Control{menu}, out[0].Parts...)
-	if b.isChannel(b.Spec.BotID) {
-		out[0].Parts = append(out[0].Parts, b.messageControl())
+	if b.NewBot() != nil {
+		out = append(out, line{Word: "at", Parts: []Control{b.addressControl()}})
 	}
+	if last := &out[len(out)-1]; b.isChannel(b.Draft.Bot) && len(b.inputs()) == 0 {
+		last.Parts = append(last.Parts, b.messageControl())
+	}
+	out = append(out, b.inputLines()...)
 	hasLabel := b.offersLabel() || len(asked(&b.Draft.SubscriptionSpec)) > 0
 	chosen := b.Spec.BotID != "" || b.Draft.acts()
 	if hasLabel && chosen && b.mayConsume() && b.HasCard() {
@@ -219,7 +248,7 @@ func (b *Builder) stepLines() (out []line) {
 	last.AddID = "and-do"
 	last.Notifies = true
 	for _, step := range b.possibleSteps() {
-		if !b.hasStep(step.field) {
+		if !b.hasStep(step.field) && b.offersStep(step.field) {
 			last.Add = append(last.Add, Option{"do." + step.field, step.words})
 		}
 	}
@@ -243,21 +272,16 @@ func (b *Builder) messageControl() Control {
 	return c
 }
 
-// splitPairs returns the argument that the field Message edits, if there is one, and a copy of the others.
-func (b *Builder) splitPairs() (message, others []arg) {
-	others = slices.Clone(b.Draft.Pairs)
-	i := slices.IndexFunc(others, func(pair arg) bool { return pair.Name == messageArg })
-	if i < 0 || !b.isChannel(b.Draft.Bot) {
-		return nil, others
+// splitPairs returns the arguments that the sentence edits, as a message or as inputs, and the others.
+func (b *Builder) splitPairs() (inSentence, others []arg) {
+	for _, pair := range b.Draft.Pairs {
+		isMessage := pair.Name == messageArg && b.isChannel(b.Draft.Bot) && len(b.inputs()) == 0
+		isRepeat := slices.ContainsFunc(inSentence, func(other arg) bool { return other.Name == pair.Name })
+		if (isMessage || b.isInput(pair.Name)) && !isRepeat {
+			inSentence = append(inSentence, pair)
+		} else {
+			others = append(others, pair)
+		}
 	}
-	message = []arg{others[i]}
-	return message, slices.Delete(others, i, i+1)
-}
-
-// setMessage replaces the message. A blank one stands for the default.
-func (d *Draft) setMessage(text string) {
-	d.Pairs = slices.DeleteFunc(d.Pairs, func(pair arg) bool { return pair.Name == messageArg })
-	if strings.TrimSpace(text) != "" {
-		d.Pairs = append(d.Pairs, arg{messageArg, text})
-	}
+	return inSentence, others
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -15,7 +18,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	s := &b.Spec
 	_, badDuration := s.Delay()
 	switch name := f.Field; {
-	case strings.HasPrefix(name, phraseField):
+	case strings.HasPrefix(name, phraseField), name == AddressField, f.Code == codeUnfinished, f.Code == codeUnknownName:
 		return f.Message, f.Code == codeUnfinished
 	case name == "on, if":
 		return "Choose a column or a label.", true
@@ -25,6 +28,9 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 		return "Choose a service.", true
 	case name == "bot" && s.BotID == "":
 		return "Choose an action or a bot.", true
+	case strings.HasPrefix(name, "args.") && b.isInput(strings.TrimPrefix(name, "args.")):
+		i := slices.IndexFunc(b.inputs(), func(in trigger.BotInput) bool { return "args."+in.Name == name })
+		return wording.Sentence(inputTitle(b.inputs()[i]) + ": " + f.Message), false
 	case name == "do":
 		return "Complete the action.", true
 	case name == "do."+stepCreate && editable(s.Do).Create.Title == "":
@@ -48,7 +54,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	case name == "name" || name == "etag": // the page says what they are about
 		return FormWords(name, f.Message), false
 	}
-	return FieldSentence(f.Field, f.Message), false
+	return b.withNames(b.board(), FieldSentence(f.Field, f.Message)), false
 }
 
 // Note records errors of fields, and returns the next step for the preview. Until the visitor tries to save,
@@ -94,7 +100,8 @@ func (b *Builder) SentenceErrors() (out []string) {
 		placed = append(placed, "for")
 	}
 	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
-		if !slices.ContainsFunc(placed, func(name string) bool { return Within(field, name) }) {
+		ofInput := b.isInput(strings.TrimPrefix(field, "args.")) && Within(field, "args")
+		if ofInput || !slices.ContainsFunc(placed, func(name string) bool { return Within(field, name) }) {
 			out = append(out, b.Wrong[field])
 		}
 	}
@@ -109,6 +116,34 @@ func WarningWords(warnings []match.Warning) (out []Advice) {
 		}
 	}
 	return out
+}
+
+// WarningWords returns the warnings of a board's trigger as sentences, with names for ids.
+func (v *Vocabulary) WarningWords(board string, warnings []match.Warning) []Advice {
+	advice := WarningWords(warnings)
+	for i := range advice {
+		advice[i].Text = v.withNames(board, advice[i].Text)
+	}
+	return advice
+}
+
+// opaqueID matches what may be an ObjectId or a UUID.
+var opaqueID = lazyregexp.MustCompile(`(?i)\b[0-9a-f][0-9a-f-]{23,}\b`)
+
+// withNames returns a message of the API with names for such ids of boards, and of a board's columns, labels and people.
+func (v *Vocabulary) withNames(board, message string) string {
+	return opaqueID.ReplaceAllStringFunc(message, func(id string) string {
+		if names := v.namesOn(id); names.Declared() {
+			return names.Board()
+		}
+		if Offers(v.columnsOf(board), id) {
+			return v.namesOn(board).Column(id)
+		}
+		if name := v.Directory(board, LabelList).Text(id); name != id {
+			return name
+		}
+		return v.Directory(board, PeopleList).Text(id)
+	})
 }
 
 func warningAdvice(w match.Warning) Advice {

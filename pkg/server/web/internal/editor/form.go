@@ -31,7 +31,7 @@ func conditionLists(s *trigger.SubscriptionSpec) map[string]*[]string {
 // Values returns what the form sends if the visitor changes nothing.
 func (b *Builder) Values() url.Values {
 	s := &b.Spec
-	v := url.Values{"on.actors": {strings.Join(s.On.Actors, ", ")}, "rank": {numberText(s.Rank)}, "rounds": {numberText(s.Rounds)}}
+	v := url.Values{"on.actors": {b.ActorsControl().Value}, "rank": {numberText(s.Rank)}, "rounds": {numberText(s.Rounds)}}
 	for name, text := range textFields(s) {
 		v.Set(name, *text)
 	}
@@ -97,14 +97,15 @@ func unixLines(texts []string) (out []string) {
 }
 
 // Read applies a form to the draft that its page showed, and returns the fields that can't be read.
-// Without a form it only sets Spec.
+// Without a form it sets Spec, and returns what the board or the bot no longer has.
 func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	b.Draft.bound()
 	b.apply()
 	if len(form) == 0 {
 		b.suggestOpen()
-		return nil
+		return append(b.nameFaults(), b.inputFaults()...)
 	}
+	b.Address = strings.TrimSpace(form.Get(AddressField))
 	edited := edits(b.Values(), form)
 	togglesPeopleOnly := b.OffersPeopleOnly() && form.Has(peopleOnly) != b.PeopleOnly()
 	wrong = b.fill(edited)
@@ -169,8 +170,9 @@ func (b *Builder) fill(edited url.Values) (wrong []client.Field) {
 	}
 	b.fillArgs(edited)
 	if edited.Has("message") {
-		d.setMessage(d.expand(edited.Get("message")))
+		d.setArg(messageArg, d.expand(edited.Get("message")))
 	}
+	b.fillInputs(edited)
 	b.fillActions(edited)
 	d.fillPhrases(edited)
 	d.bound()
@@ -225,6 +227,7 @@ func (b *Builder) fillArgs(edited url.Values) {
 func (b *Builder) reshape(edited url.Values) {
 	d := &b.Draft
 	if edited.Has("on.board") {
+		b.leaveBoard()
 		*d.board() = edited.Get("on.board")
 		d.Reshaped = true
 	}
@@ -234,7 +237,7 @@ func (b *Builder) reshape(edited url.Values) {
 	if edited.Has("bot") {
 		d.Bot = edited.Get("bot")
 	}
-	if use := b.Lacking(); use != nil && len(b.BotsFor(use)) == 1 { // the visitor has added it in another tab
+	if use := b.Lacking(); use != nil && b.NewBot() == nil && len(b.BotsFor(use)) == 1 { // the visitor has added it in another tab
 		d.Bot = b.BotsFor(use)[0]
 	}
 	d.choose(edited, dayMenu)
@@ -242,6 +245,9 @@ func (b *Builder) reshape(edited url.Values) {
 	if Offers(b.startMenu(), edited.Get("event")) {
 		d.Event = edited.Get("event")
 		d.Reshaped = true
+	}
+	if newlyScheduled := d.Event == eventSchedule && d.Opened != eventSchedule; newlyScheduled && d.acts() && !b.offersStep(stepCreate) { // no step goes with it
+		d.Bot = ""
 	}
 	if here := edited.Get("here"); here != "" && !d.Zoned { // the visitor's zone, from the script
 		d.Chosen.Zone = cmp.Or(d.Chosen.Zone, here)
@@ -305,8 +311,8 @@ func (b *Builder) faults() (wrong []client.Field) {
 		add("on.schedule", "is required")
 	}
 	used := slices.DeleteFunc(slices.Clone(b.Draft.Pairs), func(pair arg) bool { return pair == (arg{}) })
-	if b.Spec.Do == nil && len(used) > len(b.Spec.Args) {
+	if b.Spec.Do == nil && len(used) > len(argsOf(used)) {
 		add("args", "must have different names")
 	}
-	return append(wrong, b.phraseFaults()...)
+	return slices.Concat(wrong, b.phraseFaults(), b.nameFaults(), b.inputFaults(), b.addressFaults())
 }

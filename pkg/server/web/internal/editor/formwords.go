@@ -25,7 +25,7 @@ var fieldLabels = map[string]string{
 	"do.due": "Due date", "do.create.due": "With the due date", "do.lock": "Conversation",
 	"do.create.assignees": "With the assignees", "do.create.issue": "Create it as", "do.create.repository": "Repository or team",
 
-	"for_members": "Members’ triggers may launch it",
+	"inputs": "Inputs", "for_members": "Members’ triggers may launch it",
 
 	"url": "Address", "stop_url": "Address for stops", "max_running": "Concurrent runs", "silent_after": "Run is lost after no report for",
 	"rate": "Rate", "max_duration": "Stop a run after", "retry_runs": "Retries of a failed run", "may": "What a run may do",

@@ -45,6 +45,8 @@ type Control struct {
 	Wrong         string
 	// Multiline makes it a text area, and Captioned shows its label.
 	Multiline, Captioned bool
+	// Secret marks the address of a new bot. No page repeats its value, and a button tests it.
+	Secret bool
 	// Path is the trigger's field, if that takes expressions.
 	Path  string
 	scope scope
@@ -52,6 +54,19 @@ type Control struct {
 
 // Lines returns the sentence. All names are those of Read.
 func (b *Builder) Lines() []line {
+	lines := b.lines()
+	for _, l := range lines {
+		for i, c := range l.Parts {
+			if !strings.HasPrefix(c.Name, inputField) { // those may be of another board
+				l.Parts[i].Value = b.named(b.board(), c.List, c.Value)
+			}
+		}
+	}
+	return lines
+}
+
+// lines is Lines with the ids of people and labels.
+func (b *Builder) lines() []line {
 	s := &b.Spec
 	when := line{Word: "When", Parts: []Control{{Name: "event", Label: "What happens", Value: b.Event, Options: b.startMenu()}}}
 	out := []line{}
@@ -80,7 +95,7 @@ func (b *Builder) Lines() []line {
 	board := s.On.BoardID
 	excludes := board != "" && (cardless(b.Event) || !Offers(b.boardMenu(""), board))
 	if len(b.Boards) > 1 || excludes {
-		out = append(out, line{Word: "On", Parts: []Control{{Name: "on.board", Label: "Board", Value: board, Options: withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
+		out = append(out, line{Word: "On", Parts: []Control{{Name: "on.board", Label: "Board", Value: board, Options: b.withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
 		out = append(out, b.cardsLines("for")...)
 	} else {
 		out = b.cardsLines("For")
@@ -245,7 +260,8 @@ func (b *Builder) startMenu() []Option {
 		if b.ByMember && forEditors {
 			continue
 		}
-		if s.value == b.Draft.Opened || !slices.Contains(formerStarts, s.value) {
+		offered := b.Has().HasKinds(s.kinds) && !slices.Contains(formerStarts, s.value)
+		if offered || s.value == b.Draft.Opened || s.value == b.Draft.Event {
 			out = append(out, Option{s.value, b.withNoun(s.words)})
 		}
 	}
@@ -257,28 +273,20 @@ func (b *Builder) startMenu() []Option {
 }
 
 func (b *Builder) column(name, before, label, value string, i int) Control {
-	return Control{Before: before, Name: name, Label: label, Value: value, Options: withValue(b.columnMenu("any column"), value), Wrong: b.wrong(name, i)}
+	return Control{Before: before, Name: name, Label: label, Value: value, Options: b.withValue(b.columnMenu("any column"), value), Wrong: b.wrong(name, i)}
 }
 
 // columnMenu returns the columns of the trigger's board.
 func (b *Builder) columnMenu(none string) []Option {
-	out := []Option{{"", none}}
-	for i := range b.Boards {
-		if board := &b.Boards[i]; board.Name == *b.Draft.board() || len(b.Boards) == 1 {
-			for _, c := range board.Columns {
-				out = append(out, Option{c.ID, c.Title()})
-			}
-		}
+	board := *b.Draft.board()
+	if len(b.Boards) == 1 {
+		board = b.Boards[0].Name
 	}
-	return out
+	return append([]Option{{"", none}}, b.columnsOf(board)...)
 }
 
 func (b *Builder) boardMenu(none string) []Option {
-	out := []Option{{"", none}}
-	for i := range b.Boards {
-		out = append(out, Option{b.Boards[i].Name, b.Boards[i].Name})
-	}
-	return out
+	return append([]Option{{"", none}}, b.BoardOptions()...)
 }
 
 // Offers reports whether a menu has a value.
@@ -287,12 +295,15 @@ func Offers(menu []Option, value string) bool {
 }
 
 // withValue adds what was deleted, if the trigger still names it.
-func withValue(menu []Option, value string) []Option {
+func (b *Builder) withValue(menu []Option, value string) []Option {
 	if Offers(menu, value) {
 		return menu
 	}
 	if match.HasExpression(value) {
 		return append(menu, Option{value, value})
+	}
+	if b.Features.DeclaredBoards { // their ids mean nothing to people
+		return append(menu, Option{value, removedEntry})
 	}
 	return append(menu, Option{value, value + " (deleted)"})
 }
@@ -334,10 +345,10 @@ func (b *Builder) spendMenu() []Option {
 		if tracker.Fold(l) == tracker.Fold(b.Draft.Spend) {
 			l = b.Draft.Spend // as it was written
 		}
-		menu = append(menu, Option{l, "take " + l + " off"})
+		menu = append(menu, Option{l, "take " + b.named(b.board(), LabelList, l) + " off"})
 	}
 	if some := only(b.Draft.Consume, tracker.InFold(labels)); len(b.Draft.Consume) > 1 && len(some) > 0 && len(some) < len(labels) {
-		menu = append(menu, Option{"=", "consume " + strings.Join(some, " and ")})
+		menu = append(menu, Option{"=", "consume " + strings.Join(b.labelNames(some), " and ")})
 	}
 	return menu
 }

@@ -27,7 +27,7 @@ func (b *Builder) applyOutsiders() {
 	s := &b.Spec
 	undecided := s.Outsiders == "" && b.IsNew && b.Draft.CopyOf == ""
 	if undecided && b.Shows("outsiders") && ByPeople(s.On.Kinds) {
-		s.Outsiders = s.SuggestedOutsiders(b.kindOfBot(s.BotID))
+		s.Outsiders = s.SuggestedOutsiders(b.kindOfBot(b.Draft.Bot))
 	}
 	if undecided && s.Outsiders == trigger.OutsidersIgnore && b.hasPhrase(phrasebook.Outsider, false) { // it would never fire
 		s.Outsiders = trigger.OutsidersAllow
@@ -48,7 +48,7 @@ func (b *Builder) outsidersText(o trigger.Outsiders) string {
 // OutsidersWords says what the trigger does with an outsider's event.
 func (b *Builder) OutsidersWords() string {
 	kind := trigger.BotHTTP
-	if b.isChannel(b.Spec.BotID) {
+	if b.isChannel(b.Draft.Bot) {
 		kind = trigger.BotSlack
 	}
 	var event trigger.Event

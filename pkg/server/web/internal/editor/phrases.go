@@ -36,6 +36,9 @@ const (
 	codeUnfinished = "unfinished"
 )
 
+// phraseName returns the name of the i-th line's menu.
+func phraseName(i int) string { return phraseField + strconv.Itoa(i) }
+
 func (p phrase) row() *phrasebook.Phrase { return phrasebook.Named(p.ID) }
 
 // choice returns the phrase's value in a menu.
@@ -96,6 +99,9 @@ func (d *Draft) term(p phrase) (t phrasebook.Term, fault *client.Field) {
 	if row.Takes == phrasebook.Patterns || row.TakesWildcards() {
 		t.Values = split(phrasebook.Clean(p.Typed), d.Whole, phrasebook.PatternEnd)
 	}
+	if list := listOf(row); list != "" && d.resolve != nil {
+		t.Values = d.resolve(list, t.Values)
+	}
 	var err error
 	switch row.Takes {
 	case phrasebook.People:
@@ -153,7 +159,7 @@ func (b *Builder) offers(row *phrasebook.Phrase) bool {
 	if row.Topic == phrasebook.OwnPullTopic && !b.seesPulls() {
 		return false
 	}
-	if row.ID == phrasebook.Repository && len(b.Hooks) == 0 {
+	if !b.Has().HasPhrase(row) || (row.ID == phrasebook.Repository && len(b.Hooks) == 0) {
 		return false
 	}
 	return b.allows(row) || b.needsSweep(row)
@@ -197,7 +203,7 @@ var textHints = map[phrasebook.ID]string{phrasebook.Base: "main, release/*", phr
 // phraseLines returns the lines for `when`. first is the word that begins the first.
 func (b *Builder) phraseLines(first string) (out []line) {
 	for i, p := range b.phrases() {
-		name := phraseField + strconv.Itoa(i)
+		name := phraseName(i)
 		label := fmt.Sprint("Condition ", i+1)
 		parts := []Control{{Name: name, Label: label, Value: p.choice(), Options: b.variants(p)}}
 		value := Control{Name: name + ".text", Label: "Value of condition " + strconv.Itoa(i+1), Value: p.Typed}

@@ -151,7 +151,7 @@ func AskSchedule(example string, form url.Values) (questions []Control, schedule
 	questions[0].Label = "Every"
 	schedule, ok := t.schedule()
 	if !ok {
-		questions[len(questions)-1].Wrong = "must be a time, such as 09:00"
+		questions[len(questions)-1].Wrong = "It must be a time, such as 09:00."
 		return questions, ""
 	}
 	return questions, schedule

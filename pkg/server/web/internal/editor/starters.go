@@ -2,7 +2,6 @@ package editor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
@@ -22,7 +21,7 @@ func (b *Builder) Starters() string {
 	byAction := func(k tracker.Kind) bool { return slices.Contains(tracker.Kinds(), k) && k != tracker.KindActivity }
 	switch on := &b.Spec.On; {
 	case len(on.Actors) > 0:
-		who = "Only " + strings.Join(on.Actors, ", ")
+		who = "Only " + b.ActorsControl().Value
 	case b.hasPhrase(phrasebook.Author, false):
 		who = "Only the card’s author"
 	case b.hasPhrase(phrasebook.Person, false):

@@ -36,7 +36,7 @@ func (d *Draft) openTurns() bool {
 // applyTurns adds the entry to Spec.
 func (b *Builder) applyTurns() {
 	d := &b.Draft
-	people := splitValues(phrasebook.Clean(d.Turns.Typed), d.Whole)
+	people := b.resolve(PeopleList, splitValues(phrasebook.Clean(d.Turns.Typed), d.Whole))
 	if !d.acts() || !b.hasStep(stepTurns) || len(people) == 0 {
 		return
 	}
@@ -49,5 +49,5 @@ func (b *Builder) applyTurns() {
 }
 
 func (b *Builder) turnsControl() Control {
-	return Control{Name: "do." + stepTurns, Label: "Spread among", Value: b.Draft.Turns.Typed, List: "people"}
+	return Control{Name: "do." + stepTurns, Label: "Spread among", Value: b.Draft.Turns.Typed, List: "people", Wrong: b.Wrong["do."+stepTurns]}
 }

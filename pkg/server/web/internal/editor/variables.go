@@ -61,9 +61,16 @@ func (b *Builder) cardVariables() (out []variable) {
 	}
 	offer("Title", "card.title", inText, inWhen)
 	offer("Link", "card.url", inText, inList)
-	offer("Name", "card.name", inText, inList)
-	offer("Number", "card.number", inText, inList, inWhen)
-	offer("Author", "card.author", inText, inList, inWhen)
+	has := b.Has()
+	if has.DeclaredBoards {
+		offer("Name", "card.display_name", inText)
+		offer("Board", "card.board_title", inText)
+		offer("Author", "card.author", inList, inWhen)
+	} else {
+		offer("Name", "card.name", inText, inList)
+		offer("Number", "card.number", inText, inList, inWhen)
+		offer("Author", "card.author", inText, inList, inWhen)
+	}
 	offer("Mention the assignees", "card.assignees", inText)
 	offer("Description", "card.body", inText)
 	if b.Event == "created" || b.Event == eventSweep {
@@ -72,18 +79,25 @@ func (b *Builder) cardVariables() (out []variable) {
 	offer("Column", "card.column_name", inText)
 	offer("Column", "card.column", inList, inWhen)
 	offer("Due date", "card.due", inText, inWhen)
-	offer("Milestone", "card.milestone", inText, inList, inWhen)
-	offer("Type", "card.type", inText, inList, inWhen)
-	offer("Priority", "card.priority", inText, inList, inWhen)
+	if has.Connection {
+		offer("Milestone", "card.milestone", inText, inList, inWhen)
+		offer("Type", "card.type", inText, inList, inWhen)
+		offer("Priority", "card.priority", inText, inList, inWhen)
+	}
 	if b.seesPulls() {
 		offer("Base branch", "card.pull_request.base", inText, inList, inWhen)
 		offer("Head branch", "card.pull_request.head", inText, inWhen)
 	}
 	offer("Time of creation", "card.created_at", inWhen)
 	offer("Labels", "card.labels", inList, inWhen)
-	offer("Labels", `card.labels.join(", ")`, inText)
 	offer("Assignees", "card.assignees", inList, inWhen)
-	offer("Assignees", `card.assignees.join(", ")`, inText)
+	if has.DeclaredBoards {
+		offer("Labels", `card.label_names.join(", ")`, inText)
+		offer("Assignees", `card.assignee_names.join(", ")`, inText)
+	} else {
+		offer("Labels", `card.labels.join(", ")`, inText)
+		offer("Assignees", `card.assignees.join(", ")`, inText)
+	}
 	return out
 }
 
@@ -95,8 +109,12 @@ func (b *Builder) eventVariables() (out []variable) {
 	}
 	offer := func(about, expression string) { out = append(out, variable{about, expression, scopes}) }
 	if b.Shows("on.actors") {
-		offer("Who did it", "actor.login")
-		if slices.Contains(scopes, inWhen) {
+		if b.Has().DeclaredBoards {
+			out = append(out, variable{"Who did it", "actor.display_name", []scope{inText}}, variable{"Who did it", "actor.login", scopes[1:]})
+		} else {
+			offer("Who did it", "actor.login")
+		}
+		if slices.Contains(scopes, inWhen) && b.Has().Connection {
 			out = append(out, variable{"They are no outsider", "actor.trusted", []scope{inWhen}})
 		}
 	}
@@ -152,7 +170,10 @@ func (b *Builder) applyZone() {
 			*text = move(*text)
 		}
 	}
-	if message, ok := s.Args[messageArg]; ok && b.isChannel(s.BotID) {
-		s.Args[messageArg] = move(message)
+	inSentence, _ := b.splitPairs()
+	for _, pair := range inSentence {
+		if text, ok := s.Args[pair.Name]; ok {
+			s.Args[pair.Name] = move(text)
+		}
 	}
 }

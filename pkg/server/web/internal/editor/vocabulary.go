@@ -3,6 +3,7 @@ package editor
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -26,6 +27,10 @@ type Vocabulary struct {
 	Names tracker.NameSource
 	// ByMember is set if the trigger that is being edited belongs to the members.
 	ByMember bool
+	// Features limit the menus.
+	Features features.Set
+	// ReadDirectory returns PeopleList or LabelList of a board, or for "" of all boards. It may be nil.
+	ReadDirectory func(board, list string) Directory
 }
 
 // MayLaunch reports whether the trigger that is being edited may launch a bot.
@@ -80,10 +85,20 @@ func (v *Vocabulary) BotsFor(use *BotUse) (names []string) {
 
 // kindOfBot returns "" if there is no such bot.
 func (v *Vocabulary) kindOfBot(name string) trigger.BotKind {
-	if i := slices.IndexFunc(v.Bots, func(b api.Bot) bool { return b.Name == name }); i >= 0 {
-		return v.Bots[i].KindOf()
+	if name == useNotify.Placeholder() {
+		return trigger.BotSlack
+	}
+	if bot := v.botNamed(name); bot != nil {
+		return bot.KindOf()
 	}
 	return ""
+}
+
+func (v *Vocabulary) botNamed(name string) *api.Bot {
+	if i := slices.IndexFunc(v.Bots, func(b api.Bot) bool { return b.Name == name }); i >= 0 {
+		return &v.Bots[i]
+	}
+	return nil
 }
 
 // isChannel reports whether a bot is a channel that gets a message.
@@ -102,5 +117,9 @@ func (v *Vocabulary) BoardNamed(name string) *tracker.Board {
 // Rule returns the words of a trigger.
 func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	board := v.BoardNamed(s.On.BoardID)
-	return words.Of(s, words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true})
+	names := words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true}
+	if bot := v.botNamed(s.BotID); bot != nil {
+		names.BotTitle = bot.Title
+	}
+	return words.Of(s, names)
 }

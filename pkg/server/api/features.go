@@ -1,0 +1,28 @@
+package api
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/rule/features"
+	"github.com/triggerd/triggerd/pkg/server/config"
+)
+
+// Features says what a tenant has.
+type Features struct{ features.Set }
+
+func (a *API) registerFeatures(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/features", func(ctx context.Context, in *TenantInput) (*one[Features], error) {
+		boards, err := a.Store.Boards().List(ctx, in.Tenant)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		hooks, err := a.Store.Hooks().List(ctx, in.Tenant)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		set := features.Of(slices.Collect(maps.Values(config.ByName(boards))), slices.Collect(maps.Values(config.ByName(hooks))))
+		return &one[Features]{Features{set}}, nil
+	}, named("get-features", "Get what the tenant has. The web UI offers only the events, conditions and actions that go with it."))
+}
