@@ -19,8 +19,9 @@ type values struct {
 }
 
 type wholeCard struct {
-	Board string `json:"board"`
-	Title string `json:"title"`
+	Board       string `json:"board"`
+	Title       string `json:"title"`
+	DisplayName string `json:"display_name,omitempty"`
 	values
 	Locked *bool `json:"locked,omitempty"`
 }
@@ -83,7 +84,10 @@ type card struct {
 
 type feedLaunch struct {
 	State   *state
-	Comment *struct{ ID, By, Text string }
+	Comment *struct {
+		ID, By, Text string
+		Mentions     []string
+	}
 }
 
 type app struct {
