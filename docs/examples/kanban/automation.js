@@ -7,7 +7,7 @@ const existing = (ids, entries) => ids?.flatMap((id) => entries.id(id)?._id ?? [
 
 const triggers = connect({
   client: connection.getClient(), cards: Card.collection, boards: Board.collection, versions: connection.collection("versions"),
-  ofTenant: (tenant) => ({ team: new ObjectId(tenant) }),
+  ofTenant: (tenant) => ({ team: new ObjectId(tenant), archived: { $ne: true } }),
   idOf: (key) => new ObjectId(key),
   settingsOf: (tenant, session) => Team.findById(tenant).session(session),
   toBoard: (board, team) => ({

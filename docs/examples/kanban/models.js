@@ -32,6 +32,7 @@ const Card = mongoose.model("Card", new mongoose.Schema({
   priority: { type: String, enum: priorities, default: null },
   completed: { type: Boolean, default: false },
   locked: { type: Boolean, default: false },
+  archived: { type: Boolean, default: false },
   dueAt: { type: Date, default: null },
   createdBy: ObjectId,
 }, { timestamps: true }));
@@ -44,4 +45,7 @@ const Comment = mongoose.model("Comment", new mongoose.Schema({
   externalId: String,
 }, { timestamps: true }));
 
-module.exports = { Team, Board, Card, Comment, priorities };
+const launchSchema = new mongoose.Schema({ team: id, key: name, at: { type: Date, default: Date.now, expires: "7d" } });
+const Launch = mongoose.model("Launch", launchSchema.index({ team: 1, key: 1 }, { unique: true }));
+
+module.exports = { Team, Board, Card, Comment, Launch, priorities };

@@ -1,6 +1,7 @@
 const { DateTime } = require("luxon");
 const { Team, Board, Card } = require("./models.js");
 const triggers = require("./automation.js");
+const actions = require("./actions.js");
 
 // Creates a customer whose cards predate the integration, and imports them.
 module.exports = async function seed() {
@@ -22,7 +23,7 @@ module.exports = async function seed() {
     { list: done, title: "Renew the certificate", assignees: [mona], completed: true },
   ];
   await Card.create(cards.map((card, index) => ({ ...card, team, board, number: index + 1, createdBy: mona })));
-  await triggers.provision(team.id, { name: team.name });
+  await triggers.provision(team.id, { name: team.name, bots: actions.botsOf(team.id) });
   await triggers.importAll(team.id);
   return team;
 };

@@ -2,19 +2,20 @@
 const express = require("express");
 const mongoose = require("mongoose");
 const { Team, Board, Card, Comment } = require("./models.js");
+const { check, find, editCard, createCard } = require("./cards.js");
 const triggers = require("./automation.js");
+const actions = require("./actions.js");
 
-const cardFields = ["title", "description", "list", "labels", "assignees", "priority", "completed", "locked", "dueAt"];
+const cardFields = ["title", "description", "list", "labels", "assignees", "priority", "completed", "locked", "archived", "dueAt"];
 const pick = (body, fields) => Object.fromEntries(Object.entries(body).filter(([field]) => fields.includes(field)));
 const idsOf = (entries) => entries.map((entry) => entry._id);
-
-function check(condition, status, message) {
-  if (!condition) throw Object.assign(new Error(message), { status });
-}
 
 const app = express();
 app.post("/feed/:tenant", express.raw({ type: "application/json" }), async (req, res) => {
   res.json(await triggers.receive(req.params.tenant, req.headers, req.body));
+});
+app.post("/actions/:tenant", express.raw({ type: "application/json", limit: "4mb" }), async (req, res) => {
+  res.json(await actions.perform(req.params.tenant, req.headers, req.body));
 });
 app.use(express.json({ limit: "1mb" }));
 app.get("/", (req, res) => res.sendFile("index.html", { root: __dirname }));
@@ -22,7 +23,7 @@ app.get("/teams", async (req, res) => res.json(await Team.find()));
 
 app.post("/teams", async (req, res) => {
   const team = await Team.create(pick(req.body, ["name", "timeZone", "members"]));
-  await triggers.provision(team.id, { name: team.name });
+  await triggers.provision(team.id, { name: team.name, bots: actions.botsOf(team.id) });
   res.json(team);
 });
 
@@ -43,13 +44,7 @@ for (const name of ["board", "list", "card", "member"]) {
 }
 
 const save = (req, scope, write) => triggers.save(req.team.id, { ...scope, actor: req.user.id }, write);
-ofTeam.get("/triggers", async (req, res) => res.redirect(await triggers.triggersLink(req.team.id, req.user.id)));
-
-async function find(Model, req, _id, session) {
-  const doc = await Model.findOne({ team: req.team._id, _id }).session(session);
-  check(doc, 404, `there is no such ${Model.modelName.toLowerCase()}`);
-  return doc;
-}
+ofTeam.get("/automations", async (req, res) => res.redirect(await triggers.triggersLink(req.team.id, req.user.id)));
 
 async function deleteCards(filter, session) {
   await Comment.deleteMany({ card: { $in: idsOf(await Card.find(filter, "_id").session(session)) } }, { session });
@@ -86,7 +81,7 @@ ofTeam.put("/boards/:board", async (req, res) => {
 
 ofTeam.delete("/boards/:board", async (req, res) => {
   await save(req, { boards: { _id: req.board }, cards: { board: req.board } }, async (session) => {
-    await (await find(Board, req, req.board, session)).deleteOne({ session });
+    await (await find(Board, req.team._id, req.board, session)).deleteOne({ session });
     await deleteCards({ board: req.board }, session);
   });
   res.json({});
@@ -96,7 +91,7 @@ ofTeam.delete("/boards/:board", async (req, res) => {
 ofTeam.post("/boards/:board/lists/:list/move", async (req, res) => {
   const ofList = { board: req.board, list: req.list };
   await save(req, { cards: ofList }, async (session) => {
-    const target = (await find(Board, req, req.board, session)).lists.id(req.body.to);
+    const target = (await find(Board, req.team._id, req.board, session)).lists.id(req.body.to);
     check(target, 422, "the board has no such list");
     await Card.updateMany(ofList, { list: target._id }, { session });
   });
@@ -107,15 +102,9 @@ ofTeam.post("/boards/:board/lists/:list/move", async (req, res) => {
 ofTeam.put("/boards/:board/cards/:card", async (req, res) => {
   const own = { team: req.team._id, _id: req.card };
   res.json(await save(req, { cards: own }, async (session) => {
-    const board = await find(Board, req, req.board, session);
-    const card = (await Card.findOne(own).session(session)) ?? new Card({ ...own, createdBy: req.user._id });
-    if (card.isNew) {
-      const team = await Team.findByIdAndUpdate(req.team._id, { $inc: { cardCount: 1 } }, { session, new: true });
-      card.number = team.cardCount;
-    }
-    card.set({ ...pick(req.body, cardFields), board: board._id });
-    check(board.lists.id(card.list), 422, "the board has no such list");
-    return card.save({ session });
+    const fields = { ...pick(req.body, cardFields), board: req.board };
+    const card = await Card.findOne(own).session(session);
+    return card ? editCard(card, fields, session) : createCard(own, { ...fields, createdBy: req.user._id }, session);
   }));
 });
 
@@ -128,7 +117,7 @@ ofTeam.delete("/cards/:card", async (req, res) => {
 ofTeam.post("/cards/:card/comments", async (req, res) => {
   const text = String(req.body.text ?? "");
   res.json(await save(req, { cards: { _id: req.card }, comment: text }, async (session) => {
-    const card = await find(Card, req, req.card, session);
+    const card = await find(Card, req.team._id, req.card, session);
     check(!card.locked, 409, "the card is locked");
     return new Comment({ team: card.team, card: card._id, author: req.user._id, text }).save({ session });
   }));

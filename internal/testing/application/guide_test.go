@@ -91,6 +91,11 @@ func TestTheKanbanExample(t *testing.T) {
 	runKanbanTests(t, readFile(t, kanbanTests, "example.js"))
 }
 
+func TestTheKanbanExampleOffersActions(t *testing.T) {
+	t.Parallel()
+	runKanbanTests(t, readFile(t, kanbanTests, "actions.js"))
+}
+
 func TestTheModuleKeepsEachAcceptedType(t *testing.T) {
 	t.Parallel()
 	runKanbanTests(t, readFile(t, kanbanTests, "types.js"))
@@ -107,8 +112,8 @@ func runKanbanTests(t *testing.T, script string) {
 func TestTheGuidePrintsWhatTheExampleRuns(t *testing.T) {
 	t.Parallel()
 	_, files := withExamples(t, readFile(t, kanbanTests, "guide.js"), guidePage)
-	require.Len(t, files, 2)
-	for _, name := range []string{"triggers.js", "automation.js"} {
+	require.Len(t, files, 3)
+	for _, name := range []string{"triggers.js", "automation.js", "actions.js"} {
 		assert.Equal(t, readFile(t, kanbanDir, name), files[name], name)
 	}
 }
@@ -116,16 +121,25 @@ func TestTheGuidePrintsWhatTheExampleRuns(t *testing.T) {
 // usesTriggerd matches the lines of the example that exist only for triggerd, outside automation.js.
 var usesTriggerd = regexp.MustCompile(`(?m)^.*(\btriggers\b|\bsave\(req\b|/feed/|Webhook).*$`)
 
+// usesActions matches the lines that exist only for the offered actions, outside actions.js.
+var usesActions = regexp.MustCompile(`(?m)^.*(\bactions\b|launchSchema).*$`)
+
 func TestTheIntegrationStaysShort(t *testing.T) {
 	t.Parallel()
 	module := readFile(t, kanbanDir, "triggers.js")
 	automation := readFile(t, kanbanDir, "automation.js")
+	actions := readFile(t, kanbanDir, "actions.js")
 	assert.LessOrEqual(t, strings.Count(module, "\n"), 180, "lines of the module")
-	assert.NotRegexp(t, `.{131}`, module+automation, "a line is packed")
+	assert.NotRegexp(t, `.{131}`, module+automation+actions, "a line is packed")
 
 	own := strings.Count(automation, "\n")
-	for _, name := range []string{"main.js", "models.js", "seed.js", "server.js"} {
-		own += len(usesTriggerd.FindAllString(readFile(t, kanbanDir, name), -1))
+	forActions := strings.Count(actions, "\n")
+	for _, name := range []string{"cards.js", "main.js", "models.js", "seed.js", "server.js"} {
+		code := readFile(t, kanbanDir, name)
+		own += len(usesTriggerd.FindAllString(code, -1))
+		forActions += len(usesActions.FindAllString(usesTriggerd.ReplaceAllString(code, ""), -1))
 	}
 	assert.LessOrEqual(t, own, 60, "lines of the application's own code for triggerd")
+	assert.LessOrEqual(t, forActions, 35, "further lines for the two offered actions")
+	t.Logf("%d lines, and %d for the actions", own, forActions)
 }

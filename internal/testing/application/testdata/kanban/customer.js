@@ -40,7 +40,7 @@ async function newCustomer(cardCount = 2) {
       const ofCopy = ({ key, board, column, title, locked = false, labels, assignees, due }) =>
         ({ key, board, column, title, locked, labels: labels.sort(), assignees: assignees.sort(), due });
       const byKey = (a, b) => a.key.localeCompare(b.key);
-      assert.deepEqual(Object.values(await copiesOf(team.id)).map(ofCopy).sort(byKey), (await Card.find(own)).map(ofDoc).sort(byKey));
+      assert.deepEqual(Object.values(await copiesOf(team.id)).map(ofCopy).sort(byKey), (await Card.find({ ...own, archived: false })).map(ofDoc).sort(byKey));
     }),
   };
 }

@@ -1,25 +1,14 @@
 // docs/examples/kanban, as its users reach it.
 const assert = require("node:assert/strict");
-const { createHmac } = require("node:crypto");
 const express = require("express");
 const mongoose = require("mongoose");
-const { Webhook } = require("standardwebhooks");
-const { run, listen, request, call, eventually, drained, bytesOf, withFields, assertSameBytes } = require("./harness.js");
+const { run, listen, request, signedPost, call, eventually, drained, bytesOf, withFields, assertSameBytes } = require("./harness.js");
 
 const env = process.env;
 const newId = () => new mongoose.Types.ObjectId();
 
 // post sends a launch to a tenant's feed with the signature of signer, and returns the response's status.
-async function post(tenant, launch, signer = tenant, tail = "") {
-  const secret = createHmac("sha256", env.MASTER_SECRET).update(signer).digest("base64");
-  const body = JSON.stringify(launch);
-  const now = new Date();
-  const headers = {
-    "content-type": "application/json", "webhook-id": "1", "webhook-timestamp": Math.floor(now / 1000),
-    "webhook-signature": new Webhook(secret).sign("1", now, body),
-  };
-  return (await fetch(`${env.APP_URL}/feed/${tenant}`, { method: "POST", headers, body: body + tail })).status;
-}
+const post = (tenant, launch, signer = tenant, tail) => signedPost(`feed/${tenant}`, launch, { signer, tail });
 
 // resultFor returns a launch that changes some fields of a card.
 async function resultFor(customer, fields) {
@@ -221,7 +210,7 @@ run(async () => {
       const signUp = () => request(`${env.APP_URL}/teams`, "POST", {}, { name: "New", timeZone: "UTC", members: [{ name: "Ada" }] });
       const teams = await Promise.all(Array.from({ length: 10 }, signUp));
       for (const team of teams) assert.equal((await call(team._id, "GET", "subscriptions/sync")).compact, true);
-      const response = await fetch(`${env.APP_URL}/teams/${teams[0]._id}/triggers?user=${teams[0].members[0]._id}`);
+      const response = await fetch(`${env.APP_URL}/teams/${teams[0]._id}/automations?user=${teams[0].members[0]._id}`);
       assert.equal(response.status, 200);
       assert.ok(response.url.startsWith(env.TRIGGERD_URL));
     },

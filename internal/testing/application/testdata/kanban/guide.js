@@ -5,6 +5,7 @@ const { run, listen, eventually } = require("./harness.js");
 run(async () => {
   const { Board, Card } = require(`${process.env.KANBAN}/models.js`);
   const triggers = require(`${process.env.KANBAN}/automation.js`);
+  const actions = require(`${process.env.KANBAN}/actions.js`);
   await listen(require(`${process.env.KANBAN}/server.js`));
   return {
     async "the guide"() {

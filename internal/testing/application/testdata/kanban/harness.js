@@ -1,7 +1,9 @@
 const assert = require("node:assert/strict");
+const { createHmac } = require("node:crypto");
 const { once } = require("node:events");
 const { setTimeout: sleep } = require("node:timers/promises");
 const mongoose = require("mongoose");
+const { Webhook } = require("standardwebhooks");
 
 const env = process.env;
 const { BSON } = mongoose.mongo;
@@ -34,6 +36,18 @@ async function request(url, method, headers, body) {
   const text = await response.text();
   assert.ok(response.ok, `${method} ${url}: ${text}`);
   return JSON.parse(text || "null");
+}
+
+// signedPost sends a launch to the application with the signature of the tenant signer, and returns the response's status.
+async function signedPost(path, launch, { signer, id = "1", tail = "" }) {
+  const secret = createHmac("sha256", env.MASTER_SECRET).update(signer).digest("base64");
+  const body = JSON.stringify(launch);
+  const now = new Date();
+  const headers = {
+    "content-type": "application/json", "webhook-id": id, "webhook-timestamp": Math.floor(now / 1000),
+    "webhook-signature": new Webhook(secret).sign(id, now, body),
+  };
+  return (await fetch(`${env.APP_URL}/${path}`, { method: "POST", headers, body: body + tail })).status;
 }
 
 async function call(tenant, method, path, body) {
@@ -94,4 +108,4 @@ function assertSameBytes(actual, expected) {
   assert.deepEqual(actual, expected);
 }
 
-module.exports = { run, listen, request, call, eventually, copiesOf, drained, echo, bytesOf, withFields, assertSameBytes };
+module.exports = { run, listen, request, signedPost, call, eventually, copiesOf, drained, echo, bytesOf, withFields, assertSameBytes };
