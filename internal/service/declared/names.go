@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -96,7 +95,7 @@ func (n *Names) HasDeclaredBoard() bool {
 
 func (n *Names) name(kind Kind, boardID, id string) (name string, ok bool) {
 	if boardID != "" {
-		return n.onBoard(kind, n.Board(boardID), id)
+		return nameIn(n.list(kind, n.Board(boardID)), id)
 	}
 	found, known := n.anywhere[entryKey{kind, id}]
 	if !known {
@@ -109,37 +108,49 @@ func (n *Names) name(kind Kind, boardID, id string) (name string, ok bool) {
 	return found.name, found.ok
 }
 
-func (n *Names) onBoard(kind Kind, board *tracker.Board, id string) (name string, ok bool) {
+// list returns a board's list; nil if the board has none, or if that can't be read.
+func (n *Names) list(kind Kind, board *tracker.Board) *List {
 	if kind.Ref(board).ID == "" || n.store == nil || n.err != nil || capability.Of(n.store).BoardLists == nil {
-		return id, true
+		return nil
 	}
 	list, err := Read(n.ctx, n.store, board, kind)
 	if errors.Is(err, ErrListMissing) { // no retry would find it
-		return "", false
+		return &List{kind: kind}
 	}
-	if n.err = cmp.Or(n.err, err); list == nil {
+	n.err = err
+	return list
+}
+
+func nameIn(list *List, id string) (name string, ok bool) {
+	if list == nil {
 		return id, true
 	}
 	entry, ok := list.Find(id)
 	return entry.Name, ok
 }
 
-// onAnyBoard takes an id that no list has for a name, if a board restricts nothing and the id looks like a name.
+// searchedBytesMax limits the lists that a search through all boards reads, so that they stay cached.
+const searchedBytesMax = cacheBytes / 2
+
+// onAnyBoard takes an id that it doesn't find for a name, if a board may allow the id and the id looks like a name.
 func (n *Names) onAnyBoard(kind Kind, id string) (name string, ok bool) {
 	searched := make(map[string]bool) // by digest
-	isFree := false
+	bytes := 0
+	mayAllow := false
 	for _, board := range n.all() {
 		switch ref := kind.Ref(board); {
-		case ref.ID == "":
-			isFree = isFree || !board.IsRetired()
+		case ref.ID == "", bytes > searchedBytesMax:
+			mayAllow = mayAllow || !board.IsRetired()
 		case !searched[ref.Digest]:
 			searched[ref.Digest] = true
-			if name, ok := n.onBoard(kind, board, id); ok {
+			list := n.list(kind, board)
+			if name, ok := nameIn(list, id); ok {
 				return name, true
 			}
+			bytes += list.bytes()
 		}
 	}
-	if len(searched) == 0 || (isFree && !display.IsOpaque(id)) {
+	if len(searched) == 0 || (mayAllow && !display.IsOpaque(id)) {
 		return id, true
 	}
 	return "", false

@@ -114,5 +114,13 @@ func (v *view) CardLink(card string) string { return v.call.cardLink(card) }
 // Who names a person who did something.
 func (v *view) Who(by string) string { return v.call.who(by) }
 
+// MyName returns what the header calls the visitor. A member's token may have the application's id of that person.
+func (v *view) MyName() string {
+	if !v.Member || v.Tenant == "" {
+		return v.Me.Name
+	}
+	return v.call.who("token:" + v.Me.Name)
+}
+
 // BoardOptions returns the entries of a menu of boards.
 func (*view) BoardOptions(boards []api.Board) []option { return boardOptions(boards) }

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	chat "github.com/triggerd/triggerd/internal/service/message"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -65,6 +66,8 @@ func newHexSite(t *testing.T) *hexSite {
 			}
 		}
 	}()
+	require.NoError(t, s.Mem.Boards().Delete(t.Context(), "acme", "issues", 1))
+	require.NoError(t, s.Mem.Hooks().Delete(t.Context(), "acme", servertest.HookID, 1))
 	s.run(t)
 	s.editor = s.token(t, trigger.RoleEditor)
 	var err error
@@ -77,7 +80,7 @@ func newHexSite(t *testing.T) *hexSite {
 		Labels:  []tracker.BoardLabel{{ID: hexed("$bug"), Name: "Bug"}, {ID: hexed("$evil"), Name: hostileName}, {ID: hexed("$old"), Name: "Old"}},
 	}
 	s.declare()
-	s.post(s.editor, "/board-changes", `{"board":"$other","version":1,"title":"Support","card_url":"https://app.example/cards/${card.key}","columns":[{"id":"$inbox","name":"Inbox"}]}`)
+	s.post(s.editor, "/board-changes", `{"board":"$other","version":1,"title":"Support","card_url":"https://app.example/cards/${card.key}","columns":[{"id":"$inbox","name":"Inbox"}],"labels":[{"id":"$faq","name":"FAQ"}]}`)
 	s.post(s.editor, "/bots", `{"name":"app","url":"https://app.example/feed"}`)
 	s.post(s.member, "/bots", `{"name":"chat","kind":"slack","url":"https://slack.example/hook"}`)
 	return s

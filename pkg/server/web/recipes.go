@@ -35,7 +35,9 @@ type serviceRecipe struct {
 	Name, Title string
 	// Secret says what to enter as the secret, and what else to adapt.
 	Secret string
-	Bot    trigger.BotSpec
+	// Agent is set if the service is a coding agent, which members are not offered.
+	Agent bool
+	Bot   trigger.BotSpec
 }
 
 var recipes = sync.OnceValue(func() recipeBook { return preset[recipeBook]("bots.yaml") })
@@ -43,7 +45,7 @@ var recipes = sync.OnceValue(func() recipeBook { return preset[recipeBook]("bots
 // recipe returns the recipe that the address names, or nil.
 func (c *call) recipe() *serviceRecipe {
 	for _, r := range recipes().Services {
-		if r.Name == c.URL.Query().Get("recipe") {
+		if r.Name == c.URL.Query().Get("recipe") && (!r.Agent || !c.isMember()) {
 			return &r
 		}
 	}

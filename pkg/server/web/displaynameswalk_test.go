@@ -1,0 +1,197 @@
+package web
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/net/html"
+
+	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+var (
+	hexID       = regexp.MustCompile(`[0-9a-f]{24}`)
+	commandLine = regexp.MustCompile(`(^|[\s\x60])--[a-z]{3}|(^|\x60|[rR]un )triggerd [a-z]|make start|TRIGGERD_`)
+)
+
+// busyHexSite is a hexSite with triggers, launches and a history. Its application has removed things that they name.
+func busyHexSite(t *testing.T) *hexSite {
+	t.Helper()
+	s := newHexSite(t)
+	s.post(s.editor, "/subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
+	s.post(s.editor, "/subscriptions", `{"name":"theirs","on":{"board":"$site","to":"$ice"},"do":{"add_labels":["$old"]}}`)
+	s.post(s.member, "/bots", `{"name":"broken","url":"https://customer.example"}`)
+	for name, spec := range map[string]string{
+		"tell":    `"on":{"board":"$site","to":"$done"},"bot":"chat"`,
+		"fail":    `"on":{"board":"$site","to":"$done"},"if":{"assignees":["$mona"]},"bot":"broken"`,
+		"ask":     `"on":{"board":"$site","to":"$done"},"approve":true,"bot":"chat"`,
+		"triage":  `"on":{"board":"$site","kinds":["card.labeled"],"actors":["$mona"]},"if":{"labels_all":["$bug"]},"do":{"move":"$ice","assign":["$eve","$left"],"add_labels":["$evil"]}`,
+		"spend":   `"if":{"labels_all":["$old"]},"consume":["$old"],"bot":"chat"`,
+		"missing": `"on":{"board":"$site","to":"$todo"},"if":{"labels_all":["$evil"],"labels_none":["$old"]},"when":"!('$bug' in card.labels)","bot":"chat"`,
+		"nudge":   `"on":{"board":"$site"},"if":{"columns":["$todo"]},"idle":"3d","do":{"add_labels":["$bug"],"assign":["$mona"],"comment":"@${card.assignees} Any news?"}`,
+		"leave":   `"on":{"board":"$site"},"if":{"columns":["$todo"]},"for":"2d","bot":"chat"`,
+		"weekly":  `"on":{"schedule":"0 9 * * 1","board":"$site"},"if":{"labels_any":["$bug","$old"]},"digest":true,"bot":"chat"`,
+		"sweep":   `"on":{"schedule":"0 9 * * 2","board":"$site"},"do":{"unassign":["$eve"],"remove_labels":["$evil"]}`,
+	} {
+		s.post(s.member, "/subscriptions", `{"name":"`+name+`",`+spec+`}`)
+	}
+	for _, key := range []string{"$one", "$two", "$tri", "$gone"} {
+		s.change(key, `"create":{"board":"$site","column":"$todo","title":"Door","assignees":["$mona"]}`)
+	}
+	s.change("$one", `"display_name":"NW-1","add_labels":["$bug"]`)
+	s.change("$two", `"move":"$done"`)
+	s.change("$gone", `"move":"$done"`)
+	s.change("$gone", `"delete":true`)
+	s.change("$tri", `"comment":"Hello"`)
+	s.post(s.member, "/subscriptions/spend/pause", `{}`)
+	s.do(t, s.member, http.MethodPut, "/bots/broken/pause", `{}`, nil)
+	var held api.Page[api.Effect]
+	s.do(t, s.member, http.MethodGet, "/effects?state=held", "", &held)
+	require.NotEmpty(t, held.Items)
+	s.post(s.member, "/effects/"+url.PathEscape(trigger.ShortID(held.Items[0].ID))+"/discard", `{}`)
+	s.website.Columns = slices.Delete(s.website.Columns, 1, 2)
+	s.website.People = s.website.People[:2]
+	s.website.Labels = s.website.Labels[:2]
+	s.declare()
+	return s
+}
+
+// shownOn returns what a person can read on a page, and the page's links. It leaves out what is for programs: the
+// requests of a launch, and a trigger as YAML.
+func shownOn(t *testing.T, body string) (texts, links []string) {
+	t.Helper()
+	page, err := html.Parse(strings.NewReader(body))
+	require.NoError(t, err)
+	var walk func(n *html.Node)
+	walk = func(n *html.Node) {
+		kind, _ := attrOf(n, "type")
+		class, _ := attrOf(n, "class")
+		id, _ := attrOf(n, "id")
+		if _, hidden := attrOf(n, "hidden"); hidden || kind == "hidden" || class == "raw" || id == "yaml" {
+			return
+		}
+		if n.Type == html.TextNode {
+			texts = append(texts, n.Data)
+		}
+		isTyped := n.Data == "input" && kind != "checkbox" && kind != "radio"
+		for _, a := range n.Attr {
+			switch {
+			case a.Key == "href" && n.Data == "a":
+				links = append(links, a.Val)
+			case slices.Contains([]string{"title", "aria-label", "placeholder", "label"}, a.Key), a.Key == "value" && isTyped:
+				texts = append(texts, a.Val)
+			}
+		}
+		for child := range n.ChildNodes() {
+			walk(child)
+		}
+	}
+	walk(page)
+	return texts, links
+}
+
+func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := busyHexSite(t)
+		v := s.signedIn(s.member)
+		// No link leads a member to a card's page, but its address works.
+		queue := strings.Fields(hexed("/w/acme /w/acme/upcoming /w/acme/runs?all=1 /w/acme/triggers/triage/undo?since=1h /w/acme/triggers/sweep/run-all" +
+			" /w/acme/cards/key:$one /w/acme/cards/key:$two /w/acme/cards/key:$tri /w/acme/cards/key:$gone"))
+		var all []string
+		toApplication := 0
+		for i := 0; i < len(queue); i++ {
+			got := v.get(t, queue[i])
+			require.Less(t, got.Status, 500, queue[i])
+			texts, links := shownOn(t, got.Body)
+			all = append(all, texts...)
+			assert.NotContains(t, got.Body, "<b>Eve", queue[i])
+			for _, text := range texts {
+				if hexID.MatchString(text) || commandLine.MatchString(text) || strings.ContainsAny(text, "\x1b\u202e") {
+					t.Errorf("%s shows %.200q", queue[i], text)
+				}
+			}
+			for _, link := range links {
+				link, _, _ = strings.Cut(link, "#")
+				switch {
+				case strings.HasPrefix(link, "https://app.example/cards/"):
+					toApplication++
+				case strings.HasPrefix(link, "/w/acme/cards/") && !strings.HasPrefix(link, got.Path):
+					t.Errorf("%s links to %s", queue[i], link)
+				case strings.HasPrefix(link, "/w/acme") && strings.Count(link, "=") < 2 && !slices.Contains(queue, link): // filters combine endlessly
+					queue = append(queue, link)
+				}
+			}
+		}
+		t.Logf("%d pages, %d links to the application", len(queue), toApplication)
+		assert.Greater(t, toApplication, 20)
+		for _, want := range []string{"Website", "NW-1", "Mona Lisa", "Bug", "Icebox", "a deleted label", "an unknown person", "<b>Eve</b> <!channel> [2Jשלום"} {
+			assert.True(t, slices.ContainsFunc(all, func(text string) bool { return strings.Contains(text, want) }), want)
+		}
+	})
+}
+
+func TestTheTemplatesTextsHaveNames(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door","labels":["$bug"],"assignees":["$mona"],"due":"2000-01-02"}`)
+		messages, comments := 0, 0
+		for _, template := range gallery.All() {
+			for _, filled := range template.Fill(&gallery.Values{Board: hexed("$site"), Bot: "chat", Zone: "UTC", Declared: true}) {
+				// This keeps the template's texts, and makes them fire now.
+				spec := trigger.SubscriptionSpec{Digest: filled.Digest, On: trigger.EventFilter{BoardID: hexed("$site"), Schedule: "0 9 1 6 *"}}
+				run := `{"card":"key:$one"}`
+				switch {
+				case !member.MayUseKinds(filled.On.Kinds):
+					continue
+				case filled.Do == nil:
+					spec.BotID = "chat"
+					spec.Args = filled.Args
+					messages++
+				case filled.Do.Comment != "":
+					spec.Do = &trigger.CardAction{Comment: filled.Do.Comment}
+					comments++
+				default:
+					continue
+				}
+				if spec.Digest {
+					run = `{}`
+				}
+				body := api.Subscription{SubscriptionSpec: spec}
+				body.Name = template.Name + "-" + filled.Name
+				text, err := json.Marshal(body)
+				require.NoError(t, err)
+				s.do(t, s.member, http.MethodPost, "/subscriptions", string(text), nil)
+				s.post(s.editor, "/subscriptions/"+body.Name+"/run", run)
+			}
+		}
+		texts := s.slack()
+		require.Len(t, texts, messages)
+		var written api.Page[api.Comment]
+		s.do(t, s.editor, http.MethodGet, hexed("/cards/key:$one/comments"), "", &written)
+		require.Len(t, written.Items, comments)
+		require.Positive(t, messages*comments)
+		for _, comment := range written.Items {
+			texts = append(texts, comment.Body)
+		}
+		t.Log(strings.Join(texts, "\n"))
+		for _, text := range texts {
+			text = strings.ReplaceAll(text, hexed("https://app.example/cards/$one"), "")
+			assert.NotRegexp(t, hexID, text)
+			assert.NotRegexp(t, commandLine, text)
+			assert.NotContains(t, text, "/w/acme")
+		}
+	})
+}
