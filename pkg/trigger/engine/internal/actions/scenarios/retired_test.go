@@ -53,6 +53,7 @@ func (w *appWorld) switchOnly(retired bool) {
 	board.Declared = new(*board.Declared)
 	board.Declared.Retired = retired
 	board.Declared.SwitchedAt = w.Store.Now()
+	board.Declared.TimersPending = true
 	board.Revision++
 	require.NoError(w.t, w.Store.Boards().Save(w.t.Context(), board))
 }
@@ -121,6 +122,20 @@ func TestW17_ARetiredBoardHasNoTimers(t *testing.T) {
 		"a crash after the return": func(_ *testing.T, w *appWorld) {
 			begin(w, afterAnHour, 30*time.Minute)
 			w.switchOnly(false)
+			w.requireFiresAfter(time.Hour)
+		},
+		"a duplicate finishes an interrupted return": func(_ *testing.T, w *appWorld) {
+			begin(w, afterAnHour, 30*time.Minute)
+			w.declare(deleted)
+			w.switchOnly(false)
+			w.declare(func(c *tracker.BoardChange) { c.Version = 1 })
+			w.requireFiresAfter(time.Hour)
+		},
+		"the next snapshot finishes an interrupted return": func(_ *testing.T, w *appWorld) {
+			begin(w, afterAnHour, 30*time.Minute)
+			w.declare(deleted)
+			w.switchOnly(false)
+			w.declare()
 			w.requireFiresAfter(time.Hour)
 		},
 		"a held timer ends": func(t *testing.T, w *appWorld) {
