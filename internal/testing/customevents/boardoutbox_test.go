@@ -309,3 +309,59 @@ func (c changes) age(waited time.Duration) {
 		return result.MatchedCount == 0
 	})
 }
+
+// A deletion that came second would count as outdated, and the board's timers would not start from zero.
+func TestE10_APageOfBoardChangesAppliesInTheOrderOfVersions(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	boards := boardChangesOf(t, store)
+	boards.insert(boardDoc("back", 3, nil), boardDoc("back", 2, bson.M{"delete": true, "columns": nil}), boardDoc("back", 1, nil))
+	r := start(t, store, application, "SECRET")
+	boards.await(0, bson.M{})
+	back := r.storedBoard("back")
+	assert.False(t, back.IsRetired())
+	assert.NotZero(t, back.Declared.SwitchedAt)
+}
+
+// hungBoards is a store on which each read of the board slow hangs.
+type hungBoards struct {
+	*lateBoards
+	reads atomic.Int32
+}
+
+type hungBoardTable struct {
+	trigger.Table[tracker.Board]
+	reads *atomic.Int32
+}
+
+func (s *hungBoards) Boards() trigger.Table[tracker.Board] {
+	return hungBoardTable{s.Store.Boards(), &s.reads}
+}
+
+func (b hungBoardTable) Get(ctx context.Context, tenantID, id string) (*tracker.Board, error) {
+	if id == "slow" {
+		b.reads.Add(1)
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return b.Table.Get(ctx, tenantID, id)
+}
+
+func TestE10_SlowBoardChangesDelayNoOtherTenantsCards(t *testing.T) {
+	t.Parallel()
+	const slowTenants = 16
+	store := &hungBoards{lateBoards: &lateBoards{Store: testdb.Store(t)}}
+	r := start(t, store, application, "SECRET")
+	boards, cards := boardChangesOf(t, store.Store), changesOf(t, store.Store)
+	for i := range slowTenants {
+		id := fmt.Sprint("slow-", i)
+		require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: id, Revision: 1}))
+		boards.insert(boardDoc("slow", 1, bson.M{"tenant_id": id}))
+		cards.insert(changeDoc("a", 1, bson.M{"tenant_id": id, "create": bson.M{"board": "slow", "column": "todo"}}))
+	}
+	wait.Until(t, "each slow tenant applies its board change", func() bool { return store.reads.Load() >= slowTenants })
+
+	cards.insert(changeDoc("a", 1, placed("create", "todo")))
+	cards.await(0, bson.M{"tenant_id": tenant})
+	assert.Equal(t, []int{1}, r.versions("a"))
+}

@@ -45,13 +45,20 @@ func (r *Reader) applyBoardChanges(ctx context.Context, tenant tenantState) erro
 	}
 }
 
-// applyBoardPage takes all of the tenant's budget, so that its cards don't apply the same page side by side.
+// applyBoardPage asks for all of the tenant's budget, so that its cards don't apply the same page side by side. It keeps
+// only the page's bytes, because other tenants' card changes need the rest to look for their own board changes.
 func (r *Reader) applyBoardPage(ctx context.Context, tenant tenantState) (more bool, err error) {
-	defer r.boardReads.take(tenant.id, changeReadLimit.tenant).release()
+	held := r.boardReads.take(tenant.id, changeReadLimit.tenant)
+	defer held.release()
 	page, more, err := r.changes.BoardOutboxOfTenant(ctx, tenant.id)
 	if err != nil {
 		return false, err
 	}
+	size := 0
+	for i := range page {
+		size += len(page[i].Stored)
+	}
+	held.shrink(size)
 	return more, (&boardPage{Reader: r, tenant: tenant}).send(ctx, page)
 }
 
