@@ -2,7 +2,10 @@ package web
 
 import (
 	"context"
+	"html"
+	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -83,6 +86,52 @@ func textOfPage(t *testing.T, page string) string {
 		}
 	}
 	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
+}
+
+// walkPages returns each page that a visitor reaches by links, by its address.
+func (v *visitor) walkPages(t *testing.T, first string) map[string]string {
+	t.Helper()
+	link := regexp.MustCompile(` href="(/[^"#]*)`)
+	bodies := make(map[string]string)
+	queries := make(map[string]int)
+	for next := []string{first}; len(next) > 0; next = next[1:] {
+		address := next[0]
+		path, _, _ := strings.Cut(address, "?")
+		const queriesPerPath = 4 // filters combine without end
+		if _, known := bodies[address]; known || strings.HasPrefix(address, "/assets/") || queries[path] == queriesPerPath {
+			continue
+		}
+		queries[path]++
+		bodies[address] = v.get(t, address).Body
+		for _, found := range link.FindAllStringSubmatch(bodies[address], -1) {
+			next = append(next, html.UnescapeString(found[1]))
+		}
+	}
+	return bodies
+}
+
+func TestMembers_SeeNoFeedCommandOrJargon(t *testing.T) {
+	t.Parallel()
+	s := fedSite(t, nil)
+	assert.Contains(t, s.as(t, trigger.RoleEditor).get(t, "/w/acme/runs").Body, "plumbing")
+	browser := s.visit(t)
+	browser.enter(t, "u1")
+	pages := browser.walkPages(t, "/w/acme/triggers")
+	assert.Subset(t, slices.Collect(maps.Keys(pages)), []string{"/w/acme/triggers/greet", "/w/acme/bots/own/edit", "/w/acme/attention", "/w/acme/runs/1,tell"})
+	// Of the product's 20 terms, members read only bot, launch, run, fire, held, unconfirmed, discard and sweep.
+	unwanted := regexp.MustCompile(`(?i).{0,40}(plumbing|\bfeed\b| --[a-z]|\bcurl\b|\b(triggerd|keyed|outsiders?|write-backs?|slots?|idempotency|tokens?|recipes?|issues?|(un)?lock(s|ed)?|agents?|members?)\b).{0,40}`)
+	headers := regexp.MustCompile(`Triggerd-\w+|Idempotency-Key`) // what a webhook receives keeps its names
+	found := make(map[string]string)
+	for address, body := range pages {
+		assert.NotRegexp(t, `^/manual`, address)
+		for _, text := range unwanted.FindAllString(headers.ReplaceAllString(textOfPage(t, body), ""), -1) {
+			found[text] = address
+		}
+	}
+	for text, address := range found {
+		t.Errorf("%s: %s", address, text)
+	}
+	assert.Equal(t, http.StatusNotFound, browser.get(t, "/w/acme/triggers/plumbing").Status)
 }
 
 func TestMembers_StartWithTemplatesAndSeeTheirActions(t *testing.T) {

@@ -33,11 +33,11 @@ func (r agentRecipe) Command(bot string) string {
 // serviceRecipe is a bot that calls a service's API.
 type serviceRecipe struct {
 	Name, Title string
+	// Chat is set for a chat service. Members are offered only those.
+	Chat bool
 	// Secret says what to enter as the secret, and what else to adapt.
 	Secret string
-	// Agent is set if the service is a coding agent, which members are not offered.
-	Agent bool
-	Bot   trigger.BotSpec
+	Bot    trigger.BotSpec
 }
 
 var recipes = sync.OnceValue(func() recipeBook { return preset[recipeBook]("bots.yaml") })
@@ -45,7 +45,7 @@ var recipes = sync.OnceValue(func() recipeBook { return preset[recipeBook]("bots
 // recipe returns the recipe that the address names, or nil.
 func (c *call) recipe() *serviceRecipe {
 	for _, r := range recipes().Services {
-		if r.Name == c.URL.Query().Get("recipe") && (!r.Agent || !c.isMember()) {
+		if r.Name == c.URL.Query().Get("recipe") && (r.Chat || !c.isMember()) {
 			return &r
 		}
 	}

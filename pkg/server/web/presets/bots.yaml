@@ -7,7 +7,6 @@ agents:
 services:
   - name: claude
     title: Claude Code routine
-    agent: true
     secret: The routine's token. Replace the address with your routine's.
     bot:
       url: https://api.anthropic.com/v1/claude_code/routines/trig_01ABCDEF/fire
@@ -27,7 +26,6 @@ services:
         run_url: answer.claude_code_session_url
   - name: copilot
     title: GitHub Copilot
-    agent: true
     secret: A personal token with access to Agent tasks. Replace octo/hello in the address.
     bot:
       url: https://api.github.com/agents/repos/octo/hello/tasks
@@ -47,7 +45,6 @@ services:
         run_url: answer.html_url
   - name: cursor
     title: Cursor
-    agent: true
     secret: Your API key. Start the server with --http-timeout 80s.
     bot:
       url: https://api.cursor.com/v1/agents
@@ -68,7 +65,6 @@ services:
         run_url: answer.agent.url
   - name: devin
     title: Devin
-    agent: true
     secret: A service user's key. Put your organization's id in the address, and start the server with --http-timeout 80s.
     bot:
       url: https://api.devin.ai/v3/organizations/org-abc123/sessions
@@ -87,7 +83,6 @@ services:
         run_url: answer.url
   - name: openhands
     title: OpenHands
-    agent: true
     secret: Your API key.
     bot:
       url: https://app.all-hands.dev/api/v1/app-conversations
@@ -109,7 +104,6 @@ services:
         run_url: '"https://app.all-hands.dev/conversations/task-" + answer.id'
   - name: openclaw
     title: OpenClaw
-    agent: true
     secret: The gateway's hooks.token. The gateway must be in an allowed network.
     bot:
       url: http://127.0.0.1:18789/hooks/agent
@@ -126,7 +120,6 @@ services:
         run_id: answer.runId
   - name: multica
     title: Multica
-    agent: true
     secret: The end of the autopilot's webhook URL. Replace the host in the address.
     bot:
       url: https://multica.example/api/webhooks/autopilots/${secret}
@@ -182,6 +175,7 @@ services:
         lock_reason: resolved
   - name: discord
     title: Discord
+    chat: true
     secret: The part of the webhook URL after /webhooks/.
     bot:
       url: https://discord.com/api/v10/webhooks/${secret}?wait=true
@@ -192,6 +186,7 @@ services:
         run_id: answer.id
   - name: teams
     title: Microsoft Teams
+    chat: true
     secret: The part of the workflow's URL after /powerautomate/. Replace the host in the address.
     bot:
       url: https://example.environment.api.powerplatform.com/powerautomate/${secret}
@@ -209,6 +204,7 @@ services:
                   wrap: true
   - name: mattermost
     title: Mattermost
+    chat: true
     secret: The part of the webhook URL after /hooks/. Replace the host in the address.
     bot:
       url: https://mattermost.example/hooks/${secret}
@@ -216,6 +212,7 @@ services:
         text: ${message}
   - name: google-chat
     title: Google Chat
+    chat: true
     secret: The part of the webhook URL after /spaces/.
     bot:
       url: https://chat.googleapis.com/v1/spaces/${secret}
@@ -223,6 +220,7 @@ services:
         text: ${message}
   - name: slack
     title: Slack
+    chat: true
     secret: The part of the webhook URL after /services/.
     bot:
       kind: slack
