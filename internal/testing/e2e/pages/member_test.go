@@ -33,13 +33,15 @@ func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	provide("tenants/acme/boards", `{"name":"work","columns":[{"id":"todo","name":"To do"},{"id":"ready","name":"Ready"}]}`)
 	provide("tenants/acme/bots", `{"name":"app","url":"`+crm.URL+`/tickets"}`)
 	provide("tenants/acme/subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
+	provide("tenants/acme/subscriptions", `{"name":"welcome","on":{"board":"work","to":"ready"},"do":{"add_labels":["ready"]}}`)
 	invitation := provide("tokens", `{"name":"Ada","role":"member","tenant":"acme","invitation":true,"session_ttl":"1h"}`)
 
 	p := browser.Open(t, invitation.Link)
 	p.Click("button", "Accept")
 	p.At("/w/acme/triggers")
 	p.Gone("nav a", "Overview")
-	p.Click("tbody a", "sync")
+	p.Gone("tbody a", "sync")
+	p.Click("tbody a", "welcome")
 	p.See(".lead-in", "Only an editor")
 	p.CheckAccessible()
 
