@@ -387,11 +387,10 @@ components:
       additionalProperties: false
       properties:
         columns:
-          description: left to right
+          description: left to right; at least one, unless an application has declared the board
           items:
             $ref: "#/components/schemas/Column"
           maxItems: 100
-          minItems: 1
           type: array
         dangling:
           deprecated: true
@@ -462,6 +461,9 @@ components:
           type: integer
         created_at:
           format: date-time
+          type: string
+        display_name:
+          description: what people call a keyed card in its application, such as NW-103. It finds no card
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -551,6 +553,70 @@ components:
         - created_at
         - updated_at
       type: object
+    BoardChange:
+      additionalProperties: false
+      properties:
+        board:
+          description: "the application's id of the board: up to 63 lower-case letters, digits and hyphens"
+          oneOf:
+            - type: string
+            - type: integer
+        card_url:
+          description: the http or https address of a card in the application, with ${card.key}
+          maxLength: 1000
+          type: string
+        columns:
+          description: left to right. A column that is left out is retired
+          items:
+            $ref: "#/components/schemas/DeclaredColumn"
+          maxItems: 100
+          type: array
+        delete:
+          description: retires the board, until a higher version brings it back
+          type: boolean
+        labels:
+          description: the labels that rules may use. Without any, rules may use any label
+          items:
+            $ref: "#/components/schemas/BoardLabel"
+          maxItems: 1000
+          type: array
+        people:
+          description: the people whom rules may use. Without any, rules may use anybody
+          items:
+            $ref: "#/components/schemas/BoardPerson"
+          maxItems: 5000
+          type: array
+        title:
+          description: what people call the board
+          format: multiline
+          maxLength: 8388608
+          type: string
+          x-replaces-invalid-characters: true
+        version:
+          description: the highest version wins; gaps are fine
+          format: int64
+          type: integer
+      required:
+        - board
+        - version
+      type: object
+    BoardChangeResult:
+      additionalProperties: false
+      properties:
+        board:
+          type: string
+        duplicate:
+          description: the board already had this version or a higher one, so nothing has changed
+          type: boolean
+        version:
+          description: the change's version
+          format: int64
+          type: integer
+      required:
+        - board
+        - version
+        - duplicate
+      type: object
     BoardColumn:
       additionalProperties: false
       properties:
@@ -571,6 +637,9 @@ components:
           description: the display name; by default the id
           maxLength: 63
           type: string
+        retired:
+          description: the application has removed the column, which still has cards
+          type: boolean
         terminal:
           description: cards in this column are finished
           type: boolean
@@ -585,15 +654,54 @@ components:
         - triggers
         - id
       type: object
+    BoardLabel:
+      additionalProperties: false
+      properties:
+        group:
+          description: adding the label removes the other labels of this group, such as Priority
+          format: multiline
+          maxLength: 8388608
+          type: string
+          x-replaces-invalid-characters: true
+        id:
+          description: the label's id in card changes, triggers and the feed
+          oneOf:
+            - type: string
+            - type: integer
+        name:
+          description: the display name
+          format: multiline
+          maxLength: 8388608
+          type: string
+          x-replaces-invalid-characters: true
+      required:
+        - id
+      type: object
+    BoardPerson:
+      additionalProperties: false
+      properties:
+        id:
+          description: the person's id in card changes, triggers and the feed
+          oneOf:
+            - type: string
+            - type: integer
+        name:
+          description: the display name
+          format: multiline
+          maxLength: 8388608
+          type: string
+          x-replaces-invalid-characters: true
+      required:
+        - id
+      type: object
     BoardRequest:
       additionalProperties: false
       properties:
         columns:
-          description: left to right
+          description: left to right; at least one, unless an application has declared the board
           items:
             $ref: "#/components/schemas/Column"
           maxItems: 100
-          minItems: 1
           type: array
         dangling:
           deprecated: true
@@ -638,19 +746,43 @@ components:
     BoardStatus:
       additionalProperties: false
       properties:
+        card_url:
+          description: the address of a card in the application
+          maxLength: 1000
+          type: string
         dangling:
           description: "only in the response to a change: references that the change broke"
           items:
             $ref: "#/components/schemas/Dangling"
           maxItems: 1000
           type: array
+        declared:
+          description: an application owns the board, so only board changes edit or delete it
+          type: boolean
+        retired:
+          description: the application has deleted the board. Lists omit it
+          type: boolean
+        retired_columns:
+          description: the columns that the application has removed, and that still have cards; omitted in lists
+          items:
+            $ref: "#/components/schemas/Column"
+          maxItems: 1000
+          type: array
         revision:
           format: int64
           type: integer
+        title:
+          description: what people call the declared board
+          maxLength: 1000
+          type: string
         updated_at:
           format: date-time
           maxLength: 1000
           type: string
+        version:
+          description: the version of the latest board change
+          format: int64
+          type: integer
       required:
         - revision
         - updated_at
@@ -689,6 +821,9 @@ components:
         bot:
           description: the bot to launch, or to record on the card. Required without do; responses always have it
           type: string
+        compact:
+          description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
+          type: boolean
         consume:
           description: "one-shot labels: a launch removes them from the card"
           items:
@@ -829,6 +964,9 @@ components:
           items:
             $ref: "#/components/schemas/BoardColumn"
           type: array
+        declared:
+          description: an application owns the board
+          type: boolean
         name:
           type: string
         partial:
@@ -841,6 +979,9 @@ components:
         sums:
           $ref: "#/components/schemas/BoardSums"
           description: launches for cards of the board, at most 500 of each kind
+        title:
+          description: what people call the declared board
+          type: string
         triggers:
           description: the enabled triggers that cards of the board can fire, by name
           items:
@@ -888,6 +1029,12 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           readOnly: true
           type: string
+        inputs:
+          description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
+          items:
+            $ref: "#/components/schemas/BotInput"
+          maxItems: 20
+          type: array
         kind:
           description: "how the bot is launched. http: with an HTTP request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"
           enum:
@@ -988,6 +1135,10 @@ components:
         stop_url:
           description: "with reports: a URL that receives a signed POST when a person stops a run"
           maxLength: 2048
+          type: string
+        title:
+          description: what the editor calls the bot among the actions, such as Create a card
+          maxLength: 100
           type: string
         updated_at:
           deprecated: true
@@ -1101,6 +1252,32 @@ components:
         - reconcile
         - days
       type: object
+    BotInput:
+      additionalProperties: false
+      properties:
+        name:
+          description: the name of the arg
+          maxLength: 63
+          type: string
+        optional:
+          description: a member's trigger may leave it out
+          type: boolean
+        title:
+          description: the label of the editor's field; by default the name
+          maxLength: 100
+          type: string
+        type:
+          description: text (the default) takes variables. A column, person or label is one of the board input, or else of the trigger's board
+          enum:
+            - text
+            - board
+            - column
+            - person
+            - label
+          type: string
+      required:
+        - name
+      type: object
     BotRequest:
       additionalProperties: false
       properties:
@@ -1136,6 +1313,12 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           readOnly: true
           type: string
+        inputs:
+          description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
+          items:
+            $ref: "#/components/schemas/BotInput"
+          maxItems: 20
+          type: array
         kind:
           description: "how the bot is launched. http: with an HTTP request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"
           enum:
@@ -1236,6 +1419,10 @@ components:
         stop_url:
           description: "with reports: a URL that receives a signed POST when a person stops a run"
           maxLength: 2048
+          type: string
+        title:
+          description: what the editor calls the bot among the actions, such as Create a card
+          maxLength: 100
           type: string
         updated_at:
           deprecated: true
@@ -1783,6 +1970,9 @@ components:
         created_at:
           format: date-time
           type: string
+        display_name:
+          description: what people call a keyed card in its application, such as NW-103. It finds no card
+          type: string
         due:
           description: the due date, such as 2027-03-31
           type: string
@@ -2022,21 +2212,36 @@ components:
           format: multiline
           maxLength: 8388608
           type: string
+          x-replaces-invalid-characters: true
+        bulk:
+          description: changes with the same id count as one for the storm guard, and are bulk work
+          oneOf:
+            - type: string
+            - type: integer
         comment:
           description: a comment to add; a long one is cut
           format: multiline
           maxLength: 8388608
           type: string
+          x-replaces-invalid-characters: true
         create:
           $ref: "#/components/schemas/CardContent"
           description: creates the card, with version 1
         delete:
           description: deletes the card at any higher version
           type: boolean
+        display_name:
+          description: what people call the card, such as NW-103. It finds no card
+          oneOf:
+            - type: string
+            - type: integer
+          x-replaces-invalid-characters: true
         due:
           description: the due date, such as 2027-03-31; none or an empty string removes it
           maxLength: 1000
-          type: string
+          type:
+            - string
+            - "null"
         import:
           $ref: "#/components/schemas/CardContent"
           description: sets the whole card at any higher version, and starts only timers
@@ -2045,10 +2250,16 @@ components:
           oneOf:
             - type: string
             - type: integer
+        locked:
+          description: locks or unlocks the conversation
+          type: boolean
         move:
           description: the column to move the card to, by id or name
           maxLength: 1000
           type: string
+        remove_due:
+          description: removes the due date
+          type: boolean
         remove_labels:
           description: labels to remove
           items:
@@ -2057,11 +2268,15 @@ components:
               - type: integer
           maxItems: 1000
           type: array
+        state:
+          $ref: "#/components/schemas/CardState"
+          description: the application's card after the change. If the copy equals it, the feed doesn't launch for the change
         title:
           description: a long title is cut, and an empty one becomes the key
           format: multiline
           maxLength: 8388608
           type: string
+          x-replaces-invalid-characters: true
         unassign:
           description: people to unassign
           items:
@@ -2114,6 +2329,11 @@ components:
               - type: integer
           maxItems: 1000
           type: array
+        author:
+          description: "only for import: the person who created the card"
+          oneOf:
+            - type: string
+            - type: integer
         blocked_by:
           description: the cards that have to be finished first, such as key:T-16
           items:
@@ -2130,14 +2350,28 @@ components:
           format: multiline
           maxLength: 8388608
           type: string
+          x-replaces-invalid-characters: true
         column:
           description: the column's id or name
           maxLength: 1000
           type: string
+        created_at:
+          description: "only for import: when the card was created"
+          format: date-time
+          maxLength: 1000
+          type: string
+        display_name:
+          description: what people call the card, such as NW-103. It finds no card
+          oneOf:
+            - type: string
+            - type: integer
+          x-replaces-invalid-characters: true
         due:
           description: the due date, such as 2027-03-31
           maxLength: 1000
-          type: string
+          type:
+            - string
+            - "null"
         labels:
           description: the labels
           items:
@@ -2153,11 +2387,15 @@ components:
             type: string
           maxItems: 1000
           type: array
+        locked:
+          description: whether the conversation is locked. Without it, an existing card keeps its lock
+          type: boolean
         title:
           description: a long title is cut, and an empty one becomes the key
           format: multiline
           maxLength: 8388608
           type: string
+          x-replaces-invalid-characters: true
       required:
         - board
         - column
@@ -2217,6 +2455,9 @@ components:
           type: integer
         created_at:
           format: date-time
+          type: string
+        display_name:
+          description: what people call a keyed card in its application, such as NW-103. It finds no card
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -2405,6 +2646,41 @@ components:
       required:
         - id
         - result
+      type: object
+    CardState:
+      additionalProperties: false
+      properties:
+        assignees:
+          description: the assigned people, in any order
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        column:
+          description: the column's id
+          maxLength: 1000
+          type: string
+        due:
+          description: the due date, such as 2027-03-31
+          maxLength: 1000
+          type:
+            - string
+            - "null"
+        labels:
+          description: the labels, in any order
+          items:
+            oneOf:
+              - type: string
+              - type: integer
+          maxItems: 1000
+          type: array
+        locked:
+          description: the conversation is locked
+          type: boolean
+      required:
+        - column
       type: object
     CardStep:
       additionalProperties: false
@@ -3006,12 +3282,35 @@ components:
           type: string
         by:
           type: string
+        by_name:
+          description: the name that an application has declared for that person
+          type: string
         note:
           type: string
       required:
         - action
         - by
         - at
+      type: object
+    DeclaredColumn:
+      additionalProperties: false
+      properties:
+        id:
+          description: "the application's id of the column: up to 63 lower-case letters, digits and hyphens"
+          oneOf:
+            - type: string
+            - type: integer
+        name:
+          description: the display name
+          format: multiline
+          maxLength: 8388608
+          type: string
+          x-replaces-invalid-characters: true
+        terminal:
+          description: cards in this column are finished
+          type: boolean
+      required:
+        - id
       type: object
     Deferral:
       additionalProperties: false
@@ -3104,6 +3403,33 @@ components:
       required:
         - text
         - before
+        - cards
+      type: object
+    DisplayNames:
+      additionalProperties: false
+      properties:
+        cards:
+          additionalProperties:
+            $ref: "#/components/schemas/ShownCard"
+          description: by the text in the request. A card that doesn't exist is omitted
+          type: object
+        declared:
+          description: "the board is declared; without board: the tenant has such a board. Otherwise people and labels are called by their ids"
+          type: boolean
+        labels:
+          additionalProperties:
+            type: string
+          description: the same for labels
+          type: object
+        people:
+          additionalProperties:
+            type: string
+          description: the declared names by id, or the id if no people are declared. A person whom the list lacks is omitted
+          type: object
+      required:
+        - declared
+        - people
+        - labels
         - cards
       type: object
     DryRun:
@@ -3311,6 +3637,9 @@ components:
         exceeds_budget:
           description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
           type: boolean
+        feed:
+          description: it is a launch of the feed
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -3399,6 +3728,9 @@ components:
         title:
           description: the title that the card had at the event
           type: string
+        undeclared:
+          $ref: "#/components/schemas/Undeclared"
+          description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         updated_at:
           format: date-time
           type: string
@@ -3592,6 +3924,9 @@ components:
           items:
             $ref: "#/components/schemas/Exchange"
           type: array
+        feed:
+          description: it is a launch of the feed
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -3693,6 +4028,9 @@ components:
         title:
           description: the title that the card had at the event
           type: string
+        undeclared:
+          $ref: "#/components/schemas/Undeclared"
+          description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         updated_at:
           format: date-time
           type: string
@@ -4276,6 +4614,23 @@ components:
         - count
         - tenants
       type: object
+    Features:
+      additionalProperties: false
+      properties:
+        connection:
+          description: a tracker is connected, so cards can have pull requests, outsiders and locks
+          type: boolean
+        declared_boards:
+          description: an application declares at least one board
+          type: boolean
+        new_cards:
+          description: an action can create a card. False if all boards are declared
+          type: boolean
+      required:
+        - connection
+        - declared_boards
+        - new_cards
+      type: object
     FetchBody:
       additionalProperties: false
       properties:
@@ -4478,6 +4833,9 @@ components:
         exceeds_budget:
           description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
           type: boolean
+        feed:
+          description: it is a launch of the feed
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -4560,6 +4918,9 @@ components:
         title:
           description: the title that the card had at the event
           type: string
+        undeclared:
+          $ref: "#/components/schemas/Undeclared"
+          description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         updated_at:
           format: date-time
           type: string
@@ -5629,6 +5990,10 @@ components:
           type: string
         id:
           type: string
+        mentions:
+          items:
+            type: string
+          type: array
         text:
           type: string
         url:
@@ -5701,6 +6066,8 @@ components:
             type: string
           type: array
         data: {}
+        display_names:
+          $ref: "#/components/schemas/LaunchNames"
         due_only:
           description: the due date has changed, and the title and the body have not
           type: boolean
@@ -5821,6 +6188,23 @@ components:
       required:
         - pull_request
       type: object
+    LaunchNames:
+      properties:
+        actor:
+          type: string
+        added:
+          items:
+            type: string
+          type: array
+        card:
+          type: string
+        from_board:
+          type: string
+        removed:
+          items:
+            type: string
+          type: array
+      type: object
     LaunchReview:
       properties:
         at:
@@ -5836,6 +6220,10 @@ components:
           type: string
         id:
           type: string
+        mentions:
+          items:
+            type: string
+          type: array
         new:
           type: boolean
         text:
@@ -6001,6 +6389,9 @@ components:
           type: integer
         created_at:
           format: date-time
+          type: string
+        display_name:
+          description: what people call a keyed card in its application, such as NW-103. It finds no card
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -6771,6 +7162,30 @@ components:
         items:
           items:
             $ref: "#/components/schemas/Board"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
+    PageBoardLabel:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/BoardLabel"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
+    PageBoardPerson:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/BoardPerson"
           type: array
         next:
           type: string
@@ -7882,6 +8297,8 @@ components:
           items:
             type: string
           type: array
+        display_name:
+          type: string
         due:
           type: string
         key:
@@ -7932,6 +8349,10 @@ components:
         line:
           format: int64
           type: integer
+        mentions:
+          items:
+            type: string
+          type: array
         path:
           type: string
         text:
@@ -8227,6 +8648,10 @@ components:
           type: string
         id:
           type: string
+        mentions:
+          items:
+            type: string
+          type: array
         review:
           type: string
         text:
@@ -8936,6 +9361,21 @@ components:
       required:
         - body
       type: object
+    ShownCard:
+      additionalProperties: false
+      properties:
+        name:
+          description: what stands beside the title, such as work-7 or NW-103; empty if the title stands alone
+          type: string
+        title:
+          type: string
+        url:
+          description: the card's address in its application, if its board has a card_url
+          type: string
+      required:
+        - name
+        - title
+      type: object
     Skipped:
       additionalProperties: false
       properties:
@@ -8976,6 +9416,7 @@ components:
             - finished
             - later_run
             - other_board
+            - retired
           type: string
         to:
           description: the name of the action's column
@@ -9134,6 +9575,9 @@ components:
         exceeds_budget:
           description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
           type: boolean
+        feed:
+          description: it is a launch of the feed
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -9217,6 +9661,9 @@ components:
         told:
           description: the bot was notified now; otherwise it is notified when the run next reports
           type: boolean
+        undeclared:
+          $ref: "#/components/schemas/Undeclared"
+          description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         updated_at:
           format: date-time
           type: string
@@ -9291,6 +9738,9 @@ components:
           description: "deprecated: use bot"
           maxLength: 1000
           type: string
+        compact:
+          description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
+          type: boolean
         consume:
           description: "one-shot labels: a launch removes them from the card"
           items:
@@ -9576,6 +10026,9 @@ components:
           description: "deprecated: use bot"
           maxLength: 1000
           type: string
+        compact:
+          description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
+          type: boolean
         consume:
           description: "one-shot labels: a launch removes them from the card"
           items:
@@ -9802,6 +10255,9 @@ components:
         bot:
           description: the bot to launch, or to record on the card. Required without do; responses always have it
           type: string
+        compact:
+          description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
+          type: boolean
         consume:
           description: "one-shot labels: a launch removes them from the card"
           items:
@@ -10545,6 +11001,9 @@ components:
         exceeds_budget:
           description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
           type: boolean
+        feed:
+          description: it is a launch of the feed
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -10625,6 +11084,9 @@ components:
         title:
           description: the title that the card had at the event
           type: string
+        undeclared:
+          $ref: "#/components/schemas/Undeclared"
+          description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         updated_at:
           format: date-time
           type: string
@@ -10670,6 +11132,9 @@ components:
           type: array
         at:
           format: date-time
+          type: string
+        board:
+          description: the board of a keyed card after the change
           type: string
         comment:
           $ref: "#/components/schemas/TimelineComment"
@@ -10957,6 +11422,9 @@ components:
           type: boolean
         at_least:
           type: boolean
+        board:
+          description: "board_changes_stuck: the board that the document names"
+          type: string
         bot:
           type: string
         bot_kind:
@@ -10977,7 +11445,7 @@ components:
           description: "stranded: the worktree's directory"
           type: string
         document:
-          description: "outbox_rejected, card_changes_stuck: the _id of one of the documents"
+          description: "outbox_rejected, board_changes_stuck, card_changes_stuck: the _id of one of the documents"
           type: string
         effect:
           description: "the latest of the effects. always_busy: the one that has waited longest"
@@ -11003,6 +11471,7 @@ components:
             - payload_omitted
             - outbox_index_missing
             - outbox_rejected
+            - board_changes_stuck
             - card_changes_stuck
             - reference_broken
             - label_vanished
@@ -11024,7 +11493,7 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_index_missing, outbox_rejected, card_changes_stuck, red_base, always_busy: what to do"
+          description: "stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy: what to do"
           type: string
         outage_id:
           description: "in the report of all tenants: the id of the cause in outages that counts these launches"
@@ -11084,6 +11553,18 @@ components:
       required:
         - kind
         - count
+      type: object
+    Undeclared:
+      additionalProperties: false
+      properties:
+        labels:
+          items:
+            type: string
+          type: array
+        people:
+          items:
+            type: string
+          type: array
       type: object
     UndoBody:
       additionalProperties: false
@@ -12617,6 +13098,42 @@ paths:
         - audit
       x-roles:
         - admin
+  /v1/tenants/{tenant}/board-changes:
+    post:
+      operationId: change-board
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/BoardChange"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BoardChangeResult"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Apply a snapshot of your application's own board. The highest version wins; other content under the board's version gets 409.
+      tags:
+        - board-changes
+      x-roles:
+        - admin
+        - editor
   /v1/tenants/{tenant}/boards:
     get:
       operationId: list-boards
@@ -12860,6 +13377,136 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/boards/{name}/labels:
+    get:
+      operationId: list-board-labels
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: only the entries with this text in their name or group, or with this id; case is ignored
+          explode: false
+          in: query
+          name: search
+          schema:
+            description: only the entries with this text in their name or group, or with this id; case is ignored
+            maxLength: 255
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 1500
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageBoardLabel"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the labels that an application has declared for the board, by name.
+      tags:
+        - boards
+      x-roles:
+        - admin
+        - editor
+        - member
+        - viewer
+  /v1/tenants/{tenant}/boards/{name}/people:
+    get:
+      operationId: list-board-people
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: only the entries with this text in their name or group, or with this id; case is ignored
+          explode: false
+          in: query
+          name: search
+          schema:
+            description: only the entries with this text in their name or group, or with this id; case is ignored
+            maxLength: 255
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 1500
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageBoardPerson"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the people that an application has declared for the board, by name.
+      tags:
+        - boards
+      x-roles:
+        - admin
+        - editor
+        - member
+        - viewer
   /v1/tenants/{tenant}/boards/{name}/view:
     get:
       operationId: view-board
@@ -14874,6 +15521,80 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/display-names:
+    get:
+      operationId: get-display-names
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: whose people and labels are meant; by default, any board's
+          explode: false
+          in: query
+          name: board
+          schema:
+            description: whose people and labels are meant; by default, any board's
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: a person's id; may be repeated
+          explode: true
+          in: query
+          name: person
+          schema:
+            description: a person's id; may be repeated
+            items:
+              maxLength: 1000
+              type: string
+            maxItems: 100
+            type: array
+        - description: a label's id; may be repeated
+          explode: true
+          in: query
+          name: label
+          schema:
+            description: a label's id; may be repeated
+            items:
+              maxLength: 1000
+              type: string
+            maxItems: 100
+            type: array
+        - description: a card's name or id, on any board; may be repeated
+          explode: true
+          in: query
+          name: card_name
+          schema:
+            description: a card's name or id, on any board; may be repeated
+            items:
+              maxLength: 1000
+              type: string
+            maxItems: 100
+            type: array
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/DisplayNames"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get the names that an application has declared for some people, labels and cards.
+      tags:
+        - display-names
+      x-roles:
+        - admin
+        - editor
+        - member
+        - viewer
   /v1/tenants/{tenant}/effects:
     get:
       operationId: list-effects
@@ -16060,6 +16781,38 @@ paths:
       x-roles:
         - admin
         - editor
+        - viewer
+  /v1/tenants/{tenant}/features:
+    get:
+      operationId: get-features
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Features"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get what the tenant has. The web UI offers only the events, conditions and actions that go with it.
+      tags:
+        - features
+      x-roles:
+        - admin
+        - editor
+        - member
         - viewer
   /v1/tenants/{tenant}/github:
     post:
@@ -18736,6 +19489,7 @@ tags:
   - name: assignees
   - name: audit
   - name: backup
+  - name: board-changes
   - name: boards
   - name: bot-health
   - name: bots
@@ -18743,10 +19497,12 @@ tags:
   - name: card-changes
   - name: cards
   - name: connect
+  - name: display-names
   - name: effects
   - name: events
   - name: example
   - name: export
+  - name: features
   - name: github
   - name: hooks
   - name: inbox

@@ -247,6 +247,7 @@ var updates = map[string]trigger.Step{
 	"Step.WithDigests":       trigger.DueStep(at).WithDigests(&trigger.Effect{TemplateDigest: "d"}),
 	"Step.WithPostponement":  trigger.DueStep(at).WithPostponement(&trigger.Postponement{Cause: "label"}),
 	"Step.WithRevision":      trigger.DueStep(at).WithRevision(2),
+	"Step.WithUndeclared":    trigger.CardWriteStep(&trigger.LaunchPlan{}, nil).WithUndeclared(&trigger.Undeclared{}),
 	"MemberUseStep":          trigger.MemberUseStep(trigger.MemberOwn),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
