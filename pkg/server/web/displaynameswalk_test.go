@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,13 +15,9 @@ import (
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/testing/pagetext"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
-)
-
-var (
-	hexID       = regexp.MustCompile(`[0-9a-f]{24}`)
-	commandLine = regexp.MustCompile(`(^|[\s\x60])--[a-z]{3}|(^|\x60|[rR]un )triggerd [a-z]|make start|TRIGGERD_`)
 )
 
 // busyHexSite is a hexSite with triggers, launches and a history. Its application has removed things that they name.
@@ -67,40 +62,6 @@ func busyHexSite(t *testing.T) *hexSite {
 	return s
 }
 
-// shownOn returns what a person can read on a page, and the page's links. It leaves out what is for programs: the
-// requests of a launch, and a trigger as YAML.
-func shownOn(t *testing.T, body string) (texts, links []string) {
-	t.Helper()
-	page, err := html.Parse(strings.NewReader(body))
-	require.NoError(t, err)
-	var walk func(n *html.Node)
-	walk = func(n *html.Node) {
-		kind, _ := attrOf(n, "type")
-		class, _ := attrOf(n, "class")
-		id, _ := attrOf(n, "id")
-		if _, hidden := attrOf(n, "hidden"); hidden || kind == "hidden" || class == "raw" || id == "yaml" {
-			return
-		}
-		if n.Type == html.TextNode {
-			texts = append(texts, n.Data)
-		}
-		isTyped := n.Data == "input" && kind != "checkbox" && kind != "radio"
-		for _, a := range n.Attr {
-			switch {
-			case a.Key == "href" && n.Data == "a":
-				links = append(links, a.Val)
-			case slices.Contains([]string{"title", "aria-label", "placeholder", "label"}, a.Key), a.Key == "value" && isTyped:
-				texts = append(texts, a.Val)
-			}
-		}
-		for child := range n.ChildNodes() {
-			walk(child)
-		}
-	}
-	walk(page)
-	return texts, links
-}
-
 func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -114,11 +75,13 @@ func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
 		for i := 0; i < len(queue); i++ {
 			got := v.get(t, queue[i])
 			require.Less(t, got.Status, 500, queue[i])
-			texts, links := shownOn(t, got.Body)
+			page, err := html.Parse(strings.NewReader(got.Body))
+			require.NoError(t, err)
+			texts, links := pagetext.Shown(page)
 			all = append(all, texts...)
 			assert.NotContains(t, got.Body, "<b>Eve", queue[i])
 			for _, text := range texts {
-				if hexID.MatchString(text) || commandLine.MatchString(text) || strings.ContainsAny(text, "\x1b\u202e") {
+				if pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || strings.ContainsAny(text, "\x1b\u202e") {
 					t.Errorf("%s shows %.200q", queue[i], text)
 				}
 			}
@@ -189,8 +152,8 @@ func TestTheTemplatesTextsHaveNames(t *testing.T) {
 		t.Log(strings.Join(texts, "\n"))
 		for _, text := range texts {
 			text = strings.ReplaceAll(text, hexed("https://app.example/cards/$one"), "")
-			assert.NotRegexp(t, hexID, text)
-			assert.NotRegexp(t, commandLine, text)
+			assert.NotRegexp(t, pagetext.ObjectID, text)
+			assert.NotRegexp(t, pagetext.CommandLine, text)
 			assert.NotContains(t, text, "/w/acme")
 		}
 	})
