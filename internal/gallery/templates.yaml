@@ -59,11 +59,11 @@
         do: {assign: ["${['ana', 'bo'][card.number * 618 % 1000 * 2 / 1000]}"]}
 - name: review
   title: Ask for a review
-  about: Assign a reviewer, and post a checklist.
+  about: Assign a reviewer, and ask for the review in a comment.
   asks:
     - {kind: column, label: Column for reviews, example: review}
     - {kind: person, label: Reviewer, example: octocat}
-  declared: {"Does ${card.name} have tests and docs?": "@${card.assignees} Please review ${card.display_name}."}
+  declared: {"Does ${card.name} have tests and docs?": "Please review ${card.display_name}."}
   file: |
     triggers:
       - name: review

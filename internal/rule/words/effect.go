@@ -42,6 +42,7 @@ func (r *Rule) Effect() Phrase {
 func (r *Rule) deed() Phrase {
 	s := r.spec
 	bot := strong(s.BotID)
+	isNamedSlack := r.names.Channel && s.BotID == "slack"
 	switch {
 	case s.Do != nil:
 		return plain(r.Does(s.Do))
@@ -57,8 +58,12 @@ func (r *Rule) deed() Phrase {
 		return say("assign {} to the card", bot)
 	case r.names.BotTitle != "":
 		return strong(r.names.BotTitle)
+	case isNamedSlack:
+		return say("notify {}", strong("Slack"))
 	case r.names.Channel:
 		return say("notify {} on Slack", bot)
+	case r.names.Webhook:
+		return say("call the webhook {}", bot)
 	}
 	return say("launch {}", bot)
 }

@@ -22,6 +22,8 @@ type Names struct {
 	OnlyBoard bool
 	// Channel says that the trigger's bot is a Slack channel.
 	Channel bool
+	// Webhook says that the trigger's bot is a member's webhook.
+	Webhook bool
 	// BotTitle is set if the trigger's bot is an action that an application offers.
 	BotTitle string
 	// Private says that the reader may see the trigger, so a condition can name the values in `when`.

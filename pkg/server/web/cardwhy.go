@@ -262,18 +262,20 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 		if c.Name == "when" && words.Expression(q.s.When) == "" {
 			required = append(required, ": ", code(q.s.When))
 		}
-		out = append(out, want{c.Held, required.html(), foundFor(said, c).html()})
+		out = append(out, want{c.Held, required.html(), q.foundFor(said, c).html()})
 	}
 	return out
 }
 
 // foundFor says how the card, or its latest change, stands to a condition.
-func foundFor(said *words.Rule, c *match.Condition) phrase {
+func (q *whyNot) foundFor(said *words.Rule, c *match.Condition) phrase {
 	switch {
 	case c.Held:
 		return phrase{cmp.Or(strings.Join(c.Has, ", "), "yes")}
 	case c.OfCard():
 		return phrase{said.Lacked(c)}
+	case c.Name == "on.to" && q.d.CardHead.Column != q.s.On.To:
+		return phrase{"it is in " + q.d.Column()}
 	}
 	return phrase{"not with its latest change"}
 }

@@ -227,13 +227,21 @@ func menuOf(name, label string, values []string) editor.Control {
 	return menu
 }
 
-// chooseNames gives each trigger a name that is free.
+// chooseNames gives each trigger a name that is free. A member's only trigger also gets the template's title, because
+// its name describes the example. A digest doesn't, because a title would head its message.
 func (d *templatePage) chooseNames() {
+	isTitled := d.words.ByMember && len(d.Triggers) == 1 && !d.Triggers[0].Digest
 	for i := range d.Triggers {
 		s := &d.Triggers[i]
 		wanted := s.Name
+		if isTitled {
+			s.Title = d.Title
+		}
 		for n := 2; slices.ContainsFunc(d.words.Triggers, func(other api.Subscription) bool { return other.Name == s.Name }); n++ {
 			s.Name = fmt.Sprintf("%s-%d", wanted, n)
+			if isTitled {
+				s.Title = fmt.Sprintf("%s %d", d.Title, n)
+			}
 		}
 		if s.Name != wanted {
 			d.Taken = append(d.Taken, wanted)
@@ -350,11 +358,10 @@ func (d *templatePage) add(c *call) (string, error) {
 		}
 		names = append(names, s.Name)
 	}
-	message := "Created " + strings.Join(names, ", ") + "."
 	if len(names) == 1 {
-		return c.triggerSaved(&saved, message), nil
+		return c.triggerSaved(&saved, "Created "+shownName(&saved)+"."), nil
 	}
-	c.say(message)
+	c.say("Created " + strings.Join(names, ", ") + ".")
 	return c.to("triggers"), nil
 }
 

@@ -120,6 +120,7 @@ func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	names := words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true}
 	if bot := v.botNamed(s.BotID); bot != nil {
 		names.BotTitle = bot.Title
+		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
 	}
 	return words.Of(s, names)
 }
