@@ -88,7 +88,7 @@ func (n Names) Label(id string) string {
 		return id
 	}
 	switch name, ok := n.source.LabelName(n.boardID, id); {
-	case !ok:
+	case !ok, n.wentWithBoard(id):
 		return DeletedLabel
 	case name == id:
 		return id
@@ -114,6 +114,8 @@ func (n Names) person(id string) (name string, known bool) {
 	login, byToken := strings.CutPrefix(id, "token:")
 	name, ok := n.source.PersonName(n.boardID, login)
 	switch {
+	case n.wentWithBoard(login):
+		return UnknownPerson, false
 	case ok && name == login:
 		return id, true
 	case ok:
@@ -124,6 +126,9 @@ func (n Names) person(id string) (name string, known bool) {
 	}
 	return UnknownPerson, false
 }
+
+// wentWithBoard reports whether an id needs a name that the board lost, along with its lists, when it was deleted.
+func (n Names) wentWithBoard(id string) bool { return IsOpaque(id) && n.board().IsRetired() }
 
 // Labels is Label for a list.
 func (n Names) Labels(ids []string) []string { return each(ids, n.Label) }

@@ -63,6 +63,12 @@ func TestNamesOfADeclaredBoard(t *testing.T) {
 	}
 }
 
+func TestADeletedBoardShowsNoOpaqueIDs(t *testing.T) {
+	n := display.Of(&tracker.Board{ID: objectID, Declared: &tracker.Declaration{Retired: true}})
+	assert.Equal(t, []string{"a deleted label", "high"}, n.Labels([]string{otherID, "high"}))
+	assert.Equal(t, []string{"an unknown person", "an unknown person", "mona"}, n.People([]string{otherID, "token:" + otherID, "mona"}))
+}
+
 func TestOtherBoardsKeepTheirIDs(t *testing.T) {
 	card := &tracker.Card{TenantID: "acme", ID: "x", BoardID: "work~abc", Number: 3, AppKey: "k", DisplayName: "NW-3"}
 	for _, n := range []display.Names{display.On(nil, card.BoardID), display.Of(&tracker.Board{ID: card.BoardID})} {
