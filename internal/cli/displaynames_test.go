@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -22,7 +23,7 @@ func TestTablesShowDeclaredNames(t *testing.T) {
 		People: []tracker.BoardPerson{{ID: mona, Name: "Mona"}}, Labels: []tracker.BoardLabel{{ID: bug, Name: "Bug"}},
 	})
 	require.NoError(t, err)
-	_, err = engine.ApplyCardChange(t.Context(), o.store, cards, "acme", tracker.CardChange{Key: "k", Version: 1, Actor: mona, Create: &tracker.CardContent{
+	made, err := engine.ApplyCardChange(t.Context(), o.store, cards, "acme", tracker.CardChange{Key: "k", Version: 1, Actor: mona, Create: &tracker.CardContent{
 		Board: site, Column: todo, Title: "Door", DisplayName: "NW-1", Labels: []string{bug}, Assignees: []string{mona},
 	}})
 	require.NoError(t, err)
@@ -36,4 +37,17 @@ func TestTablesShowDeclaredNames(t *testing.T) {
 		assert.NotContains(t, table, "65f1e2b9")
 	}
 	assert.Contains(t, do("cards", "ls", "--board", site, "-o", "wide"), bug)
+
+	row := trigger.Effect{
+		ID: trigger.EffectID(trigger.EventID("acme", 1), greetID), TenantID: "acme", Kind: trigger.KindLaunch, Lane: trigger.LaneBot(fixerID),
+		State: trigger.StateHeld, Reason: trigger.ReasonPaused, SubscriptionID: greetID, BotID: fixerID, EventSeq: 1, CardID: made.Card.ID,
+		CreatedAt: o.store.Now(), UpdatedAt: o.store.Now(),
+		Event: trigger.Event{TenantID: "acme", Seq: 1, BoardEvent: tracker.BoardEvent{BoardID: site, CardID: made.Card.ID, Card: made.Card.Name()}},
+	}
+	_, err = o.store.EffectMaterialize(t.Context(), "acme", []trigger.Effect{row})
+	require.NoError(t, err)
+	for _, table := range []string{do("runs", "ls"), do("launches", "ls"), do("cards", "show", "key:k")} {
+		assert.Regexp(t, `1/greet +NW-1 `, table)
+	}
+	assert.Contains(t, do("runs", "ls", "--all", "-o", "json"), made.Card.Name())
 }

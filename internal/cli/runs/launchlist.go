@@ -148,6 +148,7 @@ func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.V
 			return err
 		}
 	}
+	c.NamePage(ctx, a, c.Path("effects"), &shown)
 	if err := c.PrintItems(a, view.EffectColumns, &shown); err != nil {
 		return err
 	}

@@ -82,6 +82,7 @@ func (c *runsLsCmd) printRuns(ctx context.Context, a *call.APIClient, filter *li
 	if runs.Next != "" {
 		page.Next, _ = json.Marshal(runs.Next) // a string
 	}
+	c.NamePage(ctx, a, c.Path("effects"), &page)
 	if err := c.PrintItems(a, view.RunColumns, &page); err != nil {
 		return err
 	}

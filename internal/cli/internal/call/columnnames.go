@@ -50,6 +50,14 @@ func (f OutputFlag) NameColumns(ctx context.Context, a *APIClient, path string) 
 	}
 }
 
+// NamePage applies NameColumns to each item of a page.
+func (f OutputFlag) NamePage(ctx context.Context, a *APIClient, path string, page *client.Page) {
+	named := f.NameColumns(ctx, a, path)
+	for i, text := range page.Items {
+		page.Items[i] = named(text)
+	}
+}
+
 func useNames(i output.Item, source *apinames.Source) {
 	board := tracker.NameOf(cmp.Or(i.Str("board"), i.Str("board_id"), i.Str("event.board_id"), i.Str("on.board")))
 	names := source.On(board)
@@ -67,6 +75,10 @@ func useNames(i output.Item, source *apinames.Source) {
 	}
 	if isCard := i["rev"] != nil && i["column"] != nil; isCard && names.Declared() {
 		i["shown_name"] = cmp.Or(display.Clean(i.Str("display_name")), tracker.Clip(i.Str("title"), titleAsNameMax))
+		launches, _ := i["effects"].([]any)
+		for _, launch := range launches {
+			output.Mapping(launch)["shown_name"] = i["shown_name"]
+		}
 	}
 	nameEvent(i, names)
 	nameEvent(output.Mapping(i["event"]), names)

@@ -125,10 +125,7 @@ func (f *ListFlags) List(ctx context.Context, a *APIClient, path string, query u
 	if err != nil {
 		return err
 	}
-	named := f.NameColumns(ctx, a, path)
-	for i, text := range page.Items {
-		page.Items[i] = named(text)
-	}
+	f.NamePage(ctx, a, path, page)
 	if err := f.PrintItems(a, cols, page); err != nil {
 		return err
 	}
