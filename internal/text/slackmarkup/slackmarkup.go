@@ -20,7 +20,8 @@ const (
 )
 
 var (
-	escaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+	escaper   = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+	unescaper = strings.NewReplacer("&amp;", "&", "&lt;", "<", "&gt;", ">")
 	// linkStart matches the beginning of a link's target.
 	linkStart = lazyregexp.MustCompile(`^(?i:https?://|slack://|mailto:|tel:)`)
 	// fixedTarget matches a mention or a date. Only an author may write these.
@@ -31,6 +32,9 @@ var (
 
 // Escape returns a text that Slack shows as it is, without mentions and links. It cuts a text that is too long.
 func Escape(text string) string { return escaper.Replace(cut(text, maxRunes)) }
+
+// Unescape returns a message with the characters that Slack shows for its entities. The result is only for reading.
+func Unescape(message string) string { return unescaper.Replace(message) }
 
 func cut(text string, limit int) string {
 	if utf8.RuneCountInString(text) <= limit {

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/text/slackmarkup"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -71,7 +72,12 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 	if s.Digest && dry.Matching != nil {
 		launch.Digest.Total = dry.Matching.Total
 	}
-	out.addArgs(m, launch)
+	bot, err := x.store.Bots().Get(ctx, s.TenantID, s.BotID)
+	if ignoreNotFound(err) != nil {
+		return nil, fmt.Errorf("sample of trigger %q of %s: %w", s.ID, s.TenantID, err)
+	}
+	forSlack := err == nil && bot.KindOf() == trigger.BotSlack
+	out.addArgs(m, launch, forSlack)
 	out.addActions(m, event, card)
 	return out, nil
 }
@@ -163,9 +169,14 @@ func (s *Sample) addWhen(m *match.Matcher, e *trigger.Event) {
 	s.add("when", strconv.FormatBool(holds), err)
 }
 
-func (s *Sample) addArgs(m *match.Matcher, l *match.Launch) {
+func (s *Sample) addArgs(m *match.Matcher, l *match.Launch, forSlack bool) {
 	written := m.Subscription().Args
 	args, err := m.ArgsFor(l)
+	if err == nil && forSlack {
+		var message string
+		message, err = m.SlackText(l)
+		args["text"] = slackmarkup.Unescape(message)
+	}
 	for _, name := range slices.Sorted(maps.Keys(written)) {
 		if match.HasExpression(written[name]) {
 			s.add("args."+name, args[name], err)
