@@ -223,6 +223,8 @@ linters:
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
+            - github.com/triggerd/triggerd/internal/text/display
+            - github.com/triggerd/triggerd/internal/text/slackmarkup
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/service/oldpaths
             - github.com/triggerd/triggerd/internal/service/pace
