@@ -22,7 +22,9 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 	return func(ctx huma.Context, next func(huma.Context)) {
 		refuse := func(status int, detail string) { _ = huma.WriteErr(api, ctx, status, detail) }
 		storeFailed := func(err error) {
-			a.Logger.Warn().Err(err).Msg("API: a token could not be looked up")
+			if callerLeft := errors.Is(ctx.Context().Err(), context.Canceled); !callerLeft {
+				a.Logger.Warn().Err(err).Msg("API: a token could not be looked up")
+			}
 			ctx.SetHeader("Retry-After", retryAfter)
 			refuse(http.StatusServiceUnavailable, unavailable)
 		}

@@ -371,7 +371,7 @@ func (b *Builder) applyBoard() {
 	newlyIdle := b.Event == eventIdle && b.Draft.Opened != eventIdle
 	needed := b.Event == eventSweep || newlyIdle || len(s.If.Columns) > 0 || s.On.From+s.On.To+s.ToColumn != ""
 	for _, a := range s.Actions() {
-		needed = needed || a.Move != "" && !match.HasExpression(a.Move)
+		needed = needed || (a.Move != "" && !match.HasExpression(a.Move))
 	}
 	if needed {
 		s.On.BoardID = b.Boards[0].Name

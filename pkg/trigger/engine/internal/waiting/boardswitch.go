@@ -9,7 +9,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -115,15 +114,4 @@ func PredatesReturn(row *trigger.Effect, sub *trigger.Subscription, on *tracker.
 		return false
 	}
 	return row.Event.At.Before(on.Declared.SwitchedAt) && row.DueAt.Before(dueAfterSwitch(sub, on))
-}
-
-// CheckSwitch ends a due timer whose board is retired, and lets one wait again that predates the board's return.
-func CheckSwitch(row *trigger.Effect, sub *trigger.Subscription, on *tracker.Board) *rows.Obstacle {
-	switch {
-	case on.IsRetired():
-		return rows.EndAs(trigger.OutcomeNoLongerMatches)
-	case PredatesReturn(row, sub, on):
-		return rows.Suspend(trigger.ReasonNotDue)
-	}
-	return nil
 }

@@ -321,3 +321,14 @@ func tailHasSeen(ctx context.Context, log trigger.EventLog, card *tracker.Card, 
 	latest, err := log.EventListByCard(ctx, card.TenantID, card.ID, math.MaxInt64, 1)
 	return err == nil && (len(latest) == 0 || latest[0].Seq <= head.Cursor), err
 }
+
+// CheckSwitch ends a due timer whose board is retired, and lets one wait again that predates the board's return.
+func CheckSwitch(row *trigger.Effect, sub *trigger.Subscription, on *tracker.Board) *rows.Obstacle {
+	switch {
+	case on.IsRetired():
+		return rows.EndAs(trigger.OutcomeNoLongerMatches)
+	case PredatesReturn(row, sub, on):
+		return rows.Suspend(trigger.ReasonNotDue)
+	}
+	return nil
+}
