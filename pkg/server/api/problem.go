@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -169,7 +170,9 @@ func (a *API) fail(err error) error {
 	case errors.As(err, &field):
 		return huma.Error422UnprocessableEntity(invalid, field)
 	}
-	a.Logger.Warn().Err(err).Msg("API: the store failed")
+	if callerLeft := errors.Is(err, context.Canceled); !callerLeft {
+		a.Logger.Warn().Err(err).Msg("API: the store failed")
+	}
 	return huma.Error503ServiceUnavailable(unavailable)
 }
 
