@@ -179,7 +179,7 @@ func (c *countedTenant) readsOfThreeMoves() (least reads) {
 }
 
 // The figures vary a little with the batches. One list of the boards, or one read of the people, multiplies them.
-func TestACardChangeReadsNoMoreInATenantWithManyBoards(t *testing.T) {
+func TestACardChangeReadsNoMoreInATenantWithManyBoards(t *testing.T) { //nolint:tparallel // the comparison waits for the group of measurements
 	t.Parallel()
 	var small, large reads
 	t.Run("measure", func(t *testing.T) {

@@ -51,7 +51,7 @@ func TestCardURLIsAWebAddressWithAnEscapedKey(t *testing.T) {
 		"https://app.example${card.key}", "https://app.example/${card.title}", "https://mona:secret@app.example/", "https://app.example/a|b>", "https://app.example/a b",
 	} {
 		change := tracker.BoardChange{Board: "work", Version: 1, CardURL: template}
-		assert.ErrorContains(t, change.Validate(), "card_url", template)
+		require.ErrorContains(t, change.Validate(), "card_url", template)
 	}
 	const template = "https://app.example/c/${card.key}?open=${card.key}"
 	require.NoError(t, (&tracker.BoardChange{Board: "work", Version: 1, CardURL: template}).Validate())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"sync"
 	"testing"
 
@@ -58,7 +59,7 @@ func (d declarer) apply(change tracker.BoardChange) engine.BoardChanged {
 
 // numberedSnapshot returns a snapshot of the board work in which everything has the version's number.
 func numberedSnapshot(version int64) tracker.BoardChange {
-	n := fmt.Sprint(version)
+	n := strconv.FormatInt(version, 10)
 	return tracker.BoardChange{
 		Board: "work", Version: version, Title: "Title " + n, Columns: []tracker.Column{{ID: "c" + n}},
 		People: []tracker.BoardPerson{{ID: "u" + n}}, Labels: []tracker.BoardLabel{{ID: "l" + n}},

@@ -155,10 +155,10 @@ func TestE10_BoardChangesPrecedeTheCardChangesOfALaterChunk(t *testing.T) {
 						boardChangesOf(t, store.Store).insert(boardDoc("work", 1, bson.M{"columns": bson.A{bson.M{"id": "todo"}, bson.M{"id": "qa"}}}))
 					} else {
 						work, err := store.Boards().Get(t.Context(), tenant, "work")
-						assert.NoError(t, err)
+						assert.NoError(t, err) //nolint:testifylint // not in the test's goroutine
 						work.Columns = append(work.Columns, tracker.Column{ID: "qa"})
 						work.Revision++
-						assert.NoError(t, store.Boards().Save(t.Context(), work))
+						assert.NoError(t, store.Boards().Save(t.Context(), work)) //nolint:testifylint // not in the test's goroutine
 					}
 					outbox.insert(changeDoc("a", 41, bson.M{"move": "qa"}))
 					store.waited.Clear()
@@ -183,7 +183,7 @@ func TestE10_ABadBoardChangeNamesItsFieldAndBlocksNothing(t *testing.T) {
 	boards.insert(
 		boardDoc("used", 1, bson.M{"title": "Other"}),
 		boardDoc("half", 2, bson.M{"title": "After", "people": bson.A{bson.M{"id": "u1"}}, "labels": bson.A{bson.M{"id": "a"}, bson.M{"id": "A"}}}),
-		boardDoc("typo", 1, bson.M{"people": bson.A{bson.M{"id": "u1", "nmae": "Mona"}}}),
+		boardDoc("typo", 1, bson.M{"people": bson.A{bson.M{"id": "u1", "nick": "Mona"}}}),
 		boardDoc("many", 1, bson.M{"labels": slices.Repeat([]bson.M{{"id": 1}}, 50_000)}),
 		boardDoc("text", 1, bson.M{"version": "1"}),
 		boardDoc("long", 1, bson.M{"card_url": strings.Repeat("x", mib)}),
@@ -196,7 +196,7 @@ func TestE10_ABadBoardChangeNamesItsFieldAndBlocksNothing(t *testing.T) {
 	changesOf(t, store).await(0, bson.M{})
 
 	want := map[string]string{
-		"used": "version: another change", "half": "labels[1].id: ", "typo": `"people[0].nmae": unknown field`, "many": "labels: at most 1000",
+		"used": "version: another change", "half": "labels[1].id: ", "typo": `"people[0].nick": unknown field`, "many": "labels: at most 1000",
 		"text": "version: must be an integer", "long": "card_url: is too long", "huge": "at most 8388608 bytes", "issues": "board: has the connection",
 	}
 	stuck := r.stuckBoards()

@@ -50,10 +50,11 @@ func (c *call) directory(boards []api.Board, list string) (editor.Directory, err
 	if len(declared) == 0 {
 		return editor.Directory{}, nil
 	}
-	key := fmt.Sprintf("%s %s %d", c.Tenant, list, len(boards))
+	var versions []byte
 	for i := range declared {
-		key += fmt.Sprintf(" %s %d %d", declared[i].Name, declared[i].Version, declared[i].UpdatedAt.UnixNano())
+		versions = fmt.Appendf(versions, " %s %d %d", declared[i].Name, declared[i].Version, declared[i].UpdatedAt.UnixNano())
 	}
+	key := fmt.Sprintf("%s %s %d%s", c.Tenant, list, len(boards), versions)
 	if cached, found := c.directories.Get(key); found {
 		return cached, nil
 	}

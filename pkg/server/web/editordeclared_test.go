@@ -76,16 +76,16 @@ func (s *productSite) declare(t *testing.T, board *tracker.BoardChange) {
 
 // read returns what a person sees of the form: its texts, and the values of its inputs.
 func (e *editorPage) read() string {
-	text := textOf(e.form)
+	texts := []string{textOf(e.form)}
 	for n := range e.form.Descendants() {
 		kind, _ := attrOf(n, "type")
 		if n.Data == "input" && kind != "hidden" {
 			value, _ := attrOf(n, "value")
 			hint, _ := attrOf(n, "placeholder")
-			text += " " + value + " " + hint
+			texts = append(texts, value, hint)
 		}
 	}
-	return text
+	return strings.Join(texts, " ")
 }
 
 func entryTexts(menu *html.Node) (texts []string) {

@@ -9,8 +9,17 @@ import (
 func TestEachTextOfAPickerStandsForOneID(t *testing.T) {
 	t.Parallel()
 	entries := []Option{
-		{"a-0001", "Mona"}, {"b-0001", "mona"}, {"c", "Mona (…0001)"}, {"d", "c"}, {"e", ""}, {"f", "Doe, Jane"}, {"g", "Doe Jane"},
-		{"h", "‹who did it›"}, {"i", "${card.title}"}, {"j", "\u202eevil\x1b"}, {"k,l", "Mona"},
+		{"a-0001", "Mona"},
+		{"b-0001", "mona"},
+		{"c", "Mona (…0001)"},
+		{"d", "c"},
+		{"e", ""},
+		{"f", "Doe, Jane"},
+		{"g", "Doe Jane"},
+		{"h", "‹who did it›"},
+		{"i", "${card.title}"},
+		{"j", "\u202eevil\x1b"},
+		{"k,l", "Mona"},
 	}
 	p := NewPicker(entries)
 	for _, e := range entries {

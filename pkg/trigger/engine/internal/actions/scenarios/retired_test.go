@@ -58,7 +58,7 @@ func (w *appWorld) switchOnly(retired bool) {
 	require.NoError(w.t, w.Store.Boards().Save(w.t.Context(), board))
 }
 
-func TestW17_ARetiredBoardHasNoTimers(t *testing.T) {
+func TestW17_ARetiredBoardHasNoTimers(t *testing.T) { //nolint:tparallel // enginetest.Virtual calls t.Parallel
 	t.Parallel()
 	const seen = ", do: {add_labels: [Seen]}"
 	const afterAnHour = "name: rule, on: {board: work, to: doing}, for: 1h" + seen
@@ -187,7 +187,7 @@ func TestW17_RetiringABoardEndsOnlyItsOwnTimers(t *testing.T) {
 	}}.playOnBothStores(t)
 }
 
-func TestW17_FinishedCardsOfADeclaredBoard(t *testing.T) {
+func TestW17_FinishedCardsOfADeclaredBoard(t *testing.T) { //nolint:tparallel // enginetest.Virtual calls t.Parallel
 	t.Parallel()
 	// blocked lets T-2 wait for T-1.
 	blocked := func(w *appWorld) {
