@@ -440,6 +440,9 @@ func (a *API) registerEffects(api *routeTable) {
 		if out.Event.Webhook != nil && caller(ctx).Role == trigger.RoleBot { // it gets a payload only in a launch (W15, outsiders)
 			out.Event.Data = nil
 		}
+		if hidesAdvice(ctx, string(wait.Code)) {
+			wait.More = ""
+		}
 		out.Waits = wait.String()
 		out.Wait = string(wait.Code)
 		noted := []Effect{out.Effect}
@@ -460,4 +463,9 @@ func (a *API) registerEffects(api *routeTable) {
 	}, named("get-effect", "Get an effect with its event and its history."), botReads(botInObject))
 
 	a.registerEffectActions(api)
+}
+
+// hidesAdvice reports whether the caller gets no advice about a wait. A member can't start a runner.
+func hidesAdvice(ctx context.Context, code string) bool {
+	return isMember(ctx) && waitcause.Of(code).EndedBy == waitcause.ByRunner
 }

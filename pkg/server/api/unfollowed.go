@@ -18,6 +18,9 @@ func (a *API) completeEffects(ctx context.Context, tenantID string, rows []*trig
 	}
 	effects := make([]Effect, len(rows))
 	for i, row := range rows {
+		if row.WaitsFor != nil && hidesAdvice(ctx, row.WaitsFor.Code) {
+			row.WaitsFor.Next = ""
+		}
 		effects[i] = newEffect(row)
 	}
 	if err := a.markOverBudget(ctx, rows, effects); err != nil {

@@ -123,7 +123,7 @@ func (q *whyNot) why() (why, error) {
 	w.Icon = w.Class
 	w.Words = q.words().html()
 	w.Fixes = q.usableFixes(q.fixes())
-	w.Waits = q.plain().More
+	w.Waits = q.adviceOnWait()
 	verdict := q.x.Verdict
 	if q.x.Row == nil && q.x.Latest != nil {
 		verdict = q.x.Latest // how the card is now

@@ -178,8 +178,26 @@ func TestMembers_PickACardAndReadWhy(t *testing.T) {
 	assert.Contains(t, why("bugs?why=gone&find=nothing"), "No card found")
 }
 
-func TestMembers_AreAdvisedNoCommand(t *testing.T) {
+func TestMembers_AreNotToldToStartARunner(t *testing.T) {
 	t.Parallel()
-	const advice = "No runner of `coder` is online. Start one with `triggerd bots run --bot coder`. The launch waits."
-	assert.EqualValues(t, "No runner of <code>coder</code> is online. The launch waits.", codedForMembers(advice))
+	s := fedSite(t, nil)
+	editorToken := s.token(t, trigger.RoleEditor)
+	for _, c := range []struct{ list, body string }{
+		{"bots", `{"name":"coder","kind":"pull","for_members":true}`},
+		{"subscriptions", `{"name":"code","on":{"board":"work","to":"todo"},"bot":"coder"}`},
+		{"card-changes", `{"key":"T-2","version":1,"actor":"u1","create":{"board":"work","column":"todo","title":"Second card"}}`},
+	} {
+		got := s.Send(t, editorToken, http.MethodPost, "/v1/tenants/acme/"+c.list, "", c.body)
+		require.Less(t, got.Status, 300, got.Body)
+	}
+	card := "/w/acme/cards/" + tracker.KeyedCardID("T-2")
+	operator := s.as(t, trigger.RoleEditor)
+	wait.Until(t, "the advice", func() bool { return strings.Contains(operator.get(t, card).Body, "triggerd bots run") })
+	browser := s.visit(t)
+	browser.enter(t, "u1")
+	pages := browser.walkPages(t, "/w/acme/runs?bot=coder")
+	pages[card] = browser.get(t, card).Body
+	for address, body := range pages {
+		assert.False(t, strings.Contains(body, "triggerd bots"), address) //nolint:testifylint // NotContains would print the page
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -73,11 +74,12 @@ func (c *call) triggerSummary(d *triggerPage) (*page, error) {
 	return &page{Template: "trigger-summary", Title: shownName(d.Stored), Tab: "triggers", Data: data}, err
 }
 
-// codedForMembers is coded without the sentences that advise a command, which members can't run.
-func codedForMembers(text string) template.HTML {
-	sentences := strings.SplitAfter(text, ". ")
-	advisesCommand := func(sentence string) bool { return strings.Contains(sentence, "`triggerd ") }
-	return coded(strings.TrimSpace(strings.Join(slices.DeleteFunc(sentences, advisesCommand), "")))
+// adviceOnWait returns what the visitor can do about a launch that waits. A member can't start a runner.
+func (q *whyNot) adviceOnWait() string {
+	if q.isMember() && waitcause.Of(q.x.Wait).EndedBy == waitcause.ByRunner {
+		return ""
+	}
+	return q.plain().More
 }
 
 // usableFixes returns the buttons that the visitor may use.

@@ -158,17 +158,16 @@ var files embed.FS
 
 // templates returns a set for each page: the shared templates, and the page's own. They are parsed for the first
 // page, because that takes as long as the rest of a command's start.
-var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates(nil) })
+var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates() })
 
 // memberTemplates is templates for members, whose own definitions replace others.
 var memberTemplates = sync.OnceValue(func() map[string]*template.Template {
-	return parseTemplates(template.FuncMap{"coded": codedForMembers}, "templates/member/*.html")
+	return parseTemplates("templates/member/*.html")
 })
 
 // parseTemplates parses each page with the shared templates, and then with the files that match the patterns.
-// replaced has functions that take the place of the usual ones.
-func parseTemplates(replaced template.FuncMap, patterns ...string) map[string]*template.Template {
-	shared := template.Must(template.New("").Funcs(funcs).Funcs(replaced).ParseFS(files, "templates/shared/*.html"))
+func parseTemplates(patterns ...string) map[string]*template.Template {
+	shared := template.Must(template.New("").Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
 	out := make(map[string]*template.Template)
 	names, err := fs.Glob(files, "templates/*.html")
 	if err != nil {
