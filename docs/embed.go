@@ -9,5 +9,5 @@ import "embed"
 // The patterns name each kind of file, because anybody can read them: running an example may leave a key or data here.
 //
 //go:embed *.md ops/*.md reference/*.md pictures/*.webp openapi.yaml triggers.schema.json ops/alerts.yaml
-//go:embed examples/bot.py examples/triggers.yaml examples/*/*.go examples/kanban/*.js
+//go:embed examples/bot.py examples/triggers.yaml examples/*/*.go examples/kanban/*.js examples/kanban/index.html examples/kanban/package*.json
 var Files embed.FS
