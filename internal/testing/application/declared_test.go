@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // This file is the part of a history in which the application declares its boards.
@@ -56,6 +58,8 @@ func (h *history) declaredStep() {
 	case n == 25:
 		column := pick(h.random, "ready", "review")
 		h.gesture("work", func(card) (change, bool) { return change{Move: column}, true })
+	case n == 26, n == 27:
+		h.moveIntoRemovedColumn(key, pick(h.random, "todo", "ready", "review"))
 	case n >= 60: // the network keeps up with the further changes
 		h.deliverChange()
 	case n >= 40:
@@ -76,6 +80,26 @@ func (h *history) editBoard(name string) {
 		}
 		return change{Move: "todo"}, b.retires(c.Column)
 	})
+}
+
+// moveIntoRemovedColumn moves triggerd's copy into a column that the application has just removed, and later restores.
+// The other steps rarely meet in this way.
+func (h *history) moveIntoRemovedColumn(key, column string) {
+	own := h.app.card(key)
+	copied := h.keyedCards()[key]
+	board := h.app.board(own.board)
+	if !own.exists || copied == nil || board.Delete || board.retires(column) || h.latestKnown(tracker.NameOf(copied.BoardID)).retires(column) {
+		return
+	}
+	without := board
+	without.Columns = slices.DeleteFunc(slices.Clone(board.Columns), func(e entry) bool { return e.ID == column })
+	h.boardsQueued = append(h.boardsQueued, h.app.commitBoard(without, 0))
+	h.call("POST cards/"+copied.ID+"/move", fmt.Sprintf(`{"column": %q}`, column))
+	time.Sleep(time.Second)
+	for h.launches = append(h.launches, h.takeInbox()...); len(h.launches) > 0; {
+		h.storeLaunch(0, false)
+	}
+	h.boardsQueued = append(h.boardsQueued, h.app.commitBoard(board, 0))
 }
 
 // gesture commits one bulk change of a board's cards.
