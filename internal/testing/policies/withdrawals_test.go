@@ -150,7 +150,8 @@ func TestOnePollFindsAQuestionAndItsAnswer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	quick := story{{after: time.Second, by: writer, does: opens}, {after: atOnce, by: mona, does: asks}, {after: 5 * time.Second, by: writer, does: comments}}
-	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: latePolls, stories: []story{quick}, epilogue: (*stage).expectWithdrawal})
+	copies := staggered(time.Second, 100*time.Millisecond, quick) // in some, the action is faster than the poll
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: latePolls, stories: copies, epilogue: (*stage).expectWithdrawal})
 }
 
 // The poll finds the label of a new issue without a time, so the earlier question may be its answer.
