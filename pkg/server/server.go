@@ -62,6 +62,8 @@ type Params struct {
 	OpenID *web.OpenID
 	// Application, if set, is the product whose customers are members.
 	Application *web.Application
+	// MemberLimits has the default for each limit that a tenant doesn't set.
+	MemberLimits trigger.MemberLimits
 	// Name identifies the replica. It is stored on the rows that the replica claims.
 	Name string
 	// Version of the program, for people. If it is a release, links to the repository use its tag.
@@ -234,7 +236,7 @@ func New(p Params) (*Server, error) {
 	outward := &outward{Server: s, base: s.base}
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
-		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL,
+		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL, MemberLimits: p.MemberLimits,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
@@ -244,6 +246,7 @@ func New(p Params) (*Server, error) {
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
 		CheckAddress: checkAddress, Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
+		MemberLimits: p.MemberLimits,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{

@@ -20,6 +20,8 @@ type Tenant struct {
 	UpdatedAt time.Time `json:"updated_at"`
 	// LaunchesPerDay is the most launches of a day, in UTC; 0 if there is no limit (W13, limits).
 	LaunchesPerDay int `json:"launches_per_day,omitempty"`
+	// MemberLimits has the limits that an admin has set. The server has defaults for the others.
+	MemberLimits MemberLimits `json:"member_limits,omitempty,omitzero"`
 	// DeletingAt is when the deletion of the tenant began; zero if it did not.
 	DeletingAt time.Time `json:"deleting_at,omitempty,omitzero"`
 	// ReapUntil is the end of the lease of the replica that deletes the tenant.

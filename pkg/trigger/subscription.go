@@ -51,6 +51,9 @@ type Subscription struct {
 	ByMember bool `json:"by_member,omitempty"`
 	// ByMemberAt is when the member created it. Their undo ends there, since an earlier subscription may have had its name.
 	ByMemberAt time.Time `json:"by_member_at,omitempty,omitzero"`
+	// Restricted is set if a members' subscription got its expressions under runs_per_month, so that they have the
+	// smaller budget. An older replica gives them the usual one.
+	Restricted bool `json:"restricted,omitempty"`
 	// Policy names the policy whose file owns the subscription. Other edits keep it.
 	Policy string `json:"policy,omitempty"`
 	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.

@@ -59,6 +59,8 @@ type Params struct {
 	Version string
 	// AuditRetention is how long new audit entries stay; 400 days if it is 0.
 	AuditRetention time.Duration
+	// MemberLimits has the default for each limit that a tenant doesn't set.
+	MemberLimits trigger.MemberLimits
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it

@@ -42,6 +42,8 @@ type Params struct {
 	Meters  WorkerMeters
 	// Settled, if set, is called with each settle that was applied.
 	Settled func(row trigger.Effect, s trigger.Settle)
+	// MemberLimits has the default for each limit that a tenant doesn't set.
+	MemberLimits trigger.MemberLimits
 }
 
 // Engine is everything that runs in one replica, from a card's change to the bot's

@@ -74,7 +74,10 @@ func (b *suite) TestTables(t *testing.T) {
 		return &trigger.Usage{TenantID: tenantID, Day: id, Launches: 7, Revision: rev, At: now}
 	})
 	checkTable(t, s.Tenants(), func(tenantID, id string, rev int64) *trigger.Tenant {
-		return &trigger.Tenant{ID: tenantID + id, Name: "same", Revision: rev, UpdatedAt: now, LaunchesPerDay: 9, DeletingAt: now, ReapUntil: now}
+		return &trigger.Tenant{
+			ID: tenantID + id, Name: "same", Revision: rev, UpdatedAt: now, LaunchesPerDay: 9, DeletingAt: now, ReapUntil: now,
+			MemberLimits: trigger.MemberLimits{Triggers: trigger.LimitOf(50), Bots: trigger.Unlimited, RunsPerMonth: trigger.LimitOf(0)},
+		}
 	})
 	checkTable(t, s.Tokens(), func(tenantID, id string, rev int64) *trigger.Token {
 		return &trigger.Token{ID: tenantID + id, Hash: tenantID + id, Name: "same", Role: trigger.RoleBot, TenantID: tenant, BotID: "b", Revision: rev, CreatedAt: now, Invitation: rev == 1}
