@@ -290,6 +290,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/internal/service/botcheck
             - github.com/triggerd/triggerd/internal/service/message
             - github.com/triggerd/triggerd/internal/service/signature
             - github.com/triggerd/triggerd/internal/githubapi$

@@ -5,17 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// amqpNameMaxBytes is the limit of AMQP 0-9-1 for names and message ids.
-const amqpNameMaxBytes = 255
 
 // broker publishes launches to an AMQP 0-9-1 broker, such as RabbitMQ.
 type broker struct {
@@ -26,14 +23,14 @@ type broker struct {
 // Launch implements trigger.Launcher. It succeeds when the broker has confirmed a persistent message
 // that reached a queue. Without a confirmation or a rejection, the message may have arrived.
 func (b *broker) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-	login, err := parseAMQPURL(r.Bot.URL)
+	login, err := botcheck.ParseAMQPURL(r.Bot.URL)
 	if err != nil {
 		return trigger.Launched{}, &trigger.LaunchError{Message: "the bot's " + err.Error(), Permanent: true, Definite: true}
 	}
-	if len(r.Key) > amqpNameMaxBytes {
+	if len(r.Key) > botcheck.AMQPNameMaxBytes {
 		return trigger.Launched{}, &trigger.LaunchError{Message: "the launch's key is too long for a message id: shorten the trigger's name", Permanent: true, Definite: true}
 	}
-	login.password = cmp.Or(string(r.Secret), amqpGuest)
+	login.Password = cmp.Or(string(r.Secret), botcheck.AMQPGuest)
 	limited, cancel := context.WithTimeout(ctx, b.http.timeout)
 	defer cancel()
 	p := b.idle.take(login)
@@ -71,7 +68,7 @@ func (b *broker) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 	default:
 		failed.Message = b.failure(ctx, limited, err, sent)
 	}
-	failed.Message = "broker at " + login.address + ": " + failed.Message
+	failed.Message = "broker at " + login.Address + ": " + failed.Message
 	return trigger.Launched{}, failed
 }
 
@@ -101,76 +98,4 @@ func amqpMessage(r *trigger.LaunchRequest) amqp.Publishing {
 		m.Headers["traceparent"] = parent
 	}
 	return m
-}
-
-// amqpGuest is the user name and the password for a URL without a user.
-const amqpGuest = "guest"
-
-// amqpLogin is where and as whom a connection is opened.
-type amqpLogin struct {
-	address, vhost, user, password string
-	tls                            bool
-}
-
-// parseAMQPURL reads amqp://USER@HOST/VHOST, without the password. It does not use the client's
-// parser, whose query parameters name local files. The error is a *tracker.FieldError without the URL.
-func parseAMQPURL(raw string) (amqpLogin, error) {
-	if raw == "" {
-		return amqpLogin{}, tracker.Fieldf("url", "is required")
-	}
-	u, err := url.Parse(strings.Replace(raw, ":"+secretMark+"@", "@", 1))
-	if err != nil || u.Scheme != "amqp" && u.Scheme != "amqps" || strings.ContainsAny(u.EscapedPath(), "$@") {
-		return amqpLogin{}, tracker.Fieldf("url", "must be like amqp://USER@HOST/VHOST or amqps://USER@HOST/VHOST, with the password as the bot's secret")
-	}
-	if _, has := u.User.Password(); has {
-		return amqpLogin{}, tracker.Fieldf("url", "must not contain the password, because this field is shown: store it as the bot's secret")
-	}
-	if strings.ContainsAny(raw, "?#") {
-		return amqpLogin{}, tracker.Fieldf("url", "must not have a query or a fragment: set amqp.exchange and amqp.routing_key")
-	}
-	if _, err := parseURL("http://" + u.Host); err != nil {
-		return amqpLogin{}, err
-	}
-	login := amqpLogin{address: u.Host, vhost: cmp.Or(strings.TrimPrefix(u.Path, "/"), "/"), user: cmp.Or(u.User.Username(), amqpGuest), tls: u.Scheme == "amqps"}
-	if len(login.vhost) > amqpNameMaxBytes {
-		return amqpLogin{}, tracker.Fieldf("url", "must have a virtual host of at most %d bytes", amqpNameMaxBytes)
-	}
-	switch {
-	case u.Port() != "":
-	case login.tls:
-		login.address += ":5671"
-	default:
-		login.address += ":5672"
-	}
-	return login, nil
-}
-
-// hasAMQPUser reports whether the bot signs in to a broker with its secret as the password.
-func hasAMQPUser(s *trigger.BotSpec) bool {
-	_, rest, _ := strings.Cut(s.URL, "://")
-	authority, _, _ := strings.Cut(rest, "/")
-	return s.Kind == trigger.BotAMQP && strings.Contains(authority, "@")
-}
-
-// checkAMQP returns what is wrong with a bot of the kind amqp.
-func checkAMQP(s *trigger.BotSpec) (found []error) {
-	if _, err := parseAMQPURL(s.URL); err != nil {
-		found = append(found, err)
-	}
-	if s.AMQP == (trigger.AMQPSpec{}) {
-		found = append(found, tracker.Fieldf("amqp.routing_key", "is required without an exchange: it is the name of the queue"))
-	}
-	if len(s.AMQP.Exchange) > amqpNameMaxBytes {
-		found = append(found, tracker.Fieldf("amqp.exchange", "at most %d bytes", amqpNameMaxBytes))
-	}
-	if len(s.AMQP.RoutingKey) > amqpNameMaxBytes {
-		found = append(found, tracker.Fieldf("amqp.routing_key", "at most %d bytes", amqpNameMaxBytes))
-	}
-	if strings.Contains(s.AMQP.Exchange+s.AMQP.RoutingKey, "${") {
-		found = append(found, tracker.Fieldf("amqp", "can't contain expressions: use one bot for each destination"))
-	}
-	if s.StopURL != "" {
-		found = append(found, tracker.Fieldf("stop_url", "is not allowed with the kind amqp: a run learns of a stop when it reports"))
-	}
-	return append(found, checkBody(s)...)
 }

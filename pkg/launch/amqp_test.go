@@ -9,6 +9,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/testing/brokertest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -117,18 +118,18 @@ func TestAMQP_OnlyAllowedNetworks(t *testing.T) {
 }
 
 func TestAMQP_URLs(t *testing.T) {
-	for raw, want := range map[string]amqpLogin{
-		"amqp://rabbit":                    {address: "rabbit:5672", vhost: "/", user: "guest"},
-		"amqp://me@rabbit/":                {address: "rabbit:5672", vhost: "/", user: "me"},
-		"AMQPS://me:${secret}@rabbit/%2f":  {address: "rabbit:5671", vhost: "/", user: "me", tls: true},
-		"amqp://me%40work@[::1]:5673/prod": {address: "[::1]:5673", vhost: "prod", user: "me@work"},
+	for raw, want := range map[string]botcheck.AMQPLogin{
+		"amqp://rabbit":                    {Address: "rabbit:5672", VHost: "/", User: "guest"},
+		"amqp://me@rabbit/":                {Address: "rabbit:5672", VHost: "/", User: "me"},
+		"AMQPS://me:${secret}@rabbit/%2f":  {Address: "rabbit:5671", VHost: "/", User: "me", TLS: true},
+		"amqp://me%40work@[::1]:5673/prod": {Address: "[::1]:5673", VHost: "prod", User: "me@work"},
 	} {
-		login, err := parseAMQPURL(raw)
+		login, err := botcheck.ParseAMQPURL(raw)
 		require.NoError(t, err, raw)
 		require.Equal(t, want, login)
 		spec := &trigger.BotSpec{Kind: trigger.BotAMQP, URL: raw, AMQP: toQueue}
 		require.Empty(t, Check(spec))
-		require.Equal(t, want.user == "guest", CheckSecret(spec, "pässword") != nil, raw)
+		require.Equal(t, want.User == "guest", CheckSecret(spec, "pässword") != nil, raw)
 	}
 	for raw, want := range map[string]string{
 		"":                                 "url: is required",

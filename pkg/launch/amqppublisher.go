@@ -13,6 +13,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/triggerd/triggerd/internal/base/task"
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -43,14 +44,14 @@ type publisher struct {
 }
 
 // connect opens a publisher, if the broker is in an allowed network.
-func (b *broker) connect(ctx context.Context, login amqpLogin) (_ *publisher, err error) {
+func (b *broker) connect(ctx context.Context, login botcheck.AMQPLogin) (_ *publisher, err error) {
 	dialer := &net.Dialer{Timeout: min(connectTimeout, b.http.timeout), ControlContext: b.http.control}
 	dial := dialer.DialContext
-	if login.tls {
+	if login.TLS {
 		dial = (&tls.Dialer{NetDialer: dialer}).DialContext
 	}
 	p := &publisher{}
-	if p.socket, err = dial(ctx, "tcp", login.address); err != nil {
+	if p.socket, err = dial(ctx, "tcp", login.Address); err != nil {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, task.Guard(nil, p.abort))()
@@ -62,8 +63,8 @@ func (b *broker) connect(ctx context.Context, login amqpLogin) (_ *publisher, er
 	properties := amqp.NewConnectionProperties()
 	properties.SetClientConnectionName(b.http.userAgent)
 	p.conn, err = amqp.Open(p.socket, amqp.Config{
-		SASL:  []amqp.Authentication{&amqp.PlainAuth{Username: login.user, Password: login.password}},
-		Vhost: login.vhost, Heartbeat: amqpHeartbeat, Locale: "en_US", Properties: properties,
+		SASL:  []amqp.Authentication{&amqp.PlainAuth{Username: login.User, Password: login.Password}},
+		Vhost: login.VHost, Heartbeat: amqpHeartbeat, Locale: "en_US", Properties: properties,
 	})
 	if err != nil {
 		return nil, err
@@ -130,11 +131,11 @@ func (p *publisher) close() {
 // idlePublishers keeps publishers for reuse. The zero value is ready.
 type idlePublishers struct {
 	mu sync.Mutex
-	of map[amqpLogin][]*publisher
+	of map[botcheck.AMQPLogin][]*publisher
 }
 
 // take returns an open publisher, or nil.
-func (i *idlePublishers) take(login amqpLogin) *publisher {
+func (i *idlePublishers) take(login botcheck.AMQPLogin) *publisher {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for _, p := range slices.Backward(i.of[login]) {
@@ -147,7 +148,7 @@ func (i *idlePublishers) take(login amqpLogin) *publisher {
 }
 
 // put keeps a publisher for some time, or closes it if it is broken.
-func (i *idlePublishers) put(login amqpLogin, p *publisher) {
+func (i *idlePublishers) put(login botcheck.AMQPLogin, p *publisher) {
 	if p.channel.IsClosed() {
 		p.close()
 		return
@@ -155,7 +156,7 @@ func (i *idlePublishers) put(login amqpLogin, p *publisher) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.of == nil {
-		i.of = make(map[amqpLogin][]*publisher)
+		i.of = make(map[botcheck.AMQPLogin][]*publisher)
 	}
 	i.of[login] = append(i.of[login], p)
 	p.expiry = time.AfterFunc(publisherIdleTimeout, task.Guard(nil, func() {
@@ -166,7 +167,7 @@ func (i *idlePublishers) put(login amqpLogin, p *publisher) {
 	}))
 }
 
-func (i *idlePublishers) remove(login amqpLogin, p *publisher) {
+func (i *idlePublishers) remove(login botcheck.AMQPLogin, p *publisher) {
 	rest := slices.DeleteFunc(i.of[login], func(other *publisher) bool { return other == p })
 	if len(rest) == 0 {
 		delete(i.of, login)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -66,23 +65,4 @@ func (echo) Follow(_ context.Context, r trigger.LaunchRequest) (trigger.Report, 
 		return trigger.Report{State: trigger.RunGoing, Text: "Writing an answer", AskAgain: echoAsk}, nil
 	}
 	return trigger.Report{State: trigger.RunSucceeded, Text: "Hello!"}, nil
-}
-
-// checkEcho returns what is wrong with a bot of the kind echo.
-func checkEcho(s *trigger.BotSpec) (found []error) {
-	found = checkNoRequest(s, "is not allowed with the kind echo, which runs inside triggerd")
-	if s.Reports {
-		found = append(found, tracker.Fieldf("reports", "is not allowed with the kind echo: triggerd tracks its runs itself"))
-	}
-	return found
-}
-
-// checkNoRequest returns an error for each field that is about requests to a bot.
-func checkNoRequest(s *trigger.BotSpec, why string) (found []error) {
-	for _, f := range []struct{ name, value string }{{"url", s.URL}, {"stop_url", s.StopURL}, {"replay", string(s.Replay)}} {
-		if f.value != "" {
-			found = append(found, tracker.Fieldf(f.name, "%s", why))
-		}
-	}
-	return found
 }

@@ -78,7 +78,7 @@ func TestHeadersThatAreRefused(t *testing.T) {
 		{"Content-Type": "text/plain; charset=utf-8", "X-GitHub-Api-Version": "2022-11-28", "X-Org": "550e8400-e29b-41d4-a716-446655440000"},
 		{"X-Goog-Api-Key": "${secret}", "Cookie": "a=b; key=${secret}", "X-Partition-Key": "blue"},
 	} {
-		require.Empty(t, checkHeaders(good), "%v", good)
+		require.Empty(t, Check(&trigger.BotSpec{URL: "https://bot.example/", Headers: good}), "%v", good)
 	}
 	const hidden = "hid1den2"
 	for name, c := range map[string]struct {

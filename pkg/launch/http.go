@@ -22,6 +22,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -310,7 +311,7 @@ func (h *HTTP) request(r trigger.LaunchRequest) (*http.Request, error) {
 		header.Set(HeaderTraceParent, parent)
 	}
 	for name, value := range r.Bot.Headers {
-		header.Set(name, withSecret(value, r.Secret))
+		header.Set(name, botcheck.WithSecret(value, r.Secret))
 	}
 	if use == SecretSigns || use == SecretOptional && len(r.Secret) > 0 {
 		if err := h.sign(header, &r); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -112,7 +113,7 @@ func recordedURL(shown string, values trigger.URLValues, secrets []string) strin
 	if err != nil {
 		return shown
 	}
-	return tracker.Clip(redact.Secrets(filled, secrets...), urlMaxBytes)
+	return tracker.Clip(redact.Secrets(filled, secrets...), botcheck.URLMaxBytes)
 }
 
 // recordedHeaders returns those of a bot's custom headers that have no secret, as far as they fit.
@@ -124,7 +125,7 @@ func recordedHeaders(headers map[string]string, secrets []string) map[string]str
 	room := recordedHeaderBytes
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		value := headers[name]
-		if size := len(name) + len(value); size <= room && !hasSecret(value) {
+		if size := len(name) + len(value); size <= room && !botcheck.HasSecret(value) {
 			kept[name] = redact.Secrets(value, secrets...)
 			room -= size
 		}

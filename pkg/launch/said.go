@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -38,11 +39,11 @@ func Excerpt(text string, r *trigger.LaunchRequest) string {
 // URL is the bot's only credential.
 func wordsInURL(bot *trigger.BotSpec) []string {
 	u, err := url.Parse(placeholder.StripURL(bot.URL))
-	if err != nil || (sends(bot) && placeholder.ShowURL(bot.URL) == bot.URL) {
+	if err != nil || (botcheck.SendsSecret(bot) && placeholder.ShowURL(bot.URL) == bot.URL) {
 		return nil
 	}
 	var words []string
-	if !sends(bot) {
+	if !botcheck.SendsSecret(bot) {
 		words = slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })
 	}
 	for _, values := range u.Query() {

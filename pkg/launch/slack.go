@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 
 	"github.com/triggerd/triggerd/internal/service/message"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -26,14 +25,4 @@ func (s slack) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	}
 	r.Body = payload
 	return s.HTTP.Launch(ctx, r)
-}
-
-func checkSlack(s *trigger.BotSpec) (found []error) {
-	if s.Reports {
-		found = append(found, tracker.Fieldf("reports", "is not allowed with the kind slack: a message has no run"))
-	}
-	if err := CheckURL(s.URL); err != nil {
-		found = append(found, err)
-	}
-	return found
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -15,7 +16,7 @@ func TestCheckURL(t *testing.T) {
 	for _, good := range []string{
 		"http://localhost", "http://127.0.0.1:8080/launch", "https://[::1]:8443/x", "http://[fe80::1%25eth0]/",
 		"HTTPS://Bots.Example/a/b?token=x&y=%20", "http://my_bot.internal:65535", "http://bücher.example/ä?ö",
-		base + strings.Repeat("a", urlMaxBytes-len(base)),
+		base + strings.Repeat("a", botcheck.URLMaxBytes-len(base)),
 	} {
 		require.NoError(t, CheckURL(good), good)
 	}
@@ -25,7 +26,7 @@ func TestCheckURL(t *testing.T) {
 		"http://user:x-hidden@host/", "http://x-hidden@host/", "http://@x-hidden/", "http://host/#x-hidden", "http://x-hidden/#",
 		" http://x-hidden/", "http://x-hidden/ ", "http://x-hidden/a b", "http://x-hidden/\n", "http://x-hidden/\x00", "http://x-hidden/\xff",
 		"http://x-hid%den/", "http://x-hid<den/", "http://x-hid\u202eden/", "http://[x-hidden]/", "http://" + strings.Repeat("x-hidden.", 30) + "com/",
-		base + strings.Repeat("a", urlMaxBytes-len(base)+1),
+		base + strings.Repeat("a", botcheck.URLMaxBytes-len(base)+1),
 	} {
 		var fe *tracker.FieldError
 		require.ErrorAs(t, CheckURL(bad), &fe, bad)
@@ -37,7 +38,7 @@ func TestCheckURL(t *testing.T) {
 func FuzzCheckURL(f *testing.F) {
 	f.Add("https://bots.example:8443/launch?token=x")
 	f.Fuzz(func(t *testing.T, raw string) {
-		u, err := parseURL(raw)
+		u, err := botcheck.ParseURL(raw)
 		if err != nil {
 			return
 		}

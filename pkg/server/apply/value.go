@@ -16,10 +16,10 @@ import (
 	"github.com/danielgtaylor/huma/v2/validation"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
-	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -239,7 +239,7 @@ func (p *parser) names() {
 			case *tracker.BoardSpec:
 				found = append(found, (&tracker.Board{ID: it.name, BoardSpec: *spec}).Validate())
 			case *trigger.BotSpec:
-				found = slices.DeleteFunc(launch.Check(spec), func(err error) bool { return p.file.excuses(spec, err) })
+				found = slices.DeleteFunc(botcheck.Check(spec), func(err error) bool { return p.file.excuses(spec, err) })
 			case *trigger.SubscriptionSpec:
 				if fault := match.MissingBot(spec); fault != nil {
 					found = append(found, fault)

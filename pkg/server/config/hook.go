@@ -12,9 +12,10 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/botcheck"
+	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -59,7 +60,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		seen[key] = true
 	}
 	at, err := url.Parse(s.ServerURL())
-	if launch.CheckURL(s.ServerURL()) != nil || err != nil || !hostForm.MatchString(at.Host) || strings.Trim(at.Path, "/") != "" || at.RawQuery != "" || s.Server != "" && strings.HasSuffix("."+strings.ToLower(at.Hostname()), ".github.com") {
+	if botcheck.CheckURL(s.ServerURL()) != nil || err != nil || !hostForm.MatchString(at.Host) || strings.Trim(at.Path, "/") != "" || at.RawQuery != "" || (s.Server != "" && strings.HasSuffix("."+strings.ToLower(at.Hostname()), ".github.com")) {
 		fault("server", "must be the URL of a GitHub Enterprise Server without a path, such as https://github.example.com. Omit it for github.com")
 		return found
 	}
@@ -128,7 +129,7 @@ func hookSecret(h *trigger.Hook) *Secret {
 	case h.Provider == trigger.ProviderWebhook && h.Auth == "":
 		s.New = newBotSecret
 		s.Check = func(text string) error {
-			_, err := launch.ParseSecret(text)
+			_, err := signature.ParseSecret(text)
 			return err
 		}
 	}
@@ -160,7 +161,7 @@ func normalizeOtherHook(s *trigger.HookSpec) []tracker.FieldError {
 	s.Repositories = slices.Clone(s.Repositories) // other copies of the spec share the list
 	s.BotAccounts = tracker.ParsePeople(s.BotAccounts)
 	found := append(faults(errs...), p.Check(s)...)
-	if len(found) == 0 && s.Server != "" && (launch.CheckURL(s.Server) != nil || !hostForm.MatchString(trigger.HostOf(s.Server))) {
+	if len(found) == 0 && s.Server != "" && (botcheck.CheckURL(s.Server) != nil || !hostForm.MatchString(trigger.HostOf(s.Server))) {
 		return faults(tracker.Fieldf("server", "must be an http or https URL without a user name, such as https://tracker.example.com"))
 	}
 	return found

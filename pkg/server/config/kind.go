@@ -13,8 +13,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -178,11 +178,11 @@ var (
 				return faults(errs...)
 			}
 			b.ToStored()
-			if !launch.KeepsSecret(&was.BotSpec, &b.BotSpec) {
+			if !botcheck.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}
 			found := checkInputs(&b.BotSpec)
-			return append(found, faults(append(launch.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)...)
+			return append(found, faults(append(botcheck.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)...)
 		},
 		Edited:  func(b *trigger.Bot, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
 		Compile: match.BotFaults, Expressions: match.BotExpressionBytes,
@@ -237,7 +237,7 @@ var (
 				found = append(found, tracker.FieldError{Field: "wait_for_blockers", Want: "needs a store that implements trigger.BlockerIndex"})
 			}
 			if bot := refs.Bots[tracker.NameOf(s.BotID)]; bot != nil && s.Mode != trigger.ModePromote {
-				found = append(found, faults(launch.CheckArgs(&bot.BotSpec, s.Args))...)
+				found = append(found, faults(botcheck.CheckArgs(&bot.BotSpec, s.Args))...)
 			}
 			return found
 		},

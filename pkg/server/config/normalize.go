@@ -29,7 +29,7 @@ func Normalize(spec any) []tracker.FieldError {
 		if len(s.Answer.FurtherStatuses()) == 0 {
 			s.Answer.Statuses = nil
 		}
-		if r, err := rate.Parse(s.Rate); err == nil { // launch.Check reports the error
+		if r, err := rate.Parse(s.Rate); err == nil { // botcheck.Check reports the error
 			s.Rate = r.String()
 		}
 		s.DailyBudget.Currency = strings.ToUpper(strings.TrimSpace(s.DailyBudget.Currency))

@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -174,7 +175,7 @@ func (s *Secret) same(sealer trigger.Sealer, stored trigger.Sealed, text string)
 		return false, &trigger.RefusedError{Why: "the stored secret can't be decrypted with this seal key: set the seal key that it was stored with, or declare that key lost. `triggerd status` says how"}
 	}
 	// Format 1 stored the key of a signing secret instead of its text.
-	if key, err := launch.ParseSecret(text); s.signs && err == nil && subtle.ConstantTimeCompare(is, key) == 1 {
+	if key, err := signature.ParseSecret(text); s.signs && err == nil && subtle.ConstantTimeCompare(is, key) == 1 {
 		return true, nil
 	}
 	return subtle.ConstantTimeCompare(is, []byte(text)) == 1, nil
@@ -196,16 +197,16 @@ func (s *Secret) seal(sealer trigger.Sealer, text string) (trigger.Sealed, error
 
 // botSecret returns the secret of a bot.
 func botSecret(b *trigger.Bot) *Secret {
-	use := launch.SecretOf(&b.BotSpec)
+	use := botcheck.SecretOf(&b.BotSpec)
 	s := &Secret{
 		Field: "secret", Owner: trigger.BotOwner(b.TenantID, b.ID), Is: &b.Secret, Next: &b.NextSecret, RotatingSince: &b.RotatingSince,
 		Check: func(text string) error {
-			return cmp.Or(checkNotWebhookURL(&b.BotSpec, text), launch.CheckSecret(&b.BotSpec, text))
+			return cmp.Or(checkNotWebhookURL(&b.BotSpec, text), botcheck.CheckSecret(&b.BotSpec, text))
 		},
-		Optional: use == launch.SecretOptional || use == launch.SecretUnused,
+		Optional: use == botcheck.SecretOptional || use == botcheck.SecretUnused,
 		url:      b.URL,
 	}
-	if use == launch.SecretSigns || use == launch.SecretOptional {
+	if use == botcheck.SecretSigns || use == botcheck.SecretOptional {
 		s.New = newBotSecret
 		s.signs = true
 	}

@@ -1,9 +1,10 @@
-package launch
+package botcheck
 
 import (
 	"maps"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -30,7 +31,7 @@ const (
 // SecretOf returns what the bot's secret is for.
 func SecretOf(s *trigger.BotSpec) SecretUse {
 	switch {
-	case sends(s), s.KindOf() == trigger.BotGitHub, hasAMQPUser(s):
+	case SendsSecret(s), s.KindOf() == trigger.BotGitHub, hasAMQPUser(s):
 		return SecretSent
 	case s.KindOf() != trigger.BotHTTP:
 		return SecretUnused
@@ -40,15 +41,16 @@ func SecretOf(s *trigger.BotSpec) SecretUse {
 	return SecretSigns
 }
 
-// sends reports whether the bot's URL or one of its headers has the secret.
-func sends(s *trigger.BotSpec) bool { return hasSecret(s.URL) || len(secretHeaders(s)) > 0 }
+// SendsSecret reports whether the bot's URL or one of its headers has the secret.
+func SendsSecret(s *trigger.BotSpec) bool { return HasSecret(s.URL) || len(secretHeaders(s)) > 0 }
 
-func hasSecret(text string) bool { return strings.Contains(text, secretMark) }
+// HasSecret reports whether a URL or a header has a place for the secret.
+func HasSecret(text string) bool { return strings.Contains(text, secretMark) }
 
 // secretHeaders returns the bot's headers that have the secret.
 func secretHeaders(s *trigger.BotSpec) map[string]string {
 	headers := maps.Clone(s.Headers)
-	maps.DeleteFunc(headers, func(_, value string) bool { return !hasSecret(value) })
+	maps.DeleteFunc(headers, func(_, value string) bool { return !HasSecret(value) })
 	return headers
 }
 
@@ -67,8 +69,8 @@ func KeepsSecret(was, is *trigger.BotSpec) bool {
 	return was.KindOf() == is.KindOf() && was.URL == is.URL && was.StopURL == is.StopURL && maps.Equal(secretHeaders(was), secretHeaders(is))
 }
 
-// withSecret returns the text with the secret in it.
-func withSecret(text string, secret []byte) string {
+// WithSecret returns the text with the secret in it.
+func WithSecret(text string, secret []byte) string {
 	return strings.ReplaceAll(text, secretMark, string(secret))
 }
 
@@ -77,7 +79,7 @@ func withSecret(text string, secret []byte) string {
 func CheckSecret(s *trigger.BotSpec, text string) error {
 	switch SecretOf(s) {
 	case SecretSigns, SecretOptional:
-		_, err := ParseSecret(text)
+		_, err := signature.ParseSecret(text)
 		return err
 	case SecretUnused:
 		switch s.KindOf() {
@@ -97,7 +99,7 @@ func CheckSecret(s *trigger.BotSpec, text string) error {
 	if !headerValue.MatchString(text) {
 		return tracker.Fieldf("secret", "must be one line of printable ASCII, because launches carry it")
 	}
-	if checkURLTemplate(s.URL, []byte(text)) != nil && s.URL != "" {
+	if CheckURLTemplate(s.URL, []byte(text)) != nil && s.URL != "" {
 		return tracker.Fieldf("secret", "can't be used in the bot's URL: percent-encode it")
 	}
 	return nil

@@ -1,4 +1,4 @@
-package launch
+package botcheck
 
 import (
 	"net/netip"
@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// urlMaxBytes is the longest URL that a bot may have.
-	urlMaxBytes = 2048
+	// URLMaxBytes is the longest URL that a bot may have.
+	URLMaxBytes = 2048
 
 	hostMaxBytes = 253 // of a DNS name
 )
@@ -23,19 +23,19 @@ const (
 // ${secret} may stand in its path and query.
 // The error is a *tracker.FieldError for "url", and does not contain the URL.
 func CheckURL(raw string) error {
-	_, err := parseURL(raw)
+	_, err := ParseURL(raw)
 	return err
 }
 
-// parseURL is CheckURL, and returns the URL. It does not return url.Parse's error,
+// ParseURL is CheckURL, and returns the URL. It does not return url.Parse's error,
 // because that contains the URL.
-func parseURL(raw string) (*url.URL, error) {
+func ParseURL(raw string) (*url.URL, error) {
 	refuse := func(want string, args ...any) (*url.URL, error) { return nil, tracker.Fieldf("url", want, args...) }
 	if raw == "" {
 		return refuse("is required")
 	}
-	if len(raw) > urlMaxBytes {
-		return refuse("at most %d bytes", urlMaxBytes)
+	if len(raw) > URLMaxBytes {
+		return refuse("at most %d bytes", URLMaxBytes)
 	}
 	if !utf8.ValidString(raw) || strings.ContainsFunc(raw, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
 		return refuse("must be UTF-8 without spaces or control characters")
@@ -44,7 +44,7 @@ func parseURL(raw string) (*url.URL, error) {
 		return refuse("may contain no placeholder other than %s", secretMark)
 	}
 	u, err := url.Parse(raw)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Opaque != "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Opaque != "" {
 		return refuse("must be an absolute http:// or https:// URL")
 	}
 	if u.User != nil {
