@@ -105,6 +105,25 @@ func (p *Pool) RecordFailure(lane rows.Lane, f Failure) (openFor time.Duration, 
 	return openFor, again
 }
 
+// HasOpened reports whether a lane's breaker has opened, and has not closed fully since.
+func (p *Pool) HasOpened(lane rows.Lane) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	return b != nil && b.limit > 0
+}
+
+// AdoptBreaker continues a breaker that a bot's error responses have kept open on other replicas for some time.
+// One row may begin, and its failure opens the breaker again.
+func (p *Pool) AdoptBreaker(lane rows.Lane, failingFor time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if b := p.breakers[lane]; b != nil && b.limit > 0 {
+		return
+	}
+	p.breakers[lane] = &breaker{failures: breakerAfter, openFor: min(failingFor/2, p.openMax), limit: 1, latest: Failure{Probes: true}}
+}
+
 // RecordRun records that a run of the lane has reached a state, and reports whether its latest runs
 // have all failed.
 func (p *Pool) RecordRun(lane rows.Lane, state trigger.RunState) (failing bool) {

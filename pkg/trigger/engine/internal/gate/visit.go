@@ -24,12 +24,21 @@ func (g *Gate) BeginVisits(ctx context.Context, round *admission.Round, lanes []
 	// resumed after that, the resume marks it anew, and rescheduling it has no effect.
 	pauses := g.pauses.Load()
 	now := g.p.Clock.Now()
-	isPaused := func(l trigger.Lane) bool { return pauses.Covers(rows.Lane{TenantID: l.TenantID, Name: l.Lane}, now) }
+	isPaused := func(l trigger.Lane) bool {
+		lane := rows.Lane{TenantID: l.TenantID, Name: l.Lane}
+		return pauses.Covers(lane, now) || g.openedElsewhere(pauses, lane) != nil
+	}
 	if pauses == nil || pauses.Due(now) || slices.ContainsFunc(lanes, isPaused) {
 		if pauses, err = rows.ReadPauses(ctx, g.p.Pauses, g.p.Clock, pauses); err != nil {
 			return nil, err
 		}
 		g.pauses.Store(pauses)
+	}
+	for _, l := range lanes {
+		lane := rows.Lane{TenantID: l.TenantID, Name: l.Lane}
+		if p := g.openedElsewhere(pauses, lane); p != nil {
+			g.p.Pool.AdoptBreaker(lane, now.Sub(p.At))
+		}
 	}
 	access := func(lane rows.Lane) rows.Access { return pauses.Access(lane, now) }
 	for _, admitted := range round.Admit(lanes, access) {
@@ -41,6 +50,16 @@ func (g *Gate) BeginVisits(ctx context.Context, round *admission.Round, lanes []
 		visits = append(visits, v)
 	}
 	return visits, nil
+}
+
+// openedElsewhere returns the pause of a bot that responds with errors, if this worker's breaker doesn't know of
+// them. Such a worker would send the bot its whole share when the pause ends.
+func (g *Gate) openedElsewhere(pauses *rows.Pauses, lane rows.Lane) *trigger.Pause {
+	p := pauses.Automatic(lane)
+	if p == nil || p.Cause != botpace.Errors || g.p.Pool.HasOpened(lane) {
+		return nil
+	}
+	return p
 }
 
 // SetPauses replaces the pauses with a reading that began at this machine's time read.

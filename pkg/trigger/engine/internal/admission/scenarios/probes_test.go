@@ -139,3 +139,17 @@ func TestW35_ProbesSpareTheDailyLimit(t *testing.T) {
 		require.InDelta(t, 6, len(s.since(began)), 1)
 	})
 }
+
+// The new replica has seen no failure of the bot, so only the stored pause tells it that the breaker is open.
+func TestW35_ANewReplicaContinuesAnOpenBreaker(t *testing.T) {
+	play(t, 1, failsAll, func(t *testing.T, s *scene) {
+		s.send("c", 400)
+		enginetest.Pass(8 * time.Minute)
+		s.stops[0]()
+		enginetest.NewReplica(s.store, "new", s.launch).StartCore(t)
+		began := time.Now()
+		enginetest.Pass(2 * time.Minute)
+		const probes = 30
+		require.InDelta(t, probes+2, len(s.since(began)), 3, "one probe in four seconds, and about one other request in a minute")
+	})
+}
