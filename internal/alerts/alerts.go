@@ -103,7 +103,8 @@ func (w *Watcher) check(ctx context.Context, tenantID string) error {
 	}
 	ledger := cmp.Or(receipt.Problems, &trigger.ProblemLedger{})
 	if !slices.ContainsFunc(triggers, func(id string) bool { return slices.Contains(ledger.Triggers, id) }) {
-		ledger = &trigger.ProblemLedger{Openings: ledger.Openings, OwnerOpenings: ledger.OwnerOpenings} // none of them has heard of its problems
+		// None of them has heard of its problems.
+		ledger = &trigger.ProblemLedger{Openings: ledger.Openings, OwnerOpenings: ledger.OwnerOpenings, MemberOpenings: ledger.MemberOpenings}
 	}
 	ledger.Triggers = triggers
 	incidents, err := w.p.Health.Incidents(ctx, tenantID, slices.DeleteFunc(slices.Clone(ledger.Problems), isCleared))

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// openingsMax is how many problems a tenant opens within an hour.
+	// openingsMax is how many problems a tenant opens within an hour. Its members open as many again.
 	openingsMax = 20
 	// openingsReserved is how many of them, the last ones, are reserved for owners that have had fewer than that.
 	openingsReserved = 5
@@ -25,6 +25,8 @@ const (
 	incidentGap = time.Hour
 	// kindMore is the kind and the id of the problem that stands for those above the limit.
 	kindMore = "more"
+	// idMoreOfMembers is the id of that problem for the members.
+	idMoreOfMembers = "more-of-members"
 )
 
 // update decides which events one check of a tenant causes, and records them in the ledger. It does no I/O.
@@ -39,7 +41,9 @@ type update struct {
 // apply compares the incidents with what has been announced.
 func (u *update) apply(incidents []ops.Incident) {
 	u.Openings = slices.DeleteFunc(u.Openings, func(at time.Time) bool { return u.now.Sub(at) >= time.Hour })
-	u.OwnerOpenings = slices.DeleteFunc(u.OwnerOpenings, func(o trigger.OwnerOpening) bool { return u.now.Sub(o.At) >= time.Hour })
+	isOld := func(o trigger.OwnerOpening) bool { return u.now.Sub(o.At) >= time.Hour }
+	u.OwnerOpenings = slices.DeleteFunc(u.OwnerOpenings, isOld)
+	u.MemberOpenings = slices.DeleteFunc(u.MemberOpenings, isOld)
 	u.Problems = slices.DeleteFunc(u.Problems, func(p trigger.AnnouncedProblem) bool {
 		return isCleared(p) && u.now.Sub(p.ClearedAt) >= incidentGap
 	})
@@ -59,9 +63,12 @@ func (u *update) apply(incidents []ops.Incident) {
 		}
 	}
 	withheld := u.openFairly(fresh, announced)
-	if withheld > 0 {
-		present[kindMore] = true
-		u.sayMore(withheld)
+	for _, byMember := range []bool{false, true} {
+		if withheld[byMember] > 0 {
+			more := moreProblems(withheld[byMember], byMember)
+			present[more.ID] = true
+			u.sayMore(more)
+		}
 	}
 	for i := range u.Problems {
 		switch p := &u.Problems[i]; {
@@ -74,9 +81,10 @@ func (u *update) apply(incidents []ops.Incident) {
 	}
 }
 
-// openFairly opens incidents as far as the hourly limit allows, and returns how many it has withheld. The owner
-// with the fewest announced problems goes first. Among equals, the worse incident does.
-func (u *update) openFairly(fresh []*ops.Incident, announced map[string]int) (withheld int) {
+// openFairly opens incidents as far as the hourly limit allows, and returns how many it has withheld, by ByMember.
+// The owner with the fewest announced problems goes first. Among equals, the worse incident does.
+func (u *update) openFairly(fresh []*ops.Incident, announced map[string]int) (withheld map[bool]int) {
+	withheld = make(map[bool]int)
 	place := make(map[*ops.Incident]int) // among the problems of its owner
 	for _, in := range fresh {
 		place[in] = announced[in.Owner]
@@ -84,21 +92,34 @@ func (u *update) openFairly(fresh []*ops.Incident, announced map[string]int) (wi
 	}
 	slices.SortStableFunc(fresh, func(a, b *ops.Incident) int { return cmp.Compare(place[a], place[b]) })
 	for _, in := range fresh {
-		if len(u.Openings) >= u.limitFor(in.Owner) {
-			withheld++
-			continue
+		if u.countOpening(in) {
+			u.open(in)
+		} else {
+			withheld[in.ByMember]++
 		}
-		u.Openings = append(u.Openings, u.now)
-		u.OwnerOpenings = append(u.OwnerOpenings, trigger.OwnerOpening{Owner: in.Owner, At: u.now})
-		u.open(in)
 	}
 	return withheld
 }
 
-// limitFor returns the number of the tenant's openings from which an owner gets no further one.
-func (u *update) limitFor(owner string) int {
+// countOpening counts an opening towards the members' or the operator's hourly limit, and reports whether it had room.
+func (u *update) countOpening(in *ops.Incident) bool {
+	opening := trigger.OwnerOpening{Owner: in.Owner, At: u.now}
+	switch {
+	case in.ByMember && len(u.MemberOpenings) < limitFor(u.MemberOpenings, in.Owner):
+		u.MemberOpenings = append(u.MemberOpenings, opening)
+	case !in.ByMember && len(u.Openings) < limitFor(u.OwnerOpenings, in.Owner):
+		u.Openings = append(u.Openings, u.now)
+		u.OwnerOpenings = append(u.OwnerOpenings, opening)
+	default:
+		return false
+	}
+	return true
+}
+
+// limitFor returns the number of openings from which an owner gets no further one.
+func limitFor(openings []trigger.OwnerOpening, owner string) int {
 	own := 0
-	for _, o := range u.OwnerOpenings {
+	for _, o := range openings {
 		if o.Owner == owner {
 			own++
 		}
@@ -180,13 +201,21 @@ func (u *update) open(in *ops.Incident) {
 	u.emit(trigger.KindProblemOpened, next.Problem)
 }
 
-// sayMore opens the problem that stands for the withheld ones, at most once in an hour.
-func (u *update) sayMore(withheld int) {
-	if p := u.find(kindMore); p != nil && u.now.Sub(p.OpenedAt) < time.Hour {
-		return
-	}
+// moreProblems returns the problem that stands for the withheld ones.
+func moreProblems(withheld int, byMember bool) trigger.ProblemReport {
 	summary := fmt.Sprintf("there are more problems than can be announced in an hour: %s so far", wording.Plural(withheld, "other"))
-	u.open(&ops.Incident{ProblemReport: trigger.ProblemReport{ID: kindMore, Kind: kindMore, Count: withheld, Summary: summary}})
+	more := trigger.ProblemReport{ID: kindMore, Kind: kindMore, Count: withheld, Summary: summary, ByMember: byMember}
+	if byMember {
+		more.ID = idMoreOfMembers
+	}
+	return more
+}
+
+// sayMore opens such a problem at most once in an hour.
+func (u *update) sayMore(more trigger.ProblemReport) {
+	if p := u.find(more.ID); p == nil || u.now.Sub(p.OpenedAt) >= time.Hour {
+		u.open(&ops.Incident{ProblemReport: more})
+	}
 }
 
 // noteAbsence clears an open problem once it has been absent for long enough.

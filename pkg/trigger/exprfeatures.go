@@ -36,6 +36,7 @@ var pathFeatures = []struct {
 	{featureKeyedCards, anywhere, []exprtext.Path{"card.key", "event.before.key"}},
 	{FeatureEvents, anywhere, []exprtext.Path{"event.data", "event.card"}},
 	{FeatureProblems, anywhere, []exprtext.Path{"event.problem"}},
+	{featureMemberProblems, anywhere, []exprtext.Path{"event.problem.by_member"}},
 	{featureFinished, inWhen, []exprtext.Path{"card.finished"}},
 	{featureFromRun, anywhere, []exprtext.Path{"event.notice.from_run"}},
 	{featureRichExpressions, inWhen, []exprtext.Path{"card.body"}},

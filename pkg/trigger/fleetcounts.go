@@ -95,6 +95,18 @@ type FleetNumbers struct {
 	Problems map[string]map[string]int64 `json:"problems,omitempty"`
 	// Check describes the health check that found the Problems. It is nil up to version 0.8.0.
 	Check *FleetCheck `json:"check,omitempty"`
+	// Members is nil up to version 0.10.0.
+	Members *MemberShares `json:"members,omitempty"`
+}
+
+// MemberShares says how much of some FleetNumbers is due to members' triggers and bots. The rest is the operator's.
+type MemberShares struct {
+	// Effects has the groups FleetFailed and FleetReconcile.
+	Effects map[string]int64 `json:"effects"`
+	// Storms is the share of the subscriptions that are PausedByGuard.
+	Storms int64 `json:"storms"`
+	// Problems is by kind and severity.
+	Problems map[string]map[string]int64 `json:"problems,omitempty"`
 }
 
 // FleetCheck is what one health check of the fleet leaves for the next. A check reads only some tenants.
@@ -117,6 +129,8 @@ type FleetHealth struct {
 	// Partial is set if the check stopped at one of its limits.
 	Partial bool
 	Check   FleetCheck
+	// MemberProblems is the members' share of Problems.
+	MemberProblems map[string]map[string]int64
 }
 
 // Alive reports whether the replica counts as running, given the interval of heartbeats.

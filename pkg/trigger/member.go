@@ -37,6 +37,12 @@ const (
 	MemberOnceShared MemberUse = "once_shared"
 )
 
+// FailsForMembers reports whether a failure of the row is the members' problem: that of their bot, their action or
+// their condition. A bot with for_members fails for the operator (W30, alerts).
+func (e *Effect) FailsForMembers() bool {
+	return e.MemberPoison || e.Members == MemberOwn || e.Members == MemberOnceShared
+}
+
 // takenOver reports whether a file has taken the row's subscription or bot from the members since its body was built.
 // bot may be nil.
 func (e *Effect) takenOver(s *Subscription, bot *Bot) bool {

@@ -20,6 +20,9 @@ const ProblemActor = "triggerd"
 // FeatureProblems is required by those events, and by subscriptions that name their kinds or read event.problem.
 const FeatureProblems = "problems"
 
+// featureMemberProblems is event.problem.by_member.
+const featureMemberProblems = "member_problems"
+
 // ProblemKinds lists the kinds of events that report a problem.
 func ProblemKinds() []tracker.Kind { return []tracker.Kind{KindProblemOpened, KindProblemCleared} }
 
@@ -36,6 +39,8 @@ type ProblemReport struct {
 	Summary string `json:"summary" doc:"what is wrong and why, on one line"`
 	Count   int    `json:"count" doc:"how many launches or other things are affected; at least 1"`
 	URL     string `json:"url,omitempty" doc:"the page that shows it"`
+	// ByMember follows the owner of what is broken, so the failure of a bot with for_members is the operator's.
+	ByMember bool `json:"by_member,omitempty" doc:"a members' trigger or bot is broken, so the members can fix it"`
 }
 
 // ProblemLedger records what has been announced about a tenant's problems (W30, alerts).
@@ -48,6 +53,8 @@ type ProblemLedger struct {
 	Openings []time.Time `json:"openings,omitempty"`
 	// OwnerOpenings says whose problems they were. It lacks those of replicas up to version 0.6.0.
 	OwnerOpenings []OwnerOpening `json:"owner_openings,omitempty"`
+	// MemberOpenings has the openings of members' problems, which have their own hourly limit.
+	MemberOpenings []OwnerOpening `json:"member_openings,omitempty"`
 	// Pending has the events that may not be in the log yet.
 	Pending []Event `json:"pending,omitempty"`
 }

@@ -253,7 +253,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			t.countFailedEvaluation(out, m, e, err)
-			t.poison(out, e, &evaluationError{s.ID, err})
+			t.poison(out, e, &evaluationError{s.ID, s.ByMember, err})
 			return
 		}
 		if err == nil && t.Worker != nil {

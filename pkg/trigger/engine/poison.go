@@ -28,6 +28,7 @@ const (
 // evaluationError is the failed evaluation of a trigger's condition.
 type evaluationError struct {
 	subscriptionID string
+	byMember       bool
 	err            error
 }
 
@@ -40,19 +41,22 @@ func (e *evaluationError) Error() string {
 // with the tenant's next events, and an operator can replay the row (T5, poison events).
 func (t *Tail) poison(out *matchedBatch, e *trigger.Event, why error) {
 	id := trigger.PoisonID(e.ID())
-	for i := range out.poison {
-		if out.poison[i].ID == id {
-			return
+	failed, isEvaluation := errors.AsType[*evaluationError](why)
+	byMember := isEvaluation && failed.byMember
+	if isSame := func(row trigger.Effect) bool { return row.ID == id }; slices.ContainsFunc(out.poison, isSame) {
+		if i := slices.IndexFunc(out.rows, isSame); i >= 0 && !byMember {
+			out.rows[i].MemberPoison = false
 		}
+		return
 	}
 	now := t.Clock.Now()
 	row := trigger.Effect{
 		ID: id, TenantID: e.TenantID, Kind: trigger.KindEvent, Lane: trigger.LaneEvents, State: trigger.StateFailed, Reason: trigger.ReasonPoison,
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		Errors:    []trigger.AttemptError{{At: now, Message: tracker.Clip(why.Error(), 1024)}},
-		CreatedAt: now, UpdatedAt: now, AnnounceAt: now,
+		CreatedAt: now, UpdatedAt: now, AnnounceAt: now, MemberPoison: byMember,
 	}
-	if failed, ok := errors.AsType[*evaluationError](why); ok {
+	if isEvaluation {
 		row.Errors[0].Subscription = failed.subscriptionID
 		row.Errors[0].Evaluation = tracker.Clip(failed.err.Error(), 1024)
 	}

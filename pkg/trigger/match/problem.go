@@ -23,6 +23,8 @@ var problemFields = map[string]*types.FieldType{
 	"summary": textField(func(p *trigger.ProblemReport) string { return p.Summary }),
 	"url":     textField(func(p *trigger.ProblemReport) string { return p.URL }),
 	"count":   field(cel.IntType, func(p *trigger.ProblemReport) any { return types.Int(p.Count) }, func(p *trigger.ProblemReport) bool { return p.Count != 0 }),
+
+	"by_member": field(cel.BoolType, func(p *trigger.ProblemReport) any { return types.Bool(p.ByMember) }, func(p *trigger.ProblemReport) bool { return p.ByMember }),
 }
 
 // checkAlerts rejects the settings with which a subscription would never hear of the problems that it names.

@@ -48,6 +48,8 @@ type EffectCause struct {
 	Hook         string         `json:"hook,omitempty" doc:"the hook that can't write to GitHub"`
 	Webhooks     bool           `json:"webhooks,omitempty" doc:"the effects apply webhooks of the hook after a look-up"`
 	Triggers     string         `json:"triggers,omitempty" doc:"with hook: the triggers whose changes are among the failed writes, separated by commas"`
+	// byMember is set if each of the effects FailsForMembers.
+	byMember bool
 	// Error, Said and Status are those of the latest effect.
 	Error  string `json:"error,omitempty" doc:"the latest error, or what the bot asks"`
 	Said   string `json:"said,omitempty" doc:"the reason that the bot gave"`
@@ -218,6 +220,7 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 
 // add counts an effect, and lists it if there is room.
 func (c *EffectCause) add(row *trigger.Effect, most int) {
+	c.byMember = row.FailsForMembers() && (c.byMember || c.Count == 0)
 	c.Count++
 	c.Triggers = mergeNames(c.Triggers, tracker.NameOf(writestate.TriggerOf(row)))
 	at := waitsSince(row)

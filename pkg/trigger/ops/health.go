@@ -74,6 +74,8 @@ func troubleKinds() []TroubleKind {
 type Trouble struct {
 	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
+	// ByMember follows the owner of what is broken: see troubleowner.go.
+	ByMember bool `json:"by_member,omitempty" doc:"a members' trigger or bot is broken, so the members can fix it"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
 	Bot          string `json:"bot,omitempty"`
@@ -205,6 +207,9 @@ func (c *Health) newHealth() *health {
 
 func (h *health) run(ctx context.Context, tenantID string) error {
 	if err := h.look(ctx, tenantID); err != nil {
+		return fmt.Errorf("check health: %w", err)
+	}
+	if err := h.markMemberBots(ctx, tenantID); err != nil {
 		return fmt.Errorf("check health: %w", err)
 	}
 	for i := range h.out.Troubles {
@@ -407,6 +412,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 		return err
 	}
 	h.addTitles(id, subs)
+	h.markMemberTriggers(id, subs)
 	return h.cycles(ctx, id, subs)
 }
 
@@ -448,6 +454,7 @@ func troubleOf(tenantID string, c *EffectCause) Trouble {
 	t := Trouble{
 		Tenant: tenantID, Bot: c.Bot, Subscription: c.Subscription, Action: c.Action, Projection: c.Projection, Hook: c.Hook, Webhooks: c.Webhooks, Reason: c.Reason, Cause: c.Error, CauseID: c.ID, Status: c.Status,
 		Count: c.Count, AtLeast: c.AtLeast, Since: &c.Oldest, Effect: c.Effects[0].ID, Card: c.Effects[0].Card, SharedCauseID: c.SharedID,
+		ByMember: c.byMember,
 	}
 	if c.Hook != "" {
 		t.Triggers = c.Triggers

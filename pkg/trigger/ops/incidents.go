@@ -209,7 +209,7 @@ func (h *health) incidentOf(id string, t *Trouble) Incident {
 		in.Ongoing = !in.Secondary
 	}
 	summary := strings.Join(strings.Fields(t.Title()+t.AfterTitle(cause)), " ")
-	in.ProblemReport = trigger.ProblemReport{ID: id, Kind: string(t.Kind), Count: max(count, 1), Summary: tracker.ClipWithin(summary, tracker.TextMaxBytes)}
+	in.ProblemReport = trigger.ProblemReport{ID: id, Kind: string(t.Kind), Count: max(count, 1), Summary: tracker.ClipWithin(summary, tracker.TextMaxBytes), ByMember: t.ByMember}
 	return in
 }
 
