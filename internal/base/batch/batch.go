@@ -45,7 +45,8 @@ type Call[In, Out any] struct {
 	ctx     context.Context
 	done    chan struct{}
 	failed  bool // its shared command has failed
-	patient bool // it has waited in an idle queue
+	patient bool // it has waited in an idle queue, or for its cohort
+	member  *member
 }
 
 // Send sends one command for the calls. It returns an error if the command as a whole has failed. If
@@ -96,8 +97,11 @@ func (f *flight[In, Out]) stopTimer() {
 // what in refers to.
 func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send Send[In, Out]) (Out, error) {
 	var zero Out
-	c := &Call[In, Out]{In: in, ctx: ctx}
-	if q, f := g.join(key, tenant, c, send); f != nil {
+	c := &Call[In, Out]{In: in, ctx: ctx, member: memberOf(ctx)}
+	if c.member != nil {
+		c.done = make(chan struct{})
+		c.member.hold(func() func() { return g.joinGathered(key, tenant, c, send) })
+	} else if q, f := g.join(key, tenant, c, send); f != nil {
 		defer g.finish(q, f)
 		return g.sendAlone(c, send)
 	}
@@ -111,6 +115,17 @@ func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send
 	}
 	defer g.isolate(tenant)()
 	return g.sendAlone(&Call[In, Out]{In: in, Resent: true, ctx: ctx}, send)
+}
+
+// joinGathered is join for a call that its cohort has held. If the queue was idle, it returns a function that sends the
+// call, with those that have joined it by then.
+func (g *Group[In, Out]) joinGathered(key, tenant string, c *Call[In, Out], send Send[In, Out]) (start func()) {
+	c.patient = true
+	q, f := g.join(key, tenant, c, send)
+	if f == nil {
+		return nil
+	}
+	return func() { g.next(q, f, 0) }
 }
 
 // join adds the call to its queue. If the call need not wait, it returns a new flight for the caller to send.
@@ -129,6 +144,10 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	if f == nil {
 		f = &flight[In, Out]{began: time.Now(), send: send, tenant: tenant}
 		g.flights[q] = f
+		if c.member != nil {
+			f.waiting = append(f.waiting, c)
+			return q, f
+		}
 		delay := g.delay()
 		if patience := g.patienceOf(c); patience > delay {
 			c.patient = true
@@ -142,7 +161,9 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	} else if !f.patientUntil.IsZero() {
 		g.hasten(f, c)
 	}
-	c.done = make(chan struct{})
+	if c.done == nil {
+		c.done = make(chan struct{})
+	}
 	f.waiting = append(f.waiting, c)
 	if tenant != f.tenant && f.overtakes > 0 { // one tenant's hanging commands must not delay another (T6)
 		f.overtakes = 0
@@ -204,6 +225,8 @@ func (g *Group[In, Out]) sendWaiting(calls []*Call[In, Out], limit time.Duration
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), limit)
 		defer cancel()
+		ctx, end := represent(ctx, calls)
+		defer end()
 		return g.measure(ctx, calls, send)
 	})
 	for _, c := range calls {

@@ -1,0 +1,207 @@
+package batch
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/task"
+)
+
+const (
+	// GatherMax is how long a cohort holds a call for its other members.
+	GatherMax = 100 * time.Millisecond
+	// missedMax is how many times in a row a cohort waits in vain for a member. It then continues without it, until
+	// the member makes its next call.
+	missedMax = 2
+)
+
+// Cohort keeps tasks that take the same steps together, so that each step costs one command. It holds a member's call
+// of any Group until every other member has made a call too, or has left. The zero value is ready to use.
+type Cohort struct {
+	mu      sync.Mutex
+	members []*member
+	// awaited counts the members for which the held calls wait.
+	awaited int
+	held    []heldCall
+	// timer ends the wait. It is nil while no call is held.
+	timer *time.Timer
+}
+
+// member is a task of a cohort. The cohort's mutex guards its fields.
+type member struct {
+	cohort *Cohort
+	// idle counts the reasons why no call of the member is to be expected: it has left, its call is held, or other
+	// members work for it.
+	idle int
+	// missed counts the waits in a row that have ended without the member's call.
+	missed int
+	left   bool
+}
+
+// heldCall is a call that is not yet in its queue.
+type heldCall struct {
+	member *member
+	// enqueue adds the call to its queue. If that was idle, it returns a function that starts its command.
+	enqueue func() (start func())
+}
+
+type memberKey struct{}
+
+// Join returns the context of a new member, for one task. The task must call leave after its last call.
+func (c *Cohort) Join(ctx context.Context) (_ context.Context, leave func()) {
+	m := &member{cohort: c}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members = append(c.members, m)
+	c.awaited++
+	return context.WithValue(ctx, memberKey{}, m), func() {
+		m.update(func() { m.left = true })
+	}
+}
+
+// InCohort reports whether the calls of a context are gathered with those of other tasks.
+func InCohort(ctx context.Context) bool { return memberOf(ctx) != nil }
+
+// Fork runs f n times concurrently, and waits for all. They are members in the caller's place, or form a new cohort.
+func Fork(ctx context.Context, n int, f func(context.Context)) {
+	if n == 0 {
+		return
+	}
+	parent := memberOf(ctx)
+	if parent == nil {
+		ctx, _ = new(Cohort).Join(ctx)
+		parent = memberOf(ctx)
+	}
+	var tasks sync.WaitGroup
+	var ended atomic.Int64
+	for range n {
+		ctx, leave := parent.cohort.Join(ctx)
+		tasks.Go(task.Guard(nil, func() {
+			defer leave()
+			defer func() {
+				if ended.Add(1) == int64(n) { // before the last one leaves, so that the caller misses no command
+					parent.addIdle(-1)
+				}
+			}()
+			f(ctx)
+		}))
+	}
+	parent.addIdle(1)
+	tasks.Wait()
+}
+
+// memberOf returns the member of a context, or nil if there is none or it has left.
+func memberOf(ctx context.Context) *member {
+	m, _ := ctx.Value(memberKey{}).(*member)
+	if m == nil {
+		return nil
+	}
+	m.cohort.mu.Lock()
+	defer m.cohort.mu.Unlock()
+	if m.left {
+		return nil
+	}
+	return m
+}
+
+func (m *member) isAwaited() bool { return !m.left && m.idle <= 0 && m.missed < missedMax }
+
+func (m *member) addIdle(n int) { m.update(func() { m.idle += n }) }
+
+// hold keeps a call until the cohort is complete, or for GatherMax.
+func (m *member) hold(enqueue func() (start func())) {
+	c := m.cohort
+	m.update(func() {
+		m.idle++
+		m.missed = 0
+		c.held = append(c.held, heldCall{m, enqueue})
+	})
+}
+
+// update changes a member, and sends the held calls if they wait for nobody any more.
+func (m *member) update(change func()) {
+	c := m.cohort
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m.apply(change)
+	switch {
+	case len(c.held) == 0:
+	case c.awaited == 0:
+		c.release()
+	case c.timer == nil:
+		var timer *time.Timer
+		timer = time.AfterFunc(GatherMax, task.Guard(nil, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if c.timer == timer {
+				c.timeOut()
+			}
+		}))
+		c.timer = timer
+	}
+}
+
+// apply changes a member, and keeps the count of the awaited ones. The caller holds the mutex.
+func (m *member) apply(change func()) {
+	if m.isAwaited() {
+		m.cohort.awaited--
+	}
+	change()
+	if m.isAwaited() {
+		m.cohort.awaited++
+	}
+}
+
+// timeOut sends the held calls without the missing members. The caller holds the mutex.
+func (c *Cohort) timeOut() {
+	for _, m := range c.members {
+		if m.isAwaited() {
+			m.apply(func() { m.missed++ })
+		}
+	}
+	c.release()
+}
+
+// release adds all held calls to their queues before it starts any command. The caller holds the mutex.
+func (c *Cohort) release() {
+	if c.timer != nil {
+		c.timer.Stop()
+		c.timer = nil
+	}
+	var starts []func()
+	for _, call := range c.held {
+		call.member.apply(func() { call.member.idle-- })
+		if start := call.enqueue(); start != nil {
+			starts = append(starts, start)
+		}
+	}
+	c.held = nil
+	for _, start := range starts {
+		start()
+	}
+}
+
+// represent returns the context of a shared command, whose Send may call other groups. It makes those calls as the first
+// member among the calls, and the cohort waits for none of the others until end is called.
+func represent[In, Out any](ctx context.Context, calls []*Call[In, Out]) (_ context.Context, end func()) {
+	var first *member
+	var others []*member
+	for _, c := range calls {
+		switch m := c.member; {
+		case m == nil:
+		case first == nil:
+			first = m
+			ctx = context.WithValue(ctx, memberKey{}, m)
+		case m != first && m.cohort == first.cohort:
+			others = append(others, m)
+			m.addIdle(1)
+		}
+	}
+	return ctx, func() {
+		for _, m := range others {
+			m.addIdle(-1)
+		}
+	}
+}

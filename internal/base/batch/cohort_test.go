@@ -1,0 +1,111 @@
+package batch
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// stepLog has a group whose commands take a millisecond, and the number of calls in each of them by key.
+type stepLog struct {
+	group Group[string, struct{}]
+	mu    sync.Mutex
+	sizes map[string][]int
+}
+
+func (l *stepLog) step(ctx context.Context, key, tenant string) {
+	_, _ = l.group.Do(ctx, key, tenant, tenant, func(ctx context.Context, calls []*Call[string, struct{}]) error {
+		l.mu.Lock()
+		if l.sizes == nil {
+			l.sizes = make(map[string][]int)
+		}
+		l.sizes[key] = append(l.sizes[key], len(calls))
+		l.mu.Unlock()
+		if key == "write" && slices.ContainsFunc(calls, func(c *Call[string, struct{}]) bool { return c.In == "hung" }) {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		time.Sleep(time.Millisecond)
+		return nil
+	})
+}
+
+// runCohort starts a member for each tenant, each a millisecond after the previous one.
+func runCohort(ctx context.Context, tenants []string, f func(ctx context.Context, tenant string)) *sync.WaitGroup {
+	var cohort Cohort
+	var tasks sync.WaitGroup
+	_, started := cohort.Join(ctx)
+	defer started()
+	for _, tenant := range tenants {
+		ctx, leave := cohort.Join(ctx)
+		tasks.Go(func() {
+			defer leave()
+			f(ctx, tenant)
+		})
+		time.Sleep(time.Millisecond)
+	}
+	return &tasks
+}
+
+func TestCohort_EachStepIsOneCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log stepLog
+		var perTenant Group[struct{}, struct{}]
+		began := time.Now()
+		runCohort(t.Context(), []string{"a", "b", "c", "gone"}, func(ctx context.Context, tenant string) {
+			log.step(ctx, "read", tenant)
+			if tenant == "gone" {
+				return
+			}
+			Fork(ctx, 2, func(ctx context.Context) {
+				log.step(ctx, "write", tenant)
+				_, err := perTenant.Do(ctx, tenant, tenant, struct{}{}, func(ctx context.Context, _ []*Call[struct{}, struct{}]) error {
+					log.step(ctx, "nested", tenant)
+					return nil
+				})
+				assert.NoError(t, err)
+			})
+			log.step(ctx, "delete", tenant)
+		}).Wait()
+		require.Equal(t, map[string][]int{"read": {4}, "write": {6}, "nested": {3}, "delete": {3}}, log.sizes)
+		require.Less(t, time.Since(began), GatherMax, "no step has waited for a member that had nothing to send")
+	})
+}
+
+func TestT6_ACohortContinuesWithoutAMemberThatHangs(t *testing.T) {
+	for hangsIn, delay := range map[string]time.Duration{"its own code": 0, "a shared command": StallAfter} {
+		t.Run(hangsIn, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log stepLog
+				ctx, cancel := context.WithCancel(t.Context())
+				done := make(chan struct{})
+				began := time.Now()
+				tasks := runCohort(ctx, []string{"a", "hung", "b"}, func(ctx context.Context, tenant string) {
+					if tenant == "hung" && delay == 0 {
+						<-ctx.Done()
+					}
+					log.step(ctx, "write", tenant)
+					if tenant == "hung" {
+						return
+					}
+					for range 10 {
+						log.step(ctx, "later", tenant)
+					}
+					done <- struct{}{}
+				})
+				<-done
+				<-done
+				require.Less(t, time.Since(began), delay+(missedMax+1)*GatherMax)
+				require.Equal(t, slices.Repeat([]int{2}, 10), log.sizes["later"], "the others stay together")
+				cancel()
+				tasks.Wait()
+			})
+		})
+	}
+}
