@@ -98,6 +98,14 @@ type result struct {
 	LaunchedAtEnd float64 `json:"launched_at_end,omitempty"`
 }
 
+// faults returns an error unless each change was accepted, and launched once.
+func (r result) faults() error {
+	if r.Refused+r.Lost+r.Doubled == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d changes were rejected, %d launches lost and %d duplicated", r.Refused, r.Lost, r.Doubled)
+}
+
 const header = `                                         change to launch, ms answer                    --- for each change ---  --------- CPU ms ---------
 system                      rate   sent    p50    p95    p99    p95 refused lost twice commands writes  syncs      db server   tool others`
 

@@ -36,6 +36,9 @@ func (s *system) usage(ctx context.Context) (usage, error) {
 				u["writes"] += n
 			}
 		}
+		for _, kind := range []string{"inserted", "updated", "deleted"} {
+			u["documents"] += number(status, "metrics", "document", kind)
+		}
 		u["syncs"] = number(status, "wiredTiger", "log", "log sync operations")
 		u["write_conflicts"] = number(status, "metrics", "operation", "writeConflicts")
 		u["database_cpu_ms"] = cpu(int(number(status, "pid")))

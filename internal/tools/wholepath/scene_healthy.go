@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 )
 
@@ -43,8 +42,8 @@ func playHealthy(ctx context.Context, st *stage) ([]reading, error) {
 		return nil, err
 	}
 	for _, r := range []result{warm, idle, plain, drain} {
-		if r.Refused+r.Lost+r.Doubled > 0 {
-			return nil, fmt.Errorf("%d changes were rejected, %d launches lost and %d duplicated", r.Refused, r.Lost, r.Doubled)
+		if err := r.faults(); err != nil {
+			return nil, err
 		}
 	}
 	return []reading{

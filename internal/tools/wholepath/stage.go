@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
@@ -124,9 +123,7 @@ func (st *stage) request(ctx context.Context, method, path, body string, headers
 	headers = append(headers, "Authorization", "Bearer "+st.admin)
 	for {
 		out, err := call(ctx, method, st.nextServer(), path, []byte(body), headers...)
-		var problem struct{ Status int }
-		_ = json.Unmarshal(out, &problem)
-		if problem.Status != http.StatusServiceUnavailable {
+		if statusOf(out) != http.StatusServiceUnavailable {
 			return out, err
 		}
 		st.overloads.Add(1)

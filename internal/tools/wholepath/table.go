@@ -37,6 +37,8 @@ func middle(all []amount) amount { return ranked(all, len(all)/2) }
 
 func worst(all []amount) amount { return ranked(all, len(all)-1) }
 
+func p95(all []amount) amount { return ranked(all, (len(all)*95+99)/100-1) }
+
 // countBounds returns how many of the amounts are lower bounds.
 func countBounds(all []amount) (n int) {
 	for _, a := range all {
@@ -92,4 +94,29 @@ func (t *table) print(out io.Writer) error {
 		fmt.Fprintln(w)
 	}
 	return w.Flush()
+}
+
+// ratio names a measure, and two systems to compare in it.
+type ratio struct{ measure, of, to string }
+
+// printScene prints one scene, and then the ratios of its medians.
+func (t *table) printScene(out io.Writer, scene string, ratios []ratio) error {
+	rows := slices.DeleteFunc(slices.Clone(t.Rows), func(row tableRow) bool { return row.Scene != scene })
+	if len(rows) == 0 {
+		return nil
+	}
+	if err := (&table{t.Systems, rows}).print(out); err != nil {
+		return err
+	}
+	for _, r := range ratios {
+		row := slices.IndexFunc(rows, func(row tableRow) bool { return row.Measure == r.measure })
+		of, to := slices.Index(t.Systems, r.of), slices.Index(t.Systems, r.to)
+		if min(row, of, to) < 0 {
+			continue
+		}
+		if amounts := rows[row].Amounts; len(amounts[of]) > 0 && len(amounts[to]) > 0 {
+			fmt.Fprintf(out, "  %6s  %s to %s: %s\n", middle(amounts[of]).dividedBy(middle(amounts[to])), r.of, r.to, r.measure)
+		}
+	}
+	return nil
 }
