@@ -68,10 +68,18 @@ CACHE := $(filter off,$(CACHE))
 
 RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/tools/runtests && exec bin/test/runtests
 
-.PHONY: test
-test: export RAPID_SEED ?= 1
-test: ## All suites, the random ones with fixed seeds; installs what they need (STEP, PACKAGES, TESTS, VARIANTS=all, JITTER=seed, CACHE=off)
-	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -variants '$(VARIANTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
+TEST_OPTIONS = -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -variants '$(VARIANTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
+
+.PHONY: test test-all test-rest
+test test-all test-rest: export RAPID_SEED ?= 1
+test: ## The engine, both stores, the API and an application's path, on MongoDB, without root (STEP, PACKAGES, TESTS, VARIANTS=all, JITTER=seed, CACHE=off)
+	@$(RUNTESTS) $(TEST_OPTIONS)
+
+test-all: ## All but the long tests; installs a browser and other programs, as root or through sudo
+	@$(RUNTESTS) -scope all $(TEST_OPTIONS)
+
+test-rest: ## What test-all adds to test
+	@$(RUNTESTS) -scope rest $(TEST_OPTIONS)
 
 .PHONY: soak
 soak: tools bin/testdb ## The nightly long tests (PARTS="cuts chaos" runs some, PARTS=weekly the others; PARTS=list names all)
@@ -90,11 +98,11 @@ live: ## Run the guide "Switch from Actions" on your scratch repository (REPOSIT
 	$(FAST) $(GO_TEST) -count=1 -v -tags soak -run '^TestLive$$' ./internal/cli
 
 .PHONY: tools
-tools: ## Install what the tests need, and run none
-	@$(RUNTESTS) -prepare
+tools: ## Install what all tests need, and run none
+	@$(RUNTESTS) -scope all -prepare
 
 .PHONY: npm-packages
-npm-packages: ## Install the npm packages that tests read, for `go test`; `make test` does it too
+npm-packages: ## Install the npm packages that tests read, for `go test`; `make test-all` does it too
 	@scripts/install-npm-packages
 
 # bin/testdb runs a command with a real MongoDB.
@@ -111,7 +119,7 @@ FUZZTIME ?= 30s
 
 # Go's fuzzer sometimes reports the end of its own time as a failure, without an input. That target runs again.
 .PHONY: fuzz
-fuzz: npm-packages ## Run each fuzz target for FUZZTIME, 30s by default; `make test` runs their seeds
+fuzz: npm-packages ## Run each fuzz target for FUZZTIME, 30s by default; `make test-all` runs their seeds
 	@failed=; log=$$(mktemp); trap 'rm -f "$$log"' EXIT; \
 	fuzz() { go test -vet=off -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x "$$(dirname "$$file")" 2>&1 | tee "$$log"; }; \
 	ran_out() { grep -qx ' *context deadline exceeded' "$$log" && ! grep -q 'Failing input' "$$log"; }; \

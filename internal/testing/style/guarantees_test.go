@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The tests that docs/dev/guarantee-tests.md and internal/tools/ablate/guards.md name exist. `make test` runs
+// The tests that docs/dev/guarantee-tests.md and internal/tools/ablate/guards.md name exist. `make test-all` runs
 // a test of each guarantee and of each guard.
 func TestGuaranteesHaveTheirTests(t *testing.T) {
 	t.Parallel()
@@ -44,7 +44,7 @@ func TestGuaranteesHaveTheirTests(t *testing.T) {
 		for line := range strings.Lines(string(text)) {
 			if listed := testName.FindAllStringSubmatch(line, -1); listed != nil {
 				runs := slices.ContainsFunc(listed, func(m []string) bool { return inMakeTest[m[1]] })
-				require.True(t, runs, "%s: `make test` runs none of %s", name, line)
+				require.True(t, runs, "%s: `make test-all` runs none of %s", name, line)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-// Command runtests is `make test`. It checks what the tests need, installs what is missing, runs every
+// Command runtests is `make test` and `make test-all`. It checks what the tests need, installs what is missing, runs every
 // step, and ends with a summary. It runs in the repository's root, and imports only the standard library,
 // so that it starts before anything is downloaded.
 package main
@@ -26,6 +26,7 @@ func main() {
 	wrapIfAsked()
 	var o options
 	prepareOnly := flag.Bool("prepare", false, "install what the tests need, and run none")
+	flag.StringVar(&o.scope, "scope", scopeCore, "rest runs all but the core, and all runs both")
 	flag.StringVar(&o.step, "step", "", "run only this step")
 	flag.StringVar(&o.packages, "packages", "", "run only these packages")
 	flag.StringVar(&o.tests, "tests", "", "run only the tests with these names")
@@ -78,20 +79,26 @@ func run(ctx context.Context, o options, prepareOnly bool) error {
 		return err
 	}
 	fmt.Println("== checking what the tests need")
-	if err := prepare(ctx); err != nil || prepareOnly {
+	selected := o.selected()
+	needed := needsOf(selected)
+	if err := prepare(ctx, needed); err != nil || prepareOnly {
 		return err
 	}
 	if err := o.complete(ctx); err != nil {
 		return err
 	}
 
-	results := runSteps(ctx, o, o.selected(), os.Stdout)
+	results := runSteps(ctx, o, selected, os.Stdout)
 	fmt.Print(costTable(results), summary(o, results))
-	if ctx.Err() == nil && !hasSandbox(ctx) {
+	if ctx.Err() == nil && needed == allNeeds && !hasSandbox(ctx) {
 		fmt.Println("This machine can't have a sandbox, so only the refusal of --sandbox was tested.")
 	}
 	if !allPassed(results) {
 		return errReported
+	}
+	isWholeCore := o.scope == scopeCore && o.step+o.packages+o.tests == ""
+	if isWholeCore {
+		fmt.Println("`make test-all` also tests the trackers, the command line, the runner and the web UI.")
 	}
 	return nil
 }

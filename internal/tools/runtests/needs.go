@@ -14,6 +14,8 @@ type program struct {
 	mb       int    // on disk, with its dependencies, on a small Debian
 	// sandbox marks the program of the sandbox. It exists only on Linux, and the tests pass without it.
 	sandbox bool
+	// core marks a program that the core needs too.
+	core bool
 }
 
 // browser stands for any Chromium or Chrome that scripts/install-tools finds.
@@ -21,7 +23,7 @@ const browser = "chromium-headless-shell"
 
 var programs = []program{
 	{command: "cc", debian: "build-essential", mb: 250},
-	{command: "git", debian: "git", mb: 50},
+	{command: "git", debian: "git", mb: 50, core: true},
 	{command: browser, debian: browser, homebrew: "--cask google-chrome", mb: 320},
 	{command: "curl", debian: "curl", homebrew: "curl", mb: 5},
 	{command: "git-lfs", debian: "git-lfs", homebrew: "git-lfs", mb: 12},
@@ -46,14 +48,15 @@ var (
 
 // workMB is the free disk space that a run needs beside what it installs: for Go's build cache, the
 // tests' binaries, and the npm packages while they are unpacked.
-const workMB = 6000
+var workMB = map[needs]int{coreNeeds: 4000, allNeeds: 6000}
 
 // machine is what prepare has found.
 type machine struct {
+	needs    needs
 	os       string
 	missing  []program
 	isUbuntu bool
-	// mayUseApt is set if there is apt-get, and the user is root or has sudo.
+	// mayUseApt is set if there is apt-get, and the user is root or has sudo. A run of the core never uses it.
 	mayUseApt bool
 	// downloads are the missing things that need no root.
 	downloads []download
@@ -98,7 +101,7 @@ func newPlan(m machine) plan {
 	if len(m.withoutConda) > 0 {
 		p.problems = append(p.problems, missingConda(m.os, m.withoutConda))
 	}
-	if need := p.totalMB() + workMB; m.freeMB < need {
+	if need := p.totalMB() + workMB[m.needs]; m.freeMB < need {
 		p.problems = append(p.problems, fmt.Sprintf("The tests need about %d MB of free disk space, and there are %d MB.", need, m.freeMB))
 	}
 	return p

@@ -17,7 +17,7 @@ func named(commands ...string) []program {
 }
 
 func debian(missing ...string) machine {
-	return machine{os: "linux", mayUseApt: true, freeMB: 50_000, missing: named(missing...)}
+	return machine{needs: allNeeds, os: "linux", mayUseApt: true, freeMB: 50_000, missing: named(missing...)}
 }
 
 func TestPlan_AnnouncesWhatItInstalls(t *testing.T) {
@@ -94,7 +94,7 @@ func TestBrokenTools(t *testing.T) {
 		dir + "/mongod does not run on this machine. Put a mongod that does into the PATH.",
 		"TRIGGERD_TEST_CHROMIUM names /no/chrome, which is no program.",
 		"TRIGGERD_TEST_SANDBOX is required, but bwrap can't create a sandbox on this machine.",
-	}, brokenTools(t.Context()))
+	}, brokenTools(t.Context(), allNeeds))
 }
 
 func TestToolsID_ChangesWithProgramsAndVariables(t *testing.T) {

@@ -31,8 +31,8 @@ const (
 var goModules = []string{".", "internal/tools/wholepath", "internal/testing/compat/apidiff"}
 
 // prepare checks all that the tests need. Then it installs what is missing, unless a person has to act first.
-func prepare(ctx context.Context) error {
-	m, err := survey(ctx)
+func prepare(ctx context.Context, n needs) error {
+	m, err := survey(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if obstacles := brokenTools(ctx); len(obstacles) > 0 { // among those that are new
+	if obstacles := brokenTools(ctx, n); len(obstacles) > 0 { // among those that are new
 		return errors.New(strings.Join(obstacles, "\n"))
 	}
 	return nil
@@ -97,16 +97,18 @@ func inPath(name string) bool {
 }
 
 // survey looks at the machine, and changes nothing.
-func survey(ctx context.Context) (machine, error) {
+func survey(ctx context.Context, n needs) (machine, error) {
 	mayBeRoot := os.Getuid() == 0 || inPath("sudo")
-	m := machine{os: runtime.GOOS, isUbuntu: isUbuntu(), mayUseApt: mayBeRoot && inPath("apt-get"), freeMB: freeMB(ctx)}
+	m := machine{needs: n, os: runtime.GOOS, isUbuntu: isUbuntu(), freeMB: freeMB(ctx)}
+	m.mayUseApt = n == allNeeds && mayBeRoot && inPath("apt-get")
 	for _, p := range programs {
 		exists := !p.sandbox || m.os == "linux"
-		if exists && !succeeds(ctx, installTools, "--check", p.command) {
+		isNeeded := p.core || n == allNeeds
+		if exists && isNeeded && !succeeds(ctx, installTools, "--check", p.command) {
 			m.missing = append(m.missing, p)
 		}
 	}
-	m.obstacles = brokenTools(ctx)
+	m.obstacles = brokenTools(ctx, n)
 	// Some tests start their own mongod, also if the shared database runs in Docker or elsewhere.
 	server, err := conda.Mongod()
 	if err := m.note(mongod, server, err); err != nil {
@@ -116,11 +118,15 @@ func survey(ctx context.Context) (machine, error) {
 	if err := m.note(node, nodeProgram, err); err != nil {
 		return m, err
 	}
-	if downloads := missingModules(ctx); downloads != nil {
+	if downloads := missingModules(ctx, n); downloads != nil {
 		m.downloads = append(m.downloads, download{what: "Go modules, in Go's cache", mb: 500, install: inTurn(downloads...)})
 	}
-	if !succeeds(ctx, installNPM, "--check") {
-		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm (a download of 42 MB)", mb: 10, install: inTurn([]string{installNPM})})
+	npm := []string{installNPM}
+	if n == coreNeeds {
+		npm = append(npm, "--core")
+	}
+	if !succeeds(ctx, append(slices.Clone(npm), "--check")...) {
+		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm and bin/kanban", mb: 10, install: inTurn(npm)})
 	}
 	if uri := os.Getenv(envMongoURI); uri != "" {
 		m.obstacles = append(m.obstacles, unreachable(ctx, uri)...)
@@ -159,12 +165,21 @@ func isUbuntu() bool {
 }
 
 // missingModules returns the commands that download the Go modules which are not in Go's cache.
-func missingModules(ctx context.Context) (commands [][]string) {
-	for _, dir := range goModules {
-		command := []string{"go", "-C", dir, "mod", "download"}
+func missingModules(ctx context.Context, n needs) (commands [][]string) {
+	for _, command := range moduleDownloads(n) {
 		if !succeeds(ctx, slices.Concat([]string{"env", "GOPROXY=off"}, command)...) {
 			commands = append(commands, command)
 		}
+	}
+	return commands
+}
+
+func moduleDownloads(n needs) (commands [][]string) {
+	if n == coreNeeds { // go list downloads only the modules of what it lists
+		return [][]string{append([]string{"go", "list", "-deps", "-test", testdbPackage}, corePackages...)}
+	}
+	for _, dir := range goModules {
+		commands = append(commands, []string{"go", "-C", dir, "mod", "download"})
 	}
 	return commands
 }

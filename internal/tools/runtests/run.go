@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,8 @@ import (
 )
 
 const (
-	testdbPath = "bin/test/testdb"
+	testdbPackage = "./internal/testing/testdb/start"
+	testdbPath    = "bin/test/testdb"
 	// testdbPort is the same in each run, because the database's URI is part of the key of Go's test cache.
 	testdbPort = "27118"
 	binaryPath = "bin/test/triggerd"
@@ -64,7 +66,7 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	if err != nil {
 		return err
 	}
-	linked, err := filepath.Abs(filepath.Join(linkedDir, s.name))
+	linked, err := filepath.Abs(filepath.Join(linkedDir, cmp.Or(s.partOf, s.name)))
 	if err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 		}
 	}
 	if s.database && ctx.Err() == nil {
-		if err := r.build(ctx, testdbPath, "./internal/testing/testdb/start"); err != nil {
+		if err := r.build(ctx, testdbPath, testdbPackage); err != nil {
 			return err
 		}
 	}
@@ -117,7 +119,7 @@ func (r *runner) list(ctx context.Context, s step) ([]string, error) {
 	}
 	packages := strings.Fields(string(out))
 	if s.except != nil {
-		packages = slices.DeleteFunc(packages, s.except.MatchString)
+		packages = slices.DeleteFunc(packages, s.except)
 	}
 	if len(packages) == 0 {
 		return nil, fmt.Errorf("no package matches %s", strings.Join(s.packages, " "))

@@ -134,13 +134,14 @@ func TestOptions(t *testing.T) {
 		s := o.selected()[0]
 		return strings.Join(o.command(s, s.packages), " ")
 	}
-	require.Len(t, options{cores: 2}.selected(), 4)
-	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 4 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
+	require.Len(t, options{cores: 2, scope: scopeAll}.selected(), 5)
+	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 4 -parallel 4 ./...", command(options{cores: 2, step: "suites", toolsID: "a1"}))
 	require.Contains(t, command(options{cores: 8}), " -p 10 -parallel 16 ")
 	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 4 -parallel 4 -v ./a")
 	require.Contains(t, command(options{cores: 2, step: "race", packages: "./a"}), " -race ")
 
-	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)
+	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, core, rest, browser, wholepath, race`)
+	require.ErrorContains(t, options{scope: "some"}.check(), "-scope: ")
 	require.ErrorContains(t, options{jitter: "yes"}.check(), "JITTER: ")
 	require.ErrorContains(t, options{cache: "0"}.check(), "CACHE: ")
 	require.ErrorContains(t, options{variants: "yes"}.check(), "VARIANTS: ")

@@ -13,9 +13,16 @@ const (
 	envVariants = "TRIGGERD_TEST_VARIANTS"
 )
 
+// The scopes of a run that no variable narrows.
+const (
+	scopeCore = ""     // make test
+	scopeRest = "rest" // make test-rest
+	scopeAll  = "all"  // make test-all
+)
+
 // options are the variables of `make test`, and what it has found out about the machine.
 type options struct {
-	step, packages, tests, jitter, cache, variants string
+	scope, step, packages, tests, jitter, cache, variants string
 
 	cores     int
 	toolsID   string // changes with the programs that tests run
@@ -28,12 +35,15 @@ type step struct {
 	name, about string
 	dir         string // of its module, if that is not the repository's root
 	packages    []string
-	except      *regexp.Regexp // matches the packages that are left out
-	run         string         // selects tests
+	except      func(pkg string) bool // reports the packages that are left out
+	run         string                // selects tests
 	flags       []string
 	env         []string
 	// database starts MongoDB for the step, and binary builds triggerd for it.
 	database, binary bool
+	compilesC        bool
+	// partOf names the step whose packages this step shares with others.
+	partOf string
 }
 
 // The tests whose subject is concurrency run with the race detector. `make soak` runs more of them with it.
@@ -42,18 +52,38 @@ const (
 	raceTests    = `^Test` + raceSubjects + `|^Test(Embedded|FileStore)$/^Test` + raceSubjects + `|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)`
 )
 
-// steps returns the steps of a whole run. Most tests wait much of the time, so more of them run at once than
+// outsideSuites matches the packages of the step browser, and the models, which `make soak` runs.
+var outsideSuites = regexp.MustCompile(`/internal/testing/(e2e/pages|models/)`).MatchString
+
+// steps returns suites, and then the steps of a whole run. Most tests wait much of the time, so more of them run at once than
 // there are cores. The upper bounds protect the one database, and the memory that browsers need.
 func steps(cores int) []step {
 	packagesAtOnce := strconv.Itoa(min(cores+2, 12))
 	testsAtOnce := strconv.Itoa(min(2*cores, 16))
 	browsersAtOnce := strconv.Itoa(min(cores+1, 8))
+	suitesAtOnce := []string{"-p", packagesAtOnce, "-parallel", testsAtOnce}
 	return []step{{
-		name:     "suites",
+		name:     "suites", // only for a narrowed run, because the next two steps have the same packages
 		about:    "all packages, with MongoDB",
 		packages: []string{"./..."},
-		except:   regexp.MustCompile(`/internal/testing/(e2e/pages|models/)`),
-		flags:    []string{"-p", packagesAtOnce, "-parallel", testsAtOnce},
+		except:   outsideSuites,
+		flags:    suitesAtOnce,
+		database: true,
+		binary:   true,
+	}, {
+		name:     "core",
+		about:    "the engine, both stores, the API and an application's path, with MongoDB",
+		partOf:   "suites",
+		packages: corePackages,
+		flags:    suitesAtOnce,
+		database: true,
+	}, {
+		name:     "rest",
+		about:    "all other packages, with MongoDB",
+		partOf:   "suites",
+		packages: []string{"./..."},
+		except:   func(pkg string) bool { return outsideSuites(pkg) || isCore(pkg) },
+		flags:    suitesAtOnce,
 		database: true,
 		binary:   true,
 	}, {
@@ -75,15 +105,19 @@ func steps(cores int) []step {
 			"./internal/testing/enginetest", "./internal/loop", "./internal/base/startstop", "./internal/stream", "./pkg/boardmem",
 			"./pkg/trigger/board", "./pkg/trigger/engine", "./pkg/trigger/engine/internal/admission",
 		},
-		run:   raceTests,
-		flags: []string{"-race", "-gcflags=all=-l -dwarf=false", "-parallel", testsAtOnce},
-		env:   []string{"CGO_ENABLED=1"},
+		run:       raceTests,
+		flags:     []string{"-race", "-gcflags=all=-l -dwarf=false", "-parallel", testsAtOnce},
+		env:       []string{"CGO_ENABLED=1"},
+		compilesC: true,
 	}}
 }
 
 var wholeNumber = regexp.MustCompile(`^[0-9]+$`)
 
 func (o options) check() error {
+	if !slices.Contains([]string{scopeCore, scopeRest, scopeAll}, o.scope) {
+		return fmt.Errorf("-scope: %q has no meaning; give %s or %s, or leave it out", o.scope, scopeRest, scopeAll)
+	}
 	if len(o.selected()) == 0 {
 		var names []string
 		for _, s := range steps(o.cores) {
@@ -103,7 +137,19 @@ func (o options) check() error {
 	return nil
 }
 
-// selected returns the steps to run, narrowed to the chosen packages and tests.
+// ofScope returns the steps of a run that no variable narrows.
+func (o options) ofScope() []step {
+	whole := steps(o.cores)[1:]
+	switch o.scope {
+	case scopeCore:
+		return whole[:1]
+	case scopeRest:
+		return whole[1:]
+	}
+	return whole
+}
+
+// selected returns the steps to run, narrowed to the chosen packages and tests. These may be outside the scope.
 func (o options) selected() []step {
 	all := steps(o.cores)
 	name := o.step
@@ -111,7 +157,7 @@ func (o options) selected() []step {
 		name = all[0].name
 	}
 	if name == "" {
-		return all
+		return o.ofScope()
 	}
 	at := slices.IndexFunc(all, func(s step) bool { return s.name == name })
 	if at < 0 {
@@ -122,6 +168,7 @@ func (o options) selected() []step {
 		s.packages = strings.Fields(o.packages)
 		s.except = nil
 		s.about = o.packages
+		s.binary = s.database && needsOf([]step{s}) == allNeeds // no test of the core runs triggerd
 	}
 	if o.tests != "" {
 		s.run = runPattern(o.tests)

@@ -18,11 +18,14 @@ func hasSandbox(ctx context.Context) bool {
 }
 
 // brokenTools returns an obstacle for each program that is installed, but would make the tests fail.
-func brokenTools(ctx context.Context) (obstacles []string) {
+func brokenTools(ctx context.Context, n needs) (obstacles []string) {
 	server, err := conda.Mongod()
 	isInstalled := err == nil && !server.Missing
 	if isInstalled && !succeeds(ctx, server.Path, "--version") {
 		obstacles = append(obstacles, server.Path+" does not run on this machine. Put a mongod that does into the PATH.")
+	}
+	if n == coreNeeds {
+		return obstacles
 	}
 	if browser := os.Getenv(envBrowser); browser != "" && !inPath(browser) {
 		obstacles = append(obstacles, fmt.Sprintf("%s names %s, which is no program.", envBrowser, browser))
