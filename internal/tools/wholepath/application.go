@@ -18,12 +18,13 @@ type application struct {
 	requests int
 	results  map[string]time.Time // the first arrival, by the actor of the change
 	versions map[cardName]int     // the highest that a launch had
+	comments map[string]bool      // the ids of the member's comments
 }
 
 type cardName struct{ tenant, key string }
 
 func newApplication() *application {
-	return &application{results: map[string]time.Time{}, versions: map[cardName]int{}}
+	return &application{results: map[string]time.Time{}, versions: map[cardName]int{}, comments: map[string]bool{}}
 }
 
 func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -33,7 +34,7 @@ func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			Key     string
 			Version int
 		}
-		Comment struct{ Text string }
+		Comment struct{ ID, Text string }
 	}
 	if err := json.NewDecoder(r.Body).Decode(&launch); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -44,6 +45,9 @@ func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.requests++
 	name := cardName{launch.Tenant, launch.State.Key}
 	a.versions[name] = max(a.versions[name], launch.State.Version)
+	if launch.Comment.Text == memberComment {
+		a.comments[launch.Comment.ID] = true
+	}
 	if actor, ok := strings.CutPrefix(launch.Comment.Text, resultPrefix); ok && a.results[actor].IsZero() {
 		a.results[actor] = time.Now()
 	}
@@ -53,6 +57,18 @@ func (a *application) requestCount() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.requests
+}
+
+func (a *application) commentCount() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.comments)
+}
+
+func (a *application) forgetComments() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	clear(a.comments)
 }
 
 // owedResult is the result of a change that fires the rule.

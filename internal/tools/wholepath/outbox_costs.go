@@ -2,17 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 )
 
 const (
 	trickleRate = 25
-	// leadIn is how long a trickle runs before it is measured, so that as much work enters the window as leaves it.
-	leadIn = 2 * time.Second
 	// cleanUp is how long the servers get for the writes that follow a backlog.
 	cleanUp = time.Second
 	// importPage is how many cards the example application imports in one transaction.
@@ -28,22 +23,19 @@ func idleScene() outboxScene {
 
 // playIdle returns the costs of a second.
 func playIdle(ctx context.Context, s *site) ([]reading, error) {
-	sleep(ctx, leadIn)
-	cost, err := s.costOfWindow(ctx, "idle")
+	cost, err := s.costOf(ctx, "idle", unprepared(func() error {
+		sleep(ctx, *length)
+		return ctx.Err()
+	}))
 	if err != nil {
 		return nil, err
 	}
 	return s.readingsOf(cost, length.Seconds()), nil
 }
 
-// costOfWindow measures whatever happens for the time in -for.
-func (s *site) costOfWindow(ctx context.Context, sceneName string) (bill, error) {
-	return s.costOf(ctx, sceneName, func() (func() error, error) {
-		return func() error {
-			sleep(ctx, *length)
-			return ctx.Err()
-		}, nil
-	})
+// unprepared is the preparation of work that needs none.
+func unprepared(work func() error) func() (func() error, error) {
+	return func() (func() error, error) { return work, nil }
 }
 
 func trickleScene(insertCost *float64) outboxScene {
@@ -66,15 +58,17 @@ func trickleScene(insertCost *float64) outboxScene {
 	}
 }
 
+// playTrickle measures until the last change is handled, so a system that falls behind doesn't look cheaper.
 func playTrickle(ctx context.Context, s *site, insertCost float64) ([]reading, error) {
-	var load errgroup.Group
-	load.Go(func() error { return s.offer(ctx, trickleRate, leadIn+*length+afterwards) })
-	sleep(ctx, leadIn)
-	cost, err := s.costOfWindow(ctx, "trickle")
-	if err := errors.Join(err, load.Wait()); err != nil {
-		return nil, err
-	}
-	delays, err := s.awaitAll(ctx)
+	var delays []amount
+	cost, err := s.costOf(ctx, "trickle", unprepared(func() (err error) {
+		if err := s.offer(ctx, trickleRate, *length); err != nil {
+			return err
+		}
+		delays, err = s.awaitAll(ctx)
+		sleep(ctx, afterwards)
+		return err
+	}))
 	if err != nil {
 		return nil, err
 	}

@@ -224,6 +224,7 @@ func (s *site) open(ctx context.Context) error {
 		return err
 	}
 	_, err = s.awaitAll(ctx)
+	sleep(ctx, cleanUp)
 	return err
 }
 

@@ -29,18 +29,22 @@ func newKeyedCard(tenant int, key string) *keyedCard {
 
 // cardChange is a document of card_outbox.
 type cardChange struct {
-	Tenant  string     `bson:"tenant_id"`
-	Key     string     `bson:"key"`
-	Version int        `bson:"version"`
-	Actor   string     `bson:"actor,omitempty"`
-	Bulk    string     `bson:"bulk,omitempty"`
-	Move    string     `bson:"move,omitempty"`
-	Create  *wholeCard `bson:"create,omitempty"`
-	Import  *wholeCard `bson:"import,omitempty"`
-	State   *cardState `bson:"state,omitempty"`
+	Tenant    string     `bson:"tenant_id"`
+	Key       string     `bson:"key"`
+	Version   int        `bson:"version"`
+	Actor     string     `bson:"actor,omitempty"`
+	Bulk      string     `bson:"bulk,omitempty"`
+	Move      string     `bson:"move,omitempty"`
+	AddLabels []string   `bson:"add_labels,omitempty"`
+	Create    *wholeCard `bson:"create,omitempty"`
+	Import    *wholeCard `bson:"import,omitempty"`
+	State     *cardState `bson:"state,omitempty"`
 }
 
-type wholeCard struct{ Board, Column, Title, Body string }
+type wholeCard struct {
+	Board, Column, Title, Body string
+	Labels                     []string `bson:"labels,omitempty"`
+}
 
 type cardState struct {
 	Column            string

@@ -39,6 +39,7 @@ type system struct {
 	replicas      int
 	tenants       int // how many of t0, t1 and so on it has
 	route         string
+	serveFlags    []string
 	servers       []*exec.Cmd
 	admin         string
 	tokens        []string // an editor's for each tenant
@@ -186,6 +187,7 @@ func (s *system) startServer(ctx context.Context, i int) error {
 	if *fleet != "" || *sceneList != "" {
 		c.Args = append(c.Args, "--public-url", "http://"+address(1)) // for reports
 	}
+	c.Args = append(c.Args, s.serveFlags...)
 	c.Stdout, c.Stderr = logFile, logFile
 	if err := c.Start(); err != nil {
 		return err
