@@ -102,13 +102,13 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: test support is the top layer}
             - {pkg: github.com/triggerd/triggerd/internal/tools, desc: build tools are the top layer}
-        # The engine's rooms: rows <- admission, links, outsiders, waiting, writeback <- actions, projections, runs.
+        # The engine's rooms: rows <- meter <- admission, links, outsiders, waiting, writeback <- actions, projections, runs.
         rooms:
-          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,outsiders,waiting,writeback}/*.go", "!$test"]
+          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,meter,outsiders,waiting,writeback}/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows]
+          allow: [github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows, github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter]
           deny:
-            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: these rooms know only package rows}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: these rooms know only the packages rows and meter}
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict

@@ -92,7 +92,8 @@ func (s *store) HeadList(_ context.Context, afterTenantID string, limit int) ([]
 func (s *store) HeadUpdate(_ context.Context, have, next *trigger.Head, wait time.Duration) (bool, error) {
 	hole, poison := next.HoleUpTo != have.HoleUpTo, next.Poison != have.Poison
 	lock := s.lockLazily
-	if hole || poison { // these count waits and attempts across crashes
+	countsAlone := next.Metered != nil && next.Cursor == have.Cursor // no repeated batch would count these runs again
+	if hole || poison || countsAlone {                               // these count across crashes
 		lock = s.lock
 	}
 	defer lock()()
@@ -110,6 +111,7 @@ func (s *store) HeadUpdate(_ context.Context, have, next *trigger.Head, wait tim
 	if poison {
 		h.Poison = next.Poison
 	}
+	h.MemberUsage = h.MemberUsage.Plus(next.Metered)
 	h.Cursor, h.Dirty, h.DrainAfter = next.Cursor, h.Seq > next.Cursor, s.Now().Add(wait)
 	s.heads.put(headKey(h.TenantID), h)
 	return true, nil

@@ -36,12 +36,6 @@ func (s *Store) BotUsageSince(ctx context.Context, tenantID, botID string, midni
 // usageGroups sums, by currency, the runs that have reported only since midnight and in one currency. Each of the
 // few other runs is a group of its own, under the id of its row.
 func usageGroups(tenantID, botID string, midnight time.Time) mongo.Pipeline {
-	op := func(name string, args ...any) bson.D {
-		if len(args) == 1 {
-			return bson.D{{Key: name, Value: args[0]}}
-		}
-		return bson.D{{Key: name, Value: bson.A(args)}}
-	}
 	days := op("$cond", op("$isArray", "$run.days"), "$run.days", bson.A{})
 	summable := op("$and",
 		op("$eq", op("$size", days), 1),
@@ -83,4 +77,12 @@ func summedUsage(group bson.Raw) *trigger.RunUsage {
 		sum.Currency, _ = group.Lookup("_id", "currency").StringValueOK()
 	}
 	return &sum
+}
+
+// op returns an operator of an aggregation with its arguments.
+func op(name string, args ...any) bson.D {
+	if len(args) == 1 {
+		return bson.D{{Key: name, Value: args[0]}}
+	}
+	return bson.D{{Key: name, Value: bson.A(args)}}
 }

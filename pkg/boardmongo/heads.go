@@ -91,5 +91,10 @@ func cursorWrite(have, next *trigger.Head, wait time.Duration) write {
 		conditions = append(conditions, numberIs("poison.seq", have.Poison.Seq), numberIs("poison.tries", int64(have.Poison.Tries)))
 		set = append(set, bson.E{Key: "poison", Value: literal(next.Poison)})
 	}
-	return headWrite(have.TenantID, newProof(), set, conditions...)
+	proof := newProof()
+	if next.Metered != nil { // the cursor may stay, so only the proof keeps a resent write from adding twice
+		conditions = append(conditions, op("$not", op("$in", proof[0], lastWrites)))
+		set = append(set, bson.E{Key: "member_usage", Value: usagePlus(next.Metered)})
+	}
+	return headWrite(have.TenantID, proof, set, conditions...)
 }

@@ -41,7 +41,8 @@ var notBusy = bson.E{Key: "busy.count", Value: bson.D{{Key: "$not", Value: posit
 // countedFor is trigger.Effect.CountedFor. It negates twice, because a claim's filter may have $or and $and already.
 func countedFor(day string) bson.E {
 	resumesDeferred := bson.D{{Key: "run.deferral", Value: exists}, {Key: "run.started_at", Value: nil}}
-	uncounted := bson.D{{Key: "$nor", Value: bson.A{bson.D{{Key: "counted_on", Value: day}}, resumesDeferred, bson.D{isFeed}}}}
+	limitedByMonth := bson.D{{Key: "metered", Value: trigger.MeteredLimited}}
+	uncounted := bson.D{{Key: "$nor", Value: bson.A{bson.D{{Key: "counted_on", Value: day}}, resumesDeferred, bson.D{isFeed}, limitedByMonth}}}
 	return bson.E{Key: "$nor", Value: bson.A{uncounted}}
 }
 

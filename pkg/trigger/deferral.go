@@ -55,9 +55,9 @@ func (e *Effect) ResumesDeferred() bool {
 }
 
 // CountedFor reports whether the launch may be sent on a day without counting toward launches_per_day again.
-// A feed's launch never counts.
+// A feed's launch never counts, nor does a members' launch under runs_per_month.
 func (e *Effect) CountedFor(day string) bool {
-	return e.Feed || e.CountedOn == day || e.ResumesDeferred()
+	return e.Feed || e.Metered == MeteredLimited || e.CountedOn == day || e.ResumesDeferred()
 }
 
 // Deferred reports whether the launch waits to resume after a deferral. Run.Text says why, and NotBefore

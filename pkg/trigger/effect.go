@@ -136,7 +136,8 @@ type Effect struct {
 	WaitsFor  *Wait         `json:"-"`
 	Members   MemberUse     `json:"members,omitempty"` // set on the rows of members' triggers
 	// MemberPoison is set on a poison row if only conditions of members' triggers have failed. Members don't see the row.
-	MemberPoison bool `json:"member_poison,omitempty"`
+	MemberPoison bool     `json:"member_poison,omitempty"`
+	Metered      Metering `json:"metered,omitempty"`
 	// Person is the tracker.PersonKey of who caused the row or last ran it again; "" if no person did.
 	Person string `json:"person,omitempty"`
 	// Repository is the RepositoryOf a launch when it was last determined; "" if it is unknown.

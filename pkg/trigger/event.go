@@ -146,6 +146,9 @@ type Head struct {
 	CardNumber int64 `json:"card_number,omitempty"`
 	// Poison counts failures of the event after the cursor (T5, poison events).
 	Poison PoisonWatch `json:"poison,omitempty,omitzero"`
+	// MemberUsage counts the runs of the tenant's members. Metered is not stored: HeadUpdate adds it to that count.
+	MemberUsage *MemberUsage `json:"member_usage,omitempty"`
+	Metered     *MemberUsage `json:"-"`
 }
 
 // PoisonWatch counts the failed attempts to match one event.

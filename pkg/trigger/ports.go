@@ -99,7 +99,8 @@ type Heads interface {
 	//
 	// The same write sets Dirty to Seq > Cursor, by the stored Seq, and DrainAfter to
 	// the database's time plus wait. Emitters change Seq and PatienceMS meanwhile:
-	// these stay as they are.
+	// these stay as they are. It also replaces the stored MemberUsage by its Plus of next's
+	// Metered. A store that ignores Metered counts no runs, and enforces only a runs_per_month of 0.
 	HeadUpdate(ctx context.Context, have, next *Head, wait time.Duration) (bool, error)
 }
 

@@ -249,6 +249,7 @@ var updates = map[string]trigger.Step{
 	"Step.WithRevision":      trigger.DueStep(at).WithRevision(2),
 	"Step.WithUndeclared":    trigger.CardWriteStep(&trigger.LaunchPlan{}, nil).WithUndeclared(&trigger.Undeclared{}),
 	"MemberUseStep":          trigger.MemberUseStep(trigger.MemberOwn),
+	"MeteredStep":            trigger.MeteredStep(trigger.MeteredLimited),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"KnownAnswerStep":        trigger.KnownAnswerStep(trigger.KnownAnswer{At: at}),

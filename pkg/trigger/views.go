@@ -40,7 +40,7 @@ var viewFields = sync.OnceValue(func() [][]string {
 		ViewStatus: {
 			"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
 			"subscription_id", "bot_id", "card_id", "person", "event.card", "event.board_id", "event.account.presumed",
-			"state", "outcome", "reason", "generation", "made_good_by", "consume_marked", "left", "claim_id", "slot", "idle", "bulk", "event.bulk", "feed",
+			"state", "outcome", "reason", "generation", "made_good_by", "consume_marked", "left", "claim_id", "slot", "idle", "bulk", "event.bulk", "feed", "metered",
 			"created_at", "updated_at", "not_before", "due_at", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
 			"run.state", "run.url", "run.started_at", "run.stop_at", "run.usage", "run.work.branch", "run.deferral",
 		},

@@ -214,6 +214,8 @@ type WaitResult struct {
 	// the row becomes bulk work.
 	Kind        EffectKind
 	Lane, BotID string
+	// Metered is set if the timer of a members' trigger counts with this result.
+	Metered Metering
 }
 
 // Step returns the step that stores the result.
@@ -230,6 +232,9 @@ func (r WaitResult) Step(at time.Time) Step {
 	if r.Timer != "" {
 		set["timer"] = r.Timer
 		set["idle"] = r.Idle
+	}
+	if r.Metered != "" {
+		set["metered"] = r.Metered
 	}
 	if r.Postponed || !r.FiredAt.IsZero() {
 		set["fired_at"] = r.FiredAt

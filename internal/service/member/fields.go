@@ -110,7 +110,7 @@ func Row(r *trigger.Effect) trigger.Effect {
 		Timer: r.Timer, Idle: r.Idle, OrderKey: r.OrderKey, Rank: r.Rank, Preceded: r.Preceded, Postponed: r.Postponed, KnownAnswer: r.KnownAnswer,
 		Consume: r.Consume, ConsumeMarked: r.ConsumeMarked, LaunchAnyway: r.LaunchAnyway, ArgsDigest: r.ArgsDigest,
 		Attempts: r.Attempts, Generation: r.Generation, Retries: r.Retries, Replay: r.Replay, MaybeSent: r.MaybeSent,
-		ClaimID: r.ClaimID, Slot: r.Slot, CountedOn: r.CountedOn, Busy: r.Busy,
+		ClaimID: r.ClaimID, Slot: r.Slot, CountedOn: r.CountedOn, Metered: r.Metered, Busy: r.Busy,
 		CreatedAt: r.CreatedAt, UpdatedAt: r.UpdatedAt, NotBefore: r.NotBefore, DueAt: r.DueAt, FiredAt: r.FiredAt, ClaimedAt: r.ClaimedAt,
 		FailingSince: r.FailingSince, DeliveryStartedAt: r.DeliveryStartedAt, DoubtUntil: r.DoubtUntil, DoneAt: r.DoneAt, AnnounceAt: r.AnnounceAt,
 	}

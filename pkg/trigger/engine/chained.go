@@ -49,11 +49,13 @@ func (t *Tail) completesBatch(ctx context.Context, rows []trigger.Effect, end *b
 	return !slices.ContainsFunc(rows, needsMark) && !t.needsReview(ctx, end.events, end.batch)
 }
 
-// readConfigAndTenant is readConfig. If the worker would have to read the tenant for a launch, the same command
+// readConfigAndTenant is readConfig. If a launch or the meter would have to read the tenant, the same command
 // reads it into the worker's cache.
 func (t *Tail) readConfigAndTenant(ctx context.Context, q trigger.MatchConfigQuery) (trigger.MatchConfig, error) {
 	store := chain.Of(t.Config)
-	if store == nil || t.Worker == nil || len(q.BotIDs) == 0 {
+	subs, _ := t.cache.tenants.Get(q.TenantID)
+	needsTenant := len(q.BotIDs) > 0 || (subs != nil && subs.hasMembers)
+	if store == nil || t.Worker == nil || !needsTenant {
 		return readConfig(ctx, t.Config, q)
 	}
 	tenants := &t.Worker.Evaluator.root().tenants

@@ -96,6 +96,13 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		// (T7, new triggers).
 		return Drained{}, wrap(errPrimaryChanged)
 	}
+	metered, err := t.runMeter.Batch(ctx, head, &batch.rows)
+	if errors.Is(err, tracker.ErrConflict) {
+		return Drained{More: true}, nil
+	}
+	if err != nil {
+		return Drained{}, wrap(err)
+	}
 	if err := t.deliverComments(ctx, events[:batch.n], &batch); err != nil {
 		return Drained{}, wrap(err)
 	}
@@ -113,7 +120,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	}
 	k := newKnown(&batch, matchedAt, own.cards, t.Clock.Now())
 	full := int64(batch.n) == size || cut || batch.cut
-	ending := &batchEnd{head: head, events: events[:batch.n], batch: &batch, full: full}
+	ending := &batchEnd{head: metered, events: events[:batch.n], batch: &batch, full: full}
 	if err := t.write(ctx, tenantID, batch.rows, k, ending); err != nil {
 		return Drained{}, wrap(t.writeFailed(ctx, head, events[:batch.n], single, err))
 	}
@@ -126,7 +133,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	// with the rest: otherwise both would do everything twice. But it may have given this one the turn.
 	moved := ending.moved
 	if !moved {
-		if moved, err = t.advance(ctx, head, to, hold); err != nil {
+		if moved, err = t.advance(ctx, metered, to, hold); err != nil {
 			return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
 		}
 	}

@@ -9,12 +9,14 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -69,7 +71,7 @@ type Engine struct {
 	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
 	EventOutbox *OutboxReader
 
-	panics *panicLog
+	panics *task.PanicLog
 }
 
 // New wires an engine on a store. Nothing runs before Start.
@@ -104,7 +106,8 @@ func New(p Params) *Engine {
 		}
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
-	waits := &waiting.Waits{Store: s, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
+	runMeter := &meter.Meter{Store: s, Tenant: evaluator.tenant, Defaults: p.MemberLimits, Logger: log}
+	waits := &waiting.Waits{Store: s, Meter: runMeter, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
 	botRuns := runs.New(runs.Params{
 		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, Trust: p.Trust, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,
 		Worker: workerPort{worker}, Signals: &worker.pulls, Matchers: &evaluator.matchers,
@@ -114,7 +117,7 @@ func New(p Params) *Engine {
 		Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: log,
 		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers, alone: members.Alone,
 		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits, finder: links.Finder{Store: s, Board: cards},
-		keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All,
+		keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All, runMeter: runMeter,
 	}
 	*evaluator = Evaluator{
 		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,
@@ -134,7 +137,7 @@ func New(p Params) *Engine {
 	worker.restPoller = optional.RestPoller
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
-		panics:    &panicLog{log: log},
+		panics:    &task.PanicLog{Logger: log},
 		Events:    Events{Store: s, Board: cards},
 		Sweeper:   board.NewSweeper(cards),
 		Lanes:     waiting.NewLaneSweeper(s, members, releaser),

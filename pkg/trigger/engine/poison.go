@@ -207,7 +207,11 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	}
 	// If the event is still poison, out has its poison row again. The stored one stays as
 	// it is (R3, no overwrite).
-	if err := t.write(ctx, row.TenantID, out.rows, nil, nil); err != nil {
+	write := func(admitted []trigger.Effect) error {
+		out.rows = admitted
+		return t.write(ctx, row.TenantID, admitted, nil, nil)
+	}
+	if err := t.runMeter.Rematch(ctx, row.TenantID, out.rows, write); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if t.waits != nil {

@@ -23,6 +23,8 @@ type Stepper struct {
 func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Matchers, config trigger.MatchConfig, boards map[string]*tracker.Board) *Stepper {
 	e := New(Params{Store: store, Logger: zerolog.Nop()})
 	e.Tail.Worker = nil // so no row is screened early
+	e.Tail.runMeter = nil
+	e.Tail.waits.Meter = nil
 	rows.ShareMatchers(&e.Worker.Evaluator.matchers, matchers)
 	active := make(map[string]*activeSubscription, len(subs))
 	for _, s := range subs {

@@ -38,6 +38,8 @@ type compiledSet struct {
 	needsBoards bool
 	// hasTimers is set if a subscription has timers, which a retired board lacks.
 	hasTimers bool
+	// hasMembers is set if a subscription is the members'.
+	hasMembers bool
 	// idle has those with idle timers, by id.
 	idle []*activeSubscription
 	// reviewed has the subscriptions whose existing rows an event can change, by id.
@@ -84,6 +86,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		c.usesLocks = c.usesLocks || slices.Contains(s.Requires, trigger.FeatureLocks)
 		c.needsBoards = c.needsBoards || s.IdleTimed() || m.ReadsFinished()
 		c.hasTimers = c.hasTimers || s.Timed()
+		c.hasMembers = c.hasMembers || s.ByMember
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
 		}

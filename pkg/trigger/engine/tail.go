@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -113,6 +114,7 @@ type Tail struct {
 	handover  handover
 	busyUntil time.Time
 	turnWaits turnwait.Waits
+	runMeter  *meter.Meter
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms

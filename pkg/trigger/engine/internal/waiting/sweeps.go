@@ -87,6 +87,9 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 
 // sweepPage appends the events of the next page, and returns how far the sweep has come.
 func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep) (trigger.Backfill, error) {
+	if stopped, err := w.Meter.Stops(ctx, m.Subscription()); stopped || err != nil { // the tail would drop the events' rows
+		return trigger.Backfill{Done: stopped}, err
+	}
 	read := loop.WallTime()
 	selected, next, err := selectPage(ctx, w.Store, m, sweep, undecidedFunc(ctx, w.Store, m))
 	if err != nil {

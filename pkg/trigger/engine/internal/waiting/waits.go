@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -31,13 +32,14 @@ var notDue = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNot
 // tailWait is how long a due row is postponed until the tail has seen all events of its card.
 const tailWait = time.Second
 
-// Waits decides about waiting rows. All fields are required.
+// Waits decides about waiting rows. All fields but Meter are required.
 type Waits struct {
 	Store         trigger.Store
 	Relay         *board.Relay
 	Releaser      *Releaser
 	Matchers      *rows.Matchers
 	WakeAnnouncer func()
+	Meter         *meter.Meter
 }
 
 // Decide releases, ends or postpones waiting rows of one tenant that the announcer has read.
@@ -62,8 +64,14 @@ func (w *Waits) decide(ctx context.Context, due []trigger.Effect, view *waitView
 		awaited Awaited // zero unless it has to be stored
 	}
 	var groups rows.Groups[decision]
+	timers := w.Meter.Timers(view.now)
+	defer timers.End(ctx)
 	for i := range due {
-		if v, err := w.check(ctx, &due[i], view); err != nil {
+		v, err := w.check(ctx, &due[i], view)
+		if err == nil {
+			v, err = timers.Admit(ctx, &due[i], view.subs[due[i].SubscriptionID], v)
+		}
+		if err != nil {
 			errs = append(errs, err)
 		} else {
 			groups.Add(decision{view.withFiring(&due[i], v), view.newlyAwaited[due[i].ID]}, &due[i])
@@ -76,7 +84,8 @@ func (w *Waits) decide(ctx context.Context, due []trigger.Effect, view *waitView
 		if v.awaited != (Awaited{}) {
 			step = step.WithPostponement(v.awaited.Postponement(unclaimed))
 		}
-		_, err := rows.UpdateAsRead(ctx, w.Store, alike, step)
+		n, err := rows.UpdateAsRead(ctx, w.Store, alike, step)
+		timers.Stored(v.WaitResult, n)
 		errs = append(errs, err)
 		if v.State != trigger.StatePending && v.Reason != trigger.ReasonOrder {
 			changed = append(changed, alike...)
