@@ -22,7 +22,6 @@ func (s *Store) boardsDue() bson.D { return bson.D{notRejected, s.notLater()} }
 func (s *Store) readBoardChanges(ctx context.Context, read sizedRead) ([]cardoutbox.BoardEntry, error) {
 	read.coll = collBoardOutbox
 	read.index = indexBoardsDue
-	read.units = outboxPage
 	read.inlineMax = cardoutbox.InlineMax
 	read.summary = bounded("tenant_id", "board", "version", fieldWaiting, fieldSince, fieldRetryAt, fieldCause)
 	return readSized(ctx, s, read, boardEntry)
@@ -30,15 +29,14 @@ func (s *Store) readBoardChanges(ctx context.Context, read sizedRead) ([]cardout
 
 // BoardOutboxPage implements cardoutbox.BoardStore.
 func (s *Store) BoardOutboxPage(ctx context.Context, after *string, except []string) ([]cardoutbox.BoardEntry, error) {
-	read := sizedRead{filter: s.boardsDue()}
-	read.forTenants(after, except)
-	return s.readBoardChanges(ctx, read)
+	read := func(r sizedRead) ([]cardoutbox.BoardEntry, error) { return s.readBoardChanges(ctx, r) }
+	return readPage(sizedRead{filter: s.boardsDue(), units: outboxPage}, after, except, read, (*cardoutbox.BoardEntry).Units)
 }
 
 // BoardOutboxOfTenant implements cardoutbox.BoardStore.
 func (s *Store) BoardOutboxOfTenant(ctx context.Context, tenantID string) (page []cardoutbox.BoardEntry, more bool, err error) {
 	stuck := bson.D{{Key: fieldWaiting, Value: waitsFirst}, {Key: fieldRetryAt, Value: bson.D{{Key: "$gt", Value: s.Now()}}}}
-	page, err = s.readBoardChanges(ctx, sizedRead{filter: bson.D{notRejected, onlyOfTenant(tenantID), {Key: "$nor", Value: bson.A{stuck}}}})
+	page, err = s.readBoardChanges(ctx, sizedRead{units: outboxPage, filter: bson.D{notRejected, onlyOfTenant(tenantID), {Key: "$nor", Value: bson.A{stuck}}}})
 	units := 0
 	for i := range page {
 		units += page[i].Units()

@@ -2,6 +2,7 @@ package boardmongo
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -17,8 +18,8 @@ const (
 	indexChangesDue    = "rejected_waiting_tenant"
 	indexChangesOfCard = "tenant_key_version"
 
-	// changeCountsMax limits the index keys that CardOutboxCounts reads.
-	changeCountsMax = 5000
+	// boardProbeMax is how many board changes a read of card changes looks at. If there are more, any tenant may have one.
+	boardProbeMax = 16
 )
 
 var _ cardoutbox.Store = (*Store)(nil)
@@ -57,49 +58,35 @@ func (s *Store) OutboxesDue(ctx context.Context) (due cardoutbox.Due, err error)
 
 // readChanges returns the first changes that match, with summaries in place of the large ones. The same command then
 // looks for board changes that match boards, so it finds each one that was committed before a card's change and that
-// is not yet applied.
+// is not yet applied. That stage can take no hint, but only one index of board_outbox fits it.
 func (s *Store) readChanges(ctx context.Context, read sizedRead, boards bson.D) ([]cardoutbox.Entry, error) {
 	read.coll = collCardOutbox
 	read.inlineMax = cardoutbox.InlineMax
 	read.summary = bounded("tenant_id", "key", "version", "delete", fieldWaiting, fieldSince, fieldRetryAt, fieldCause)
 	read.summary = append(read.summary, bson.E{Key: "import", Value: bson.D{{Key: "$gt", Value: bson.A{"$import.board", nil}}}})
-	read.probe = mongo.Pipeline{unionWith(collBoardOutbox, anyMatch(boards))}
+	read.probe = mongo.Pipeline{unionWith(collBoardOutbox, mongo.Pipeline{
+		{{Key: "$match", Value: boards}},
+		{{Key: "$limit", Value: boardProbeMax}},
+		{{Key: "$project", Value: append(bounded("tenant_id"), bson.E{Key: "_id", Value: 0})}},
+	})}
 	entries, found, err := readProbed(ctx, s, read, changeEntry)
 	for i := range entries {
-		entries[i].BoardsFirst = found
+		isOwn := func(board bson.Raw) bool { return outboxTenant(board) == entries[i].TenantID }
+		entries[i].BoardsFirst = len(found) == boardProbeMax || slices.ContainsFunc(found, isOwn)
 	}
 	return entries, err
 }
 
 // CardOutboxPage implements cardoutbox.Store.
 func (s *Store) CardOutboxPage(ctx context.Context, waiting bool, after *string, except []string) ([]cardoutbox.Entry, error) {
-	read := sizedRead{index: indexChangesDue, filter: s.changesDue(waiting), units: outboxPage}
-	read.forTenants(after, except)
-	return s.readChanges(ctx, read, bson.D{notRejected})
+	page := sizedRead{index: indexChangesDue, filter: s.changesDue(waiting), units: outboxPage}
+	read := func(r sizedRead) ([]cardoutbox.Entry, error) { return s.readChanges(ctx, r, bson.D{notRejected}) }
+	return readPage(page, after, except, read, (*cardoutbox.Entry).Units)
 }
 
 // CardOutboxCount implements cardoutbox.Store.
 func (s *Store) CardOutboxCount(ctx context.Context, tenantID string) (int, error) {
-	return s.countOutbox(ctx, collCardOutbox, indexChangesDue, append(s.changesDue(false), ofTenant(tenantID)))
-}
-
-// CardOutboxCounts implements cardoutbox.Store. It reads only the index, and counts the keys itself, because $group is
-// many times slower on a busy server.
-func (s *Store) CardOutboxCounts(ctx context.Context, tenantID string, keys []string) (map[string]int, error) {
-	counts := make(map[string]int)
-	count := func(cur *mongo.Cursor) (struct{}, error) {
-		counts[keyText(cur.Current.Lookup("key"))]++
-		return struct{}{}, nil
-	}
-	counted, err := readOutbox(ctx, s, collCardOutbox, indexChangesOfCard, count, mongo.Pipeline{
-		{{Key: "$match", Value: bson.D{ofTenant(tenantID), keyForms(keys...)}}},
-		{{Key: "$limit", Value: changeCountsMax}},
-		{{Key: "$project", Value: bson.D{{Key: "_id", Value: 0}, {Key: "key", Value: 1}}}},
-	})
-	if err != nil || len(counted) == changeCountsMax {
-		return nil, err
-	}
-	return counts, nil
+	return s.countOutbox(ctx, collCardOutbox, indexChangesDue, s.changesDue(false), tenantID)
 }
 
 // CardOutboxOfCard implements cardoutbox.Store.

@@ -54,18 +54,18 @@ func TestReadsOfCardChangesFindBoardChangesInTheSameCommand(t *testing.T) {
 	sent := newCommands()
 	store, ctx := openStore(t, sent), t.Context()
 	insertAll(t, store, "card_outbox", []any{edit("a", 1, 0)})
-	requireFound := func(byPage, byCard bool) {
+	requireFound := func(isDue, isOwn bool) {
 		t.Helper()
 		sent.reset()
-		page, err := store.CardOutboxPage(ctx, false, new("a"), nil)
+		page, err := store.CardOutboxPage(ctx, false, nil, nil)
 		require.NoError(t, err)
-		require.Equal(t, byPage, page[0].BoardsFirst)
+		require.Equal(t, isOwn, page[0].BoardsFirst)
 		chunk, err := store.CardOutboxOfCard(ctx, "home", "a", 0, 25)
 		require.NoError(t, err)
-		require.Equal(t, byCard, chunk[0].BoardsFirst)
+		require.Equal(t, isOwn, chunk[0].BoardsFirst)
 		due, err := store.OutboxesDue(ctx)
 		require.NoError(t, err)
-		require.Equal(t, byPage, due.BoardChanges)
+		require.Equal(t, isDue, due.BoardChanges)
 		require.Equal(t, 2, sent.byKind()["aggregate card_outbox"])
 		require.Equal(t, 1, sent.byKind()["aggregate event_outbox"])
 		require.Zero(t, sent.byKind()["aggregate board_outbox"])
@@ -76,6 +76,13 @@ func TestReadsOfCardChangesFindBoardChangesInTheSameCommand(t *testing.T) {
 	requireFound(true, false)
 	insertAll(t, store, "board_outbox", []any{bson.M{"tenant_id": "home"}})
 	requireFound(true, true)
+
+	insertAll(t, store, "board_outbox", slices.Repeat([]any{bson.M{"tenant_id": "a-flood"}}, 100))
+	requireFound(true, true)
+	var plan bson.M
+	require.NoError(t, store.Database().RunCommand(ctx, bson.D{{Key: "explain", Value: sent.finds()[0].body}}).Decode(&plan))
+	require.NotRegexp(t, `"rejectedPlans":\[[^\]]`, plan.String(), "the server has no plans to try")
+	require.Contains(t, plan.String(), `"rejectedPlans":[]`)
 }
 
 func TestOutboxPagesGoFromStringsToObjectIDs(t *testing.T) {
@@ -92,7 +99,9 @@ func TestOutboxPagesGoFromStringsToObjectIDs(t *testing.T) {
 		sent.reset()
 		page, err := store.CardOutboxPage(t.Context(), false, after, []string{busy.Hex()})
 		require.NoError(t, err)
-		require.LessOrEqual(t, planOf(t, store, sent.finds()[0].body).Read, 200)
+		for _, find := range sent.finds() {
+			require.LessOrEqual(t, planOf(t, store, find.body).Read, 100)
+		}
 		if len(page) == 0 {
 			break
 		}

@@ -85,6 +85,12 @@ func (s *Store) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) []error
 		}
 		return errs
 	}
+	if len(ws) == 1 && ws[0].Next.AppKey != "" {
+		if err := s.insertKeyedCard(ctx, ws[0]); err != nil {
+			return fail(err)
+		}
+		return errs
+	}
 	models, err := s.cardWrites(ws)
 	if err != nil {
 		return fail(err)
@@ -125,6 +131,20 @@ func (s *Store) updateCard(ctx context.Context, w tracker.CardWrite) error {
 	}
 	applied, err := s.updateShared(ctx, cardWrite(w, conditions), update)
 	if onlyDuplicates(err) || err == nil && !applied {
+		return tracker.ErrConflict
+	}
+	return err
+}
+
+// insertKeyedCard inserts a card, in a command that other calls may share. Such a command can arrive late, so other
+// cards can't use it: only a keyed card's tombstone stays long enough to stop the insert (E9, card changes).
+func (s *Store) insertKeyedCard(ctx context.Context, w tracker.CardWrite) error {
+	insert, err := insertOf(write{tenantID: w.Next.TenantID, coll: collCards, losesProof: true}, s.newCardDoc(w))
+	if err != nil {
+		return err
+	}
+	insert.proof = bson.D{{Key: "last_write", Value: w.Next.LastWrite}}
+	if _, err = s.write(ctx, insert); onlyDuplicates(err) {
 		return tracker.ErrConflict
 	}
 	return err

@@ -68,10 +68,20 @@ func postponeAsRead[E any](ctx context.Context, s *Store, coll string, entries [
 	if len(entries) == 0 {
 		return nil
 	}
-	models := make([]mongo.WriteModel, len(entries))
+	docsByUpdate := make(map[string][]bson.Raw)
 	for i := range entries {
 		doc, wait := of(&entries[i])
-		models[i] = mongo.NewUpdateOneModel().SetFilter(asRead(doc)).SetUpdate(waitUpdate(doc, wait)).SetHint(indexID)
+		update, err := bson.Marshal(waitUpdate(doc, wait))
+		if err != nil {
+			return err
+		}
+		docsByUpdate[string(update)] = append(docsByUpdate[string(update)], doc)
+	}
+	var models []mongo.WriteModel
+	for update, docs := range docsByUpdate {
+		for _, filter := range allAsRead(docs) {
+			models = append(models, mongo.NewUpdateManyModel().SetFilter(filter).SetUpdate(bson.Raw(update)).SetHint(indexID))
+		}
 	}
 	if _, err := s.bulkWrite(ctx, coll, models); err != nil {
 		return fmt.Errorf("postpone documents of %s: %w", coll, err)

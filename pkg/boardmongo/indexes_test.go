@@ -365,6 +365,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"CardOutboxPage", "card_outbox", []string{"rejected_waiting_tenant", "rejected_tenant_retry"}, func() error { _, err := store.CardOutboxPage(ctx, true, nil, nil); return err }},
 		{"CardOutboxCount", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := store.CardOutboxCount(ctx, tenant); return err }},
 		{"CardOutboxCounts", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.CardOutboxCounts(ctx, tenant, []string{"17"}); return err }},
+		{"CardMayHaveEvents", "board_events", []string{"tenant_card_seq"}, func() error { _, err := store.CardMayHaveEvents(ctx, tenant, "c1"); return err }},
 		{"CardOutboxOfCard", "card_outbox", []string{"tenant_key_version", "rejected_tenant_retry"}, func() error { _, err := store.CardOutboxOfCard(ctx, tenant, "T-17", 0, 25); return err }},
 		{"CardOutboxLoad", "card_outbox", []string{"_id_"}, func() error {
 			stored, err := bson.Marshal(bson.M{"_id": "gone"})

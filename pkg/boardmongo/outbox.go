@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -23,7 +24,7 @@ const (
 	fieldCause    = "_cause"
 
 	// outboxPage is how many small documents one command reads.
-	outboxPage = 100
+	outboxPage = cardoutbox.PageUnits
 	// outboxCountMax keeps OutboxCount from timing out.
 	outboxCountMax = 1_000_000
 
@@ -42,35 +43,27 @@ var notRejected = bson.E{Key: fieldRejected, Value: bson.D{{Key: "$not", Value: 
 // OutboxWaiting implements trigger.EventOutbox.
 func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
 	page := sizedRead{coll: collOutbox, index: indexOutbox, filter: bson.D{notRejected}, units: outboxPage, inlineMax: outboxDocumentMax, summary: bounded("tenant_id")}
-	page.forTenants(after, except)
-	return readSized(ctx, s, page, outboxEntry)
+	return readPage(page, after, except, func(r sizedRead) ([]trigger.OutboxEntry, error) { return readSized(ctx, s, r, outboxEntry) },
+		func(e *trigger.OutboxEntry) int { return s.OutboxUnits(e.Stored) })
 }
 
 // OutboxCount implements trigger.OutboxCounter.
 func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
-	return s.countOutbox(ctx, collOutbox, indexOutbox, bson.D{notRejected, ofTenant(tenantID)})
-}
-
-func (s *Store) countOutbox(ctx context.Context, coll, index string, filter bson.D) (int, error) {
-	totals, err := readOutbox(ctx, s, coll, index, rawOf, mongo.Pipeline{
-		{{Key: "$match", Value: filter}},
-		{{Key: "$limit", Value: outboxCountMax}},
-		{{Key: "$count", Value: "n"}},
-	})
-	if err != nil || len(totals) == 0 {
-		return 0, err
-	}
-	return int(totals[0].Lookup("n").AsInt64()), nil
+	return s.countOutbox(ctx, collOutbox, indexOutbox, bson.D{notRejected}, tenantID)
 }
 
 // asRead matches a document unless it has changed since it was read. Of a document that may not fit into
 // a command, or of a summary, it compares only the size.
 func asRead(stored bson.Raw) bson.D {
 	same := bson.A{"$$ROOT", bson.D{{Key: "$literal", Value: stored}}}
-	if len(stored) > outboxDocumentMax || summarizedSize(stored) > 0 {
+	if comparesSize(stored) {
 		same = bson.A{rootSize, storedSize(stored)}
 	}
 	return bson.D{{Key: "_id", Value: bson.D{{Key: "$eq", Value: stored.Lookup("_id")}}}, {Key: "$expr", Value: bson.D{{Key: "$eq", Value: same}}}}
+}
+
+func comparesSize(stored bson.Raw) bool {
+	return len(stored) > outboxDocumentMax || summarizedSize(stored) > 0
 }
 
 // OutboxDelete implements trigger.EventOutbox.
@@ -80,21 +73,6 @@ func (s *Store) OutboxDelete(ctx context.Context, entries []trigger.OutboxEntry)
 		docs[i] = entries[i].Stored
 	}
 	return s.deleteAsRead(ctx, collOutbox, docs)
-}
-
-func (s *Store) deleteAsRead(ctx context.Context, coll string, docs []bson.Raw) (int, error) {
-	if len(docs) == 0 {
-		return 0, nil
-	}
-	models := make([]mongo.WriteModel, len(docs))
-	for i, doc := range docs {
-		models[i] = mongo.NewDeleteOneModel().SetFilter(asRead(doc)).SetHint(indexID)
-	}
-	res, err := s.bulkWrite(ctx, coll, models)
-	if err != nil {
-		return 0, fmt.Errorf("delete from %s: %w", coll, err)
-	}
-	return int(res.DeletedCount), nil
 }
 
 // OutboxReject implements trigger.EventOutbox.

@@ -119,8 +119,8 @@ func TestOutboxReadsDoNotGrowWithItsDocuments(t *testing.T) {
 	require.Len(t, rejected, 2, "one tenant's documents don't hide another's")
 	require.True(t, rejected[0].AtLeast)
 	finds := sent.finds()
-	require.Len(t, finds, 5)
-	for i, want := range []int{100, 1, 1, 100, 1} {
+	require.Len(t, finds, 6)
+	for i, want := range []int{100, 1, 1, 0, 100, 1} {
 		require.Equal(t, want, planOf(t, store, finds[i].body).Read, i)
 	}
 }

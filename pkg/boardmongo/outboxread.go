@@ -52,9 +52,7 @@ type sizedRead struct {
 	// sort is nil for the order of the index. A sort by tenant would read the whole backlog once any document has had
 	// an array as its tenant_id.
 	filter, sort bson.D
-	// then is nil, or matches further documents that follow those of filter.
-	then  bson.D
-	units int
+	units        int
 	// inlineMax is the size above which a document is replaced by its size, its _id and the fields of summary.
 	inlineMax int
 	summary   bson.D
@@ -80,10 +78,6 @@ func (r *sizedRead) pipeline() mongo.Pipeline {
 	stages := mongo.Pipeline{{{Key: "$match", Value: r.filter}}}
 	if r.sort != nil {
 		stages = append(stages, bson.D{{Key: "$sort", Value: r.sort}})
-	}
-	if r.then != nil {
-		further := mongo.Pipeline{{{Key: "$match", Value: r.then}}, {{Key: "$limit", Value: r.units}}}
-		stages = append(stages, bson.D{{Key: "$limit", Value: r.units}}, unionWith(r.coll, further))
 	}
 	stages = append(stages,
 		bson.D{{Key: "$limit", Value: r.units}},
@@ -111,17 +105,20 @@ func readSized[T any](ctx context.Context, s *Store, r sizedRead, decode func(bs
 	return out, err
 }
 
-// readProbed is readSized, and also reports whether the read's probe has found anything.
-func readProbed[T any](ctx context.Context, s *Store, r sizedRead, decode func(bson.Raw) T) (out []T, found bool, err error) {
-	out, err = readOutbox(ctx, s, r.coll, r.index, func(cur *mongo.Cursor) (none T, _ error) {
-		doc, ok := cur.Current.Lookup("doc").DocumentOK()
-		if !ok {
-			found = true
-			return none, errEnough
+// readProbed is readSized, and also returns the results of the read's probe.
+func readProbed[T any](ctx context.Context, s *Store, r sizedRead, decode func(bson.Raw) T) (out []T, probed []bson.Raw, err error) {
+	_, err = readOutbox(ctx, s, r.coll, r.index, func(cur *mongo.Cursor) (none struct{}, _ error) {
+		if doc, ok := cur.Current.Lookup("doc").DocumentOK(); ok {
+			out = append(out, decode(slices.Clone(doc)))
+		} else {
+			probed = append(probed, slices.Clone(cur.Current))
 		}
-		return decode(slices.Clone(doc)), nil
+		return none, nil
 	}, r.pipeline())
-	return out, found, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return out, probed, nil
 }
 
 // bounded returns expressions for some fields that leave out a large value.

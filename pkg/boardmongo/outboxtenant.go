@@ -5,6 +5,7 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -53,9 +54,9 @@ func tenantForms(tenantIDs ...string) bson.A {
 	return forms
 }
 
-// ofTenant matches a tenant's documents. It also matches an array that contains the tenant.
-func ofTenant(tenantID string) bson.E {
-	return bson.E{Key: "tenant_id", Value: in(tenantForms(tenantID))}
+// ofTenant matches the documents of some tenants. It also matches an array that contains one of them.
+func ofTenant(tenantIDs ...string) bson.E {
+	return bson.E{Key: "tenant_id", Value: in(tenantForms(tenantIDs...))}
 }
 
 // onlyOfTenant is ofTenant without arrays, whose documents must not be shown to that tenant.
@@ -72,22 +73,36 @@ func (s *Store) OutboxPosition(stored []byte) string {
 	return outboxTenant(stored)
 }
 
-// forTenants limits a read to the tenants behind the position after, if that is set, without those in except.
-func (r *sizedRead) forTenants(after *string, except []string) {
-	others := func(bounds ...bson.E) bson.D {
+// OutboxUnits implements cardoutbox.Store.
+func (s *Store) OutboxUnits(stored []byte) int {
+	return cardoutbox.Units(len(stored), summarizedSize(stored))
+}
+
+// readPage reads the tenants behind the position after, if that is set, without those in except.
+//
+// A comparison matches only values of its own type, so ObjectIds follow the last string with a second command. A
+// $unionWith could take no hint, and the server would try other indexes.
+func readPage[E any](page sizedRead, after *string, except []string, read func(sizedRead) ([]E, error), unitsOf func(*E) int) ([]E, error) {
+	readWithin := func(bounds ...bson.E) ([]E, error) {
+		part := page
 		tenants := append(bson.D{{Key: "$nin", Value: tenantForms(except...)}}, bounds...)
-		return append(bson.D{{Key: "tenant_id", Value: tenants}}, r.filter...)
+		part.filter = append(bson.D{{Key: "tenant_id", Value: tenants}}, page.filter...)
+		return read(part)
 	}
 	if after == nil {
-		r.filter = others()
-		return
+		return readWithin()
 	}
 	hex, marked := strings.CutPrefix(*after, objectIDPosition)
 	if id, ok := objectIDOf(hex); marked && ok {
-		r.filter = others(bson.E{Key: "$gt", Value: id})
-		return
+		return readWithin(bson.E{Key: "$gt", Value: id})
 	}
-	// A comparison matches only values of its own type.
-	r.then = others(bson.E{Key: "$gte", Value: bson.NilObjectID})
-	r.filter = others(bson.E{Key: "$gt", Value: *after})
+	entries, err := readWithin(bson.E{Key: "$gt", Value: *after})
+	for i := range entries {
+		page.units -= unitsOf(&entries[i])
+	}
+	if err != nil || page.units <= 0 {
+		return entries, err
+	}
+	further, err := readWithin(bson.E{Key: "$gte", Value: bson.NilObjectID})
+	return append(entries, further...), err
 }

@@ -77,6 +77,7 @@ const (
 	indexDeleted      = "tenant_deleted"
 	indexToken        = "with_token"
 	indexEventID      = "tenant_eid"
+	indexEventsOfCard = "tenant_card_seq"
 	// indexDeleting is read every few seconds. It has only the tenants that are being deleted.
 	indexDeleting = "deleting_at"
 )
@@ -131,7 +132,7 @@ func indexes() []index {
 		{coll: collCards, name: indexDeleted, keys: asc("tenant_id", "deleted"), partial: isDeleted},
 		{coll: collCards, name: "pending_at", keys: asc("pending_at"), partial: bson.D{{Key: "pending_at", Value: exists}}},
 		{coll: collEvents, name: indexEventID, keys: asc("tenant_id", "eid"), unique: true},
-		{coll: collEvents, name: "tenant_card_seq", keys: asc("tenant_id", "card_id", "seq")},
+		{coll: collEvents, name: indexEventsOfCard, keys: asc("tenant_id", "card_id", "seq")},
 		{coll: collHeads, name: indexDirty, keys: asc("drain_after"), partial: bson.D{{Key: "dirty", Value: true}}},
 		{coll: collLanes, name: "due_at", keys: asc("due_at"), partial: bson.D{{Key: "due_at", Value: exists}}},
 		// A row that launches without trouble is in _id_, indexCard, indexSubscription, and first

@@ -27,6 +27,8 @@ type write struct {
 	conditions     bson.D     // of the update, apart from the key and those in replaceIf
 	update         any        // a document or a pipeline, which refers to none of the caller's memory
 	proof          bson.D     // matches a document only if this write was applied to it
+	// losesProof is set for an insert whose document may change at once. If it is resent, a duplicate key shows no conflict.
+	losesProof bool
 	// orFail replaces update in a chain's command. It is sent as an upsert, and raises an error unless it is applied
 	// to an existing document.
 	orFail any
@@ -143,6 +145,9 @@ func (s *Store) writeAgain(ctx context.Context, w write) (bool, error) {
 	found, rerr := s.findKeys(ctx, w.coll, append(s.byID(w.coll, w.tenantID, in(w.keys)), w.proof...), options.Find().SetHint(indexID))
 	if rerr == nil && len(found) == len(w.keys) {
 		return true, nil
+	}
+	if w.losesProof {
+		err = nil
 	}
 	return false, cmp.Or(rerr, err, errUnconfirmed)
 }

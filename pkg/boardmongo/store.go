@@ -66,6 +66,7 @@ type Store struct {
 
 	reads, tokenReads batch.Group[[]query, [][]bson.Raw]
 	writes            batch.Group[write, bool]
+	outboxCalls       outboxCalls
 	lines             lineReads
 	chainsInFlight    atomic.Int32
 	seqs              seqGuesses

@@ -44,4 +44,4 @@ type BoardEntry struct {
 func (e *BoardEntry) IsSummary() bool { return e.Size > 0 }
 
 // Units returns how much of a read's limit the entry has used.
-func (e *BoardEntry) Units() int { return units(len(e.Stored), e.Size) }
+func (e *BoardEntry) Units() int { return Units(len(e.Stored), e.Size) }

@@ -17,6 +17,8 @@ type Store interface {
 	// OutboxPosition returns the value of after at which a page of any outbox begins behind a document's tenant. It differs
 	// from the tenant's id if tenant_id is an ObjectId. Pages follow the order of positions.
 	OutboxPosition(stored []byte) string
+	// OutboxUnits returns how much of a page's PageUnits a document of any outbox has used.
+	OutboxUnits(stored []byte) int
 	// OutboxIndexesRestore creates the missing indexes of all outboxes, and returns their names once they are ready.
 	OutboxIndexesRestore(ctx context.Context) (created []string, err error)
 	// OutboxesDue says with one command which pages have documents, so that an idle poll costs no more.
@@ -27,6 +29,7 @@ type Store interface {
 	// CardOutboxCount counts a tenant's new documents.
 	CardOutboxCount(ctx context.Context, tenantID string) (int, error)
 	// CardOutboxCounts counts all documents of some cards, by key. It returns nil if there are too many.
+	// Its response has at most UnitBytes for each key.
 	CardOutboxCounts(ctx context.Context, tenantID string, keys []string) (map[string]int, error)
 	// CardOutboxOfCard returns a card's documents with a version above after, the lowest first, without rejected ones.
 	// There may be more if their Units add up to limit.
@@ -34,7 +37,7 @@ type Store interface {
 	// CardOutboxLoad reads the document of a summary. It returns tracker.ErrNotFound if the document was deleted,
 	// rejected or replaced.
 	CardOutboxLoad(ctx context.Context, summary *Entry) (Entry, error)
-	// CardOutboxDelete deletes documents, and returns their number.
+	// CardOutboxDelete deletes documents, and returns their number. That may be too low if a concurrent call has missed some.
 	CardOutboxDelete(ctx context.Context, entries []Entry) (int, error)
 	// CardOutboxDeleteBelow deletes a card's documents with a lower version, or with none. That includes rejected ones.
 	CardOutboxDeleteBelow(ctx context.Context, tenantID, key string, version int64) error
@@ -42,6 +45,8 @@ type Store interface {
 	CardOutboxPostpone(ctx context.Context, entries []Entry) error
 	// CardOutboxReject is trigger.EventOutbox.OutboxReject for a change.
 	CardOutboxReject(ctx context.Context, entry *Entry, tenantID, cause string) error
+	// CardMayHaveEvents returns false only if the log has no event of a card. Concurrent calls share a command.
+	CardMayHaveEvents(ctx context.Context, tenantID, cardID string) (bool, error)
 	// CardOutboxStuck returns the rejected documents, and then each card's first document that began to wait before
 	// a time. tenantIDs is nil for all tenants. It reads a limited number for each.
 	CardOutboxStuck(ctx context.Context, tenantIDs []string, before time.Time) ([]Stuck, error)
@@ -79,7 +84,7 @@ type Entry struct {
 	Stored []byte
 	// Size is the size of the document if Stored is only its summary, and otherwise 0.
 	Size int
-	// BoardsFirst is set on all entries of a page or of a card if board_outbox may have an earlier change of their tenant.
+	// BoardsFirst is set on all of a tenant's entries in a read if board_outbox may have an earlier change of that tenant.
 	BoardsFirst bool
 }
 

@@ -39,6 +39,7 @@ var errNotYet = errors.New("not yet")
 
 var stories = []story{
 	moveStory,
+	pollStory,
 	{
 		name:  "launch",
 		setup: func(w *world) { w.bot("bot"); w.subscribe("s1", "bot") },

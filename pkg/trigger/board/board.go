@@ -324,15 +324,10 @@ type numbers struct {
 	next, left int64
 }
 
-// takeNumber returns the number of a new card. The tenant's first card finds no head yet.
+// takeNumber returns the number of a new card.
 func (b *Board) takeNumber(ctx context.Context, tenantID string, taken *numbers) (int64, error) {
 	if taken.left == 0 {
 		first, err := b.takeNumbers(ctx, tenantID, taken.atOnce)
-		if errors.Is(err, tracker.ErrNotFound) {
-			if err = LiftHead(ctx, b.Relay.Heads, b.Relay.Logger, tenantID); err == nil {
-				first, err = b.takeNumbers(ctx, tenantID, taken.atOnce)
-			}
-		}
 		if err != nil {
 			return 0, err
 		}
@@ -350,6 +345,11 @@ func (b *Board) takeNumbers(ctx context.Context, tenantID string, n int) (int64,
 			total += c.In
 		}
 		next, err := b.Cards.CardNumbersTake(ctx, tenantID, total)
+		if errors.Is(err, tracker.ErrNotFound) { // the tenant's first card finds no head yet
+			if err = LiftHead(ctx, b.Relay.Heads, b.Relay.Logger, tenantID); err == nil {
+				next, err = b.Cards.CardNumbersTake(ctx, tenantID, total)
+			}
+		}
 		for _, c := range calls {
 			c.Out = next
 			next += int64(c.In)

@@ -148,7 +148,7 @@ func New(p Params) *Engine {
 		Fleet:     maintenance.NewFleetWatch(s, members, t.FleetEvery),
 		Clock:     maintenance.NewClockWatch(s, log),
 	}
-	e.EventOutbox = outbox.New(e.Events, log)
+	e.EventOutbox = outbox.New(e.Events, members.Prefers, log)
 	e.Janitor.Runs = t.RunRetention
 	return e
 }

@@ -90,7 +90,7 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	}
 	before := card.Clone()
 	if c.Board != "" || c.Move != "" {
-		if err := x.place(card, cmp.Or(c.Board, tracker.NameOf(card.BoardID)), "move", cmp.Or(c.Move, card.ColumnID)); err != nil {
+		if err := x.place(ctx, card, cmp.Or(c.Board, tracker.NameOf(card.BoardID)), "move", cmp.Or(c.Move, card.ColumnID)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -98,7 +98,7 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	if c.DisplayName != nil {
 		card.DisplayName = tracker.DisplayName(*c.DisplayName)
 	}
-	board, err := x.boards.of(card)
+	board, err := x.boardOf(ctx, card)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -179,7 +179,7 @@ func (x *application) setContent(ctx context.Context, card *tracker.Card, conten
 	if _, err := edit.Apply(card); err != nil {
 		return err
 	}
-	if err := x.place(card, content.Board, "column", content.Column); err != nil {
+	if err := x.place(ctx, card, content.Board, "column", content.Column); err != nil {
 		return err
 	}
 	return links.Resolve(ctx, x.store, x.tenantID, card, had)

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
@@ -29,17 +28,18 @@ type Applier struct {
 	store    trigger.Store
 	board    *board.Board
 	tenantID string
-	boards   *boardCache
-	hooks    func() ([]trigger.Hook, error)
+	boards   readOnce[*tracker.Board] // a tenant can have a thousand others
+	hooks    readOnce[[]trigger.Hook]
 }
 
-// NewApplier returns an Applier that reads the tenant's configuration under ctx.
-func NewApplier(ctx context.Context, store trigger.Store, b *board.Board, tenantID string) *Applier {
-	return &Applier{
-		store: store, board: b, tenantID: tenantID,
-		boards: newBoardCache(func(name string) (*tracker.Board, error) { return store.Boards().Get(ctx, tenantID, name) }),
-		hooks:  sync.OnceValues(func() ([]trigger.Hook, error) { return store.Hooks().List(ctx, tenantID) }),
+// NewApplier returns an Applier that has not read anything yet.
+func NewApplier(store trigger.Store, b *board.Board, tenantID string) *Applier {
+	a := &Applier{store: store, board: b, tenantID: tenantID}
+	a.boards.read = a.readBoard
+	a.hooks.read = func(ctx context.Context, tenantID string) ([]trigger.Hook, error) {
+		return store.Hooks().List(ctx, tenantID)
 	}
+	return a
 }
 
 // Arrival says how a change has arrived.
@@ -98,7 +98,7 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 // ApplyOne applies a change that is not in the outbox. An import or a deletion also removes the card's earlier
 // changes from there.
 func ApplyOne(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
-	changed, err := NewApplier(ctx, store, b, tenantID).Apply(ctx, change, Arrival{})
+	changed, err := NewApplier(store, b, tenantID).Apply(ctx, change, Arrival{})
 	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && change.Supersedes() {
 		err = outbox.CardOutboxDeleteBelow(ctx, tenantID, change.Key, change.Version)
 	}
@@ -122,7 +122,7 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	if err != nil {
 		return nil, nil, err
 	}
-	onBoard, err := x.boards.of(card)
+	onBoard, err := x.boardOf(ctx, card)
 	if err != nil {
 		return nil, nil, err
 	}

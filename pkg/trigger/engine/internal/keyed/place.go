@@ -1,60 +1,41 @@
 package keyed
 
 import (
+	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// boardCache reads each board of an Applier's changes once. A tenant can have a thousand others.
-type boardCache struct {
-	read func(name string) (*tracker.Board, error)
-
-	mu     sync.Mutex
-	byName map[string]func() (*tracker.Board, error)
-}
-
-func newBoardCache(read func(name string) (*tracker.Board, error)) *boardCache {
-	return &boardCache{read: read, byName: make(map[string]func() (*tracker.Board, error))}
-}
-
-// named returns a board, or nil if there is none.
-func (c *boardCache) named(name string) (*tracker.Board, error) {
-	c.mu.Lock()
-	read := c.byName[name]
-	if read == nil {
-		read = sync.OnceValues(func() (*tracker.Board, error) { return c.read(name) })
-		c.byName[name] = read
-	}
-	c.mu.Unlock()
-	board, err := read()
+// readBoard returns a board, or nil if there is none.
+func (a *Applier) readBoard(ctx context.Context, name string) (*tracker.Board, error) {
+	board, err := a.store.Boards().Get(ctx, a.tenantID, name)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return nil, nil
 	}
 	return board, err
 }
 
-// of returns a card's board, or nil. The tombstone of an unknown key has none.
-func (c *boardCache) of(card *tracker.Card) (*tracker.Board, error) {
+// boardOf returns a card's board, or nil. The tombstone of an unknown key has none.
+func (a *Applier) boardOf(ctx context.Context, card *tracker.Card) (*tracker.Board, error) {
 	if card.BoardID == "" {
 		return nil, nil
 	}
-	return c.named(tracker.NameOf(card.BoardID))
+	return a.boards.get(ctx, tracker.NameOf(card.BoardID))
 }
 
 // place puts the card into a column of a board.
-func (x *application) place(card *tracker.Card, boardName, columnField, columnName string) error {
-	board, err := x.boards.named(boardName)
+func (x *application) place(ctx context.Context, card *tracker.Card, boardName, columnField, columnName string) error {
+	board, err := x.boards.get(ctx, boardName)
 	switch {
 	case err != nil:
 		return err
 	case board == nil:
 		return tracker.FieldNotFound("board", "board")
 	case board.ID != card.BoardID && !board.IsDeclared(): // a declared board has no connection
-		if err := x.checkUnconnected(board); err != nil {
+		if err := x.checkUnconnected(ctx, board); err != nil {
 			return err
 		}
 	}
@@ -67,8 +48,8 @@ func (x *application) place(card *tracker.Card, boardName, columnField, columnNa
 	return nil
 }
 
-func (x *application) checkUnconnected(board *tracker.Board) error {
-	hooks, err := x.hooks()
+func (x *application) checkUnconnected(ctx context.Context, board *tracker.Board) error {
+	hooks, err := x.hooks.get(ctx, x.tenantID)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -72,12 +73,23 @@ func (x *application) tombstone(ctx context.Context) (*tracker.Card, error) {
 	card, err := tracker.CardGet(ctx, x.board.Cards, x.tenantID, x.cardID)
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):
+		if logged, err := x.mayHaveEvents(ctx); err != nil || !logged {
+			return &tracker.Card{}, err
+		}
 		latest, err := x.latestUpTo(ctx, nil, math.MaxInt64)
 		return &tracker.Card{Version: latest.Version}, err
 	case err == nil && !card.Deleted:
 		return nil, errCreatedMeanwhile
 	}
 	return card, err
+}
+
+// mayHaveEvents saves each new card of an import a query of its own.
+func (x *application) mayHaveEvents(ctx context.Context) (bool, error) {
+	if outbox := capability.Of(x.store).CardOutbox; outbox != nil {
+		return outbox.CardMayHaveEvents(ctx, x.tenantID, x.cardID)
+	}
+	return true, nil
 }
 
 // latestUpTo returns the card's latest applied change with at most this version; zero if the log has none.

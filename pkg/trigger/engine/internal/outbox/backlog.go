@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"hash/fnv"
 	"time"
 )
 
@@ -22,6 +23,10 @@ type backlog struct {
 	left int
 	// countFailed is set if the latest count has failed.
 	countFailed bool
+	// first is a hash of the first document of the latest page that was left to another replica; 0 if there is none.
+	first uint64
+	// takenOver is set once that replica has made no progress.
+	takenOver bool
 }
 
 // counter counts the documents that a tenant has yet to send.
@@ -40,6 +45,16 @@ func (b *backlog) measure(ctx context.Context, count counter, tenantID string, r
 		return nil
 	}
 	return err
+}
+
+// isLeft reports whether a page is left to the tenant's preferred replica. It is not once two pages in a row begin
+// with the same document, because that replica may be dead, or too old to know the outbox.
+func (b *backlog) isLeft(firstStored []byte) bool {
+	hash := fnv.New64a()
+	_, _ = hash.Write(firstStored)
+	b.takenOver = b.takenOver || hash.Sum64() == b.first
+	b.first = hash.Sum64()
+	return !b.takenOver
 }
 
 // date says how the storm guard counts the event of the document at an index of its page. A new document's own

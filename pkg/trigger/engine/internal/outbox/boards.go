@@ -24,14 +24,14 @@ func (r *Reader) boardQueue() *queue[cardoutbox.BoardEntry] {
 		tenantOf: func(e *cardoutbox.BoardEntry) string { return e.TenantID },
 		storedOf: func(e *cardoutbox.BoardEntry) []byte { return e.Stored },
 		pages:    newBudget(changeReadLimit),
-		send: func(ctx context.Context, tenantID string, page []cardoutbox.BoardEntry, _ *backlog) (bool, error) {
+		send: func(ctx context.Context, tenantID string, page []cardoutbox.BoardEntry, _ *backlog) (outcome, error) {
 			tenant, err := r.checkTenant(ctx, tenantID)
 			if err != nil {
-				return false, err
+				return outcome{}, err
 			}
 			p := &boardPage{Reader: r, tenant: tenant}
 			err = p.send(ctx, page)
-			return !p.shared, err
+			return outcome{shared: p.shared}, err
 		},
 	})
 }

@@ -114,6 +114,7 @@ func (l *cardLine) mayPauseAt(e cardoutbox.Entry) bool {
 
 // continueLater makes a later page begin with a document.
 func (l *cardLine) continueLater(e cardoutbox.Entry) {
+	l.page.noteContinues()
 	switch {
 	case e.IsSummary():
 		l.page.setAside(&l.results, e)

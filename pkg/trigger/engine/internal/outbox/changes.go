@@ -7,7 +7,9 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
@@ -31,12 +33,13 @@ func (r *Reader) changeQueue(waiting bool) *queue[cardoutbox.Entry] {
 		tenantOf: func(e *cardoutbox.Entry) string { return e.TenantID },
 		storedOf: func(e *cardoutbox.Entry) []byte { return e.Stored },
 		twoRuns:  waiting,
+		together: true,
 		pages:    newBudget(changeReadLimit),
-		send: func(ctx context.Context, tenantID string, page []cardoutbox.Entry, waited *backlog) (bool, error) {
-			p := &changePage{Reader: r, tenantID: tenantID, isNew: !waiting, chunks: chunks, backlog: *waited}
+		send: func(ctx context.Context, tenantID string, page []cardoutbox.Entry, waited *backlog) (outcome, error) {
+			p := &changePage{Reader: r, tenantID: tenantID, isNew: !waiting, chunks: chunks, backlog: *waited, began: r.events.Store.Now()}
 			p.fail(p.send(ctx, page))
 			waited.left -= p.passedOn
-			return !p.shared, p.err
+			return p.outcome, p.err
 		},
 	}
 	if !waiting {
@@ -58,15 +61,15 @@ type changePage struct {
 	applier *keyed.Applier
 	// backlog is as it was when the page began.
 	backlog backlog
+	began   time.Time
 
 	mu sync.Mutex
 	// unsaved has the results that are stored together at the end.
 	unsaved results
 	// passedOn counts the documents that this replica has deleted or set aside.
 	passedOn int
-	// shared is set if another replica has deleted one of the documents.
-	shared bool
-	err    error
+	outcome
+	err error
 }
 
 // results says what has become of some documents.
@@ -129,30 +132,29 @@ func (p *changePage) applierFor(ctx context.Context, read []cardoutbox.Entry) (*
 			return nil, err
 		}
 	}
-	return keyed.NewApplier(ctx, p.events.Store, p.events.Board, p.tenantID), nil
+	return keyed.NewApplier(p.events.Store, p.events.Board, p.tenantID), nil
 }
 
 // setAside makes a document due in the queue of the waiting changes, unless it already is.
 func (p *changePage) setAside(to *results, e cardoutbox.Entry) {
-	now := p.events.Store.Now()
 	switch {
 	case e.Wait.RetryAt.IsZero():
 		if p.backlog.left <= 0 {
-			e.Wait.Since = now
+			e.Wait.Since = p.began
 		}
 		p.mu.Lock()
 		p.passedOn++
 		p.mu.Unlock()
-	case !e.Wait.RetryAt.After(now):
+	case !e.Wait.RetryAt.After(p.events.Store.Now()):
 		return
 	}
-	e.Wait.RetryAt = now
+	e.Wait.RetryAt = p.began // equal marks share a statement
 	to.postponed = append(to.postponed, e)
 }
 
 // countAll returns how many documents each card has in the outbox. If it returns nil, each card's are read.
 func (p *changePage) countAll(ctx context.Context, keys []string) map[string]int {
-	defer p.chunks.take(p.tenantID, chunkBytes).release() // for the response
+	defer p.chunks.take(p.tenantID, min(len(keys)*cardoutbox.UnitBytes, chunkBytes)).release() // for the response
 	counts, err := p.changes.CardOutboxCounts(ctx, p.tenantID, keys)
 	if err != nil && ctx.Err() == nil {
 		p.logger.Warn().Err(err).Str("tenant", p.tenantID).Msg("outbox: changes could not be counted; reading those of each card")
@@ -162,20 +164,19 @@ func (p *changePage) countAll(ctx context.Context, keys []string) map[string]int
 
 func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox.Entry) {
 	counts := p.countAll(ctx, slices.Collect(maps.Keys(byKey)))
-	var cards sync.WaitGroup
-	running := make(chan struct{}, cardsAtOnce)
+	lines := make(chan *cardLine, len(byKey))
 	for key, entries := range byKey {
 		slices.SortStableFunc(entries, func(a, b cardoutbox.Entry) int { return cmp.Compare(a.Change.Version, b.Change.Version) })
 		// If another replica has deleted one of several, an equal count may hide a change that an import would pass.
 		mayHide := len(entries) > 1 && slices.ContainsFunc(entries, supersedes)
-		line := &cardLine{page: p, key: key, applier: p.applier, onPage: entries, hasOthers: counts[key] != len(entries) || mayHide}
-		running <- struct{}{}
-		cards.Go(func() {
-			defer func() { <-running }()
-			p.fail(loop.Safely(func() error { return line.run(ctx) }))
-		})
+		lines <- &cardLine{page: p, key: key, applier: p.applier, onPage: entries, hasOthers: counts[key] != len(entries) || mayHide}
 	}
-	cards.Wait()
+	close(lines)
+	batch.Fork(ctx, min(len(byKey), cardsAtOnce), func(ctx context.Context) {
+		for line := range lines {
+			p.fail(loop.Safely(func() error { return line.run(ctx) }))
+		}
+	})
 }
 
 // saveLater adds a card's results to those of the page.
@@ -198,6 +199,8 @@ func (p *changePage) save(ctx context.Context, r results) {
 	defer p.mu.Unlock()
 	p.passedOn += deleted
 	p.shared = p.shared || deleted < len(r.done)
+	now := p.events.Store.Now()
+	p.continues = p.continues || slices.ContainsFunc(r.postponed, func(e cardoutbox.Entry) bool { return !e.Wait.RetryAt.After(now) })
 }
 
 // noteShared records that another replica works on the same documents.
@@ -205,6 +208,13 @@ func (p *changePage) noteShared() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shared = true
+}
+
+// noteContinues records that a card has further documents that can apply now.
+func (p *changePage) noteContinues() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.continues = true
 }
 
 // fail keeps the first error. err may be nil.

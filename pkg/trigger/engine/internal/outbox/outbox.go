@@ -22,8 +22,9 @@ import (
 const (
 	// pollEvery gives, with the loop's jitter, fewer than one poll a second, and at most 1.7 seconds between two.
 	pollEvery = 1350 * time.Millisecond
-	// slots is how many tenants' pages a queue sends at once.
-	slots = 32
+	// slots is how many tenants' pages a queue sends at once. A queue of card changes has room for two full reads.
+	slots       = 32
+	changeSlots = 2 * cardoutbox.PageUnits
 	// indexCheckEvery is how often a replica looks for a dropped index that no read has missed yet.
 	indexCheckEvery = 30 * time.Second
 
@@ -38,6 +39,7 @@ type Reader struct {
 	outbox  trigger.EventOutbox // nil if the store has none
 	changes cardoutbox.Store    // likewise
 	events  links.Events
+	prefers func(tenantID string) bool
 	logger  zerolog.Logger
 
 	newEvents                  *queue[trigger.OutboxEntry]
@@ -52,10 +54,10 @@ type Reader struct {
 	indexMissing          loop.Nudge
 }
 
-// New returns a reader for the store of events.
-func New(events links.Events, logger zerolog.Logger) *Reader {
+// New returns a reader for the store of events. prefers reports whether this replica is a tenant's preferred one.
+func New(events links.Events, prefers func(tenantID string) bool, logger zerolog.Logger) *Reader {
 	optional := capability.Of(events.Store)
-	r := &Reader{outbox: optional.Outbox, changes: optional.CardOutbox, events: events, logger: logger}
+	r := &Reader{outbox: optional.Outbox, changes: optional.CardOutbox, events: events, prefers: prefers, logger: logger}
 	var rounds []func(context.Context) error
 	if r.outbox != nil {
 		from := source[trigger.OutboxEntry]{
@@ -152,12 +154,11 @@ func (r *Reader) restoreIndexes(ctx context.Context) error {
 	return err
 }
 
-// send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if
-// another replica seems to work on them too.
-func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry, waited *backlog) (alone bool, err error) {
+// send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones.
+func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry, waited *backlog) (outcome, error) {
 	tenant, err := r.checkTenant(ctx, tenantID)
 	if err != nil {
-		return false, err
+		return outcome{}, err
 	}
 	var sent []trigger.OutboxEntry
 	if tenant.unusable == nil {
@@ -171,7 +172,7 @@ func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.Outbo
 			rejectErr = cmp.Or(r.outbox.OutboxReject(ctx, &page[i], tenant.viewer, cause.Error()), rejectErr)
 		}
 	}
-	return deleted == len(sent), errors.Join(err, deleteErr, rejectErr)
+	return outcome{shared: deleted < len(sent)}, errors.Join(err, deleteErr, rejectErr)
 }
 
 // sendValid returns the entries that are in the log, also after an error. It sets Invalid on those that Send rejects.

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 )
 
@@ -19,12 +21,30 @@ type source[E any] struct {
 	storedOf func(*E) []byte
 	// twoRuns is set if read goes through the tenants twice, once for each mark of a waiting change.
 	twoRuns bool
+	// together is set if the tenants of a read share their commands, and if replicas divide a backlog by tenant.
+	together bool
 	// pages limits the bytes of the pages that are being sent.
 	pages *budget
 	// count is nil if no backlog is measured.
 	count counter
-	// send handles a tenant's page. alone is false if another replica seems to work on it too.
-	send func(ctx context.Context, tenantID string, page []E, waited *backlog) (alone bool, err error)
+	// send handles a tenant's page.
+	send func(ctx context.Context, tenantID string, page []E, waited *backlog) (outcome, error)
+}
+
+// outcome is what the sender of a page has noticed.
+type outcome struct {
+	// shared is set if another replica seems to work on the documents too.
+	shared bool
+	// continues is set if further documents of the tenant are due.
+	continues bool
+}
+
+// tenantPage is a tenant's part of a read.
+type tenantPage[E any] struct {
+	tenantID string
+	entries  []E
+	// inBacklog is set if the pass has had a full read, and cut if that may have ended within the tenant's documents.
+	inBacklog, cut bool
 }
 
 // queue sends the pages of a source, one of each tenant at a time.
@@ -43,7 +63,11 @@ type queue[E any] struct {
 }
 
 func newQueue[E any](r *Reader, from source[E]) *queue[E] {
-	return &queue[E]{source: from, reader: r, slots: make(chan struct{}, slots), busy: make(map[string]bool), backlogs: make(map[string]*backlog)}
+	atOnce := slots
+	if from.together {
+		atOnce = changeSlots
+	}
+	return &queue[E]{source: from, reader: r, slots: make(chan struct{}, atOnce), busy: make(map[string]bool), backlogs: make(map[string]*backlog)}
 }
 
 // pollAside returns a step that polls once the reader's next poll has said whether documents are due. Pages with large
@@ -60,17 +84,18 @@ func (q *queue[E]) pollAside(latest <-chan bool) func(context.Context) error {
 }
 
 // poll makes one pass if any documents are due, and forgets the backlogs of the tenants that have no more documents.
-func (q *queue[E]) poll(ctx context.Context, due bool) error {
+func (q *queue[E]) poll(ctx context.Context, due bool) (err error) {
 	q.mu.Lock()
 	active := maps.Clone(q.busy)
 	q.mu.Unlock()
+	var paged bool
 	if due {
-		if err := q.pass(ctx, active, nil); err != nil {
+		if paged, err = q.pass(ctx, active, nil); err != nil {
 			return err
 		}
 	}
-	if due && q.twoRuns { // a position in the first run has hidden the earlier tenants of the second
-		if err := q.pass(ctx, active, slices.Collect(maps.Keys(active))); err != nil {
+	if paged && q.twoRuns { // a position in the first run has hidden the earlier tenants of the second
+		if _, err := q.pass(ctx, active, slices.Collect(maps.Keys(active))); err != nil {
 			return err
 		}
 	}
@@ -80,34 +105,52 @@ func (q *queue[E]) poll(ctx context.Context, due bool) error {
 }
 
 // pass starts to send a page of each tenant that has documents and is not in except, and adds the tenant to active. It
-// keeps no position among a tenant's documents, because transactions commit in any order.
-func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []string) error {
+// keeps no position among a tenant's documents, because transactions commit in any order. paged is set if the first
+// read was full.
+func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []string) (paged bool, err error) {
 	for after := (*string)(nil); ; {
 		q.mu.Lock()
 		busy := slices.AppendSeq(slices.Clone(except), maps.Keys(q.busy))
 		q.mu.Unlock()
 		entries, err := q.read(ctx, after, busy)
 		if err != nil || len(entries) == 0 {
-			return err
+			return paged, err
 		}
-		pages := make(map[string][]E)
+		full := q.isFull(entries)
+		paged = paged || full
+		byTenant := make(map[string][]E)
 		last := ""
 		for i := range entries {
 			last = max(last, q.positionOf(&entries[i]))
 			tenantID := q.tenantOf(&entries[i])
-			pages[tenantID] = append(pages[tenantID], entries[i])
+			byTenant[tenantID] = append(byTenant[tenantID], entries[i])
 		}
-		for _, tenantID := range slices.Sorted(maps.Keys(pages)) {
+		var pages []tenantPage[E]
+		for _, tenantID := range slices.Sorted(maps.Keys(byTenant)) {
 			if !slices.Contains(busy, tenantID) { // a query can't leave out the documents without a tenant
 				active[tenantID] = true
-				q.begin(ctx, tenantID, pages[tenantID])
+				cut := full && tenantID == q.tenantOf(&entries[len(entries)-1])
+				pages = append(pages, tenantPage[E]{tenantID: tenantID, entries: byTenant[tenantID], inBacklog: paged, cut: cut})
 			}
 		}
-		if after != nil && last <= *after {
-			return nil
+		q.beginAll(ctx, pages)
+		if !full || (after != nil && last <= *after) {
+			return paged, nil
 		}
 		after = &last
 	}
+}
+
+// isFull reports whether a read may have left documents behind.
+func (q *queue[E]) isFull(entries []E) bool {
+	if q.reader.changes == nil {
+		return true
+	}
+	units := 0
+	for i := range entries {
+		units += q.reader.changes.OutboxUnits(q.storedOf(&entries[i]))
+	}
+	return units >= cardoutbox.PageUnits
 }
 
 // positionOf returns where a pass continues after a document.
@@ -118,51 +161,88 @@ func (q *queue[E]) positionOf(e *E) string {
 	return q.reader.changes.OutboxPosition(q.storedOf(e))
 }
 
+// beginAll begins the pages of one read. As a cohort, they send one command for each step, and each continues alone if
+// that command fails or stalls (T6).
+func (q *queue[E]) beginAll(ctx context.Context, pages []tenantPage[E]) {
+	var cohort batch.Cohort
+	_, begun := cohort.Join(ctx) // the first page waits for the last
+	defer begun()
+	for _, page := range pages {
+		q.begin(ctx, &cohort, page)
+	}
+}
+
 // begin waits for a slot and for the page's bytes, and sends the page in the background.
-func (q *queue[E]) begin(ctx context.Context, tenantID string, page []E) {
+func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantPage[E]) {
+	tenantID := page.tenantID
 	readAt := q.reader.events.Store.Now()
 	waited := cmp.Or(q.backlogs[tenantID], &backlog{servedAt: q.polledAt})
 	q.backlogs[tenantID] = waited
 	size := 0
-	for i := range page {
-		size += len(q.storedOf(&page[i]))
+	for i := range page.entries {
+		size += len(q.storedOf(&page.entries[i]))
 	}
 	q.slots <- struct{}{}
 	held := q.pages.take(tenantID, size)
 	q.mu.Lock()
 	q.busy[tenantID] = true
 	q.mu.Unlock()
+	leave := func() {}
+	if q.together {
+		ctx, leave = cohort.Join(ctx)
+	}
 	q.reader.senders.Go(func() {
-		defer q.end(tenantID)
-		var alone bool
+		var result outcome
+		hasMore := func() bool { return page.cut || result.continues }
+		defer func() { q.end(tenantID, hasMore()) }()
 		err := loop.Safely(func() (err error) {
 			defer func() {
-				clear(page) // the pause below must not keep the documents
+				leave()
+				clear(page.entries) // the pause below must not keep the documents
 				held.release()
 				<-q.slots
 			}()
-			if err := waited.measure(ctx, q.count, tenantID, readAt); err != nil {
-				return err
-			}
-			if alone, err = q.send(ctx, tenantID, page, waited); err == nil {
-				waited.servedAt = q.reader.events.Store.Now()
-			}
+			result, err = q.serve(ctx, page, waited, readAt)
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
 			q.reader.noticeMissingIndex(err)
 			q.reader.logger.Warn().Err(err).Str("tenant", tenantID).Msg("outbox: a tenant's events could not be sent; will retry")
 		}
-		if err != nil || !alone {
+		if err != nil || (result.shared && (hasMore() || page.inBacklog)) {
 			new(loop.Nudge).Wait(ctx, loop.Jitter(q.reader.Interval))
 		}
 	})
 }
 
-// end lets polls read the tenant's documents again.
-func (q *queue[E]) end(tenantID string) {
+// serve sends a page, unless it is part of a backlog that another replica works on. The result is shared only if this
+// replica should give way.
+func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlog, readAt time.Time) (result outcome, err error) {
+	if err := waited.measure(ctx, q.count, page.tenantID, readAt); err != nil {
+		return result, err
+	}
+	switch {
+	case q.together && q.reader.prefers(page.tenantID):
+		result, err = q.send(ctx, page.tenantID, page.entries, waited)
+		result.shared = false
+	case q.together && page.inBacklog && waited.isLeft(q.storedOf(&page.entries[0])):
+		result.shared = true
+	default:
+		result, err = q.send(ctx, page.tenantID, page.entries, waited)
+		waited.takenOver = waited.takenOver && !result.shared
+	}
+	if err == nil {
+		waited.servedAt = q.reader.events.Store.Now()
+	}
+	return result, err
+}
+
+// end lets polls read the tenant's documents again. Without pollNow, they wait for the next poll, and share its commands.
+func (q *queue[E]) end(tenantID string, pollNow bool) {
 	q.mu.Lock()
 	delete(q.busy, tenantID)
 	q.mu.Unlock()
-	q.reader.Wake()
+	if pollNow {
+		q.reader.Wake()
+	}
 }
