@@ -101,6 +101,7 @@ func (o *oracle) checkWritten(action *moment, want facts) {
 	})
 	for _, fact := range action.before.differences(want) {
 		contested := slices.ContainsFunc(others, func(m moment) bool { return o.competes(&m, fact) })
+		countException("contestedWrite", &contested)
 		contested = contested || o.crossedByList(action, fact)
 		o.expect(contested || seen.before[fact] == want[fact], action.by+" did not change the issue", "%s at %s", fact, action.at)
 	}

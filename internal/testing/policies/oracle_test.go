@@ -238,7 +238,8 @@ func (o *oracle) checkTimerFires(name string, t timer) {
 
 // lostCrossing reports whether the issue really did not meet a condition just before a time, because the write of
 // an action had arrived after a person's change of the same fact. The spans assume that the person wins.
-func (o *oracle) lostCrossing(holds condition, at time.Duration) bool {
+func (o *oracle) lostCrossing(holds condition, at time.Duration) (applies bool) {
+	defer countException("lostCrossing", &applies)
 	actual := o.issue
 	if next := o.between(at, o.end); len(next) > 0 {
 		actual = next[0].before
@@ -297,8 +298,10 @@ func (o *oracle) checkLastChanges() {
 			}
 			return m.action && m.at >= last.at-o.write
 		})
+		countException("crossedLastChange", &crossed)
 		crossed = crossed || o.crossedByList(&last, fact)
 		replaced := o.tracker == linear && fact[0] == '@' && !o.issue[fact] && !unassigned(o.issue)
+		countException("replacedAssignee", &replaced)
 		o.expect(crossed || replaced || o.issue[fact] == last.after[fact], "a change was lost", "%s at %s", fact, last.at)
 	}
 }
