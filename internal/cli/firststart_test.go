@@ -170,7 +170,7 @@ func TestFirstStartOfTwoReplicas(t *testing.T) {
 	asked := serve("--sign-in-link")
 	plain := serve()
 	asked.out.await(t, "/sign-in/")
-	plain.out.await(t, "there is no admin token")
+	plain.out.await(t, "to use the API, create an admin token")
 	link := find(t, asked.out.String(), `(/sign-in/\S+)`)
 	base := "http://" + find(t, plain.err.String(), `"listen":"([^"]+)"`)
 	stop(asked)
@@ -188,7 +188,7 @@ func TestFirstStartOfTwoReplicas(t *testing.T) {
 	hint := find(t, restart(), "`triggerd (tokens create .*)`") // a browser's session is no token for the API
 	r := command(t, append(words(hint), "--mongo-uri", testdb.URI(t))...)
 	require.Zero(t, r.code, r.err)
-	require.NotContains(t, restart(), "no admin token")
+	require.NotContains(t, restart(), "create an admin token")
 }
 
 // requireSharedLink opens a sign-in link at a replica that did not print it.

@@ -31,7 +31,7 @@ func (c *ServeCmd) explainFirstToken(ctx context.Context, store trigger.Store, s
 	if c.Database != "" {
 		command += " --database " + output.ShellWord(c.Database)
 	}
-	_ = std.Say("there is no admin token: to create one, run `%s` with this server's TRIGGERD_MONGO_URI (--mongo-uri)", command)
+	_ = std.Say("to use the API, create an admin token: run `%s` with this server's TRIGGERD_MONGO_URI (--mongo-uri)", command)
 }
 
 // printSignInLink prints a link to the web UI. On MongoDB, every replica accepts it.
