@@ -11,6 +11,8 @@ import (
 
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
 //go:generate go test -run TestConfigurationDoc . -update-docs
@@ -27,6 +29,18 @@ const ownTableFrom = 5
 
 // formatFlags are the shared flags that are too frequent to name for each command.
 var formatFlags = []string{"`--output`", "`--json`"}
+
+// fieldFlags are the flags of a group's create and edit that set one field of triggers.yaml to their value. The reference
+// links to the fields instead of describing each twice.
+var fieldFlags = map[string]string{
+	"triggers": "title bot on.board on.cards on.from on.to on.command on.schedule on.zone missed overlap when mode to_column consume rank " +
+		"max_per_minute max_per_card rounds approve for idle digest feed compact wait_for_blockers order on_leave outsiders",
+	"bots": "kind url method replay retry_for rate record body for_members title answer.statuses amqp.exchange amqp.routing_key reports " +
+		"silent_after max_running max_duration retry_runs may route stop_url",
+	"connections": "board columns.open columns.closed columns.not_planned pull_requests import_closed comments commands blockers project " +
+		"app_id link_pull_requests writes.close_pull_requests attribution auth auth_header event.kind event.id event.card event.each " +
+		"event.when status_labels",
+}
 
 // docFlag is a flag's row in the reference. Flags that compare equal are listed once.
 type docFlag struct{ name, short, variables, value, help string }
@@ -64,6 +78,7 @@ func docFlags(leaf *kong.Node) (out []docFlag) {
 // flagReference renders the commands in groups, such as `triggerd bots`.
 type flagReference struct {
 	strings.Builder
+	t      *testing.T
 	groups []*kong.Node
 	// connection are the flags that choose a server or database; shared are other frequent ones.
 	connection, shared []docFlag
@@ -248,7 +263,32 @@ func (r *flagReference) group(group *kong.Node) {
 		r.table(own)
 		return
 	}
-	r.flagsByCommands(own, users)
+	r.flagsByCommands(r.linkFields(group.Name, own, users), users)
+}
+
+// linkFields lists a group's fieldFlags, and returns its other flags.
+func (r *flagReference) linkFields(group string, flags []docFlag, users map[docFlag][]string) []docFlag {
+	if fieldFlags[group] == "" {
+		return flags
+	}
+	_, fields, _ := strings.Cut(manual.Read(r.t, "docs/reference/triggers-yaml.md").Text, "\n## "+strings.ToUpper(group[:1])+group[1:]+"\n")
+	fields, _, _ = strings.Cut(fields, "\n## ")
+	var listed []string
+	for field := range strings.FieldsSeq(fieldFlags[group]) {
+		require.Contains(r.t, fields, "| `"+field+"` |")
+		nameOf := func(text string) string { return "`--" + strings.NewReplacer("_", "-", ".", "-").Replace(text) + "`" }
+		_, withoutParent, _ := strings.Cut(field, ".")
+		at := slices.IndexFunc(flags, func(f docFlag) bool {
+			isNamed := f.name == nameOf(field) || f.name == nameOf(withoutParent)
+			return isNamed && slices.Equal(users[f], []string{"create", "edit"})
+		})
+		require.GreaterOrEqual(r.t, at, 0, "%s has no flag for %s", group, field)
+		require.Empty(r.t, flags[at].short+flags[at].variables+flags[at].value, "the flag for %s needs its own row", field)
+		listed = append(listed, flags[at].name)
+		flags = slices.Delete(flags, at, at+1)
+	}
+	fmt.Fprintf(r, "\nThese flags of `create` and `edit` set the [field](triggers-yaml.md#%s) with their name: %s.\n", group, strings.Join(listed, ", "))
+	return flags
 }
 
 // flagsByCommands writes a table for each set of commands that has many flags, and one table for the other flags.
@@ -284,7 +324,7 @@ func reference(t *testing.T) string {
 	var c cli
 	parser, err := newParser(&c, nil)
 	require.NoError(t, err)
-	var r flagReference
+	r := flagReference{t: t}
 	for _, group := range parser.Model.Children {
 		if !group.Hidden {
 			r.groups = append(r.groups, group)

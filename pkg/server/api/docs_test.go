@@ -18,7 +18,7 @@ import (
 
 const apiExamples = "docs/reference/api.md"
 
-var boardLine = regexp.MustCompile(`^curl -H "\$AUTH"(?: -H 'If-Match: ETAG')?(?: -X ([A-Z]+))? "\$API(/[^"]*)"(?: -H "\$JSON" -d '([^']*)')?$`)
+var boardLine = regexp.MustCompile(`^api(?: -H 'If-Match: ETAG')?(?: -X ([A-Z]+))? "\$API(/[^"]*)"(?: -d '([^']*)')?$`)
 
 // An editor can make the example calls for boards and cards, in their order except for the deletions.
 func TestCallsOfTheBoardDocs(t *testing.T) {
@@ -28,7 +28,7 @@ func TestCallsOfTheBoardDocs(t *testing.T) {
 	editor := b.role(t, trigger.RoleEditor, "acme", "ops")
 	calls, deletes := 0, []string{}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "curl ") {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "api ") {
 			continue
 		}
 		m := boardLine.FindStringSubmatch(line)
@@ -59,7 +59,7 @@ func TestCallsOfTheBoardDocs(t *testing.T) {
 	require.Greater(t, calls, 15)
 }
 
-var curlLine = regexp.MustCompile(`^curl -H "\$AUTH"(?: -X ([A-Z]+))? "\$API(/[^"]*)"(?:( -H "\$JSON")? -d '([^']*)')?$`)
+var curlLine = regexp.MustCompile(`^api(?: -X ([A-Z]+))? "\$API(/[^"]*)"(?: -d '([^']*)')?$`)
 
 // An editor can make the example calls for launches.
 func TestCallsOfTheOpsDocs(t *testing.T) {
@@ -67,16 +67,15 @@ func TestCallsOfTheOpsDocs(t *testing.T) {
 	t.Parallel()
 	text := manual.Read(t, apiExamples).Section(t, "Launches")
 	// By itself, curl's -d sends the Content-Type of a form.
-	require.Regexp(t, `(?m)^JSON='Content-Type: application/json'$`, manual.Read(t, apiExamples).Text)
+	require.Regexp(t, `(?m)^api\(\) \{ curl .* -H 'Content-Type: application/json' "\$@"; \}$`, manual.Read(t, apiExamples).Text)
 	calls := 0
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "curl ") {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "api ") {
 			continue
 		}
 		m := curlLine.FindStringSubmatch(line)
 		require.NotNil(t, m, "this test can't read: %s", line)
 		calls++
-		require.Equal(t, m[4] != "", m[3] != "", "a body has its type: %s", line)
 		b := setup(t)
 		b.Subscribe(t)
 		state := trigger.StateFailed
@@ -93,7 +92,7 @@ func TestCallsOfTheOpsDocs(t *testing.T) {
 		})
 		require.NoError(t, err)
 		fill := strings.NewReplacer("ship~m2x7ab", "greet", "ship", "greet", "BULK", bulk.ID, "DIGEST", bulk.Digest, "fixer", servertest.BotID)
-		c := call{method: m[1], path: "/v1/tenants/acme" + fill.Replace(m[2]), body: fill.Replace(m[4])}
+		c := call{method: m[1], path: "/v1/tenants/acme" + fill.Replace(m[2]), body: fill.Replace(m[3])}
 		if c.method == "" {
 			c.method = http.MethodGet
 		}
@@ -103,7 +102,7 @@ func TestCallsOfTheOpsDocs(t *testing.T) {
 	require.Greater(t, calls, 10)
 }
 
-var storyLine = regexp.MustCompile(`^curl -H "\$AUTH"(?: -X ([A-Z]+))?(?: -H 'If-Match: ([^']+)')? "\$API(/[^"]*)"(?:( -H "\$JSON")? -d '([^']*)')?$`)
+var storyLine = regexp.MustCompile(`^api(?: -X ([A-Z]+))?(?: -H 'If-Match: ([^']+)')? "\$API(/[^"]*)"(?: -d '([^']*)')?$`)
 
 // The example calls for the configuration work in their order.
 func TestCallsOfTheSubscriptionsDoc(t *testing.T) {
@@ -115,18 +114,17 @@ func TestCallsOfTheSubscriptionsDoc(t *testing.T) {
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	calls := 0
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "curl ") {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "api ") {
 			continue
 		}
 		m := storyLine.FindStringSubmatch(line)
 		require.NotNil(t, m, "this test can't read: %s", line)
-		require.Equal(t, m[5] != "", m[4] != "", "a body has its type: %s", line)
 		calls++
 		method := m[1]
 		if method == "" {
 			method = http.MethodGet
 		}
-		a := b.ask(t, editor, method, "acme"+m[3], m[5], strings.Replace(m[2], "ETAG", "*", 1))
+		a := b.ask(t, editor, method, "acme"+m[3], m[4], strings.Replace(m[2], "ETAG", "*", 1))
 		require.Less(t, a.Status, 300, "%s\n%s", line, a.Body)
 	}
 	require.Greater(t, calls, 18)

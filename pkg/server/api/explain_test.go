@@ -180,13 +180,13 @@ func TestCallsOfTheExplainDocs(t *testing.T) {
 	viewer, calls := b.token(t, "acme"), 0
 	fill := strings.NewReplacer("=ship", "=greet", "/ship/", "/greet/", "octo%2Fhello%2312", url.QueryEscape(issueName), "octo,hello%2312", urlpath.Segment(issueName), "fixer", servertest.BotID)
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "curl ") {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "api ") {
 			continue
 		}
 		m := curlLine.FindStringSubmatch(line)
 		require.NotNil(t, m, "this test can't read: %s", line)
 		calls++
-		a := b.write(t, viewer, call{method: cmp.Or(m[1], http.MethodGet), path: "/v1/tenants/acme" + fill.Replace(m[2]), body: fill.Replace(m[4])})
+		a := b.write(t, viewer, call{method: cmp.Or(m[1], http.MethodGet), path: "/v1/tenants/acme" + fill.Replace(m[2]), body: fill.Replace(m[3])})
 		require.Equal(t, 200, a.Status, "%s\n%s", line, a.Body)
 	}
 	require.Equal(t, 7, calls)
