@@ -65,6 +65,6 @@ func TestAProbeGetsNoPermissionAndCounts(t *testing.T) {
 	})
 	require.ErrorContains(t, err, unknownError)
 	require.Equal(t, cause.Card, cause.Of(err))
-	require.Contains(t, c.script.Prompts(), manual.Example(t, "docs/agents.md", "test of the connection"))
+	require.Contains(t, c.script.Prompts(), manual.Example(t, "docs/dev/internal-limits.md", "test of the connection"))
 	require.NoFileExists(t, filepath.Join(c.dir, "a"))
 }
