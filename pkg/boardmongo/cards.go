@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -257,25 +258,13 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 			deleted = append(deleted, docKey(tenantID, card.ID))
 		}
 	}
-	left := bson.D{{Key: "$filter", Value: bson.D{
-		{Key: "input", Value: bson.D{{Key: "$ifNull", Value: bson.A{"$pending", bson.A{}}}}},
-		{Key: "as", Value: "e"},
-		{Key: "cond", Value: bson.D{{Key: "$not", Value: bson.A{bson.D{{Key: "$in", Value: bson.A{"$$e.eid", literal(eids)}}}}}}},
-	}}}
-	// pending_at is removed with the last event. A deleted card keeps it, so that the
-	// sweeper finds the card if its document is not removed below.
-	settled := bson.D{{Key: "$and", Value: bson.A{
-		bson.D{{Key: "$eq", Value: bson.A{"$pending", bson.A{}}}},
-		bson.D{{Key: "$ne", Value: bson.A{"$deleted", true}}},
-	}}}
-	remove := mongo.Pipeline{
-		{{Key: "$set", Value: bson.D{{Key: "pending", Value: left}}}},
-		{{Key: "$set", Value: bson.D{{Key: "pending_at", Value: bson.D{{Key: "$cond", Value: bson.A{settled, "$$REMOVE", "$pending_at"}}}}}}},
-	}
 	// Behind a router, an update of many documents would keep the driver from retrying the other writes. Between a light
 	// load and saturation, the removal would only delay the writes that precede a launch.
-	shared := s.Chained(s) != nil || (s.SharingDelay() > 0 && !s.router.Load())
-	if _, err := s.write(ctx, write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !shared, update: remove}); err != nil {
+	crowded := s.SharingDelay() > 0 || batch.InCohort(ctx)
+	shared := s.Chained(s) != nil || (crowded && !s.router.Load())
+	w := write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !shared, update: withoutPending(literal(eids))}
+	w = s.mergeIn(ctx, w, template{kind: "pending", values: bson.A{eids}, update: func(v bson.A) mongo.Pipeline { return withoutPending(v[0]) }})
+	if _, err := s.write(ctx, w); err != nil {
 		return fmt.Errorf("remove pending events from %d cards of %s: %w", len(keys), tenantID, err)
 	}
 	if len(deleted) == 0 {
@@ -289,6 +278,25 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 		return fmt.Errorf("remove %d deleted cards of %s: %w", len(deleted), tenantID, err)
 	}
 	return nil
+}
+
+// withoutPending returns the update that removes some pending events. eids is the expression for their ids.
+func withoutPending(eids any) mongo.Pipeline {
+	left := bson.D{{Key: "$filter", Value: bson.D{
+		{Key: "input", Value: bson.D{{Key: "$ifNull", Value: bson.A{"$pending", bson.A{}}}}},
+		{Key: "as", Value: "e"},
+		{Key: "cond", Value: bson.D{{Key: "$not", Value: bson.A{bson.D{{Key: "$in", Value: bson.A{"$$e.eid", eids}}}}}}},
+	}}}
+	// pending_at is removed with the last event. A deleted card keeps it, so that the
+	// sweeper finds the card if its document is not removed below.
+	settled := bson.D{{Key: "$and", Value: bson.A{
+		bson.D{{Key: "$eq", Value: bson.A{"$pending", bson.A{}}}},
+		bson.D{{Key: "$ne", Value: bson.A{"$deleted", true}}},
+	}}}
+	return mongo.Pipeline{
+		{{Key: "$set", Value: bson.D{{Key: "pending", Value: left}}}},
+		{{Key: "$set", Value: bson.D{{Key: "pending_at", Value: bson.D{{Key: "$cond", Value: bson.A{settled, "$$REMOVE", "$pending_at"}}}}}}},
+	}
 }
 
 // CardsPending implements tracker.CardStore.

@@ -54,7 +54,8 @@ func (c chainStore) BatchWrite(ctx context.Context, rows []trigger.Effect, curso
 	if err != nil {
 		return nil, false
 	}
-	applied := c.s.writeChained(ctx, insert, cursorWrite(cursor.Have, cursor.Next, cursor.Wait))
+	move, _ := cursorWrite(cursor.Have, cursor.Next, cursor.Wait)
+	applied := c.s.writeChained(ctx, insert, move)
 	if applied == 0 {
 		return nil, false
 	}

@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/bsondoc"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,7 +34,7 @@ func (s *Store) SeqReserve(ctx context.Context, tenantID string, n int, lost boo
 		}}}
 		set = append(set, bson.E{Key: "patience_ms", Value: bson.D{{Key: "$min", Value: bson.A{doubled, trigger.PatienceMax.Milliseconds()}}}})
 	}
-	seq, cursor, err := s.advanceSeq(ctx, tenantID, int64(n), set)
+	seq, cursor, err := s.advanceSeq(ctx, tenantID, int64(n), set, fmt.Sprintf("allocate %d %d %t", n, hold, lost))
 	if err != nil {
 		return 0, 0, fmt.Errorf("allocate %d seqs of %s: %w", n, tenantID, err)
 	}
@@ -54,6 +55,11 @@ func allocation(n int, hold time.Duration) bson.D {
 func (s *Store) HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, error) {
 	fail := func(err error) (trigger.Lifted, error) {
 		return trigger.Lifted{}, fmt.Errorf("lift head of %s: %w", tenantID, err)
+	}
+	if batch.InCohort(ctx) && !s.router.Load() { // a relay, which needs no Lifted.Log of an existing head
+		if head := s.soundHead(ctx, tenantID); head != nil {
+			return trigger.Lifted{From: head.Seq, To: head.Seq}, nil
+		}
 	}
 	data, err := s.extentOf(ctx, tenantID)
 	if err != nil {

@@ -59,9 +59,9 @@ func (s *Store) HeadList(ctx context.Context, afterTenantID string, limit int) (
 }
 
 // fromNow returns the expression for the database's time plus d.
-func fromNow(d time.Duration) bson.D {
-	return bson.D{{Key: "$add", Value: bson.A{"$$NOW", d.Milliseconds()}}}
-}
+func fromNow(d time.Duration) bson.D { return msFromNow(d.Milliseconds()) }
+
+func msFromNow(ms any) bson.D { return bson.D{{Key: "$add", Value: bson.A{"$$NOW", ms}}} }
 
 // HeadUpdate implements trigger.Heads. A pipeline computes dirty and drain_after from
 // the stored seq and the database's time.
@@ -69,20 +69,35 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 	if next.Cursor < have.Cursor {
 		return false, nil
 	}
-	return s.write(ctx, cursorWrite(have, next, wait))
+	w, onlyMoves := cursorWrite(have, next, wait)
+	if onlyMoves {
+		values := bson.A{w.proof[0].Value, have.Cursor, next.Cursor, wait.Milliseconds()}
+		w = s.mergeIn(ctx, w, template{kind: "cursor", values: values, update: func(v bson.A) mongo.Pipeline {
+			set, conditions := cursorMove(v[1], v[2], v[3])
+			return replaceIf(nextHead(bson.A{v[0]}, set), conditions...)
+		}})
+	}
+	return s.write(ctx, w)
 }
 
-// cursorWrite returns the write of HeadUpdate.
-func cursorWrite(have, next *trigger.Head, wait time.Duration) write {
-	conditions := []bson.D{
-		numberIs("cursor", have.Cursor),
-		{{Key: "$gte", Value: bson.A{"$seq", next.Cursor}}},
+// cursorMove returns the fields and the conditions that move a cursor. Its arguments are numbers or expressions.
+func cursorMove(from, to, waitMS any) (set bson.D, conditions []bson.D) {
+	conditions = []bson.D{
+		numberIs("cursor", from),
+		{{Key: "$gte", Value: bson.A{"$seq", to}}},
 	}
-	set := bson.D{
-		{Key: "cursor", Value: next.Cursor},
-		{Key: "dirty", Value: bson.D{{Key: "$gt", Value: bson.A{"$seq", next.Cursor}}}},
-		{Key: "drain_after", Value: fromNow(wait)},
+	set = bson.D{
+		{Key: "cursor", Value: to},
+		{Key: "dirty", Value: bson.D{{Key: "$gt", Value: bson.A{"$seq", to}}}},
+		{Key: "drain_after", Value: msFromNow(waitMS)},
 	}
+	return set, conditions
+}
+
+// cursorWrite returns the write of HeadUpdate, and whether that is only a cursorMove.
+func cursorWrite(have, next *trigger.Head, wait time.Duration) (_ write, onlyMoves bool) {
+	set, conditions := cursorMove(have.Cursor, next.Cursor, wait.Milliseconds())
+	ofMove := len(set)
 	if next.HoleUpTo != have.HoleUpTo {
 		conditions = append(conditions, numberIs("hole_up_to", have.HoleUpTo))
 		set = append(set, bson.E{Key: "hole_up_to", Value: next.HoleUpTo}, bson.E{Key: "hole_since", Value: next.HoleSince})
@@ -93,8 +108,8 @@ func cursorWrite(have, next *trigger.Head, wait time.Duration) write {
 	}
 	proof := newProof()
 	if next.Metered != nil { // the cursor may stay, so only the proof keeps a resent write from adding twice
-		conditions = append(conditions, op("$not", op("$in", proof[0], lastWrites)))
+		conditions = append(conditions, lacksProof(proof[0]))
 		set = append(set, bson.E{Key: "member_usage", Value: usagePlus(next.Metered)})
 	}
-	return headWrite(have.TenantID, proof, set, conditions...)
+	return headWrite(have.TenantID, proof, set, conditions...), len(set) == ofMove
 }

@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
 )
 
@@ -82,16 +83,19 @@ func (g *seqGuesses) taken(tenantID string, seq int64) bool {
 
 // advanceSeq applies set, which adds n to a head's seq, and returns the new seq, and the cursor if known.
 // findAndModify can't share a command, so it comes last. A compare-and-swap can, while no other replica
-// allocates. Otherwise a busy store writes the head and reads it back, both in shared commands.
-func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (seq, cursor int64, err error) {
+// allocates. Otherwise a busy store writes the head and reads it back, both in shared commands. So does a cohort,
+// which a wrong guess would split. kind is equal for equal values of set.
+func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D, kind string) (seq, cursor int64, err error) {
 	before, likely, end := s.seqs.begin(tenantID, n)
 	defer func() { end(seq) }()
 	applied := false
-	if likely && s.hasBulkWrite.Load() {
+	gathered := batch.InCohort(ctx)
+	if likely && !gathered && s.hasBulkWrite.Load() {
 		applied, err = s.write(ctx, headWrite(tenantID, newProof(), set, numberIs("seq", before)))
 	}
-	if !applied && err == nil && s.hasBulkWrite.Load() && s.writes.Delay() > 0 {
-		before, cursor, err = s.updateAndReadHead(ctx, tenantID, set)
+	shares := s.hasBulkWrite.Load() && (gathered || s.writes.Delay() > 0)
+	if !applied && err == nil && shares {
+		before, cursor, err = s.updateAndReadHead(ctx, tenantID, set, kind)
 		applied = err == nil
 	}
 	if applied {
@@ -109,10 +113,13 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 
 // updateAndReadHead sets fields of a head, and returns the seq that the write found, and the cursor.
 // The write records that seq after its proof. It is not applied a second time while the proof is there.
-func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson.D) (before, cursor int64, err error) {
+func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson.D, kind string) (before, cursor int64, err error) {
 	id := rand.Int64() //nolint:gosec // no secret
-	fresh := bson.D{{Key: "$not", Value: bson.D{{Key: "$in", Value: bson.A{id, lastWrites}}}}}
-	if _, err := s.write(ctx, headWrite(tenantID, bson.A{id, "$seq"}, set, fresh)); err != nil {
+	w := s.mergeIn(ctx, headWrite(tenantID, bson.A{id, "$seq"}, set, lacksProof(id)), template{
+		kind: kind, values: bson.A{id},
+		update: func(v bson.A) mongo.Pipeline { return replaceIf(nextHead(bson.A{v[0], "$seq"}, set), lacksProof(v[0])) },
+	})
+	if _, err := s.write(ctx, w); err != nil {
 		return 0, 0, err
 	}
 	docs, err := s.findShared(ctx, lookup{coll: collHeads, field: "_id"}, tenantID, tenantID)
@@ -128,6 +135,11 @@ func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson
 		return 0, 0, errUnconfirmed
 	}
 	return head.LastWrites[at+1], head.Cursor, nil
+}
+
+// lacksProof returns the condition that a head's last_writes lack a number.
+func lacksProof(id any) bson.D {
+	return bson.D{{Key: "$not", Value: bson.D{{Key: "$in", Value: bson.A{id, lastWrites}}}}}
 }
 
 // newProof returns the numbers of a headWrite that needs only its proof.

@@ -33,6 +33,9 @@ type write struct {
 	// to an existing document.
 	orFail any
 	chain  *writeChain // if set, it has the writes
+	// template, if set, lets the update share a statement. merge is set for such a statement.
+	template *template
+	merge    *merge
 }
 
 var (
@@ -83,8 +86,8 @@ func replaceIf(next any, conditions ...bson.D) mongo.Pipeline {
 	return mongo.Pipeline{{{Key: "$replaceWith", Value: bson.D{{Key: "$cond", Value: choice}}}}}
 }
 
-// numberIs returns the condition that a field has a value. A zero may not be stored.
-func numberIs(path string, n int64) bson.D {
+// numberIs returns the condition that a field equals a number or an expression. A zero may not be stored.
+func numberIs(path string, n any) bson.D {
 	return bson.D{{Key: "$eq", Value: bson.A{bson.D{{Key: "$ifNull", Value: bson.A{"$" + path, 0}}}, n}}}
 }
 
@@ -96,7 +99,10 @@ func (s *Store) write(ctx context.Context, w write) (bool, error) {
 		return s.writeAlone(ctx, w)
 	}
 	applied, err := s.writes.Do(ctx, s.shardKey(w.coll, w.tenantID), w.tenantID, w, s.sendWrites)
-	if errors.Is(err, errNotSent) {
+	switch partly := errors.Is(err, errPartlySent); {
+	case partly && !w.many:
+		return s.writeAgain(ctx, w)
+	case partly, errors.Is(err, errNotSent):
 		return s.writeAlone(ctx, w)
 	}
 	return applied, err
@@ -156,10 +162,24 @@ func (s *Store) writeAgain(ctx context.Context, w write) (bool, error) {
 // statements would delay the others by one command for each (T6).
 const sharedAttempts = 4
 
-// writeTogether sends the calls in one command. The calls after a rejected statement share another one.
+// writeTogether sends the calls in one command, and those with one template in one statement.
 func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bool]) error {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
+	calls = mergeCalls(calls)
+	if err := s.writeInAttempts(ctx, calls); err != nil {
+		return err
+	}
+	for _, c := range calls {
+		if c.In.merge != nil {
+			s.splitResult(ctx, c.In.merge, c.Err != nil)
+		}
+	}
+	return nil
+}
+
+// writeInAttempts sends the calls in one command. The calls after a rejected statement share another one.
+func (s *Store) writeInAttempts(ctx context.Context, calls []*batch.Call[write, bool]) error {
 	// The server inserts adjacent documents of a collection in one step. Chains are the likeliest to stop, and come last.
 	slices.SortStableFunc(calls, func(a, b *batch.Call[write, bool]) int {
 		return cmp.Or(cmp.Compare(len(a.In.links()), len(b.In.links())), cmp.Compare(a.In.coll, b.In.coll), cmp.Compare(len(a.In.docs), len(b.In.docs)))
@@ -207,6 +227,9 @@ func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, boo
 				return i, nil
 			}
 			c.Out = w.update == nil || res.UpdateResults[end-1].ModifiedCount > 0
+			if w.merge != nil {
+				w.merge.modified = res.UpdateResults[end-1].ModifiedCount
+			}
 			if c.Out && c.In.chain != nil {
 				c.In.chain.applied.Add(1)
 			}

@@ -50,7 +50,11 @@ type heldCall struct {
 type memberKey struct{}
 
 // Join returns the context of a new member, for one task. The task must call leave after its last call.
+// A nil cohort returns ctx.
 func (c *Cohort) Join(ctx context.Context) (_ context.Context, leave func()) {
+	if c == nil {
+		return ctx, func() {}
+	}
 	m := &member{cohort: c}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,6 +67,19 @@ func (c *Cohort) Join(ctx context.Context) (_ context.Context, leave func()) {
 
 // InCohort reports whether the calls of a context are gathered with those of other tasks.
 func InCohort(ctx context.Context) bool { return memberOf(ctx) != nil }
+
+// CohortOf returns the cohort of a context, or nil.
+func CohortOf(ctx context.Context) *Cohort {
+	if m := memberOf(ctx); m != nil {
+		return m.cohort
+	}
+	return nil
+}
+
+// Unheld returns a context whose calls no cohort holds. Use it under a lock that other members may wait for.
+func Unheld(ctx context.Context) context.Context {
+	return context.WithValue(ctx, memberKey{}, (*member)(nil))
+}
 
 // Fork runs f n times concurrently, and waits for all. They are members in the caller's place, or form a new cohort.
 func Fork(ctx context.Context, n int, f func(context.Context)) {

@@ -13,6 +13,7 @@ var corePackages = []string{
 	"./internal/testing/application",
 	"./internal/testing/customevents",
 	"./internal/testing/enginetest",
+	"./internal/testing/manytenants",
 	"./internal/undo",
 	"./pkg/boardmem",
 	"./pkg/boardmongo",

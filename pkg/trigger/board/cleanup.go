@@ -18,6 +18,9 @@ const (
 	// cleanupDelay is about how long relayed events stay on their cards. It is well below SweepAfterDefault. Jitter
 	// keeps the commands of tenants that became busy together from arriving in bursts.
 	cleanupDelay = 1600 * time.Millisecond
+	// cohortCleanupDelay replaces cleanupDelay for the events of cohorts, which need no time to find company. The
+	// rules' actions still come first, so that one removal serves their events too.
+	cohortCleanupDelay = 500 * time.Millisecond
 	// cleanupPatience is how long the removal then waits for a command that it can share.
 	cleanupPatience = 200 * time.Millisecond
 	// rememberedMax bounds each of the maps with which a board saves commands.
@@ -31,15 +34,17 @@ var cleanupTimeout = batch.Limit{Commands: 10, Min: 3 * time.Second, Max: 10 * t
 // then the cards are as a crash after the insert leaves them (E3, nothing is lost). It works only while
 // a sweeper runs, so that a short-lived program leaves nothing behind.
 type cleanup struct {
-	mu      sync.Mutex
-	store   tracker.CardStore // nil while no sweeper runs
-	tenants map[string]*tenantCleanup
-	events  int
-	running sync.WaitGroup
+	mu    sync.Mutex
+	store tracker.CardStore // nil while no sweeper runs
+	// removals has one for each tenant, and under "" one for the events of cohorts, whose tenants share a command.
+	removals map[string]*removal
+	events   int
+	running  sync.WaitGroup
 }
 
-type tenantCleanup struct {
-	cards  map[string]*tracker.Card // with only their ids and the eids to remove
+// removal has the events that are removed at one time.
+type removal struct {
+	cards  map[string]map[string]*tracker.Card // by tenant and id, with only the eids to remove
 	events int
 	timer  *time.Timer
 }
@@ -48,8 +53,8 @@ func (c *cleanup) start(store tracker.CardStore) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.store = store
-	if c.tenants == nil {
-		c.tenants = make(map[string]*tenantCleanup)
+	if c.removals == nil {
+		c.removals = make(map[string]*removal)
 	}
 }
 
@@ -57,9 +62,9 @@ func (c *cleanup) start(store tracker.CardStore) {
 func (c *cleanup) stop(context.Context) {
 	c.mu.Lock()
 	c.store = nil
-	for _, t := range c.tenants {
-		if t.timer.Stop() {
-			t.timer.Reset(0)
+	for _, r := range c.removals {
+		if r.timer.Stop() {
+			r.timer.Reset(0)
 		}
 	}
 	c.mu.Unlock()
@@ -67,42 +72,69 @@ func (c *cleanup) stop(context.Context) {
 }
 
 // add reports whether the event will be removed from the card later. Otherwise the caller removes it.
-func (c *cleanup) add(card *tracker.Card, eid string) bool {
+func (c *cleanup) add(ctx context.Context, card *tracker.Card, eid string) bool {
+	key := card.TenantID
+	delay := cleanupDelay
+	if batch.InCohort(ctx) {
+		key = ""
+		delay = cohortCleanupDelay
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.store == nil || c.events >= rememberedMax || len(card.Pending) >= tracker.PendingMax/8 {
 		return false
 	}
-	t := c.tenants[card.TenantID]
-	if t == nil {
-		store, tenantID := c.store, card.TenantID
-		t = &tenantCleanup{cards: make(map[string]*tracker.Card)}
-		c.tenants[tenantID] = t
+	r := c.removals[key]
+	if r == nil {
+		store := c.store
+		r = &removal{cards: make(map[string]map[string]*tracker.Card)}
+		c.removals[key] = r
 		c.running.Add(1)
-		t.timer = time.AfterFunc(loop.Jitter(cleanupDelay), task.Guard(nil, func() { c.remove(store, tenantID) }))
+		r.timer = time.AfterFunc(loop.Jitter(delay), task.Guard(nil, func() { c.remove(store, key) }))
 	}
-	if t.cards[card.ID] == nil {
-		t.cards[card.ID] = &tracker.Card{TenantID: card.TenantID, ID: card.ID}
+	if r.cards[card.TenantID] == nil {
+		r.cards[card.TenantID] = make(map[string]*tracker.Card)
 	}
-	t.cards[card.ID].Pending = append(t.cards[card.ID].Pending, tracker.BoardEvent{EID: eid})
-	t.events++
+	cards := r.cards[card.TenantID]
+	if cards[card.ID] == nil {
+		cards[card.ID] = &tracker.Card{TenantID: card.TenantID, ID: card.ID}
+	}
+	cards[card.ID].Pending = append(cards[card.ID].Pending, tracker.BoardEvent{EID: eid})
+	r.events++
 	c.events++
 	return true
 }
 
-func (c *cleanup) remove(store tracker.CardStore, tenantID string) {
+func (c *cleanup) remove(store tracker.CardStore, key string) {
 	defer c.running.Done()
 	c.mu.Lock()
-	t := c.tenants[tenantID]
-	delete(c.tenants, tenantID)
-	c.events -= t.events
+	r := c.removals[key]
+	delete(c.removals, key)
+	c.events -= r.events
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(store))
 	defer cancel()
-	if chain.Of(store) != nil {
-		ctx = batch.WithPatience(ctx, cleanupPatience)
+	if key != "" {
+		if chain.Of(store) != nil {
+			ctx = batch.WithPatience(ctx, cleanupPatience)
+		}
+		removePending(ctx, store, key, r.cards[key])
+		return
 	}
-	for cards := range batches(slices.Collect(maps.Values(t.cards))) {
+	tenants := make(chan string, len(r.cards))
+	for tenantID := range r.cards {
+		tenants <- tenantID
+	}
+	close(tenants)
+	batch.Fork(ctx, min(len(r.cards), batch.MaxCalls), func(ctx context.Context) {
+		for tenantID := range tenants {
+			removePending(ctx, store, tenantID, r.cards[tenantID])
+		}
+	})
+}
+
+func removePending(ctx context.Context, store tracker.CardStore, tenantID string, byID map[string]*tracker.Card) {
+	for cards := range batches(slices.Collect(maps.Values(byID))) {
 		if store.CardPendingRemove(ctx, tenantID, cards) != nil {
 			return // a sweeper removes the rest, and logs if it fails too
 		}

@@ -195,7 +195,7 @@ func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt tim
 		}
 		got, err := r.insert(ctx, card.TenantID, insertion{events: events, cards: cards, readAt: readAt})
 		switch {
-		case err == nil && r.cleanup.add(card, event.EID):
+		case err == nil && r.cleanup.add(ctx, card, event.EID):
 			return nil
 		case err == nil:
 			return r.Cards.CardPendingRemove(ctx, card.TenantID, cards)

@@ -203,6 +203,13 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	if len(rows) == 0 {
 		return
 	}
+	// Only a single action joins the cohort of its drain. A launch waits for its bot, and a claim's rows for each other.
+	var cohort *batch.Cohort
+	gathered := k != nil && k.cohort != nil
+	if gathered && len(rows) == 1 && first == 1 && rows[0].Job().IsAction() {
+		cohort = k.cohort
+	}
+	ctx, leave := cohort.Join(run.attempts)
 	w.background(func() {
 		shared := w.prepare(rows, k, reserved.Probe, w.Wake)
 		// The leases of waiting rows run already. Leave each attempt at least half of its time
@@ -211,7 +218,12 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 		until := time.Now().Add(min(shared.queueWait, half-time.Since(claimedAt)))
 		execute := func(row trigger.Effect, noSlot bool) {
 			a := attempt{lane: lane, row: row, evaluator: shared.evaluator, unprepared: shared.err, claimedAt: claimedAt, noSlot: noSlot}
-			w.background(func() { w.execute(run, a) })
+			a.ctx = ctx
+			a.gathered = gathered
+			w.background(func() {
+				defer leave()
+				w.execute(run, a)
+			})
 		}
 		for _, row := range rows[:first] {
 			execute(row, false)

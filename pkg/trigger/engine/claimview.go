@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/declared"
@@ -45,11 +46,13 @@ type known struct {
 	cards   map[string]*tracker.Card
 	// rivals counts the rows that want a label, or may after a replay, by the seq of their event.
 	rivals map[int64]int
+	cohort *batch.Cohort // of the drain, or nil
 }
 
 // newKnown returns what a batch that was matched at a time knows. now is the database's time.
-func newKnown(b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Time) *known {
+func newKnown(ctx context.Context, b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Time) *known {
 	k := &known{at: at, cardsAt: at, subs: b.subs, bots: b.bots, cards: make(map[string]*tracker.Card, len(cards)), rivals: make(map[int64]int)}
+	k.cohort = batch.CohortOf(ctx)
 	for _, card := range cards {
 		age := now.Sub(card.UpdatedAt)
 		if have := k.cards[card.ID]; have != nil && have.Incarnation == card.Incarnation && have.Rev > card.Rev {

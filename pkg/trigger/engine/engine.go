@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
@@ -85,7 +86,7 @@ func New(p Params) *Engine {
 
 	streams := &Streams{Store: s, Logger: log}
 	relay := &Relay{
-		Cards: s, Log: reservingLog{s, optional.Reserver, &tail.handover}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
+		Cards: s, Log: reservingLog{s, optional.Reserver, &tail.handover, &tail.wakeups}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
 		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
 			return tail.handover.begin(tenantID, s.Epoch())
 		},
@@ -221,7 +222,7 @@ const (
 	RetryBaseDefault       = 15 * time.Second
 	RetryCapDefault        = 10 * time.Minute
 	GraceDefault           = 30 * time.Second
-	PollDefault            = 200 * time.Millisecond
+	PollDefault            = pollpace.Default
 	SlotsDefault           = 64
 	TailBatchDefault       = 500
 )

@@ -33,6 +33,9 @@ type attempt struct {
 	within    time.Duration // the attempt's deadline, if it is not the worker's
 	// unprepared says why there is no evaluator.
 	unprepared error
+	// ctx, if set, replaces that of the worker's attempts. gathered says that a cohort has inserted the row.
+	ctx      context.Context
+	gathered bool
 }
 
 // execute makes an attempt and settles its row. It releases the slot when the settle
@@ -48,7 +51,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	row := &a.row
 	log := w.Logger.With().Str("tenant", row.TenantID).Str("effect", row.ID).Str("worker", w.Name).Int("attempt", row.Attempts).Logger()
 	deadline := a.claimedAt.Add(cmp.Or(a.within, w.AttemptDeadline, AttemptDeadlineDefault))
-	ctx, cancel := context.WithDeadline(run.attempts, deadline)
+	ctx, cancel := context.WithDeadline(cmp.Or(a.ctx, run.attempts), deadline)
 	defer cancel()
 	var ev Evaluation
 	switch {
@@ -104,7 +107,7 @@ func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release 
 	lease := cmp.Or(w.Lease, LeaseDefault)
 	leaseEnd := a.claimedAt.Add(lease)
 	loop.Lag(run.attempts)
-	applied, err := w.settler.Settle(&rows.SettleRequest{
+	applied, err := w.settler.Settle(context.WithoutCancel(cmp.Or(a.ctx, run.attempts)), &rows.SettleRequest{
 		Settle: s, Lane: row.Lane, Deadline: leaseEnd.Add(lease), Hurry: run.attempts.Done(), Patient: rows.CanWait(row, &s),
 	})
 	switch {
@@ -115,6 +118,9 @@ func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release 
 		log.Warn().Msg("effect settle rejected, claim no longer held")
 	default:
 		w.stats.settled.Add(1)
+		if !a.gathered || !s.To.Over() { // like the tail, the worker polls no more often for the outbox's changes
+			w.stats.stirring.Add(1)
+		}
 		w.measureEnd(row, &s, heard)
 		if time.Now().After(leaseEnd) {
 			w.stats.late.Add(1)

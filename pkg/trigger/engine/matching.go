@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/loop"
@@ -134,7 +135,7 @@ type matchTargets struct {
 // event (T7, new triggers).
 func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigger.Event) (targets matchTargets, err error) {
 	if t.keyed != nil {
-		if targets.keyed, err = t.keyed(ctx); err != nil {
+		if targets.keyed, err = t.keyed(batch.Unheld(ctx)); err != nil {
 			return targets, fmt.Errorf("replicas: %w", err)
 		}
 	}

@@ -46,6 +46,8 @@ type compiledSet struct {
 	reviewed map[string]*activeSubscription
 	// botsByKind has some bots of the subscriptions in byKind, and under "" those of anyKind.
 	botsByKind map[tracker.Kind][]string
+	// feedBots has those of the feeds, which botsByKind lacks.
+	feedBots []string
 	// refs are the versions of subs in the store's order; nil if a subscription changed while they were read.
 	refs []trigger.SubscriptionRef
 	// unknown is set when a subscription needs a feature of a newer version.
@@ -95,7 +97,11 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.reviewed[s.ID] = m
 		}
 		if len(m.Kinds) == 0 || slices.Contains(m.Kinds, tracker.KindActivity) {
-			c.botsByKind[""] = withLikelyBots(c.botsByKind[""], s.BotID)
+			if s.Feed {
+				c.feedBots = withLikelyBots(c.feedBots, s.BotID)
+			} else {
+				c.botsByKind[""] = withLikelyBots(c.botsByKind[""], s.BotID)
+			}
 			c.anyKind = append(c.anyKind, m)
 			continue
 		}
@@ -152,6 +158,9 @@ func (c *subscriptionCache) likelyBots(tenantID string, events []trigger.Event) 
 			ids = withLikelyBots(ids, have.botsByKind[other.Kind]...)
 		}
 		ids = withLikelyBots(ids, have.botsByKind[""]...)
+		if !events[i].Change.NoEcho {
+			ids = withLikelyBots(ids, have.feedBots...)
+		}
 	}
 	return ids
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
@@ -23,9 +24,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/wakeups"
 )
 
 // Limits of the tail.
@@ -98,10 +101,8 @@ type Tail struct {
 	waits   *waiting.Waits
 	finder  links.Finder
 	service startstop.Service
-	wake    loop.Nudge
+	wakeups wakeups.Set
 	mu      sync.Mutex
-	woken   map[string]bool         // tenants to drain in the next round
-	busy    map[string]bool         // tenants that are being drained
 	single  cache.Map[string, bool] // tenants to drain one event at a time (writeFailed)
 	skipped map[string]time.Time    // tenants left to other replicas, and until when
 	cache   subscriptionCache
@@ -123,15 +124,7 @@ type Tail struct {
 
 // Wake makes the tail drain a tenant immediately. Call it when the tenant's log has
 // grown.
-func (t *Tail) Wake(tenantID string) {
-	t.mu.Lock()
-	if t.woken == nil {
-		t.woken = make(map[string]bool)
-	}
-	t.woken[tenantID] = true
-	t.mu.Unlock()
-	t.wake.Nudge()
-}
+func (t *Tail) Wake(tenantID string) { t.wakeups.Wake(tenantID) }
 
 // Evaluated counts the evaluations of a subscription against an event.
 func (t *Tail) Evaluated() int64 { return t.evals.Load() }
@@ -152,22 +145,24 @@ func (t *Tail) run(ctx context.Context) {
 	var drains sync.WaitGroup
 	defer drains.Wait()
 	slots := make(chan struct{}, cmp.Or(t.Parallel, tailParallelDefault))
-	// drain begins to drain a tenant, unless it is being drained already. It calls done afterwards.
-	drain := func(tenant string, why drainCause, done func()) {
-		if !t.markBusy(tenant) {
+	// drain begins to drain a tenant, unless it is being drained already. It calls done afterwards. cohort may be nil.
+	drain := func(tenant string, why drainCause, cohort *batch.Cohort, done func()) {
+		if !t.wakeups.Begin(tenant) {
 			done()
 			return
 		}
 		select {
 		case slots <- struct{}{}:
 		case <-ctx.Done():
-			t.markIdle(tenant)
+			t.wakeups.End(tenant)
 			done()
 			return
 		}
+		ctx, leave := cohort.Join(ctx)
 		drains.Go(task.Guard(&t.Logger, func() {
 			defer func() {
-				t.markIdle(tenant)
+				leave()
+				t.wakeups.End(tenant)
 				<-slots
 				done()
 			}()
@@ -188,14 +183,14 @@ func (t *Tail) run(ctx context.Context) {
 			for _, tenant := range tenants {
 				select {
 				case stepInSlots <- struct{}{}:
-					drain(tenant, causeOverdue, func() { <-stepInSlots })
+					drain(tenant, causeOverdue, nil, func() { <-stepInSlots })
 				case <-ctx.Done():
 					return
 				}
 			}
 		}))
 	}
-	pace := newPollPace(t.Poll)
+	pace := pollpace.New(t.Poll)
 	var idle, busy time.Time // when to poll next, without and with events of other replicas
 	next := func() time.Time {
 		t.mu.Lock()
@@ -206,10 +201,18 @@ func (t *Tail) run(ctx context.Context) {
 		return idle
 	}
 	for ctx.Err() == nil {
-		for _, tenant := range t.takeWoken() {
-			pace.worked()
-			drain(tenant, causeWoken, func() {})
+		urgent, together := t.wakeups.Take(max(1, cap(slots)*3/4)) // a cohort leaves slots to slow tenants (T6)
+		for _, tenant := range urgent {
+			pace.Worked()
+			drain(tenant, causeWoken, nil, func() {})
 		}
+		// These changes have waited for the outbox's poll, so they don't make this loop poll more often.
+		cohort := new(batch.Cohort)
+		_, begun := cohort.Join(ctx) // the first drain waits for the last
+		for _, tenant := range together {
+			drain(tenant, causeWoken, cohort, func() {})
+		}
+		begun()
 		if began := time.Now(); !began.Before(next()) {
 			var due []string
 			var preferred int
@@ -221,16 +224,16 @@ func (t *Tail) run(ctx context.Context) {
 				t.Logger.Warn().Err(err).Msg("tail: could not list tenants with work")
 			}
 			if len(due) > 0 {
-				pace.worked()
+				pace.Worked()
 			}
-			idle = time.Now().Add(pace.next())
+			idle = time.Now().Add(pace.Next())
 			busy = began.Add(max(pollBusy, pollRest*time.Since(began)))
 			for _, tenant := range due[:preferred] {
-				drain(tenant, causePolled, func() {})
+				drain(tenant, causePolled, nil, func() {})
 			}
 			stepIn(due[preferred:])
 		}
-		t.wake.Wait(ctx, time.Until(next()))
+		t.wakeups.Loop.Wait(ctx, time.Until(next()))
 		t.gather(ctx)
 	}
 }
@@ -257,47 +260,7 @@ func (t *Tail) pollOften() {
 	t.mu.Lock()
 	t.busyUntil = time.Now().Add(busyFor)
 	t.mu.Unlock()
-	t.wake.Nudge()
-}
-
-// takeWoken returns the woken tenants that are not being drained. The others stay woken.
-func (t *Tail) takeWoken() (out []string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for tenant := range t.woken {
-		if !t.busy[tenant] {
-			out = append(out, tenant)
-			delete(t.woken, tenant)
-		}
-	}
-	return out
-}
-
-// markBusy reserves a tenant for one drain. It returns false if the tenant is being
-// drained already.
-func (t *Tail) markBusy(tenant string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.busy[tenant] {
-		return false
-	}
-	if t.busy == nil {
-		t.busy = make(map[string]bool)
-	}
-	t.busy[tenant] = true
-	return true
-}
-
-// markIdle ends the drain of a tenant. If the tenant was woken meanwhile, it is drained
-// again immediately.
-func (t *Tail) markIdle(tenant string) {
-	t.mu.Lock()
-	delete(t.busy, tenant)
-	again := t.woken[tenant]
-	t.mu.Unlock()
-	if again {
-		t.wake.Nudge()
-	}
+	t.wakeups.Loop.Nudge()
 }
 
 // due returns the tenants with new events that this replica should drain now (T6, fair
@@ -345,7 +308,8 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 		return err
 	})
 	var retry time.Duration
-	if why != causeWoken && (d.Moved || d.Retry > 0) {
+	foundByPoll := why != causeWoken && (d.Moved || d.Retry > 0)
+	if foundByPoll || (d.Retry > 0 && batch.InCohort(ctx)) {
 		t.pollOften()
 	}
 	switch {

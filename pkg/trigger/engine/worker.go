@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -134,6 +135,8 @@ type workerStats struct {
 	claimed, reclaimed, settled, late, refused atomic.Int64
 	rounds, preclaimed                         atomic.Int64
 	endings                                    rows.Counter
+	// stirring counts the settles that end the back-off of the polls.
+	stirring atomic.Int64
 }
 
 // Stats returns the counts. It may be called at any time.
@@ -172,19 +175,19 @@ func (w *EffectWorker) run(ctx context.Context) {
 	defer cancel()
 	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool, visits: admission.NewVisits(w.pool, w.wake.Nudge), gate: w.newGate(attempts)}
 	w.running.Store(run)
-	pace := newPollPace(w.Poll)
+	pace := pollpace.New(w.Poll)
 	var settled int64
 	for ctx.Err() == nil {
-		if n := w.stats.settled.Load(); n != settled {
+		if n := w.stats.stirring.Load(); n != settled {
 			settled = n
-			pace.worked()
+			pace.Worked()
 		}
 		err := w.safely(func() error { return w.poll(run, pace) })
 		w.warnOfRound(run, err)
 		if errors.Is(err, task.ErrPanic) {
 			_ = retry.Sleep(ctx, task.Pause) // otherwise each wake-up would repeat the panic
 		}
-		w.wake.Wait(ctx, pace.next())
+		w.wake.Wait(ctx, pace.Next())
 	}
 	timer := time.AfterFunc(cmp.Or(w.Grace, GraceDefault), cancel)
 	defer timer.Stop()
@@ -193,15 +196,30 @@ func (w *EffectWorker) run(ctx context.Context) {
 }
 
 // poll makes a round, unless the worker stays at rest.
-func (w *EffectWorker) poll(run *workerRun, pace *pollPace) error {
-	if pace.resting() && w.staysAtRest(run) {
+func (w *EffectWorker) poll(run *workerRun, pace *pollpace.Pace) error {
+	if pace.Resting() && w.staysAtRest(run) {
 		return nil
 	}
 	anyDue, err := w.round(run)
 	if anyDue {
-		pace.worked()
+		pace.Worked()
 	}
 	return err
+}
+
+// staysAtRest is the round of a worker at rest. It returns false if a whole round is needed, which also reports errors.
+func (w *EffectWorker) staysAtRest(run *workerRun) bool {
+	if w.restPoller == nil || w.Epochs.Epoch() != w.epoch {
+		return false
+	}
+	began := time.Now()
+	pauses, due, err := w.restPoller.PausesAndAnyLaneDue(run.loop, w.Clock.Now())
+	if err != nil || due {
+		return false
+	}
+	run.gate.SetPauses(pauses, began)
+	w.stats.rounds.Add(1)
+	return true
 }
 
 // background calls f in a goroutine that Stop waits for. A panic ends only f.

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/wakeups"
 )
 
 // Replicas take turns with a tenant's log: the one that allocated the seq after the cursor matches the next
@@ -36,11 +37,15 @@ type reservingLog struct {
 	trigger.EventLog
 	reserver trigger.SeqReserver // or nil
 	handover *handover
+	wakeups  *wakeups.Set
 }
 
 // SeqAllocate implements trigger.EventLog. While the tail runs, it reserves the seqs for that.
 func (l reservingLog) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
 	hold, allocated := l.Reserve(tenantID)
+	if allocated != nil && batch.InCohort(ctx) {
+		l.wakeups.Expect(tenantID)
+	}
 	if l.reserver == nil || allocated == nil {
 		return l.EventLog.SeqAllocate(ctx, tenantID, n, lost)
 	}

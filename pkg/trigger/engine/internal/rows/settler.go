@@ -49,9 +49,8 @@ func NewSettler(outbox trigger.EffectOutbox, lanes trigger.Lanes, timeout time.D
 }
 
 // Settle sends a settle and reports whether the store applied it. After an error it retries
-// until the request's Deadline. Sending the same settle twice is safe (W2, fencing).
-func (s *Settler) Settle(r *SettleRequest) (bool, error) {
-	ctx := context.Background()
+// until the request's Deadline. Sending the same settle twice is safe (W2, fencing). ctx must never end.
+func (s *Settler) Settle(ctx context.Context, r *SettleRequest) (bool, error) {
 	if r.Patient && chain.Of(s.outbox) != nil {
 		ctx = batch.WithPatience(ctx, batch.MaxWait)
 	}
