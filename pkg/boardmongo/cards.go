@@ -140,15 +140,20 @@ func (s *Store) updateCard(ctx context.Context, w tracker.CardWrite) error {
 // insertKeyedCard inserts a card, in a command that other calls may share. Such a command can arrive late, so other
 // cards can't use it: only a keyed card's tombstone stays long enough to stop the insert (E9, card changes).
 func (s *Store) insertKeyedCard(ctx context.Context, w tracker.CardWrite) error {
-	insert, err := insertOf(write{tenantID: w.Next.TenantID, coll: collCards, losesProof: true}, s.newCardDoc(w))
+	insert, err := s.cardInsert(w)
 	if err != nil {
 		return err
 	}
-	insert.proof = bson.D{{Key: "last_write", Value: w.Next.LastWrite}}
 	if _, err = s.write(ctx, insert); onlyDuplicates(err) {
 		return tracker.ErrConflict
 	}
 	return err
+}
+
+func (s *Store) cardInsert(w tracker.CardWrite) (write, error) {
+	insert, err := insertOf(write{tenantID: w.Next.TenantID, coll: collCards, losesProof: true}, s.newCardDoc(w))
+	insert.proof = bson.D{{Key: "last_write", Value: w.Next.LastWrite}}
+	return insert, err
 }
 
 // cardWrite returns the write of an existing card, without its update.

@@ -88,3 +88,21 @@ func TestE9_ALongHistoryHidesNoOtherCardsEvents(t *testing.T) {
 	require.Equal(t, []bool{true, true}, inOneCommand(t, []string{"a", "b"}, logged))
 	require.Equal(t, []bool{true, false}, inOneCommand(t, []string{"b", "c"}, logged))
 }
+
+func TestE9_AResentInsertOfACardIsNoConflict(t *testing.T) {
+	t.Parallel()
+	store, ctx := testdb.Store(t), t.Context()
+	card := &tracker.Card{TenantID: "a", ID: "c1", AppKey: "7", Incarnation: "i", Rev: 1, LastWrite: "first"}
+	insert := tracker.CardWrite{Next: card, Event: &tracker.BoardEvent{EID: "e"}}
+	require.NoError(t, store.CardsWrite(ctx, insert)[0])
+	require.ErrorIs(t, store.CardsWrite(ctx, insert)[0], tracker.ErrConflict)
+	applied, _ := store.ResendCardInsert(ctx, insert)
+	require.True(t, applied)
+
+	next := card.Clone()
+	next.Rev = 2
+	next.LastWrite = "second"
+	require.NoError(t, store.CardsWrite(ctx, tracker.CardWrite{Next: next, PrevIncarnation: "i", PrevRev: 1})[0])
+	_, unknown := store.ResendCardInsert(ctx, insert)
+	require.True(t, unknown)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // InsertTogether inserts a document for each key, as calls that share a command. It returns the keys that
@@ -31,6 +32,15 @@ func (s *Store) InsertTogether(ctx context.Context, coll string, keys []string) 
 		}
 	}
 	return inserted, left, err
+}
+
+// ResendCardInsert inserts a keyed card as if its shared command had failed.
+func (s *Store) ResendCardInsert(ctx context.Context, w tracker.CardWrite) (applied, unknown bool) {
+	insert, err := s.cardInsert(w)
+	if err == nil {
+		applied, err = s.writeAgain(ctx, insert)
+	}
+	return applied, errors.Is(err, errUnconfirmed)
 }
 
 // ResendMove sends a move's chain as if its shared command had failed after some of its writes.

@@ -12,6 +12,9 @@ import (
 func ParsePerson(text string) string { return address.Login(parseLogin(text)) }
 
 func parseLogin(text string) string {
+	if !strings.ContainsAny(text, ".@") { // neither an address nor a mention; a board can list thousands of people
+		return text
+	}
 	if a, err := address.ParseAtRoot(text); err == nil && a.Server == address.DotCom && a.Name == "" && a.Project == "" {
 		return a.Owner
 	}

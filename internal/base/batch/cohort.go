@@ -32,7 +32,7 @@ type Cohort struct {
 // member is a task of a cohort. The cohort's mutex guards its fields.
 type member struct {
 	cohort *Cohort
-	// idle counts the reasons why no call of the member is to be expected: it has left, its call is held, or other
+	// idle counts the reasons why no call of the member is to be expected: its call is held, it waits in Await, or other
 	// members work for it.
 	idle int
 	// missed counts the waits in a row that have ended without the member's call.
@@ -107,6 +107,20 @@ func Fork(ctx context.Context, n int, f func(context.Context)) {
 	}
 	parent.addIdle(1)
 	tasks.Wait()
+}
+
+// Await waits until a channel is closed. The task's cohort continues meanwhile, because the task may wait for a member.
+func Await(ctx context.Context, closed <-chan struct{}) {
+	select {
+	case <-closed:
+		return
+	default:
+	}
+	if m := memberOf(ctx); m != nil {
+		m.addIdle(1)
+		defer m.addIdle(-1)
+	}
+	<-closed
 }
 
 // memberOf returns the member of a context, or nil if there is none or it has left.

@@ -57,10 +57,12 @@ func TestCohort_EachStepIsOneCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log stepLog
 		var perTenant Group[struct{}, struct{}]
+		deleted := make(chan struct{})
 		began := time.Now()
 		runCohort(t.Context(), []string{"a", "b", "c", "gone"}, func(ctx context.Context, tenant string) {
 			log.step(ctx, "read", tenant)
 			if tenant == "gone" {
+				Await(ctx, deleted)
 				return
 			}
 			Fork(ctx, 2, func(ctx context.Context) {
@@ -72,6 +74,9 @@ func TestCohort_EachStepIsOneCommand(t *testing.T) {
 				assert.NoError(t, err)
 			})
 			log.step(ctx, "delete", tenant)
+			if tenant == "a" {
+				close(deleted)
+			}
 		}).Wait()
 		require.Equal(t, map[string][]int{"read": {4}, "write": {6}, "nested": {3}, "delete": {3}}, log.sizes)
 		require.Less(t, time.Since(began), GatherMax, "no step has waited for a member that had nothing to send")

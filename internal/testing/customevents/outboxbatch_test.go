@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -263,10 +264,9 @@ func TestABacklogIsLeftToEachTenantsPreferredReplicaUnlessThatIsDead(t *testing.
 	}
 
 	var docs []bson.M
-	for _, id := range tenants { // the pages stay full
-		for key := range 2 {
-			docs = append(docs, ofTenant(id, changeDoc(key, 1, placed("create", "todo"))))
-		}
+	orphan := tenants[slices.IndexFunc(tenants, func(id string) bool { return !e.Members.Prefers(id) })]
+	for key := range cardoutbox.PageUnits { // its page stays full
+		docs = append(docs, ofTenant(orphan, changeDoc(key, 1, placed("create", "todo"))))
 	}
 	outbox.insert(docs...)
 	close(store.more)

@@ -1,9 +1,11 @@
 package outbox
 
 import (
+	"context"
 	"slices"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/text/changejson"
 )
@@ -49,15 +51,15 @@ type hold struct {
 
 func newBudget(l limit) *budget { return &budget{limit: l, byTenant: make(map[string]int)} }
 
-// take waits until the tenant may hold the bytes. A request above the tenant's limit gets all of that. The wait needs
-// no context, because the holders end with theirs.
-func (b *budget) take(tenantID string, bytes int) *hold {
+// take waits until the tenant may hold the bytes. A request above the tenant's limit gets all of that. The wait
+// outlasts ctx, because the holders end with theirs.
+func (b *budget) take(ctx context.Context, tenantID string, bytes int) *hold {
 	h := &hold{budget: b, tenantID: tenantID, bytes: min(bytes, b.limit.tenant), granted: make(chan struct{})}
 	b.mu.Lock()
 	b.waiting = append(b.waiting, h)
 	b.grant()
 	b.mu.Unlock()
-	<-h.granted
+	batch.Await(ctx, h.granted)
 	return h
 }
 

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -13,7 +14,7 @@ import (
 // ask requests bytes in the background. The channel has the hold once it is granted.
 func ask(b *budget, tenantID string, bytes int) chan *hold {
 	granted := make(chan *hold, 1)
-	go func() { granted <- b.take(tenantID, bytes) }()
+	go func() { granted <- b.take(context.Background(), tenantID, bytes) }()
 	synctest.Wait()
 	return granted
 }

@@ -154,7 +154,7 @@ func (p *changePage) setAside(to *results, e cardoutbox.Entry) {
 
 // countAll returns how many documents each card has in the outbox. If it returns nil, each card's are read.
 func (p *changePage) countAll(ctx context.Context, keys []string) map[string]int {
-	defer p.chunks.take(p.tenantID, min(len(keys)*cardoutbox.UnitBytes, chunkBytes)).release() // for the response
+	defer p.chunks.take(ctx, p.tenantID, min(len(keys)*cardoutbox.UnitBytes, chunkBytes)).release() // for the response
 	counts, err := p.changes.CardOutboxCounts(ctx, p.tenantID, keys)
 	if err != nil && ctx.Err() == nil {
 		p.logger.Warn().Err(err).Str("tenant", p.tenantID).Msg("outbox: changes could not be counted; reading those of each card")

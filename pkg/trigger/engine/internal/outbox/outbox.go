@@ -31,8 +31,8 @@ const (
 	roundFailed = "outbox: a round failed; will retry"
 )
 
-// Reader polls a store's outboxes. Each tenant's page is sent in the background, so that no tenant
-// waits for another. Every replica polls: a preferred one could be dead, or too old to know the outbox.
+// Reader polls a store's outboxes. Each tenant's page is sent in the background, so that none
+// holds up another. Every replica polls: a preferred one could be dead, or too old to know the outbox.
 type Reader struct {
 	*loop.Loop
 

@@ -183,7 +183,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 		size += len(q.storedOf(&page.entries[i]))
 	}
 	q.slots <- struct{}{}
-	held := q.pages.take(tenantID, size)
+	held := q.pages.take(ctx, tenantID, size)
 	q.mu.Lock()
 	q.busy[tenantID] = true
 	q.mu.Unlock()
