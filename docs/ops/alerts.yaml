@@ -2,6 +2,8 @@
 # Fleet metrics are the same on every replica, so the rules use max. triggerd_fleet_problems counts what
 # `triggerd status` lists: critical problems page, warnings open a ticket, and the rest raises no alert.
 # The rules for failed launches, unconfirmed launches and storms also read plain counts, which need no health check.
+# Members fix their own triggers and bots, so the rules subtract their shares. `max(total - share) or max(total)`
+# falls back to the total while no replica reports shares, as before an upgrade.
 groups:
   - name: triggerd
     rules:
@@ -28,7 +30,9 @@ groups:
             the key is lost, see docs/ops/security.md.
 
       - alert: TriggerdReconcile
-        expr: max(triggerd_fleet_effects{state="reconcile"}) > 0 or max(triggerd_fleet_problems{kind="reconcile"}) > 0
+        expr: >-
+          (max(triggerd_fleet_effects{state="reconcile"} - triggerd_fleet_member_effects) or max(triggerd_fleet_effects{state="reconcile"})) > 0
+          or (max(triggerd_fleet_problems{kind="reconcile"} - triggerd_fleet_member_problems) or max(triggerd_fleet_problems{kind="reconcile"})) > 0
         labels:
           severity: page
         annotations:
@@ -39,7 +43,9 @@ groups:
             `--send-again` if it did not. docs/troubleshooting.md has the steps.
 
       - alert: TriggerdReadyRowsWait
-        expr: max(triggerd_fleet_problems{kind="waiting", severity="critical"}) > 0
+        expr: >-
+          (max(triggerd_fleet_problems{kind="waiting", severity="critical"} - triggerd_fleet_member_problems)
+          or max(triggerd_fleet_problems{kind="waiting", severity="critical"})) > 0
         for: 2m
         labels:
           severity: page
@@ -124,7 +130,9 @@ groups:
             may retry a 503 with the same idempotency key.
 
       - alert: TriggerdDeadLettersGrow
-        expr: max(triggerd_fleet_effects{state="failed"}) > 0 or max(triggerd_fleet_problems{kind="failed"}) > 0
+        expr: >-
+          (max(triggerd_fleet_effects{state="failed"} - triggerd_fleet_member_effects) or max(triggerd_fleet_effects{state="failed"})) > 0
+          or (max(triggerd_fleet_problems{kind="failed"} - triggerd_fleet_member_problems) or max(triggerd_fleet_problems{kind="failed"})) > 0
         for: 1m
         labels:
           severity: ticket
@@ -137,7 +145,9 @@ groups:
 
       # A failing bot alternates between these kinds as its circuit breaker opens and closes.
       - alert: TriggerdBotFailing
-        expr: max(triggerd_fleet_problems{kind=~"always_busy|retrying|waiting|paused", severity="warning"}) > 0
+        expr: >-
+          (max(triggerd_fleet_problems{kind=~"always_busy|retrying|waiting|paused", severity="warning"} - triggerd_fleet_member_problems)
+          or max(triggerd_fleet_problems{kind=~"always_busy|retrying|waiting|paused", severity="warning"})) > 0
         for: 5m
         labels:
           severity: ticket
@@ -149,8 +159,10 @@ groups:
 
       - alert: TriggerdStormGuard
         expr: >-
-          max(triggerd_fleet_paused_subscriptions{by="storm_guard"}) > 0
-          or max(triggerd_fleet_problems{kind="subscription_paused", severity="warning"}) > 0
+          (max(triggerd_fleet_paused_subscriptions{by="storm_guard"} - triggerd_fleet_member_paused_subscriptions)
+          or max(triggerd_fleet_paused_subscriptions{by="storm_guard"})) > 0
+          or (max(triggerd_fleet_problems{kind="subscription_paused", severity="warning"} - triggerd_fleet_member_problems)
+          or max(triggerd_fleet_problems{kind="subscription_paused", severity="warning"})) > 0
         labels:
           severity: ticket
         annotations:
@@ -163,6 +175,7 @@ groups:
         expr: >-
           max by (kind) (triggerd_fleet_problems{
             kind=~"hook_failing|webhook_refused|payload_omitted|outbox_index_missing|outbox_rejected|board_changes_stuck|card_changes_stuck|reference_broken|label_vanished|repository_unfollowed|token_read_only|subscription_failing|blocker_cycle|unwarned|budget_uncounted|red_base"}) > 0
+          unless max by (kind) (triggerd_fleet_problems - triggerd_fleet_member_problems) == 0
         for: 5m
         labels:
           severity: ticket

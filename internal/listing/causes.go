@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -25,7 +26,8 @@ type Cause struct {
 	Outage ops.Outage
 }
 
-// Causes joins the causes of failed and of waiting launches. Those that still delay launches come first.
+// Causes joins the causes of failed and of waiting launches. Those that still delay launches come first, but
+// the members' come after all of the operator's.
 func Causes(f *ops.Failures) (list []Cause) {
 	if f.Outages != nil {
 		for _, o := range f.Outages.Causes {
@@ -47,7 +49,8 @@ func Causes(f *ops.Failures) (list []Cause) {
 			c.Last = failed.Last
 		}
 	}
-	return list
+	ofMembers := slices.DeleteFunc(slices.Clone(list), func(c Cause) bool { return !c.ByMember() })
+	return append(slices.DeleteFunc(list, func(c Cause) bool { return c.ByMember() }), ofMembers...)
 }
 
 // Totals returns a line for the waiting launches, and one for the failed ones, if there are any.
@@ -68,6 +71,32 @@ func MoreCauses(f *ops.Failures) int {
 	}
 	return f.MoreCauses + f.Outages.MoreCauses
 }
+
+// OfMembers returns one line with the members' share of the totals; "" if they have none.
+func OfMembers(f *ops.Failures) string {
+	var parts []string
+	add := func(shares *ops.CauseShares, launch string, atLeast bool) {
+		if shares == nil {
+			return
+		}
+		part := wording.Plural(shares.Members.Launches, launch) + " in " + wording.Plural(shares.Members.Tenants, "tenant")
+		if atLeast {
+			part = "at least " + part
+		}
+		parts = append(parts, part)
+	}
+	if f.Outages != nil {
+		add(f.Outages.Shares, "waiting launch", f.Outages.AtLeast)
+	}
+	add(f.Shares, "failed launch", f.AtLeast)
+	if parts == nil {
+		return ""
+	}
+	return "Members have " + strings.Join(parts, ", and ")
+}
+
+// ByMember reports whether members' triggers or bots fail.
+func (c *Cause) ByMember() bool { return c.Failed.ByMember || c.Outage.ByMember }
 
 // Bots names the cause's bots, such as "bot app"; "" if it has none, or if What has the name instead of a host.
 func (c *Cause) Bots() string {

@@ -90,9 +90,9 @@ func (w *FleetWatch) look(ctx context.Context, check func(context.Context) error
 	}
 	next := &trigger.Fleet{}
 	if have != nil {
-		// Numbers of a replica that does not check health would silence the alerts: count again.
-		checksHealth := have.Numbers.Problems != nil || have.Numbers.Check != nil
-		if w.Health == nil || have.CountedAt.IsZero() || checksHealth {
+		// Numbers of a replica that does not check health would silence the alerts, and those without the members'
+		// shares would raise some: count again.
+		if w.Health == nil || have.CountedAt.IsZero() || have.Numbers.Members != nil {
 			w.latest.Store(have)
 			if have.TakenAt.After(before) {
 				return nil
@@ -167,13 +167,16 @@ func (w *FleetWatch) addOverdue(ctx context.Context, n *trigger.FleetNumbers, no
 	}
 	if n.Problems != nil {
 		n.Problems["overdue"] = map[string]int64{"critical": problems}
+		n.Members.Problems["overdue"] = map[string]int64{"critical": 0}
 	}
 	return err
 }
 
 // addHealth adds the result of the health check, and moves the rows that wait for a limit out of the ready ones.
 func (w *FleetWatch) addHealth(ctx context.Context, n *trigger.FleetNumbers, health *trigger.FleetHealth, now time.Time, pauses []trigger.Pause) error {
-	n.Problems = withCounted(health.Problems, n)
+	if err := w.addProblems(ctx, n, health); err != nil {
+		return err
+	}
 	n.Check = &health.Check
 	n.UnloggedEvents = health.UnloggedEvents
 	if health.Partial {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -79,37 +80,43 @@ func (w *FleetWatch) checkInBackground(ctx context.Context) error {
 	}
 }
 
-// latestHealth returns the result of this replica's latest check, unless the stored numbers have a newer one.
+// latestHealth returns the result of this replica's latest check, unless the stored numbers have a newer one that
+// tells the members' problems apart.
 func (w *FleetWatch) latestHealth(stored *trigger.Fleet) *trigger.FleetHealth {
 	n := &stored.Numbers
 	var check trigger.FleetCheck
 	if n.Problems != nil {
 		check = *cmp.Or(n.Check, &trigger.FleetCheck{At: stored.CountedAt})
 	}
-	if own := w.checks.latest.Load(); own != nil && !own.Check.At.Before(check.At) {
+	if own := w.checks.latest.Load(); own != nil && (n.Members == nil || !own.Check.At.Before(check.At)) {
 		return own
 	}
-	return &trigger.FleetHealth{Problems: n.Problems, UnloggedEvents: n.UnloggedEvents, Partial: slices.Contains(n.Capped, trigger.FleetProblems), Check: check}
+	health := &trigger.FleetHealth{Problems: n.Problems, UnloggedEvents: n.UnloggedEvents, Partial: slices.Contains(n.Capped, trigger.FleetProblems), Check: check}
+	if n.Members != nil {
+		health.MemberProblems = n.Members.Problems
+	}
+	return health
 }
 
 // withCounted returns the problems of a health check, corrected by the counts, which are newer and cover all tenants.
-func withCounted(problems map[string]map[string]int64, n *trigger.FleetNumbers) map[string]map[string]int64 {
+// otherPauses is the number of subscriptions that are paused, but not by the storm guard.
+func withCounted(problems map[string]map[string]int64, counted failures.Counts, otherPauses int64) map[string]map[string]int64 {
 	if problems == nil {
 		return nil
 	}
-	out := maps.Clone(problems)
+	out := make(map[string]map[string]int64)
+	for kind, counts := range problems {
+		out[kind] = maps.Clone(counts)
+	}
 	correct := func(kind, severity string, least, most int64) {
-		counts := make(map[string]int64)
-		maps.Copy(counts, problems[kind])
-		counts[severity] = min(max(counts[severity], least), most)
-		out[kind] = counts
+		if out[kind] == nil {
+			out[kind] = make(map[string]int64)
+		}
+		out[kind][severity] = min(max(out[kind][severity], least), most)
 	}
 	// One problem stands for any number of rows with the same cause.
-	failed := n.Effects[trigger.FleetFailed]
-	correct("failed", "warning", min(failed, 1), failed)
-	unconfirmed := n.Effects[trigger.FleetReconcile]
-	correct("reconcile", "critical", min(unconfirmed, 1), unconfirmed)
-	storms := n.PausedSubscriptions[trigger.PausedByGuard]
-	correct("subscription_paused", "warning", storms, storms+n.PausedSubscriptions[trigger.PausedByPerson])
+	correct("failed", "warning", min(counted.Failed, 1), counted.Failed)
+	correct("reconcile", "critical", min(counted.Unconfirmed, 1), counted.Unconfirmed)
+	correct("subscription_paused", "warning", counted.Storms, counted.Storms+otherPauses)
 	return out
 }

@@ -7,6 +7,7 @@ package boardmem
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/legacy/legacystore"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -51,6 +52,7 @@ type ports interface {
 	trigger.RunOutputs
 	trigger.SuspectIndex
 	trigger.UsageSummer
+	failures.OperatorIndex
 
 	InsertsWithSlots() bool
 	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)

@@ -33,12 +33,14 @@ type effectDocs struct {
 	runs *index[trigger.Effect]
 	// troubled has the rows that make their tenant a suspect, and doneRuns the done rows with a run, by their last write.
 	troubled, doneRuns *index[trigger.Effect]
+	// ofOperator has the rows of failures.OperatorIndex, by state.
+	ofOperator *index[trigger.Effect]
 }
 
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
-	"repository", "follow_up", "bulk", "feed", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
+	"repository", "follow_up", "bulk", "feed", "created_at", "outcome", "done_at", "run.started_at", "run.usage", "members", "member_poison",
 }
 
 func newEffectDocs(s *store) effectDocs {
@@ -86,7 +88,8 @@ func newEffectDocs(s *store) effectDocs {
 		counted: d.index(countedTerms),
 		runs:    d.index(runTerms),
 
-		troubled: d.index(func(e *row) []string { return termIf(isTroubled(e)) }),
+		troubled:   d.index(func(e *row) []string { return termIf(isTroubled(e)) }),
+		ofOperator: d.index(func(e *row) []string { return termIf(isOperatorFailure(e), string(e.State)) }),
 		doneRuns: d.index(func(e *row) []string {
 			return termIf(e.State == trigger.StateDone && e.Run != nil, instant(e.UpdatedAt))
 		}),

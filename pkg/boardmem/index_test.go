@@ -147,6 +147,8 @@ func calls(now time.Time) map[string][][]any {
 		"TenantsAlerted":     {{}},
 		"TenantsSuspect":     {{trigger.SuspectQuery{Since: now.Add(time.Hour)}}},
 		"TenantsSurvey":      {{trigger.SuspectQuery{Since: now.Add(time.Hour)}}},
+		"OperatorSurvey":     {{}},
+		"OperatorCount":      {{10}},
 		"EffectsOfFleet":     {{trigger.EffectFilter{State: trigger.StateFailed}, "a", 3}},
 		"HooksConnected":     {{}},
 		"TenantsDeleting":    {{}},

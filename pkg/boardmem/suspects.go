@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -12,8 +13,9 @@ import (
 
 // suspectIndexes are the indexes of tables that only TenantsSuspect and TenantsSurvey use.
 type suspectIndexes struct {
-	subscriptions *index[trigger.Subscription]
-	ledgers       *index[trigger.Receipt]
+	// ofOperator has those of subscriptions that are not the members', by whether the storm guard has paused them.
+	subscriptions, ofOperator *index[trigger.Subscription]
+	ledgers                   *index[trigger.Receipt]
 	// calls has the audit entries by their time.
 	calls *index[trigger.AuditEntry]
 	// polls has the hooks by the time of their next poll, and those with a problem before all others.
@@ -24,9 +26,9 @@ type suspectIndexes struct {
 
 func newSuspectIndexes(t *tables) suspectIndexes {
 	return suspectIndexes{
-		subscriptions: t.subscriptions.index(func(s *trigger.Subscription) []string {
-			byGuard := s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd
-			return termIf(s.Failing != "" || (s.Paused && byGuard))
+		subscriptions: t.subscriptions.index(func(s *trigger.Subscription) []string { return termIf(isBroken(s)) }),
+		ofOperator: t.subscriptions.index(func(s *trigger.Subscription) []string {
+			return termIf(isBroken(s) && !s.ByMember, strconv.FormatBool(s.Paused && s.PausedBy == trigger.StormGuard))
 		}),
 		ledgers: t.receipts.index(func(r *trigger.Receipt) []string { return termIf(r.Problems != nil && len(r.Problems.Problems) > 0) }),
 		calls:   t.audit.index(func(e *trigger.AuditEntry) []string { return termIf(true, instant(e.At)) }),
@@ -45,6 +47,12 @@ func newSuspectIndexes(t *tables) suspectIndexes {
 			return termIf(hasVanished || slices.ContainsFunc(s.Deliveries, isBad), instant(s.At))
 		}),
 	}
+}
+
+// isBroken reports whether a subscription makes its tenant one of trigger.Survey.Triggers.
+func isBroken(s *trigger.Subscription) bool {
+	byGuard := s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd
+	return s.Failing != "" || (s.Paused && byGuard)
 }
 
 // isTroubled reports whether a row makes its tenant one of trigger.Suspects.Troubled.

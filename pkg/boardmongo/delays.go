@@ -101,7 +101,7 @@ func (r delayReader) read(ctx context.Context, filter bson.D, opts *options.Find
 	visited, err := findEach(ctx, r.store, collEffects, filter, func(cur *mongo.Cursor) (struct{}, error) {
 		visit(new(decodeRow(cur.Current)))
 		return struct{}{}, nil
-	}, opts.SetProjection(asc(trigger.EffectQuery{}.Select(trigger.ViewDelay).Fields...)).SetLimit(delaysPage))
+	}, opts.SetProjection(asc(trigger.EffectQuery{}.Select(trigger.ViewDelay).WithMembers().Fields...)).SetLimit(delaysPage))
 	if err != nil {
 		return false, fmt.Errorf("read the delayed rows of all tenants: %w", err)
 	}

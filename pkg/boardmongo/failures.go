@@ -109,7 +109,7 @@ func failureStages() mongo.Pipeline {
 	// Only whether a run has started matters. Its own time would give each row a group.
 	started := bson.D{{Key: "$cond", Value: bson.A{bson.D{{Key: "$gt", Value: bson.A{"$run.started_at", time.Time{}}}}, "$$NOW", time.Time{}}}}
 	key := fields("$", "tenant_id", "state", "kind", "lane", "reason", "bot_id", "subscription_id", "projection_id", "hook_id",
-		"template_digest", "maybe_sent", "lost", "delivery_started_at")
+		"template_digest", "maybe_sent", "lost", "delivery_started_at", "members", "member_poison")
 	key = append(key,
 		bson.E{Key: "event", Value: fields("$event.", "kind")},
 		bson.E{Key: "run", Value: bson.D{{Key: "started_at", Value: started}}},

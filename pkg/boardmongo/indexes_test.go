@@ -414,6 +414,20 @@ func TestIndexesAreUsed(t *testing.T) {
 		assert.Equal(t, []string{index}, planOf(t, store, ofFailures[i].body).Indexes, ofFailures[i].coll)
 	}
 
+	mon.reset()
+	_, failed = store.OperatorSurvey(ctx)
+	require.NoError(t, failed)
+	_, failed = store.OperatorCount(ctx, 100)
+	require.NoError(t, failed)
+	for _, find := range mon.finds() {
+		p := planOf(t, store, find.body)
+		assert.Empty(t, p.Scans, find.coll)
+		if find.coll == "trigger_effects" {
+			assert.Equal(t, []string{"operator_failures"}, p.Indexes)
+			assert.False(t, p.Sorts)
+		}
+	}
+
 	// Instances that wait for launches ask for the first due row every second. The others are not read.
 	mon.reset()
 	_, _, err := store.EffectNextDue(ctx, tenant, lane)

@@ -39,11 +39,12 @@ var (
 	}}}
 )
 
-// suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey and Delays use.
+// suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey, Delays and failures.OperatorIndex use.
 func suspectIndexes() []index {
 	return []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
 		{coll: collEffects, name: indexDelayed, keys: asc("tenant_id"), partial: delayedRows},
+		{coll: collEffects, name: indexOperator, keys: asc("state", "tenant_id"), partial: operatorRows},
 		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
 		{coll: collEffects, name: "holding_waits", keys: asc("reason", "tenant_id", "state"), partial: holdingWaits},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},

@@ -42,11 +42,28 @@ func steady(t *testing.T, s *scene) map[string]string {
 	return series
 }
 
+func isShare(name, _ string) bool { return strings.HasPrefix(name, "triggerd_fleet_member_") }
+
 // Prometheus evaluates the rules on the metrics that a replica really serves in each situation.
 func TestSoakAlertRules(t *testing.T) {
 	var tests []map[string]any
 	for _, c := range situations() {
-		tests = append(tests, ruleTest(c.name, steady(t, c.play(t)), c.alerts...))
+		series := steady(t, c.play(t))
+		tests = append(tests, ruleTest(c.name, series, c.alerts...))
+		maps.DeleteFunc(series, isShare)
+		tests = append(tests, ruleTest("before an upgrade: "+c.name, series, c.alerts...))
+	}
+	for _, c := range amongCustomers(500) {
+		series := steady(t, c.play(t))
+		tests = append(tests, ruleTest("500 customers: "+c.name, series, c.alerts...))
+		// A replica of 0.10.0 reports the same totals, and no shares.
+		mixed := maps.Clone(series)
+		for name, values := range series {
+			if strings.HasPrefix(name, "triggerd_fleet_") && strings.Contains(name, "{") && !isShare(name, "") {
+				mixed[strings.Replace(name, "{", `{instance="old",`, 1)] = values
+			}
+		}
+		tests = append(tests, ruleTest("500 customers, during an upgrade: "+c.name, mixed, c.alerts...))
 	}
 	idle := steady(t, situations()[0].play(t))
 	with := func(changes map[string]string) map[string]string {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -246,11 +247,14 @@ func (c *situation) play(t *testing.T) *scene {
 	return s
 }
 
+// lessShare matches a gauge minus the members' share of it.
+var lessShare = regexp.MustCompile(`triggerd_fleet_(\w+)(\{[^}]*\})? - triggerd_fleet_member_(\w+)`)
+
 // alertsFor returns the rules that select a series of triggerd_fleet_problems, as "name severity".
 func alertsFor(file alertFile, kind, severity string) (alerts []string) {
 	labels := map[string]string{"kind": kind, "severity": severity}
 	for _, rule := range file.Groups[0].Rules {
-		for _, use := range metricUse.FindAllStringSubmatch(rule.Expr, -1) {
+		for _, use := range metricUse.FindAllStringSubmatch(lessShare.ReplaceAllString(rule.Expr, ""), -1) {
 			selects := use[2] == "triggerd_fleet_problems" && use[1] != "absent("
 			for _, m := range matcher.FindAllStringSubmatch(use[3], -1) {
 				selects = selects && slices.Contains(strings.Split(m[2], "|"), labels[m[1]])

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -26,6 +27,8 @@ type family struct {
 	// values calls add with each current value. Counters start at 0 when the replica
 	// starts.
 	values func(add func(value float64, labels ...string))
+	// ofFleet is set for a family of the fleet's numbers, instead of values.
+	ofFleet func(n *trigger.FleetNumbers, add func(value float64, labels ...string))
 	// histogram is set instead of values if Prometheus' own collector keeps the values.
 	histogram prometheus.Collector
 }
@@ -214,17 +217,31 @@ func (s *Server) endings(add func(float64, ...string)) {
 // ones.
 const fleetMaxAge = 5 * time.Minute
 
+// recentFleet returns the fleet's numbers; nil if there are none, or if they are too old.
+func (s *Server) recentFleet() *trigger.FleetNumbers {
+	if n, age := s.engine.Fleet.Latest(); age <= fleetMaxAge {
+		return n
+	}
+	return nil
+}
+
 // fleetFamilies returns the numbers that one replica counts for all (ADR 23). They are
 // left out until they were counted once, and when they are too old. Their age is always
 // reported.
 func (s *Server) fleetFamilies() []family {
 	fleet := func(name, help string, labels []string, values func(n *trigger.FleetNumbers, add func(float64, ...string))) family {
-		return family{name: name, help: help, kind: kindGauge, labels: labels, values: func(add func(float64, ...string)) {
-			if n, age := s.engine.Fleet.Latest(); n != nil && age <= fleetMaxAge {
-				values(n, add)
-			}
-		}}
+		return family{name: name, help: help, kind: kindGauge, labels: labels, ofFleet: values}
 	}
+	problems := func(name, help string, counts func(n *trigger.FleetNumbers) map[string]map[string]int64) family {
+		return fleet(name, help, []string{"kind", "severity"}, func(n *trigger.FleetNumbers, add func(float64, ...string)) {
+			for kind, bySeverity := range counts(n) {
+				for severity, count := range bySeverity {
+					add(float64(count), kind, severity)
+				}
+			}
+		})
+	}
+	shares := func(n *trigger.FleetNumbers) *trigger.MemberShares { return cmp.Or(n.Members, &trigger.MemberShares{}) }
 	by := func(name, help, label string, counts func(n *trigger.FleetNumbers) map[string]int64) family {
 		return fleet(name, help, []string{label}, func(n *trigger.FleetNumbers, add func(float64, ...string)) {
 			for key, count := range counts(n) {
@@ -236,13 +253,14 @@ func (s *Server) fleetFamilies() []family {
 		return fleet(name, help, nil, func(n *trigger.FleetNumbers, add func(float64, ...string)) { add(value(n)) })
 	}
 	return []family{
-		fleet("triggerd_fleet_problems", "Problems that triggerd status lists.", []string{"kind", "severity"},
-			func(n *trigger.FleetNumbers, add func(float64, ...string)) {
-				for kind, counts := range n.Problems {
-					for severity, count := range counts {
-						add(float64(count), kind, severity)
-					}
-				}
+		problems("triggerd_fleet_problems", "Problems that triggerd status lists.", func(n *trigger.FleetNumbers) map[string]map[string]int64 { return n.Problems }),
+		problems("triggerd_fleet_member_problems", "The members' share of triggerd_fleet_problems.",
+			func(n *trigger.FleetNumbers) map[string]map[string]int64 { return shares(n).Problems }),
+		by("triggerd_fleet_member_effects", "The members' share of the failed and unconfirmed effects.", "state",
+			func(n *trigger.FleetNumbers) map[string]int64 { return shares(n).Effects }),
+		by("triggerd_fleet_member_paused_subscriptions", "The members' share of the triggers that the storm guard has paused.", "by",
+			func(n *trigger.FleetNumbers) map[string]int64 {
+				return map[string]int64{trigger.PausedByGuard: shares(n).Storms}
 			}),
 		fleet("triggerd_fleet_problems_age_seconds", "Age of the health check that found the problems.", nil,
 			func(n *trigger.FleetNumbers, add func(float64, ...string)) {
@@ -295,16 +313,42 @@ type familyCollector struct {
 func (c *familyCollector) Describe(ch chan<- *prometheus.Desc) { ch <- c.desc }
 
 // Collect implements prometheus.Collector.
-func (c *familyCollector) Collect(ch chan<- prometheus.Metric) {
-	c.values(func(value float64, labels ...string) {
+func (c *familyCollector) Collect(ch chan<- prometheus.Metric) { c.values(c.sendTo(ch)) }
+
+func (c *familyCollector) sendTo(ch chan<- prometheus.Metric) func(float64, ...string) {
+	return func(value float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(c.desc, c.value, value, labels...)
-	})
+	}
+}
+
+// fleetCollector collects all of the fleet's numbers from one count, because the alert rules subtract them from
+// each other.
+type fleetCollector struct {
+	recent   func() *trigger.FleetNumbers
+	families []*familyCollector
+}
+
+// Describe implements prometheus.Collector.
+func (c *fleetCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, f := range c.families {
+		f.Describe(ch)
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c *fleetCollector) Collect(ch chan<- prometheus.Metric) {
+	if n := c.recent(); n != nil {
+		for _, f := range c.families {
+			f.ofFleet(n, f.sendTo(ch))
+		}
+	}
 }
 
 // metricsHandler serves the metrics in the format of Prometheus.
 func (s *Server) metricsHandler() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	fleet := &fleetCollector{recent: s.recentFleet}
 	for _, f := range s.families() {
 		if f.histogram != nil {
 			registry.MustRegister(f.histogram)
@@ -314,7 +358,12 @@ func (s *Server) metricsHandler() http.Handler {
 		if f.kind == kindGauge {
 			c.value = prometheus.GaugeValue
 		}
-		registry.MustRegister(c)
+		if f.ofFleet != nil {
+			fleet.families = append(fleet.families, c)
+		} else {
+			registry.MustRegister(c)
+		}
 	}
+	registry.MustRegister(fleet)
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 }

@@ -255,7 +255,12 @@ func TestMetrics_FleetNumbersThatAreOld(t *testing.T) {
 	told := func() (names []string) {
 		for _, f := range s.fleetFamilies() {
 			n := 0
-			f.values(func(float64, ...string) { n++ })
+			count := func(float64, ...string) { n++ }
+			if f.values != nil {
+				f.values(count)
+			} else if numbers := s.recentFleet(); numbers != nil {
+				f.ofFleet(numbers, count)
+			}
 			if n > 0 {
 				names = append(names, f.name)
 			}

@@ -128,6 +128,9 @@ func declared(t *testing.T) (map[string]family, map[string]map[string][]string) 
 	for _, f := range b.server.families() {
 		require.NotContains(t, families, f.name)
 		families[f.name], values[f.name] = f, make(map[string][]string)
+		if n, _ := b.server.engine.Fleet.Latest(); f.ofFleet != nil {
+			f.values = func(add func(float64, ...string)) { f.ofFleet(n, add) }
+		}
 		if f.values != nil {
 			f.values(func(_ float64, labels ...string) {
 				require.Len(t, labels, len(f.labels), f.name)

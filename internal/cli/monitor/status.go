@@ -50,7 +50,7 @@ func (c *StatusCmd) OptionalTenant() *string { return &c.Tenant }
 
 // Help implements kong.HelpProvider.
 func (StatusCmd) Help() string {
-	return `Each problem is listed with the commands that show or fix it. For monitoring, the exit code is 0 if there are no problems, and 3 otherwise.`
+	return `Each problem is listed with the commands that show or fix it. For monitoring, the exit code is 0 if there are no problems, and 3 otherwise. For all tenants, the problems of members are only counted, and don't change the exit code.`
 }
 
 // Run says what is not all right.
@@ -88,7 +88,7 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 		if err == nil && c.ForPeople() && c.Tenant != "" && !c.Fleet {
 			err = c.sayUsage(ctx, a)
 		}
-		if err == nil && len(report.Troubles) > 0 {
+		if err == nil && c.hasProblems(&report) {
 			err = exit.ErrTroubles
 		}
 		return err
@@ -102,7 +102,11 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 		c.failures = *report.Failures
 	}
 	c.failures.Outages = report.Outages
-	rest, err := c.sayUrgent(a, report.Troubles)
+	if c.coversFleet() {
+		c.failures = c.failures.OfOperator()
+	}
+	troubles := c.ownTroubles(report)
+	rest, err := c.sayUrgent(a, troubles)
 	if err != nil {
 		return err
 	}
@@ -124,18 +128,21 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 	if report.MoreTenants {
 		where = "the tenants that were checked"
 	}
-	if len(report.Troubles) == 0 {
+	if !c.hasProblems(report) && report.Members != nil {
+		return cmp.Or(a.Say("No problems of the operator in %s.", where), sayMembers(a, report.Members))
+	}
+	if !c.hasProblems(report) {
 		return a.Say("No problems in %s.", where)
 	}
 	if err := c.troubles(a.Out, others); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(report.Troubles, func(t ops.Trouble) bool { return t.Kind == ops.TroubleFailed && t.Bot != "" }) {
+	if slices.ContainsFunc(troubles, func(t ops.Trouble) bool { return t.Kind == ops.TroubleFailed && t.Bot != "" }) {
 		if _, err := fmt.Fprintln(a.Out, "A retry by cause skips finished cards, and failures that a later run has made good."); err != nil {
 			return err
 		}
 	}
-	return nil
+	return sayMembers(a, report.Members)
 }
 
 // noteBacklogs prints the backlogs that no trouble describes.
@@ -143,7 +150,8 @@ func (c *StatusCmd) noteBacklogs(a *call.APIClient, report *ops.HealthReport) {
 	for _, b := range report.Backlogs {
 		describes := func(t ops.Trouble) bool { return t.Tenant == b.Tenant && t.Bot == b.Bot && t.Cause == b.String() }
 		isInTable := b.OutageID != "" && c.foldsOutages()
-		if isInTable || slices.ContainsFunc(report.Troubles, describes) {
+		isMembers := b.ByMember && c.coversFleet()
+		if isInTable || isMembers || slices.ContainsFunc(report.Troubles, describes) {
 			continue
 		}
 		name := b.Bot

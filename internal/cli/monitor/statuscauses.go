@@ -73,7 +73,8 @@ func (c *StatusCmd) isInTable(t *ops.Trouble, all []ops.Trouble) bool {
 	foldsFailures := c.failures.Tenants > 1
 	switch {
 	case t.Kind == ops.TroubleFailed:
-		return foldsFailures
+		mayBeUnread := c.failures.AtLeast && c.causeOf(t) == nil // other tenants' rows have used up the limit
+		return foldsFailures && !mayBeUnread
 	case t.OutageID != "" && c.foldsOutages():
 		isRare := func(o ops.Outage) bool { return o.ID == t.OutageID && o.Tenants <= busyTenantsShown }
 		return t.Kind != ops.TroubleBusy || !slices.ContainsFunc(c.failures.Outages.Causes, isRare)

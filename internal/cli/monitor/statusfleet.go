@@ -1,15 +1,40 @@
 package monitor
 
 import (
+	"slices"
+
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
+func (c *StatusCmd) coversFleet() bool { return c.Tenant == "" || c.Fleet }
+
+// ownTroubles returns the troubles that the command lists. For a fleet, those are the operator's.
+func (c *StatusCmd) ownTroubles(report *ops.HealthReport) []ops.Trouble {
+	return slices.DeleteFunc(slices.Clone(report.Troubles), func(t ops.Trouble) bool { return t.ByMember && c.coversFleet() })
+}
+
+// hasProblems reports whether the command exits with 3. Many failures of members can hide an older one of the
+// operator from their tenant's troubles, so the fleet's causes count too.
+func (c *StatusCmd) hasProblems(report *ops.HealthReport) bool {
+	f := report.Failures
+	failsAmongMembers := f != nil && f.Shares != nil && f.Shares.Operator.Launches > 0
+	return failsAmongMembers || len(c.ownTroubles(report)) > 0
+}
+
+// sayMembers prints the line about the members' problems, if there are any.
+func sayMembers(a *call.APIClient, members *ops.MemberProblems) error {
+	if members == nil {
+		return nil
+	}
+	return a.Say("%s: `triggerd status --tenant ID` and `triggerd launches causes --all-tenants` list them.", members)
+}
+
 // sayUrgent prints the fleet's causes, critical problems and warnings, so that they precede the inboxes of all tenants.
 // It returns the troubles that are left to print.
 func (c *StatusCmd) sayUrgent(a *call.APIClient, troubles []ops.Trouble) (rest []ops.Trouble, _ error) {
-	if c.Tenant != "" && !c.Fleet {
+	if !c.coversFleet() {
 		return troubles, nil
 	}
 	troubles, err := c.sayCauses(a.Out, troubles)
@@ -41,7 +66,7 @@ func noteOmitted(a *call.APIClient, report *ops.HealthReport) {
 		}
 	case report.OmittedTenants > 0:
 		a.Note("%s with held or unfinished work omitted: `triggerd status --tenant ID` checks one.", omitted)
-	case report.MoreTenants: // an older server doesn't count them
+	case report.MoreTenants && report.Members == nil: // an older server doesn't count them
 		a.Note("There may be more: only the first tenants with problems were checked.")
 	}
 }

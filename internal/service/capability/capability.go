@@ -50,6 +50,7 @@ type Set struct {
 	Histories  HistoryLister
 	Launches   trigger.LaunchCounter
 	Lines      trigger.LineReader
+	Operator   failures.OperatorIndex
 	Reserver   trigger.SeqReserver
 	RestPoller RestPoller
 	Secrets    SecretIndex
@@ -93,6 +94,7 @@ func Of(store any) (s Set) {
 	s.Histories, _ = store.(HistoryLister)
 	s.Launches, _ = store.(trigger.LaunchCounter)
 	s.Lines, _ = store.(trigger.LineReader)
+	s.Operator, _ = store.(failures.OperatorIndex)
 	s.Reserver, _ = store.(trigger.SeqReserver)
 	s.RestPoller, _ = store.(RestPoller)
 	s.Secrets, _ = store.(SecretIndex)

@@ -9,7 +9,7 @@ import (
 // Lane names a lane in the fleet.
 type Lane struct{ TenantID, Name string }
 
-// Visit receives one row, which has only the fields of trigger.ViewDelay.
+// Visit receives one row, which has only the fields of trigger.ViewDelay, and Members.
 type Visit func(*trigger.Effect)
 
 // DelayReader finds the rows that wait because their receiver fails. Each read has a limit, and cut says that it

@@ -3,6 +3,7 @@ package servertest
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -50,6 +51,16 @@ func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (tri
 // TenantsSurvey implements trigger.FleetIndex.
 func (s *Store) TenantsSurvey(ctx context.Context, q trigger.SuspectQuery) (trigger.Survey, error) {
 	return s.Store.(trigger.FleetIndex).TenantsSurvey(ctx, q)
+}
+
+// OperatorSurvey implements failures.OperatorIndex.
+func (s *Store) OperatorSurvey(ctx context.Context) (trigger.Survey, error) {
+	return s.Store.(failures.OperatorIndex).OperatorSurvey(ctx)
+}
+
+// OperatorCount implements failures.OperatorIndex.
+func (s *Store) OperatorCount(ctx context.Context, most int) (failures.Counts, error) {
+	return s.Store.(failures.OperatorIndex).OperatorCount(ctx, most)
 }
 
 // EffectsOfFleet implements trigger.FleetIndex, and can be made to fail.

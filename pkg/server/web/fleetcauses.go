@@ -23,6 +23,8 @@ type fleetCauses struct {
 	OwnBulk bool
 	// HeldIn has some tenants in which an edit holds launches. A retry of a cause can leave those.
 	HeldIn []string
+	// Members counts the members' launches, if the page leaves out their causes.
+	Members string
 }
 
 // Rows returns the causes of the waiting and of the failed launches.
@@ -58,6 +60,10 @@ func (c *call) fleetCauses() (f *fleetCauses, err error) {
 		return nil, err
 	}
 	body := c.wantedOfFleet()
+	if body == nil && !c.URL.Query().Has("members") {
+		f.Members = listing.OfMembers(&f.Failures)
+		f.Failures = f.OfOperator()
+	}
 	if body == nil {
 		return f, nil
 	}

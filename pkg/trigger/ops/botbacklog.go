@@ -40,6 +40,7 @@ type Backlog struct {
 	EachMS      int64  `json:"each_ms,omitempty" doc:"how long a launch and its run take: the mean of the latest 25"`
 	SecondsLeft int    `json:"seconds_left,omitempty" doc:"an estimate that ignores new launches; absent if there is none"`
 	OutageID    string `json:"outage_id,omitempty" doc:"in the report of all tenants: the id of the cause in outages that blocks the queue"`
+	ByMember    bool   `json:"by_member,omitempty" doc:"the bot belongs to the members"`
 }
 
 // String returns a text such as "156 queued; 24 at once, 24 s each; about 3 minutes left".
@@ -151,7 +152,7 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 	if err != nil || c.bot == nil {
 		return nil, err
 	}
-	b := &Backlog{Tenant: front.TenantID, Bot: c.bot.Name(), Queued: Count{q.pending + q.ordered, r.cut}}
+	b := &Backlog{Tenant: front.TenantID, Bot: c.bot.Name(), Queued: Count{q.pending + q.ordered, r.cut}, ByMember: c.bot.OfMembers()}
 	wait := c.wait(front, queue{postponed: currentPostponement(front, c.now)})
 	cause := waitcause.Of(wait.Code)
 	switch {

@@ -25,6 +25,8 @@ type FailureCause struct {
 	Status int            `json:"status,omitempty" doc:"the HTTP status of each effect's latest response"`
 	Bots   []string       `json:"bots,omitempty" doc:"the names of the ten bots with the most of these effects"`
 
+	ByMember bool `json:"by_member,omitempty" doc:"members' triggers or bots have failed"`
+
 	Count     int       `json:"count"`
 	Corrected int       `json:"corrected,omitempty" doc:"how many were rejected before their template or args changed. A bulk rerun with corrected sends those"`
 	Tenants   int       `json:"tenants"`
@@ -38,11 +40,12 @@ type FailureCause struct {
 
 // Failures has the causes of the failed effects that no later run has made good, and their totals.
 type Failures struct {
-	Causes     []FailureCause `json:"causes" doc:"up to 100, the largest first"`
+	Causes     []FailureCause `json:"causes" doc:"up to 100, the largest first. Those of members come last"`
 	MoreCauses int            `json:"more_causes,omitempty" doc:"how many further causes the totals include"`
 	Count      int            `json:"count" doc:"how many effects have failed"`
 	Tenants    int            `json:"tenants" doc:"how many tenants have such effects"`
 	AtLeast    bool           `json:"at_least,omitempty" doc:"not all effects were read, so each count may be higher"`
+	Shares     *CauseShares   `json:"shares,omitempty" doc:"divides the totals; absent if members have no cause"`
 	// Outages is set only by ReadFailures. The other fields leave its launches out.
 	Outages *Outages `json:"outages,omitempty" doc:"the causes of launches that have not failed yet, and wait for a failing receiver; absent if there are none"`
 }
@@ -88,7 +91,7 @@ func (t *failureTally) add(ctx context.Context, batch *failures.Batch) error {
 	c := t.causes[key]
 	if c == nil {
 		c = &talliedCause{byTenant: make(map[string]int), byBot: make(map[string]int)}
-		c.FailureCause = FailureCause{ID: key.id(), What: key.String(), Host: key.host, Reason: key.reason, Status: key.status, First: first}
+		c.FailureCause = FailureCause{ID: key.id(), What: key.String(), Host: key.host, Reason: key.reason, Status: key.status, First: first, ByMember: key.byMember}
 		t.causes[key] = c
 	}
 	c.Count += batch.Count
@@ -122,7 +125,9 @@ func (t *failureTally) add(ctx context.Context, batch *failures.Batch) error {
 func (t *failureTally) result() *Failures {
 	out := &Failures{Causes: []FailureCause{}, AtLeast: t.cut}
 	tenants := make(map[string]int)
+	shares := newShareTally()
 	for _, c := range t.causes {
+		shares.add(c.ByMember, c.byTenant)
 		maps.Copy(tenants, c.byTenant)
 		c.Tenants = len(c.byTenant)
 		c.Worst = mostFrequent(c.byTenant)
@@ -130,7 +135,10 @@ func (t *failureTally) result() *Failures {
 		out.Count += c.Count
 		out.Causes = append(out.Causes, c.FailureCause)
 	}
-	slices.SortFunc(out.Causes, func(a, b FailureCause) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(out.Causes, func(a, b FailureCause) int {
+		return cmp.Or(membersLast(a.ByMember, b.ByMember), b.Count-a.Count, cmp.Compare(a.ID, b.ID))
+	})
+	out.Shares = shares.result()
 	out.Tenants = len(tenants)
 	out.MoreCauses = max(0, len(out.Causes)-causesMax)
 	out.Causes = out.Causes[:len(out.Causes)-out.MoreCauses]
@@ -146,7 +154,7 @@ func mostFrequent(counts map[string]int) []string {
 // addFailures adds the causes to a report that has failed effects.
 func (h *health) addFailures(ctx context.Context) {
 	switch failed := slices.ContainsFunc(h.out.Troubles, func(t Trouble) bool { return t.Kind == TroubleFailed }); {
-	case !failed && h.out.OmittedFailing == 0:
+	case !failed && h.out.OmittedFailing == 0 && len(h.troubledMembers) == 0:
 	case h.tally != nil:
 		h.out.Failures = h.tally.result()
 	default:

@@ -28,14 +28,19 @@ const (
 	healthRecent = 15 * time.Minute
 	// healthAtOnce is how many tenants it checks concurrently for a caller who waits.
 	healthAtOnce = 8
+	// healthMembersFor is how long after its start the check for the metrics still begins a tenant for its members'
+	// sake. A slow check rests, so their backlogs would delay the operator's alerts.
+	healthMembersFor = 2 * time.Second
 )
 
 // worstTenants checks the tenants that are most likely to have a serious problem.
 func (h *health) worstTenants(ctx context.Context) error {
-	ids, err := h.chooseTenants(ctx)
+	began := time.Now()
+	first, ofMembers, err := h.chooseTenants(ctx)
 	if err != nil {
 		return err
 	}
+	ids := slices.Concat(first, ofMembers)
 	slots := make(chan struct{}, healthAtOnce)
 	if h.forMetrics {
 		slots = make(chan struct{}, 1)
@@ -43,10 +48,15 @@ func (h *health) worstTenants(ctx context.Context) error {
 	parts := make([]health, len(ids))
 	var checks sync.WaitGroup
 	for i, id := range ids {
+		slots <- struct{}{}
+		if h.forMetrics && i >= len(first) && time.Since(began) > healthMembersFor {
+			h.out.MoreTenants = true
+			parts = parts[:i]
+			break
+		}
 		part := &parts[i]
 		*part = *h
 		part.out = &HealthReport{}
-		slots <- struct{}{}
 		checks.Go(func() {
 			defer func() { <-slots }()
 			if err := loop.Safely(func() error { return part.tenant(ctx, id) }); err != nil { // it must not hide the others
@@ -55,6 +65,7 @@ func (h *health) worstTenants(ctx context.Context) error {
 		})
 	}
 	checks.Wait()
+	h.checked = ids[:len(parts)]
 	for i := range parts {
 		h.out.Troubles = append(h.out.Troubles, parts[i].out.Troubles...)
 		h.withBulk = append(h.withBulk, parts[i].withBulk...)
@@ -73,34 +84,38 @@ type fleetCandidates struct {
 	busy []string
 	// quiet tenants have only holds, or belong to a fleet that is small enough to be checked whole.
 	quiet []string
+	// members has the tenants that would be failing or busy, but only because of their members.
+	members []string
 	// partial is set if a list stopped at a limit.
 	partial bool
 }
 
-// chooseTenants returns the tenants to check, and counts the omitted ones (W30, alerts).
-func (h *health) chooseTenants(ctx context.Context) ([]string, error) {
+// chooseTenants returns the tenants to check, and counts the omitted ones (W30, alerts). ofMembers only fills the
+// room that the others leave.
+func (h *health) chooseTenants(ctx context.Context) (chosen, ofMembers []string, _ error) {
 	c, err := h.readCandidates(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	all := slices.Concat(c.failing, c.busy, c.quiet)
-	if len(all) <= healthTenants && !c.partial {
-		return all, nil
+	if len(all)+len(c.members) <= healthTenants && !c.partial {
+		return slices.Concat(all, c.members), nil, nil
 	}
 	previous, err := h.previousCheck(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	chosen := firstTenants(otherTenants(slices.Concat(previous.Alerting, c.failing)), healthTenants)
+	chosen = firstTenants(otherTenants(slices.Concat(previous.Alerting, c.failing)), healthTenants)
 	room := max(healthTenants-len(chosen), healthBusyMin)
 	chosen = append(chosen, h.chooseBusy(otherTenants(c.busy, chosen), room, previous.After)...)
 	chosen = append(chosen, firstTenants(otherTenants(c.quiet, chosen), healthTenants-len(chosen))...)
+	ofMembers = firstTenants(otherTenants(c.members, chosen), healthTenants-len(chosen))
 
 	h.out.OmittedTenants = len(otherTenants(all, chosen))
 	h.out.OmittedFailing = len(otherTenants(c.failing, chosen))
 	h.out.OmittedAtLeast = c.partial
-	h.out.MoreTenants = c.partial || h.out.OmittedTenants > 0
-	return chosen, nil
+	h.out.MoreTenants = c.partial || h.out.OmittedTenants > 0 || len(otherTenants(c.members, chosen, ofMembers)) > 0
+	return chosen, ofMembers, nil
 }
 
 // chooseBusy returns the busy tenants that have waited longest. Those may all wait for a harmless limit, so the check
@@ -146,6 +161,15 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if err != nil {
 		return c, err
 	}
+	operator, err := h.operatorSurvey(ctx, &survey)
+	if err != nil {
+		return c, err
+	}
+	lanes, busyMembers, err := h.withoutMemberLanes(ctx, lanes)
+	if err != nil {
+		return c, err
+	}
+	h.troubledMembers = membersIn(&survey, operator)
 	var alwaysBusy, due, postponed, behind, few []string
 	if h.outages != nil {
 		alwaysBusy = otherTenants(h.outages.alwaysBusy)
@@ -165,14 +189,19 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 			few = append(few, tenants[i].ID)
 		}
 	}
-	failed := slices.SortedFunc(maps.Keys(survey.Failed), func(a, b string) int {
-		return cmp.Or(survey.Failed[b]-survey.Failed[a], cmp.Compare(a, b))
-	})
-	c.failing = otherTenants(interleave(survey.Unconfirmed, failed, survey.Triggers, survey.Connections))
+	c.failing = otherTenants(interleave(operator.Unconfirmed, mostFailed(operator), operator.Triggers, survey.Connections))
 	c.busy = otherTenants(interleave(alwaysBusy, behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
-	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy)
+	c.members = otherTenants(interleave(h.troubledMembers, busyMembers), c.failing, c.busy)
+	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy, c.members)
 	c.partial = survey.Partial || max(len(lanes), len(heads)) == healthLanes
 	return c, nil
+}
+
+// mostFailed returns the tenants with failed rows, those with the most first.
+func mostFailed(survey *trigger.Survey) []string {
+	return slices.SortedFunc(maps.Keys(survey.Failed), func(a, b string) int {
+		return cmp.Or(survey.Failed[b]-survey.Failed[a], cmp.Compare(a, b))
+	})
 }
 
 func (h *health) survey(ctx context.Context) (trigger.Survey, error) {

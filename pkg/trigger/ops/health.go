@@ -128,9 +128,11 @@ type HealthReport struct {
 	Outages  *Outages   `json:"outages,omitempty" doc:"in the report of all tenants: why launches wait for a failing receiver, also in omitted tenants"`
 	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
 	Backlogs []Backlog  `json:"backlogs,omitempty" doc:"the queues of bots that are long or late"`
+	// Members is absent if no member has a problem.
+	Members *MemberProblems `json:"members,omitempty" doc:"in the report of all tenants: counts the troubles with by_member, which come last, and those of omitted tenants"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
 	MoreTenants    bool `json:"more_tenants,omitempty"`
-	OmittedTenants int  `json:"omitted_tenants,omitempty" doc:"how many tenants with unfinished work or a problem were not checked"`
+	OmittedTenants int  `json:"omitted_tenants,omitempty" doc:"how many tenants with unfinished work or a problem were not checked, apart from those of members"`
 	OmittedFailing int  `json:"omitted_failing,omitempty" doc:"how many of those have failed or unconfirmed effects, a failing trigger or connection, or a storm"`
 	OmittedAtLeast bool `json:"omitted_at_least,omitempty" doc:"there may be more than these numbers"`
 }
@@ -171,6 +173,7 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 	}
 	if tenantID == "" {
 		h.addOutages()
+		h.addMembers()
 	}
 	for _, id := range h.withBulk {
 		progress, err := ReadProgress(ctx, c.Store, id)
@@ -238,6 +241,9 @@ type health struct {
 	tally *failureTally
 	// outages is set for the Check of a fleet.
 	outages *outageTally
+	// checked has the tenants that the check of a fleet has read, and troubledMembers those whose members have
+	// failed or unconfirmed rows, or a broken trigger.
+	checked, troubledMembers []string
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
 	besideInbox bool
 	// backlogIndex is set if the check may use the rows of an earlier one.

@@ -20,6 +20,8 @@ type Outage struct {
 	Busy   bool     `json:"busy,omitempty" doc:"the receiver keeps responding that it is busy"`
 	Bots   []string `json:"bots,omitempty" doc:"the names of the ten bots with the most of these launches"`
 
+	ByMember bool `json:"by_member,omitempty" doc:"members' triggers or bots fail"`
+
 	Waiting int       `json:"waiting" doc:"how many launches wait"`
 	Tenants int       `json:"tenants"`
 	Worst   []string  `json:"worst_tenants" doc:"the ten tenants with the most of these launches"`
@@ -33,11 +35,13 @@ type Outage struct {
 
 // Outages has the causes for which launches wait for a failing receiver, and their totals.
 type Outages struct {
-	Causes     []Outage `json:"causes" doc:"up to 100, the largest first"`
+	Causes     []Outage `json:"causes" doc:"up to 100, the largest first. Those of members come last"`
 	MoreCauses int      `json:"more_causes,omitempty" doc:"how many further causes the totals include"`
 	Waiting    int      `json:"waiting" doc:"how many launches wait"`
 	Tenants    int      `json:"tenants" doc:"how many tenants have such launches"`
 	AtLeast    bool     `json:"at_least,omitempty" doc:"not all launches were read, so each count may be higher"`
+
+	Shares *CauseShares `json:"shares,omitempty" doc:"divides the totals; absent if members have no cause"`
 }
 
 // String gives the totals, such as "240 waiting launches in 30 tenants, with 1 cause".
@@ -49,10 +53,12 @@ func (o *Outages) String() string {
 func (t *outageTally) result(minAge time.Duration) *Outages {
 	out := &Outages{Causes: []Outage{}, AtLeast: t.cut}
 	tenants := make(map[string]bool)
+	shares := newShareTally()
 	for _, c := range t.causes {
-		if t.now.Sub(c.First).Abs() < minAge && !c.reported {
+		if !t.isProblem(c, minAge) {
 			continue
 		}
+		shares.add(c.ByMember, c.byTenant)
 		for id := range c.byTenant {
 			tenants[id] = true
 		}
@@ -65,11 +71,18 @@ func (t *outageTally) result(minAge time.Duration) *Outages {
 	if len(out.Causes) == 0 && !t.cut {
 		return nil
 	}
-	slices.SortFunc(out.Causes, func(a, b Outage) int { return cmp.Or(b.Waiting-a.Waiting, cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(out.Causes, func(a, b Outage) int {
+		return cmp.Or(membersLast(a.ByMember, b.ByMember), b.Waiting-a.Waiting, cmp.Compare(a.ID, b.ID))
+	})
+	out.Shares = shares.result()
 	out.Tenants = len(tenants)
 	out.MoreCauses = max(0, len(out.Causes)-causesMax)
 	out.Causes = out.Causes[:len(out.Causes)-out.MoreCauses]
 	return out
+}
+
+func (t *outageTally) isProblem(c *talliedOutage, minAge time.Duration) bool {
+	return c.reported || t.now.Sub(c.First).Abs() >= minAge
 }
 
 // readFleetOutages prepares the Check of a fleet. A failed read must not hide the troubles, so it only counts as cut.

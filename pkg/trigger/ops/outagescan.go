@@ -95,7 +95,7 @@ func (s delayScan) read(ctx context.Context, tenants []string, visit failures.Vi
 			return true, nil
 		}
 		for _, filter := range filters {
-			rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: filter, Limit: delaysPerState}.Select(trigger.ViewDelay))
+			rows, err := s.store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: filter, Limit: delaysPerState}.Select(trigger.ViewDelay).WithMembers())
 			if err != nil {
 				return false, err
 			}

@@ -30,7 +30,7 @@ type outageTally struct {
 	// byBot has the lanes of bots, and byRow the cause of each row that was counted.
 	byBot map[botName]*failingLane
 	byRow map[string]*talliedOutage
-	// alwaysBusy has the tenant of each row that is TroubleBusy.
+	// alwaysBusy has the tenant of each row of the operator that is TroubleBusy.
 	alwaysBusy []string
 	// cut is set if not all rows were read.
 	cut bool
@@ -188,7 +188,7 @@ func (t *outageTally) addDelayed(row *trigger.Effect) {
 	default: // a brief rejection is ordinary pacing
 		return
 	}
-	if isAlwaysBusy(row, t.now) {
+	if isAlwaysBusy(row, t.now) && !row.FailsForMembers() {
 		t.alwaysBusy = append(t.alwaysBusy, row.TenantID)
 	}
 	lane := t.lane(row.TenantID, row.Lane)
@@ -212,6 +212,9 @@ func (t *outageTally) countDelayed(key failures.Lane, lane *failingLane) {
 	for _, d := range lane.delayed {
 		if d.cause.reason == reasonBusy {
 			d.cause = causeOfBot(reasonBusy, botID, lane.bot)
+		}
+		if lane.bot != nil { // a row records whose bot it uses only once it has a body
+			d.cause.byMember = lane.bot.OfMembers()
 		}
 		t.count(lane, d.row, &d)
 		if d.last.After(lane.latest.last) {
@@ -249,12 +252,13 @@ func (t *outageTally) delayOfBreaker(reason trigger.Reason, lane *failingLane) d
 
 // causeOfBot returns a cause that no error of a row describes. bot may be nil.
 func causeOfBot(reason trigger.Reason, botID string, bot *trigger.Bot) sharedCause {
+	byMember := bot != nil && bot.OfMembers()
 	if bot != nil {
 		if host := address.Host(bot.URL); host != "" && !strings.ContainsAny(host, "@$") { // it has no user or secret
-			return sharedCause{reason: reason, host: host}
+			return sharedCause{reason: reason, host: host, byMember: byMember}
 		}
 	}
-	return sharedCause{reason: reason, owner: "bot " + tracker.NameOf(botID)}
+	return sharedCause{reason: reason, owner: "bot " + tracker.NameOf(botID), byMember: byMember}
 }
 
 // countQueued counts a row that has no failure of its own, if it waits for one of another row.
@@ -279,6 +283,7 @@ func (t *outageTally) count(lane *failingLane, row outageRow, d *delay) {
 	if c == nil {
 		c = &talliedOutage{byTenant: make(map[string]int), byBot: make(map[string]int)}
 		c.Outage = Outage{ID: d.cause.id(), What: d.cause.String(), Host: d.cause.host, Status: d.cause.status, Busy: d.cause.reason == reasonBusy}
+		c.ByMember = d.cause.byMember
 		t.causes[d.cause] = c
 	}
 	if c.Waiting == 0 || d.first.Before(c.First) { // the launch that has waited longest is the example

@@ -33,6 +33,8 @@ type sharedCause struct {
 	status int
 	// host is where the failed request went. Without a recorded one, owner names what failed, such as "bot billing".
 	host, owner string
+	// byMember keeps members' failures apart from the operator's at the same host.
+	byMember bool
 }
 
 func sharedCauseOf(row *trigger.Effect) sharedCause {
@@ -40,7 +42,7 @@ func sharedCauseOf(row *trigger.Effect) sharedCause {
 	if row.RunFailed() || row.Reason == trigger.ReasonLeaseExhausted { // its errors are those of earlier attempts
 		last = &trigger.AttemptError{}
 	}
-	c := sharedCause{reason: row.Reason, status: last.Status}
+	c := sharedCause{reason: row.Reason, status: last.Status, byMember: row.FailsForMembers()}
 	switch job := row.Job(); {
 	case row.Reason == trigger.ReasonPoison, job == trigger.JobEvent:
 		c.owner = "an event"
@@ -66,7 +68,11 @@ func sharedCauseOf(row *trigger.Effect) sharedCause {
 }
 
 func (c sharedCause) id() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %q %q", c.reason, c.status, c.host, c.owner))
+	text := fmt.Appendf(nil, "%q %d %q %q", c.reason, c.status, c.host, c.owner)
+	if c.byMember {
+		text = append(text, " members"...)
+	}
+	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:sharedIDLength/2])
 }
 

@@ -118,22 +118,35 @@ func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 		return trigger.FleetHealth{}, err
 	}
 	h.fleet.Partial = h.fleet.Partial || h.out.MoreTenants
-	h.fleet.Problems = make(map[string]map[string]int64)
-	for _, kind := range troubleKinds() {
-		counts := make(map[string]int64)
-		for _, severity := range kind.severities() {
-			counts[string(severity)] = 0
-		}
-		h.fleet.Problems[string(kind)] = counts
-	}
+	h.fleet.Problems = noProblems()
+	h.fleet.MemberProblems = noProblems()
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
 		counts := h.fleet.Problems[string(t.Kind)]
-		counts[string(t.Severity)]++
-		isFirst := counts[string(t.Severity)] == 1
+		ofMembers := h.fleet.MemberProblems[string(t.Kind)]
+		severity := string(t.Severity)
+		counts[severity]++
+		if t.ByMember {
+			ofMembers[severity]++
+			continue
+		}
+		isFirst := counts[severity]-ofMembers[severity] == 1
 		if isFirst && t.Severity != SeverityInfo && t.Tenant != "" {
 			h.fleet.Check.Alerting = append(h.fleet.Check.Alerting, t.Tenant)
 		}
 	}
 	return h.fleet, nil
+}
+
+// noProblems returns a zero for each kind and severity.
+func noProblems() map[string]map[string]int64 {
+	problems := make(map[string]map[string]int64)
+	for _, kind := range troubleKinds() {
+		counts := make(map[string]int64)
+		for _, severity := range kind.severities() {
+			counts[string(severity)] = 0
+		}
+		problems[string(kind)] = counts
+	}
+	return problems
 }

@@ -58,6 +58,9 @@ func describeCause(c *listing.Cause, wide bool) string {
 	if bots := c.Bots(); bots != "" {
 		what += " (" + bots + ")"
 	}
+	if c.ByMember() {
+		what = "members: " + what
+	}
 	needsExample := c.Status == 0 && !c.Outage.Busy
 	if needsExample && c.Error != "" && !wide {
 		what += ", such as: " + tracker.Clip(c.Error, exampleBytes)
