@@ -35,6 +35,10 @@ func TestTheCommandsOfAMemberAndTheirEditor(t *testing.T) {
 
 	assert.NotContains(t, editor.ok(t, "people", "ls"), "lisa")
 	assert.NotZero(t, editor.run(t, "people", "revoke", "lisa").code)
-	editor.ok(t, "tokens", "revoke", "ada")
+	revoked := editor.ok(t, "tokens", "revoke", "ada")
+	for _, command := range []string{"pause --bot crm --tenant acme", "triggers pause mine --tenant acme"} {
+		assert.Contains(t, revoked, "    triggerd "+command+"\n")
+		editor.ok(t, strings.Fields(command)...)
+	}
 	assert.NotZero(t, customer.run(t, "whoami").code)
 }

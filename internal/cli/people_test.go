@@ -29,6 +29,17 @@ func TestPeopleAndTheirChanges(t *testing.T) {
 	require.Contains(t, o.run(t, "audit", "ls", "--fleet", "--since", "soon").err, "--since")
 }
 
+func TestRevokingSaysWhenItConcernsSeveralTenants(t *testing.T) {
+	t.Parallel()
+	o := atServer(t, trigger.RoleAdmin)
+	for _, tenant := range []string{"t1", "t2", "t3"} {
+		o.ok(t, "tenants", "create", tenant)
+		o.ok(t, "tokens", "create", "u42", "--role", "member", "--tenant", tenant)
+	}
+	require.Equal(t, "access of u42 revoked: 1 token\n", o.ok(t, "people", "revoke", "u42", "--tenant", "t2"))
+	require.Equal(t, "access of u42 revoked: 2 tokens in 2 tenants (t1, t3)\n", o.ok(t, "people", "revoke", "u42"))
+}
+
 func TestOnlyTheAuditTableGroupsABulkActionByDefault(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)

@@ -53,6 +53,8 @@ type Bot struct {
 	RotatingSince time.Time `json:"rotating_since,omitempty,omitzero"`
 	Revision      int64     `json:"revision"`
 	UpdatedAt     time.Time `json:"updated_at"`
+	// ChangedBy is who last saved a members' bot. It is empty up to version 0.10.0.
+	ChangedBy string `json:"changed_by,omitempty"`
 }
 
 // BotKind says how a bot is launched.

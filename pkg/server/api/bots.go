@@ -37,13 +37,21 @@ func newBot(refs *config.References, b *trigger.Bot) Bot {
 
 func botResource(a *API) *resource[trigger.Bot, Bot] {
 	return &resource[trigger.Bot, Bot]{
-		API: a, kind: &config.Bots, remove: a.botDelete, foresee: a.foreseeBotEdit,
+		API: a, kind: &config.Bots, save: a.botSave, remove: a.botDelete, foresee: a.foreseeBotEdit,
 		create: "Create a bot.", replace: "Replace the bot's fields. The secret is kept if none is given, but an edit that sends a token elsewhere requires it again.",
 		delete: "Delete a bot that no trigger launches. Its unfinished launches go to their triggers' present bots, or are held.",
 		show:   newBot,
 		warn:   a.warnOfAddress,
 		parts:  func(b *Bot) (string, any, *string) { return b.Name, &b.BotSpec, &b.Secret },
 	}
+}
+
+// botSave saves a bot. A members' bot records the caller, so that revoking that person can name it.
+func (a *API) botSave(ctx context.Context, _, bot *trigger.Bot) ([]Dangling, error) {
+	if bot.OfMembers() {
+		bot.ChangedBy = caller(ctx).Name
+	}
+	return nil, a.Store.Bots().Save(ctx, bot)
 }
 
 func (a *API) botDelete(ctx context.Context, bot *trigger.Bot) ([]Dangling, error) {

@@ -14,6 +14,9 @@ import (
 type Person struct {
 	Name   string  `json:"name"`
 	Tokens []Token `json:"tokens"`
+
+	Tenants []string        `json:"tenants,omitempty" doc:"after revoking: the tenants that the revoked tokens were for"`
+	Saved   []SavedResource `json:"saved,omitempty" doc:"after revoking: the members' bots and triggers that the person last saved. They keep running"`
 }
 
 // PersonBody names whose access to revoke.
@@ -33,7 +36,7 @@ func (a *API) registerPeople(api *routeTable) {
 	onGet(api, "/v1/people", a.peopleList,
 		named("list-people", "List who has access, by name, each with their active tokens, sessions and invitations. For admins, and for editors with their tenant's members."), managesTokens)
 	onPost(api, "/v1/people/revoke", a.personRevoke,
-		named("revoke-person", "Revoke all tokens, sessions and invitations of a name, and return them. For admins, and for editors with their tenant's members."), smallBody, managesTokens)
+		named("revoke-person", "Revoke all tokens, sessions and invitations of a name, and return them with the members' bots and triggers that the person last saved. For admins, and for editors with their tenant's members."), smallBody, managesTokens)
 }
 
 // tokensOf returns the tokens that are for a tenant, or all for "".
@@ -90,14 +93,21 @@ func (a *API) personRevoke(ctx context.Context, in *struct{ Body PersonBody }) (
 		return nil, a.fail(err)
 	}
 	tokens = slices.DeleteFunc(tokens, func(t trigger.Token) bool { return tracker.Fold(t.Name) != tracker.Fold(in.Body.Name) })
-	if len(tokens) == 0 {
+	// A member's sessions may have expired long ago, while their bots still get cards.
+	tenants := []string{in.Body.Tenant}
+	if in.Body.Tenant == "" {
+		tenants = tenantsOfTokens(tokens)
+	}
+	saved, err := a.savedBy(ctx, in.Body.Name, tenants)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	if len(tokens)+len(saved) == 0 {
 		return nil, a.fail(tracker.ErrNotFound)
 	}
-	person := Person{Name: in.Body.Name, Tokens: []Token{}}
+	tokens = slices.DeleteFunc(tokens, func(t trigger.Token) bool { return !t.Active(a.Store.Now()) })
+	person := Person{Name: in.Body.Name, Tokens: []Token{}, Tenants: tenantsOfTokens(tokens), Saved: saved}
 	for i := range tokens {
-		if !tokens[i].Active(a.Store.Now()) {
-			continue
-		}
 		revoked, err := a.tokenRevoke(ctx, tokens[i].ID)
 		if err != nil {
 			return nil, err

@@ -159,3 +159,15 @@ func TestAnEditorInvitesAndRevokesAMember(t *testing.T) {
 	assert.Equal(t, "/w/acme/members", host.post(t, "/w/acme/settings/revoke-person", "person", "ada").Path)
 	assert.Equal(t, "/sign-in", customer.get(t, "/w/acme/triggers").Path)
 }
+
+func TestRevokingAMemberNamesWhatKeepsRunning(t *testing.T) {
+	t.Parallel()
+	s := customerSite(t)
+	host := s.as(t, trigger.RoleEditor)
+	link := regexp.MustCompile(`revoke-person\?person=([^"]+)`).FindStringSubmatch(host.get(t, "/w/acme/members").Body)
+	require.NotNil(t, link, "a member with one token is revoked as a person")
+	got := host.post(t, "/w/acme/settings/revoke-person", "person", link[1]).Body
+	assert.Contains(t, got, `href="/w/acme/bots/own"`)
+	assert.Contains(t, got, `href="/w/acme/triggers/mine"`)
+	assert.NotContains(t, got, `href="/w/acme/triggers/sync"`)
+}

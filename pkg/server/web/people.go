@@ -95,8 +95,22 @@ func (p *Pages) personRevokeAsk(c *call) (*page, error) {
 
 func (p *Pages) personRevoke(c *call) (string, error) {
 	name := c.PostForm.Get("person")
-	c.say("The access of " + name + " was revoked.")
-	return c.peoplePage(), c.api.Post(c.Context(), client.Path("people", "revoke"), api.PersonBody{Name: name, Tenant: c.Tenant}, nil)
+	var person api.Person
+	if err := c.api.Post(c.Context(), client.Path("people", "revoke"), api.PersonBody{Name: name, Tenant: c.Tenant}, &person); err != nil {
+		return "", err
+	}
+	if len(person.Saved) == 0 {
+		c.say("The access of " + name + " was revoked.")
+		return c.peoplePage(), nil
+	}
+	c.answer = &page{Template: "revoked", Title: "The access of " + name + " was revoked", Main: "page narrow", Data: &revokedData{person, c.peoplePage()}}
+	return "", nil
+}
+
+// revokedData has what a revoked person has left running.
+type revokedData struct {
+	api.Person
+	Back string
 }
 
 // visitorIn returns the visitor with one of their other tenants as the current one. For any other tenant, it returns me.
