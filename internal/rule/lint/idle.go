@@ -20,6 +20,9 @@ func (r *Tenant) LacksComments(s *trigger.Subscription) string {
 	if i < 0 {
 		return ""
 	}
+	if s.ByMember {
+		return "the tracker's comments are not imported, so an issue under discussion would count as idle: ask an editor to import them"
+	}
 	return fmt.Sprintf("the connection %[1]s does not import comments, so an issue under discussion would count as idle: "+
 		"set comments: true on it, or run `triggerd connections edit %[1]s --comments`", trackers[i].Name())
 }

@@ -48,11 +48,15 @@ func TestCompat_HTTPAPI(t *testing.T) {
 		d.routes()
 		d.breaks = slices.DeleteFunc(d.breaks, optionalBot.MatchString)
 		d.breaks = slices.DeleteFunc(d.breaks, optionalBoard.MatchString)
+		d.breaks = slices.DeleteFunc(d.breaks, viewerOfVersions.MatchString)
 		require.Empty(t, d.result(), "clients written for the release would break")
 	})
 }
 
 var optionalBot = regexp.MustCompile(`(/view 200\.triggers|/subscriptions 200\.items)\[\]: the guarantee of the field bot is gone$`)
+
+// viewerOfVersions matches a mistake of the released documents: viewers have always got 403.
+var viewerOfVersions = regexp.MustCompile(`/subscriptions/\{name\}/versions: role viewer is gone$`)
 
 var optionalBoard = regexp.MustCompile(`/hooks 200\.items\[\]: the guarantee of the field (board|columns) is gone$`)
 

@@ -88,7 +88,7 @@ func rolesOf(op *huma.Operation) []trigger.Role {
 	if forMembers(op) {
 		out = append(out, trigger.RoleMember)
 	}
-	if mayRead(op, op.Method) {
+	if mayRead(op, op.Method) && op.Metadata["not_for_viewers"] == nil {
 		out = append(out, trigger.RoleViewer)
 	}
 	if op.Metadata["bot"] != nil || op.Metadata["everyone"] == true {

@@ -49,8 +49,12 @@ func (a *API) registerVersions(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		return &one[Page[SubscriptionVersion]]{page}, nil
-	}, named("list-subscription-versions", "List the trigger's earlier versions that the audit log has, newest first. Even an empty page may have a next one. For those who may edit the trigger."))
+	}, named("list-subscription-versions", "List the trigger's earlier versions that the audit log has, newest first. Even an empty page may have a next one. For those who may edit the trigger."),
+		notForViewers)
 }
+
+// notForViewers marks a reading operation whose handler rejects viewers.
+func notForViewers(o *huma.Operation) { mark(o, "not_for_viewers", true) }
 
 func (a *API) versions(ctx context.Context, sub *trigger.Subscription, in *PageInput) (page Page[SubscriptionVersion], err error) {
 	const cursorFormat = "%q %d %q"
