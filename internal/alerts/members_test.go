@@ -12,11 +12,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// tellOwners makes the messages say only whose problem has opened or cleared, and of which kind.
+// tellOwners makes the messages say whose problem has opened or cleared.
 func (w *world) tellOwners() {
 	sub, err := w.store.Subscriptions().Get(w.t.Context(), tenant, "tell-ops")
 	require.NoError(w.t, err)
-	sub.Args = map[string]string{"text": `${event.kind} ${event.problem.kind} ${event.problem.by_member ? "members" : "operator"}`}
+	sub.Args = map[string]string{"text": `${event.kind} ${event.problem.kind} ${event.problem.by_member ? "members" : "operator"}: ${event.problem.summary}`}
 	sub.Revision++
 	require.NoError(w.t, w.store.Subscriptions().Save(w.t.Context(), sub))
 }
@@ -51,12 +51,12 @@ func TestW30_AProblemBelongsToTheOwnerOfWhatIsBroken(t *testing.T) {
 		change func(*trigger.Subscription)
 		want   string
 	}{
-		"their webhook rejects":  {ofMembers, rejectionWith(404, ""), nil, "failed members"},
-		"their webhook is down":  {ofMembers, errRefused, nil, "(retrying|paused) members"},
+		"their webhook rejects":  {ofMembers, rejectionWith(404, "secret"), nil, "failed members: requests to the webhook “hook” have failed with status 404$"},
+		"their webhook is down":  {ofMembers, errRefused, nil, "(retrying|paused) members: the webhook “hook” keeps failing, so its requests are delayed$"},
 		"an offered bot rejects": {offered, rejectionWith(404, ""), nil, "failed operator"},
 		"an offered bot is down": {offered, errRefused, nil, "(retrying|paused) operator"},
-		"their rule is paused":   {offered, nil, storm, "subscription_paused members"},
-		"their condition fails":  {offered, nil, func(s *trigger.Subscription) { s.When = `card.labels[7] == "x"` }, "failed members"},
+		"their rule is paused":   {offered, nil, storm, "subscription_paused members: the trigger “hook” was paused automatically, .* resume it$"},
+		"their condition fails":  {offered, nil, func(s *trigger.Subscription) { s.When = `card.labels[7] == "x"` }, "failed members: the condition of the trigger “hook”"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watched(t, func(_ *testing.T, w *world) {

@@ -1,4 +1,4 @@
-const { Types: { ObjectId } } = require("mongoose");
+const { isObjectIdOrHexString, Types: { ObjectId } } = require("mongoose");
 const { Launch } = require("./models.js");
 const { check, createCard, archiveCard } = require("./cards.js");
 const triggers = require("./automation.js");
@@ -15,7 +15,7 @@ exports.perform = async (tenant, headers, body) => {
   if (type === "test") return;
   const creates = bot.name === "create-card";
   check(creates || bot.name === "archive-card", 404, "there is no such action");
-  check(creates || card?.key, 422, "there is no card to archive");
+  check(creates || isObjectIdOrHexString(card?.key), 422, "there is no card to archive");
   const own = { team: new ObjectId(tenant), _id: creates ? new ObjectId() : new ObjectId(card.key) };
   await triggers.save(tenant, { cards: own }, async (session) => {
     const launch = { team: own.team, key: headers["webhook-id"] };

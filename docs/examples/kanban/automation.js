@@ -1,4 +1,4 @@
-const { connection, Types: { ObjectId } } = require("mongoose");
+const { connection, isObjectIdOrHexString, Types: { ObjectId } } = require("mongoose");
 const { Team, Board, Card, Comment, priorities } = require("./models.js");
 const connect = require("./triggers.js");
 
@@ -8,7 +8,7 @@ const existing = (ids, entries) => ids?.flatMap((id) => entries.id(id)?._id ?? [
 const triggers = connect({
   client: connection.getClient(), cards: Card.collection, boards: Board.collection, versions: connection.collection("versions"),
   ofTenant: (tenant) => ({ team: new ObjectId(tenant), archived: { $ne: true } }),
-  idOf: (key) => new ObjectId(key),
+  idOf: (key) => (isObjectIdOrHexString(key) ? new ObjectId(key) : null),
   settingsOf: (tenant, session) => Team.findById(tenant).session(session),
   toBoard: (board, team) => ({
     title: board.title, card_url: `${process.env.APP_URL}/?team=${team.id}&card=\${card.key}`,
@@ -33,6 +33,8 @@ const triggers = connect({
   },
   addComment: ({ id, text }, card, session) =>
     Comment.updateOne({ team: card.team, card: card._id, externalId: id }, { text }, { session, upsert: true }),
+  setProblem: (tenant, problem, isOpen) =>
+    Team.updateOne({ _id: tenant }, { [isOpen ? "$set" : "$unset"]: { [`problems.${problem.id}`]: problem.summary } }),
 });
 
 module.exports = triggers;

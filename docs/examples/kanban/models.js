@@ -11,6 +11,7 @@ const Team = mongoose.model("Team", new mongoose.Schema({
   timeZone: { ...name, validate: isTimeZone },
   members: [{ name }],
   cardCount: { type: Number, default: 0 },
+  problems: { type: Map, of: String },
 }));
 
 const Board = mongoose.model("Board", new mongoose.Schema({

@@ -57,6 +57,8 @@ async function provision(tenant, { bots = [], ...fields } = {}) {
   const withSecret = (bot) => ({ ...bot, secret: { env: "SECRET" } });
   const allBots = [{ name: "app", url: `${env.APP_URL}/feed/${tenant}` }, ...bots].map(withSecret);
   const triggers = [{ name: "sync", feed: true, compact: true, bot: "app" }];
+  const on = { kinds: ["triggerd.problem_opened", "triggerd.problem_cleared"] };
+  triggers.push({ name: "problems", title: "Report problems", on, when: "event.problem.by_member", bot: "app" });
   const file = JSON.stringify({ tenants: [{ id: tenant, ...fields, bots: allBots, triggers }] });
   await api("POST", "apply", { file, secrets: [{ env: "SECRET", text: secretOf(tenant) }] });
 }
@@ -166,8 +168,9 @@ module.exports = function connect(app) {
   }
 
   async function receive(tenant, headers, body) {
-    const { state, comment } = verify(tenant, headers, body);
-    if (!state) return; // a test launch
+    const { event, state, comment } = verify(tenant, headers, body);
+    if (event?.problem) await app.setProblem?.(tenant, event.problem, event.kind === "triggerd.problem_opened");
+    if (!state) return; // no launch of the feed
     await inTransaction(async (session) => {
       const doc = (await readKeys(app.cards, tenant, [state.key], session)).get(state.key);
       if (doc && comment) await app.addComment(comment, doc, session);

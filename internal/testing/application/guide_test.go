@@ -37,7 +37,8 @@ func runNode(t *testing.T, modules, dir, script string) string {
 	t.Helper()
 	store := testdb.Store(t)
 	s := newSite(t, store)
-	address := s.serve(t.Context(), launch.NewHTTP(launch.HTTPParams{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}))
+	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+	address := s.serve(t.Context(), launch.NewHTTP(launch.HTTPParams{Networks: loopback, MemberNetworks: loopback}))
 	node := exec.CommandContext(t.Context(), npm.Node(t), "-")
 	node.Dir = dir
 	node.Stdin = strings.NewReader(script)
@@ -96,6 +97,11 @@ func TestTheKanbanExampleOffersActions(t *testing.T) {
 	runKanbanTests(t, readFile(t, kanbanTests, "actions.js"))
 }
 
+func TestTheKanbanExampleShowsACustomersProblems(t *testing.T) {
+	t.Parallel()
+	runKanbanTests(t, readFile(t, kanbanTests, "problems.js"))
+}
+
 func TestTheModuleKeepsEachAcceptedType(t *testing.T) {
 	t.Parallel()
 	runKanbanTests(t, readFile(t, kanbanTests, "types.js"))
@@ -121,13 +127,27 @@ var usesTriggerd = regexp.MustCompile(`(?m)^.*(\btriggers\b|\bsave\(req\b|/feed/
 // usesActions matches the lines that exist only for the offered actions, outside actions.js.
 var usesActions = regexp.MustCompile(`(?m)^.*(\bactions\b|launchSchema).*$`)
 
+// usesProblems matches the lines that forward and show a customer's problems.
+var usesProblems = regexp.MustCompile(`(?mi)^.*problem.*\n`)
+
+func TestForwardingProblemsTakesTenLines(t *testing.T) {
+	t.Parallel()
+	lines := 0
+	for _, name := range []string{"triggers.js", "automation.js", "actions.js", "cards.js", "main.js", "models.js", "seed.js", "server.js", "index.html"} {
+		lines += len(usesProblems.FindAllString(readFile(t, kanbanDir, name), -1))
+	}
+	assert.LessOrEqual(t, lines, 10, "lines of the module, the application and its page")
+}
+
 func TestTheIntegrationStaysShort(t *testing.T) {
 	t.Parallel()
 	module := readFile(t, kanbanDir, "triggers.js")
 	automation := readFile(t, kanbanDir, "automation.js")
 	actions := readFile(t, kanbanDir, "actions.js")
-	assert.LessOrEqual(t, strings.Count(module, "\n"), 180, "lines of the module")
 	assert.NotRegexp(t, `.{131}`, module+automation+actions, "a line is packed")
+	module = usesProblems.ReplaceAllString(module, "")
+	automation = usesProblems.ReplaceAllString(automation, "")
+	assert.LessOrEqual(t, strings.Count(module, "\n"), 180, "lines of the module")
 
 	own := strings.Count(automation, "\n")
 	forActions := strings.Count(actions, "\n")

@@ -18,11 +18,13 @@ func (c *call) triggers() ([]api.Subscription, error) {
 }
 
 // hides reports whether the visitor's pages leave a trigger out.
-func (c *call) hides(s *api.Subscription) bool { return s.Feed && c.isMember() }
+func (c *call) hides(s *api.Subscription) bool { return (s.Feed || s.Alerts()) && c.isMember() }
 
-// withoutFeeds removes the feed's launches from a member's list.
+// withoutFeeds removes the launches of the feed and of alerts from a member's list.
 func (c *call) withoutFeeds(rows []api.Effect) []api.Effect {
-	return slices.DeleteFunc(rows, func(e api.Effect) bool { return e.Feed && c.isMember() })
+	return slices.DeleteFunc(rows, func(e api.Effect) bool {
+		return (e.Feed || trigger.IsProblemEvent(e.EventKind)) && c.isMember()
+	})
 }
 
 // withoutFeedBot removes the feed's bot from a member's list, unless members may use that bot too.

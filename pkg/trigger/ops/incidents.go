@@ -175,6 +175,9 @@ func (h *health) incidentOfFolded(id string, folded *FoldedTrouble) Incident {
 		}
 	}
 	in := h.incidentOf(id, &t)
+	if t.ByMember {
+		in.Summary = t.memberSummary()
+	}
 	if len(folded.CauseIDs) > 1 {
 		in.CauseID = ""
 	}

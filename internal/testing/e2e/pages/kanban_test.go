@@ -53,7 +53,7 @@ func startKanban(t *testing.T) *kanban {
 	require.Zero(t, code, stderr)
 	k.Token = strings.TrimSpace(token)
 	k.Replica = chaos.Serve(t, env, "kanban", "--listen", address, "--public-url", k.URL, "--member-networks", "127.0.0.0/8",
-		"--application-name", "Kanban", "--application-url", k.appURL+"/?team=${tenant}")
+		"--member-limits", "triggers=50,bots=10,runs_per_month=10000", "--application-name", "Kanban", "--application-url", k.appURL+"/?team=${tenant}")
 
 	node := exec.CommandContext(t.Context(), npm.Node(t), filepath.Join(inputs.Root, dir, "main.js"))
 	node.Env = []string{

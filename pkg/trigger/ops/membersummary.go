@@ -1,0 +1,41 @@
+package ops
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// memberSummary describes a problem of the members in words that an application can show to its customer. It quotes
+// no error, because that may have an id, a secret of the webhook or advice for an operator.
+func (t *Trouble) memberSummary() string {
+	rule := "the trigger “" + cmp.Or(t.SubscriptionTitle, t.Subscription) + "”"
+	webhook := "the webhook “" + t.Bot + "”"
+	switch {
+	case t.Kind == TroubleSubscriptionFails, t.Reason == trigger.ReasonPoison:
+		return "the condition of " + rule + " can't be evaluated"
+	case t.Kind == TroubleSubscriptionPaused:
+		return rule + " was paused automatically, and does nothing until you resume it"
+	case t.Kind == TroubleReference, t.Kind == TroubleLabel, t.Kind == TroubleRepository:
+		return rule + " refers to something that no longer exists"
+	case t.Subscription != "" && t.Kind == TroubleFailed:
+		return rule + " could not change a card"
+	case t.Subscription != "":
+		return "changes by " + rule + " are delayed"
+	case t.Bot == "":
+		return t.Title()
+	case t.Kind == TroubleFailed && t.Status != 0:
+		return "requests to " + webhook + " have failed with status " + strconv.Itoa(t.Status)
+	case t.Kind == TroubleFailed:
+		return "requests to " + webhook + " have failed"
+	case t.Kind == TroubleReconcile:
+		return "it is unknown whether " + webhook + " has received " + wording.Plural(t.Count, "request")
+	case t.Kind == TroublePaused && t.Until == nil:
+		return webhook + " is paused, and gets nothing until it is resumed"
+	case t.Severity == SeverityInfo:
+		return "requests to " + webhook + " are delayed"
+	}
+	return webhook + " keeps failing, so its requests are delayed"
+}
