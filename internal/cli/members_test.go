@@ -35,8 +35,9 @@ func TestTheCommandsOfAMemberAndTheirEditor(t *testing.T) {
 
 	assert.NotContains(t, editor.ok(t, "people", "ls"), "lisa")
 	assert.NotZero(t, editor.run(t, "people", "revoke", "lisa").code)
+	customer.ok(t, "bots", "create", "hook", "--url", "https://customer.example")
 	revoked := editor.ok(t, "tokens", "revoke", "ada")
-	for _, command := range []string{"pause --bot crm --tenant acme", "triggers pause mine --tenant acme"} {
+	for _, command := range []string{"pause --bot hook --tenant acme", "triggers pause mine --tenant acme"} {
 		assert.Contains(t, revoked, "    triggerd "+command+"\n")
 		editor.ok(t, strings.Fields(command)...)
 	}

@@ -56,7 +56,7 @@ func TestCompat_HTTPAPI(t *testing.T) {
 var optionalBot = regexp.MustCompile(`(/view 200\.triggers|/subscriptions 200\.items)\[\]: the guarantee of the field bot is gone$`)
 
 // viewerOfVersions matches a mistake of the released documents: viewers have always got 403.
-var viewerOfVersions = regexp.MustCompile(`/subscriptions/\{name\}/versions: role viewer is gone$`)
+var viewerOfVersions = regexp.MustCompile(`/subscriptions/\*/versions: role viewer is gone$`)
 
 var optionalBoard = regexp.MustCompile(`/hooks 200\.items\[\]: the guarantee of the field (board|columns) is gone$`)
 
