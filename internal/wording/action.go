@@ -123,25 +123,37 @@ func skipped(s *trigger.SkippedMove) string {
 
 // Skips is the end of Does for an action of which a declared board does not accept all; otherwise "". move may be nil.
 func Skips(move *trigger.SkippedMove, undeclared *trigger.Undeclared) string {
-	parts := undeclaredParts(undeclared)
+	if text := leftOut(move, undeclared); text != "" {
+		return " (skipping " + text + ")"
+	}
+	return ""
+}
+
+// leftOut names what an action has skipped, and says why. move and u may be nil.
+func leftOut(move *trigger.SkippedMove, u *trigger.Undeclared) string {
+	if u == nil {
+		u = new(trigger.Undeclared)
+	}
+	parts := skippedParts(u.Labels, u.People)
 	if move != nil {
 		parts = slices.Insert(parts, 0, "the column "+move.To)
 	}
-	if len(parts) == 0 {
-		return ""
+	var reasons []string
+	if len(parts) > 0 {
+		reasons = append(reasons, strings.Join(parts, ", ")+", which the board doesn't declare")
 	}
-	return " (skipping " + strings.Join(parts, ", ") + ", which the board doesn't declare)"
+	if excess := skippedParts(u.ExcessLabels, u.ExcessPeople); len(excess) > 0 {
+		reasons = append(reasons, strings.Join(excess, ", ")+", for which the card has no room")
+	}
+	return strings.Join(reasons, ", and ")
 }
 
-// undeclaredParts names the skipped labels and people. u may be nil.
-func undeclaredParts(u *trigger.Undeclared) (parts []string) {
-	if u == nil {
-		return nil
-	}
-	for _, label := range u.Labels {
+// skippedParts names the skipped labels and people.
+func skippedParts(labels, people []string) (parts []string) {
+	for _, label := range labels {
 		parts = append(parts, unlessOpaque("the label ", label, display.DeletedLabel))
 	}
-	for _, person := range u.People {
+	for _, person := range people {
 		parts = append(parts, unlessOpaque("the assignee ", person, display.UnknownPerson))
 	}
 	return parts
@@ -162,12 +174,12 @@ func withSkipped(e Entry, row *trigger.Effect) Entry {
 		e.Text += ", but {skipped}"
 	case !row.Outcome.Applied() || row.Undeclared == nil:
 	case row.Outcome == trigger.OutcomeMoveSkipped:
-		e.More = "The action also skipped {undeclared}, which the board doesn't declare. The rest was applied."
+		e.More = "The action also skipped {undeclared}. The rest was applied."
 	case row.Outcome == trigger.OutcomeUnchanged:
-		e.Text += ": it skipped {undeclared}, which the board doesn't declare"
+		e.Text += ": it skipped {undeclared}"
 		e.More = ""
 	default:
-		e.Text += " without {undeclared}, which the board doesn't declare"
+		e.Text += " without {undeclared}"
 	}
 	return e
 }

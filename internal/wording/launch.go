@@ -239,7 +239,7 @@ func rowArgs(row *trigger.Effect) []string {
 		"by_blockers", blockers,
 		"behind", behind,
 		"skipped", skipped(row.Skipped),
-		"undeclared", strings.Join(undeclaredParts(row.Undeclared), ", "),
+		"undeclared", leftOut(nil, row.Undeclared),
 		"left", Left(row.Left),
 		"retry", strconv.Itoa(row.Retries),
 		"failure", failure,

@@ -29,6 +29,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/socket"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -201,6 +202,9 @@ type addressChecker interface {
 // New returns a replica that is ready to Start.
 func New(p Params) (*Server, error) {
 	if err := p.Timing.Validate(); err != nil {
+		return nil, err
+	}
+	if err := member.CheckLimits("--member-limits", p.MemberLimits); err != nil {
 		return nil, err
 	}
 	if (p.TLSCert == "") != (p.TLSKey == "") {

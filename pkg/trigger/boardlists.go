@@ -30,4 +30,7 @@ type BoardList struct {
 type Undeclared struct {
 	People []string `json:"people,omitempty"`
 	Labels []string `json:"labels,omitempty"`
+	// ExcessPeople and ExcessLabels were skipped for another reason.
+	ExcessPeople []string `json:"excess_people,omitempty" doc:"the people whom a member's action skipped, because the card has 80 assignees"`
+	ExcessLabels []string `json:"excess_labels,omitempty" doc:"the labels that a member's action skipped, because the card has 80"`
 }

@@ -51,8 +51,8 @@ type Subscription struct {
 	ByMember bool `json:"by_member,omitempty"`
 	// ByMemberAt is when the member created it. Their undo ends there, since an earlier subscription may have had its name.
 	ByMemberAt time.Time `json:"by_member_at,omitempty,omitzero"`
-	// Restricted is set if a members' subscription got its expressions under runs_per_month, so that they have the
-	// smaller budget. An older replica gives them the usual one.
+	// Restricted is set if a members' subscription was last saved under runs_per_month. Its expressions then have a
+	// smaller budget, and its actions leave room on keyed cards. An older replica ignores that.
 	Restricted bool `json:"restricted,omitempty"`
 	// Policy names the policy whose file owns the subscription. Other edits keep it.
 	Policy string `json:"policy,omitempty"`

@@ -264,6 +264,8 @@ type Replica struct {
 	// Slots is how many launches the replica executes at once, and Busy how many it does now.
 	Slots int `json:"slots,omitempty"`
 	Busy  int `json:"busy,omitempty"`
+	// MemberLimits has the replica's defaults, for `doctor`.
+	MemberLimits MemberLimits `json:"member_limits,omitempty,omitzero"`
 }
 
 // replicaKept is how long the heartbeat of a killed replica is kept.

@@ -14,13 +14,15 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 
 // DoctorCmd is `triggerd doctor`.
 type DoctorCmd struct {
-	Output string `short:"o" help:"Output format: ${enum}." enum:"table,json" default:"table"`
+	Output       string `short:"o" help:"Output format: ${enum}." enum:"table,json" default:"table"`
+	MemberLimits string `help:"The value that the replicas get for this flag. By default, that of the replica that ran last." placeholder:"LIMITS"`
 	storage.MongoFlags
 }
 
@@ -46,19 +48,33 @@ func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
 	} else {
 		err = c.print(std, d)
 	}
-	if err == nil && slices.ContainsFunc(d.Problems, func(p boardmongo.Problem) bool { return p.Severe }) {
+	if err == nil && hasSevere(d) {
 		err = exit.ErrTroubles
 	}
 	return err
 }
 
 func (c *DoctorCmd) diagnose(ctx context.Context) (*boardmongo.Diagnosis, error) {
+	defaults, err := member.ParseLimits("--member-limits", c.MemberLimits)
+	if err != nil {
+		return nil, err
+	}
 	store, err := storage.RequiredMongo(c.MongoFlags).Connect(ctx, zerolog.Nop()) // the diagnosis has the warnings
 	if err != nil {
 		return nil, err
 	}
 	defer storage.CloseStore(store)
-	return store.Diagnose(ctx)
+	d, err := store.Diagnose(ctx)
+	if err != nil || hasSevere(d) { // the collections may be another program's
+		return d, err
+	}
+	warnings, err := checkMemberLimits(ctx, store, defaults)
+	d.Problems = append(d.Problems, warnings...)
+	return d, err
+}
+
+func hasSevere(d *boardmongo.Diagnosis) bool {
+	return slices.ContainsFunc(d.Problems, func(p boardmongo.Problem) bool { return p.Severe })
 }
 
 func (c *DoctorCmd) print(std output.Streams, d *boardmongo.Diagnosis) error {

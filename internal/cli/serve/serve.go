@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
 	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/tracing"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -68,6 +69,7 @@ type ServeCmd struct {
 	BotNetworks []netip.Prefix `help:"Non-public networks that bots may be in, such as 10.1.0.0/16,127.0.0.0/8." placeholder:"CIDR"`
 
 	MemberNetworks []netip.Prefix `help:"Non-public networks that members' bots may be in. --bot-networks does not apply to them." placeholder:"CIDR"`
+	MemberLimits   string         `help:"Defaults for the member_limits that a tenant doesn't set, such as triggers=50,bots=10,runs_per_month=10000. Give all replicas the same." placeholder:"LIMITS"`
 	openIDFlags
 	applicationFlags
 	storage.StoreFlags
@@ -86,6 +88,9 @@ func (c *ServeCmd) Check() error {
 		return err
 	}
 	if _, err := c.application(); err != nil {
+		return err
+	}
+	if _, err := member.ParseLimits("--member-limits", c.MemberLimits); err != nil {
 		return err
 	}
 	return errors.Join(c.check(), c.StoreFlags.Check(), c.checkDebug())
@@ -150,10 +155,14 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	if err != nil {
 		return err
 	}
+	memberLimits, err := member.ParseLimits("--member-limits", c.MemberLimits)
+	if err != nil {
+		return err
+	}
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
-		Application: application,
+		Application: application, MemberLimits: memberLimits,
 	})
 	if err != nil {
 		return err

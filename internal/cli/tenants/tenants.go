@@ -16,7 +16,9 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // TenantsCmd is `triggerd tenants`.
@@ -24,7 +26,7 @@ type TenantsCmd struct {
 	Ls     tenantsLsCmd     `cmd:"" help:"List the tenants, and how far their events are processed."`
 	Show   tenantsShowCmd   `cmd:"" help:"Show one tenant."`
 	Create tenantsCreateCmd `cmd:"" help:"Create a tenant."`
-	Edit   tenantsEditCmd   `cmd:"" help:"Change a tenant's name or its daily launch limit; its id stays the same."`
+	Edit   tenantsEditCmd   `cmd:"" help:"Change a tenant's name or its limits; its id stays the same."`
 	Rename tenantsRenameCmd `cmd:"" hidden:"" help:"Deprecated: use tenants edit --name."`
 	Pause  tenantsPauseCmd  `cmd:"" help:"Pause a tenant's launches."`
 	Resume tenantsResumeCmd `cmd:"" help:"Resume a tenant's launches."`
@@ -85,9 +87,23 @@ func (c *tenantsShowCmd) Run(ctx context.Context, std output.Streams) error {
 	})
 }
 
+type memberLimitsFlag struct {
+	MemberLimits *string `env:"-" help:"All limits of its members, such as triggers=50,bots=10,runs_per_month=unlimited. A field that you leave out has the server's default, so '' restores all defaults." placeholder:"LIMITS"`
+}
+
+// limits returns nil without the flag.
+func (f memberLimitsFlag) limits() (*trigger.MemberLimits, error) {
+	if f.MemberLimits == nil {
+		return nil, nil
+	}
+	limits, err := member.ParseLimits("--member-limits", *f.MemberLimits)
+	return &limits, err
+}
+
 type tenantsCreateCmd struct {
 	ID   string `arg:"" help:"Its id, which never changes: lower case letters, digits and hyphens."`
 	Name string `env:"-" help:"Its display name; by default its id." placeholder:"NAME"`
+	memberLimitsFlag
 	call.OutputFlag
 	call.APIFlags
 }
@@ -97,13 +113,19 @@ func (c *tenantsCreateCmd) Run(ctx context.Context, std output.Streams) error {
 	if err := checkTenantID(c.ID); err != nil {
 		return err
 	}
+	body := output.Item{"id": c.ID, "name": cmp.Or(c.Name, c.ID)}
+	limits, err := c.limits()
+	if err != nil {
+		return err
+	}
+	output.Given(body, "member_limits", limits, limits != nil)
 	a, err := c.Open(ctx, std, true)
 	if err != nil {
 		return err
 	}
 	defer a.Close()
 	var text json.RawMessage
-	if err := a.Create(ctx, client.Path("tenants"), output.Item{"id": c.ID, "name": cmp.Or(c.Name, c.ID)}, &text); err != nil {
+	if err := a.Create(ctx, client.Path("tenants"), body, &text); err != nil {
 		return call.Missing(err, adminForTenants)
 	}
 	return c.Done(a, text, "tenant %s created", c.ID)
@@ -113,12 +135,17 @@ type tenantsEditCmd struct {
 	ID             string `arg:"" help:"The tenant's id."`
 	Name           string `env:"-" help:"Its new display name." placeholder:"NAME"`
 	LaunchesPerDay *int   `env:"-" help:"Maximum launches per day; 0 for no limit." placeholder:"N"`
+	memberLimitsFlag
 	call.OutputFlag
 	call.APIFlags
 }
 
 // Run edits a tenant.
 func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
+	limits, err := c.limits()
+	if err != nil {
+		return err
+	}
 	one := oneTenant{c.ID, c.APIFlags}
 	return one.with(ctx, std, func(a *call.APIClient) error {
 		var before output.Item
@@ -130,6 +157,7 @@ func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 			if c.LaunchesPerDay != nil && *c.LaunchesPerDay == 0 {
 				delete(body, "launches_per_day")
 			}
+			output.Given(body, "member_limits", limits, limits != nil)
 			return body
 		})
 		if err != nil {
@@ -139,7 +167,7 @@ func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
-		return c.Done(a, text, "tenant %s %s", c.ID, resource.EditResult(before, after, "name", "launches_per_day"))
+		return c.Done(a, text, "tenant %s %s", c.ID, resource.EditResult(before, after, "name", "launches_per_day", "member_limits"))
 	})
 }
 

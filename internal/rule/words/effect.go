@@ -42,7 +42,8 @@ func (r *Rule) Effect() Phrase {
 func (r *Rule) deed() Phrase {
 	s := r.spec
 	bot := strong(s.BotID)
-	isNamedSlack := r.names.Channel && s.BotID == "slack"
+	receiver := cmp.Or(r.names.BotName, s.BotID)
+	isNamedSlack := r.names.Channel && receiver == "slack"
 	switch {
 	case s.Do != nil:
 		return plain(r.Does(s.Do))
@@ -61,9 +62,9 @@ func (r *Rule) deed() Phrase {
 	case isNamedSlack:
 		return say("notify {}", strong("Slack"))
 	case r.names.Channel:
-		return say("notify {} on Slack", bot)
+		return say("notify {} on Slack", strong(receiver))
 	case r.names.Webhook:
-		return say("call the webhook {}", bot)
+		return say("call the webhook {}", strong(receiver))
 	}
 	return say("launch {}", bot)
 }

@@ -189,7 +189,7 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		return nil, &trigger.RefusedError{Why: "the vars of the trigger " + sub.Name() + " can't be evaluated for a sample card: " + err.Error()}
 	}
 	r := &trigger.LaunchRequest{Key: key, Attempt: 1, Test: true, Bot: bot.BotSpec, TenantID: bot.TenantID, EffectID: key, SubscriptionID: sub.ID, BotID: bot.ID}
-	own := match.StoredBot(&bot.BotSpec)
+	own := match.BudgetedBot(bot)
 	if r.Judge, err = own.Judge(); err != nil {
 		return nil, err
 	}

@@ -79,10 +79,15 @@ func (a *API) registerExplain(api *routeTable) {
 			return nil, a.fail(err)
 		case in.Body.Timed(): // an edit keeps the stored trigger's timers
 			draft = stored
-		default:
-			draft.ByMember = stored.ByMember
+		case stored.ByMember: // an edit may keep what the members' limits no longer allow
+			draft.ByMember = true
+			draft.Restricted = stored.Restricted
+			draft.SubscriptionSpec = stored.SubscriptionSpec
 		}
 		setOwner(ctx, draft, a.Store.Now())
+		if err := readMemberLimits(ctx, a, refs, draft); err != nil {
+			return nil, a.fail(err)
+		}
 		found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...)
 		if err := refs.Err(); err != nil {
 			return nil, a.fail(err)

@@ -6,11 +6,15 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/config"
 )
 
 // Features says what a tenant has.
-type Features struct{ features.Set }
+type Features struct {
+	features.Set
+	LimitedRuns bool `json:"limited_runs,omitempty" doc:"runs_per_month applies to the tenant's members, and so do its restrictions"`
+}
 
 func (a *API) registerFeatures(api *routeTable) {
 	onGet(api, "/v1/tenants/{tenant}/features", func(ctx context.Context, in *TenantInput) (*one[Features], error) {
@@ -23,6 +27,10 @@ func (a *API) registerFeatures(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		set := features.Of(slices.Collect(maps.Values(config.ByName(boards))), slices.Collect(maps.Values(config.ByName(hooks))))
-		return &one[Features]{Features{set}}, nil
+		tenant, err := a.Store.Tenants().Get(ctx, "", in.Tenant)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return &one[Features]{Features{Set: set, LimitedRuns: member.Restricts(member.Limits(tenant, a.MemberLimits))}}, nil
 	}, named("get-features", "Get what the tenant has. The web UI offers only the events, conditions and actions that go with it."))
 }

@@ -3,13 +3,13 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -88,6 +88,8 @@ type resource[T, V any] struct {
 	// that they broke.
 	save   func(ctx context.Context, was, next *T) ([]Dangling, error)
 	remove func(ctx context.Context, was *T) ([]Dangling, error)
+	// memberCreations makes a tenant's members count and create one at a time, so that they can't pass their limit together.
+	memberCreations *callLimit
 }
 
 // table returns the stored resources. `make docs` has no store.
@@ -124,6 +126,8 @@ func (k *resource[T, V]) register(api *routeTable) {
 	// Expressions may take a second to compile.
 	saves := newCallLimit(2, false)
 	saves.wait = saveWait
+	k.memberCreations = newCallLimit(1, false)
+	k.memberCreations.wait = saveWait
 	compiles := func(o *huma.Operation) {
 		if k.kind.Compile != nil {
 			saves.apply(o)
@@ -183,6 +187,9 @@ func (k *resource[T, V]) register(api *routeTable) {
 // (config.Switch).
 func (k *resource[T, V]) set(ctx context.Context, refs *config.References, v *T, spec any) error {
 	off := trigger.KeyOf(v).Revision == 0 || k.kind.Switch != nil && *k.kind.Switch(v).Disabled
+	if err := readMemberLimits(ctx, k.API, refs, v); err != nil {
+		return err
+	}
 	found := config.Set(refs, k.kind, v, spec)
 	if k.kind.Compile != nil {
 		found = append(found, k.kind.Compile(v)...)
@@ -294,12 +301,18 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 			return nil, k.refuse(err)
 		}
 	}
+	if member.Owns(v) {
+		if !k.memberCreations.enter(ctx, in.Tenant) {
+			return nil, huma.Error429TooManyRequests("others are saving at the same time: retry")
+		}
+		defer k.memberCreations.leave(in.Tenant)
+	}
 	all, err := k.table().List(ctx, in.Tenant)
 	if err != nil {
 		return nil, k.fail(err)
 	}
-	if len(k.kind.SharingRoom(all, v)) >= k.kind.Max {
-		return nil, huma.Error409Conflict(fmt.Sprintf("a tenant can have at most %d %ss: delete one first", k.kind.Max, wording.Kind(k.kind.Name)))
+	if why := k.kind.Full(refs, all, v); why != "" {
+		return nil, huma.Error409Conflict(why)
 	}
 	if err := k.roomFor(all, nil, v); err != nil {
 		return nil, k.refuse(err)

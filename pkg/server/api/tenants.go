@@ -35,10 +35,12 @@ type TenantView struct {
 	Status     string     `json:"status" enum:"active,deleting"`
 	UpdatedAt  time.Time  `json:"updated_at"`
 	DeletingAt *time.Time `json:"deleting_at,omitempty" doc:"when the deletion began"`
+
+	MemberLimits trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"the limits that an admin has set for the tenant's members"`
 }
 
 func newTenant(t *trigger.Tenant) TenantView {
-	out := TenantView{ID: t.ID, Name: t.Name, PerDay: t.LaunchesPerDay, Rev: t.Revision, Status: "active", UpdatedAt: t.UpdatedAt}
+	out := TenantView{ID: t.ID, Name: t.Name, PerDay: t.LaunchesPerDay, Rev: t.Revision, Status: "active", UpdatedAt: t.UpdatedAt, MemberLimits: t.MemberLimits}
 	if !t.DeletingAt.IsZero() {
 		out.Status, out.DeletingAt = "deleting", &t.DeletingAt
 	}
@@ -56,12 +58,21 @@ func whileDeleting(o *huma.Operation) { mark(o, "while_deleting", true) }
 type NewTenantBody struct {
 	ID   string `json:"id" minLength:"1" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
 	Name string `json:"name" minLength:"1" maxLength:"200"`
+
+	MemberLimits trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"limits for the tenant's members; a missing field has the server's default"`
 }
 
 // TenantBody has the fields of a tenant that can change.
 type TenantBody struct {
-	Name   string `json:"name" minLength:"1" maxLength:"200"`
+	Name   string `json:"name,omitempty" minLength:"1" maxLength:"200" doc:"required, unless the body has only member_limits"`
 	PerDay int    `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); by default there is no limit"`
+
+	MemberLimits *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
+}
+
+// onlyMemberLimits reports whether the body leaves the tenant's other fields as they are.
+func (b *TenantBody) onlyMemberLimits() bool {
+	return b.MemberLimits != nil && b.Name == "" && b.PerDay == 0
 }
 
 func (a *API) registerTenants(api *routeTable) {
@@ -94,13 +105,14 @@ func (a *API) registerTenants(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		status.PerDay = tenant.LaunchesPerDay
+		a.showMemberLimits(&status, tenant.MemberLimits)
 		status.Name, status.Status, status.Paused = tenant.Name, newTenant(tenant).Status, paused[in.Tenant]
 		return &tagged[ops.TenantStatus]{etag(tenant.Revision), status}, nil
 	}, named("get-tenant", "Get a tenant and the state of its log."), whileDeleting)
 
 	onPost(api, "/v1/tenants", func(ctx context.Context, in *struct{ Body NewTenantBody }) (*made[TenantView], error) {
 		_, again := newID(ctx)
-		t := &trigger.Tenant{ID: in.Body.ID, Name: in.Body.Name, Revision: 1, UpdatedAt: a.Store.Now()}
+		t := &trigger.Tenant{ID: in.Body.ID, Name: in.Body.Name, MemberLimits: in.Body.MemberLimits, Revision: 1, UpdatedAt: a.Store.Now()}
 		err := a.Store.Tenants().Save(ctx, t)
 		if errors.Is(err, tracker.ErrConflict) {
 			have, gerr := a.Store.Tenants().Get(ctx, "", in.Body.ID)
@@ -123,8 +135,16 @@ func (a *API) registerTenants(api *routeTable) {
 		Body TenantBody
 	},
 	) (*tagged[TenantView], error) {
+		if in.Body.Name == "" && !in.Body.onlyMemberLimits() {
+			return nil, a.refuse(tracker.Fieldf("name", "is required"))
+		}
 		t, err := a.tenantChange(ctx, in.Tenant, &in.MatchInput, true, func(t *trigger.Tenant) {
-			t.Name, t.LaunchesPerDay = in.Body.Name, in.Body.PerDay
+			if !in.Body.onlyMemberLimits() {
+				t.Name, t.LaunchesPerDay = in.Body.Name, in.Body.PerDay
+			}
+			if in.Body.MemberLimits != nil {
+				t.MemberLimits = *in.Body.MemberLimits
+			}
 		})
 		if err != nil {
 			return nil, err
@@ -269,6 +289,7 @@ func (a *API) tenantPage(ctx context.Context, after string, limit int) (*one[Pag
 			return nil, a.fail(err)
 		}
 		status.Name, status.Status, status.Paused = is[id].Name, is[id].Status, paused[id]
+		a.showMemberLimits(&status, is[id].MemberLimits)
 		page.Items = append(page.Items, status)
 	}
 	return &one[Page[ops.TenantStatus]]{page}, nil

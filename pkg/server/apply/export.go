@@ -70,6 +70,9 @@ func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema 
 	if tenant.Name != tenant.ID {
 		t.Name = tenant.Name
 	}
+	if tenant.MemberLimits != (trigger.MemberLimits{}) {
+		t.MemberLimits = &tenant.MemberLimits
+	}
 	hidden := false
 	err = errors.Join(
 		export(ctx, store, refs, out, &config.Boards, tenantID, func(n config.Named, b *tracker.Board) {

@@ -53,25 +53,26 @@ type (
 		Tenants []Tenant `json:"tenants,omitempty" maxItems:"100" doc:"tenants with their settings and resources; without it, the other lists apply to the current tenant"`
 
 		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
-		Bots          []Bot          `json:"bots,omitempty" maxItems:"100"`
+		Bots          []Bot          `json:"bots,omitempty" maxItems:"200"`
 		Connections   []Hook         `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
 		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
-		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"1000"`
-		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000" deprecated:"true" doc:"another name for triggers, which export writes"`
+		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"2000"`
+		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which export writes"`
 		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Tenant is a tenant with its resources.
 	Tenant struct {
-		ID            string         `json:"id" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
-		Name          string         `json:"name,omitempty" maxLength:"63" doc:"the display name; by default the id"`
-		PerDay        int            `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day"`
-		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
-		Bots          []Bot          `json:"bots,omitempty" maxItems:"100"`
-		Connections   []Hook         `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
-		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
-		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"1000"`
-		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000" deprecated:"true" doc:"another name for triggers, which export writes"`
-		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
+		ID            string                `json:"id" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
+		Name          string                `json:"name,omitempty" maxLength:"63" doc:"the display name; by default the id"`
+		PerDay        int                   `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day"`
+		MemberLimits  *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
+		Boards        []Board               `json:"boards,omitempty" maxItems:"100"`
+		Bots          []Bot                 `json:"bots,omitempty" maxItems:"200"`
+		Connections   []Hook                `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
+		Hooks         []Hook                `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
+		Triggers      []Subscription        `json:"triggers,omitempty" maxItems:"2000"`
+		Subscriptions []Subscription        `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which export writes"`
+		Projections   []Projection          `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Board is a board of a tenant.
 	Board struct {

@@ -47,9 +47,10 @@ func TestLimits(t *testing.T) {
 		{"columns", tracker.ColumnsMax, func(n int) string {
 			return "tenants:\n- id: a\n  boards:\n  - name: b\n    columns:\n" + list(4, n, func(i int) string { return fmt.Sprintf("id: c%d", i) })
 		}, 6, "tenants[0].boards[0].columns"},
-		{"bots", config.Bots.Max, func(n int) string { return "tenants:\n- id: a\n  bots:\n" + list(2, n, bot) }, 4, "tenants[0].bots"},
+		// An export also lists the members' bots and triggers, which have their own room.
+		{"bots", 2 * config.Bots.Max, func(n int) string { return "tenants:\n- id: a\n  bots:\n" + list(2, n, bot) }, 4, "tenants[0].bots"},
 		{"hooks", config.Hooks.Max, func(n int) string { return "tenants:\n- id: a\n  hooks:\n" + list(2, n, hook) }, 4, "tenants[0].hooks"},
-		{"subscriptions", config.Subscriptions.Max, func(n int) string { return "tenants:\n- id: a\n  subscriptions:\n" + list(2, n, sub) }, 4, "tenants[0].subscriptions"},
+		{"subscriptions", 2 * config.Subscriptions.Max, func(n int) string { return "tenants:\n- id: a\n  subscriptions:\n" + list(2, n, sub) }, 4, "tenants[0].subscriptions"},
 		{"labels_any", 100, func(n int) string {
 			return "tenants:\n- id: a\n  subscriptions:\n  - name: s\n    bot: b\n    if:\n      labels_any:\n" + list(6, n, func(i int) string { return fmt.Sprintf("l%d", i) })
 		}, 8, "tenants[0].subscriptions[0].if.labels_any"},

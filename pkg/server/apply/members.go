@@ -1,6 +1,8 @@
 package apply
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/member"
@@ -46,4 +48,22 @@ func changes[T any](t *tenantPlan, k *config.Kind[T], stored *T, it item) bool {
 	text, _ := t.read(it.secret.SecretRef) // planSecret reports the errors
 	changed, err := secret.Set(t.Sealer, text)
 	return changed || err != nil
+}
+
+// planMemberLimits gives a tenant the file's member_limits, if the file has any, and says what changes.
+func (t *tenantPlan) planMemberLimits(tenant *trigger.Tenant) (details []string) {
+	if t.spec.MemberLimits == nil {
+		return nil
+	}
+	wanted := member.LimitFields(t.spec.MemberLimits)
+	for i, stored := range member.LimitFields(&tenant.MemberLimits) {
+		if was, next := *stored.Limit, *wanted[i].Limit; was != next {
+			details = append(details, fmt.Sprintf("member_limits.%s: %s → %s", stored.Name, cmp.Or(was, "default"), cmp.Or(next, "default")))
+		}
+	}
+	if len(details) > 0 && t.Tenant != "" {
+		t.errorf(t.path+".member_limits", "only an admin who applies a file for all tenants can change it: leave it out, or use the tenant's current values")
+	}
+	tenant.MemberLimits = *t.spec.MemberLimits
+	return details
 }

@@ -141,7 +141,7 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	if err != nil {
 		stored = nil
 	}
-	if bare := t.spec.Name == "" && t.spec.PerDay == 0; bare && stored != nil {
+	if t.spec.isBare() && t.spec.MemberLimits == nil && stored != nil {
 		t.keepTenant(stored)
 	} else {
 		t.planTenant(stored)
@@ -178,6 +178,9 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 
 const beingDeleted = "the tenant is being deleted: apply again when it is gone"
 
+// isBare reports whether a file leaves an existing tenant's name and launches_per_day alone.
+func (t *Tenant) isBare() bool { return t.Name == "" && t.PerDay == 0 }
+
 // keepTenant lists a tenant whose settings the file does not give as unchanged, so that the result shows
 // where the lists went.
 func (t *tenantPlan) keepTenant(stored *trigger.Tenant) {
@@ -208,19 +211,25 @@ func (t *tenantPlan) planTenant(was *trigger.Tenant) {
 	if name == "" {
 		name = t.spec.ID
 	}
+	perDay := t.spec.PerDay
+	if was != nil && t.spec.isBare() {
+		name = was.Name
+		perDay = was.LaunchesPerDay
+	}
 	if was != nil && was.Name != name {
 		details = []string{fmt.Sprintf("name: %s → %s", show(was.Name), show(name))}
 		if t.Tenant != "" {
 			t.errorf(t.path+".name", "only an admin who applies a file for all tenants can rename a tenant: use its current name")
 		}
 	}
-	if was != nil && was.LaunchesPerDay != t.spec.PerDay {
-		details = append(details, fmt.Sprintf("launches_per_day: %d → %d", was.LaunchesPerDay, t.spec.PerDay))
+	if was != nil && was.LaunchesPerDay != perDay {
+		details = append(details, fmt.Sprintf("launches_per_day: %d → %d", was.LaunchesPerDay, perDay))
 		if t.Tenant != "" {
 			t.errorf(t.path+".launches_per_day", "only an admin who applies a file for all tenants can change it: use the tenant's current value")
 		}
 	}
-	next.Name, next.LaunchesPerDay, next.Revision, next.UpdatedAt = name, t.spec.PerDay, next.Revision+1, t.now
+	details = append(details, t.planMemberLimits(&next)...)
+	next.Name, next.LaunchesPerDay, next.Revision, next.UpdatedAt = name, perDay, next.Revision+1, t.now
 	c := t.change("tenant", t.spec.ID, t.spec.ID, was == nil, details)
 	note(c, was, &next)
 	t.save(c, func(ctx context.Context) error { return t.Store.Tenants().Save(ctx, &next) })
@@ -264,6 +273,11 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 	created := k.New(t.spec.ID, "")
 	room := k.Max - len(k.SharingRoom(stored, created))
 	total := k.SizeOf(k.SharingRoom(kept, created)...)
+	takeRoom := func(path string) {
+		if room--; room == -1 {
+			t.errorf(path, "at most %d %ss are allowed in a tenant, including existing ones that are not in the file", k.Max, wording.Kind(k.Name))
+		}
+	}
 	for _, it := range items {
 		path := it.path
 		was, next := old[it.name], k.New(t.spec.ID, tracker.NewID(it.name, uuid.NewString()))
@@ -273,8 +287,8 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		if was != nil {
 			*next = *was
-		} else if room--; room == -1 {
-			t.errorf(path, "at most %d %ss are allowed in a tenant, including existing ones that are not in the file", k.Max, wording.Kind(k.Name))
+		} else {
+			takeRoom(path)
 		}
 		if t.checked.expressions > compiledMaxBytes && k.Name == config.Subscriptions.Name {
 			continue // the file is rejected, and Set would parse more expressions
@@ -293,10 +307,13 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if was != nil {
 			details = diff(t.refs, k, was, next)
 		}
-		if takesOver {
+		counted := was
+		if takesOver { // it leaves the members' room
 			details = append(details, takenOver[k.Name])
+			takeRoom(path)
+			counted = nil
 		}
-		t.refuse(path, k.Grow(&total, was, next))
+		t.refuse(path, k.Grow(&total, counted, next))
 		if k.Compile != nil && (was == nil || len(details) > 0) {
 			t.refuse(path, compile(t.checked, path, k, next))
 		}

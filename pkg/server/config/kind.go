@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/botcheck"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -70,6 +71,8 @@ const (
 	roomOfTenant Room = iota
 	// roomOfDeclared has the declared boards. Only board changes write them, under their own limits.
 	roomOfDeclared
+	// roomOfMembers has the members' triggers or bots, so that members can't make a file fail.
+	roomOfMembers
 )
 
 // SharingRoom returns those of all that count toward the same limits as v.
@@ -163,7 +166,7 @@ var (
 		},
 	}
 	Bots = Kind[trigger.Bot]{
-		Name: "bot", Path: "bots", Max: 100, Table: trigger.Tables.Bots,
+		Name: "bot", Path: "bots", Max: 100, Table: trigger.Tables.Bots, Room: roomOf[trigger.Bot],
 		New:  func(tenantID, id string) *trigger.Bot { return &trigger.Bot{TenantID: tenantID, ID: id} },
 		Spec: func(b *trigger.Bot) any { return &b.BotSpec },
 		Check: func(refs *References, was, b *trigger.Bot) []tracker.FieldError {
@@ -178,6 +181,7 @@ var (
 				return faults(errs...)
 			}
 			b.ToStored()
+			b.Restricted = b.OfMembers() && member.Restricts(refs.MemberLimits)
 			if !botcheck.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}
@@ -218,13 +222,14 @@ var (
 		Token:  hookToken,
 	}
 	Subscriptions = Kind[trigger.Subscription]{
-		Name: "subscription", Path: "subscriptions", Max: 1000, Table: trigger.Tables.Subscriptions,
+		Name: "subscription", Path: "subscriptions", Max: 1000, Table: trigger.Tables.Subscriptions, Room: roomOf[trigger.Subscription],
 		New: func(tenantID, id string) *trigger.Subscription {
 			return &trigger.Subscription{TenantID: tenantID, ID: id}
 		},
 		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
 		Check: func(refs *References, was, s *trigger.Subscription) []tracker.FieldError {
 			found := slices.Concat(refs.resolveNames(was, s), refs.checkColumns(s), refs.checkActions(s), refs.resolveInputs(s))
+			found = append(found, refs.restrictTrigger(was, s)...)
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)

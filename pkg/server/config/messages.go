@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/validation"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -47,6 +48,7 @@ func NewSchemas(prefix string) huma.Registry {
 	schemas := huma.NewMapRegistry(prefix, huma.DefaultSchemaNamer)
 	// A template is any JSON value, although it is kept as a text.
 	schemas.RegisterTypeAlias(reflect.TypeFor[trigger.Template](), reflect.TypeFor[json.RawMessage]())
+	schemas.RegisterTypeAlias(reflect.TypeFor[trigger.Limit](), reflect.TypeFor[limitSchema]())
 	return schemas
 }
 
@@ -57,6 +59,9 @@ func FieldError(d *huma.ErrorDetail) *tracker.FieldError {
 	}
 	if strings.HasPrefix(d.Message, "must match ^[a-z0-9][a-z0-9-]") {
 		return &tracker.FieldError{Field: d.Location, Want: "must be a name of lower case letters, digits and hyphens, such as ready"}
+	}
+	if d.Message == validation.MsgExpectedMatchAtLeastOneSchema && strings.Contains(d.Location, "member_limits.") {
+		return &tracker.FieldError{Field: d.Location, Want: member.LimitWant}
 	}
 	return &tracker.FieldError{Field: d.Location, Want: d.Message}
 }

@@ -30,6 +30,8 @@ type References struct {
 	Bots   map[string]*trigger.Bot   // by name
 	// Projections has the tenant's projections, which must not conflict.
 	Projections []trigger.Projection
+	// MemberLimits apply to the members' triggers and bots. A file needs none, because it takes over those that it changes.
+	MemberLimits trigger.MemberLimits
 	// Planned has subscriptions that are about to be saved. Warnings prefer them to the stored ones.
 	Planned []trigger.Subscription
 	// stored reads the subscriptions when a warning first needs them. After an error there are none.
@@ -129,8 +131,8 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 	next.Set(reflect.ValueOf(spec).Elem())
 	found = Normalize(k.Spec(v))
 	dropDefaults(next)
-	if s, ok := k.Spec(v).(*trigger.SubscriptionSpec); ok {
-		refs.dropDefaultLimit(s)
+	if s, ok := any(v).(*trigger.Subscription); ok && !refs.keepsPerCard(any(&was).(*trigger.Subscription)) {
+		refs.dropDefaultLimit(&s.SubscriptionSpec)
 	}
 	eachRef(next, "", func(field, kind, name string) string {
 		id := refs.id(kind, name)

@@ -20,7 +20,7 @@ import (
 // This file creates the bot for an address that was typed into a trigger's sentence, or into a template.
 
 // botAt returns a bot for an address, with a name that is free.
-func botAt(use *editor.BotUse, address string, others []api.Bot) (*api.Bot, error) {
+func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api.Bot, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
 		return nil, addressFault("The address must be a whole URL that begins with https://.")
@@ -38,6 +38,7 @@ func botAt(use *editor.BotUse, address string, others []api.Bot) (*api.Bot, erro
 		bot.URL = address
 		bot.Replay = trigger.ReplayUnsafe // nothing says that the receiver detects a repeat
 	}
+	name = c.ownName(name)
 	bot.Name = name
 	for n := 2; slices.ContainsFunc(others, func(other api.Bot) bool { return other.Name == bot.Name }); n++ {
 		bot.Name = fmt.Sprintf("%s-%d", name, n)
@@ -75,7 +76,7 @@ func asAddressFault(err error) error {
 
 // withNewBot creates the bot for an address, adds it to the vocabulary, and calls save. If that fails, it deletes the bot.
 func (c *call) withNewBot(words *editor.Vocabulary, use *editor.BotUse, address string, save func(bot string) (string, error)) (string, error) {
-	bot, err := botAt(use, address, words.Bots)
+	bot, err := c.botAt(use, address, words.Bots)
 	if err != nil {
 		return "", err
 	}
@@ -98,7 +99,7 @@ func (c *call) testAddress(words *editor.Vocabulary, use *editor.BotUse) (result
 		return said{}, nil
 	}
 	var test api.BotTest
-	bot, err := botAt(use, strings.TrimSpace(c.PostForm.Get(editor.AddressField)), words.Bots)
+	bot, err := c.botAt(use, strings.TrimSpace(c.PostForm.Get(editor.AddressField)), words.Bots)
 	if err == nil {
 		err = asAddressFault(c.api.Post(c.Context(), c.path("bots", bot.Name, "test"), bot, &test))
 	}

@@ -460,7 +460,7 @@ func (p *Pages) botSave(c *call) (string, error) {
 	isNew := name == ""
 	b := api.Bot{}
 	if isNew {
-		name = typedName(c.PostForm.Get("name"))
+		name = c.ownName(typedName(c.PostForm.Get("name")))
 	} else if _, err := c.api.Get(c.Context(), c.botPath(), nil, &b); err != nil {
 		return "", err
 	}

@@ -117,7 +117,7 @@ func TestEditor_PicksPeopleAndLabelsByName(t *testing.T) {
 	e.set("phrase.0.text", "Priority: High", "on.actors", "Person 4999")
 	assert.NotContains(t, e.read(), "65f1")
 	require.True(t, e.save(), textOf(e.form))
-	saved := s.savedTrigger(t, "bug-assign")
+	saved := s.savedTrigger(t, "m-bug-assign")
 	assert.Equal(t, []string{siteBug}, saved.If.LabelsAll)
 	assert.Equal(t, []string{siteOtherMona, siteJ, "${actor.login}"}, saved.Do.Assign)
 	assert.Equal(t, []string{objectID(0x1000 + 4999)}, saved.On.Actors)
@@ -129,16 +129,16 @@ func TestEditor_PicksPeopleAndLabelsByName(t *testing.T) {
 	s.website.People[1].Name = "Monika"
 	s.website.Labels[0].Name = "Defect"
 	s.declare(t, &s.website)
-	e = s.customer.edit(t, "bug-assign")
+	e = s.customer.edit(t, "m-bug-assign")
 	assert.Equal(t, "Defect", e.shown().Get("if.labels_all"))
 	assert.Equal(t, "Monika, Doe <b>Jane</b> $ {x, ‹who did it›", e.shown().Get("do.assign"))
 	assert.NotContains(t, e.read(), "65f1")
 	require.True(t, e.save(), textOf(e.form))
-	assert.Equal(t, saved, s.savedTrigger(t, "bug-assign"))
+	assert.Equal(t, saved, s.savedTrigger(t, "m-bug-assign"))
 
 	s.website.People = slices.Delete(s.website.People, 1, 2)
 	s.declare(t, &s.website)
-	e = s.customer.edit(t, "bug-assign")
+	e = s.customer.edit(t, "m-bug-assign")
 	e.page.shows(t, "A person of this trigger was removed")
 	assert.NotContains(t, e.read(), "65f1")
 }
@@ -147,9 +147,9 @@ func TestEditor_ALabelFollowsToAnotherBoard(t *testing.T) {
 	t.Parallel()
 	s := newProductSite(t, 0)
 	require.True(t, s.customer.edit(t, "new").set("event", "created", "bot", "-add_labels", "do.add_labels", "Bug", "name", "tag").save())
-	e := s.customer.edit(t, "tag").set("on.board", siteOther)
+	e := s.customer.edit(t, "m-tag").set("on.board", siteOther)
 	require.True(t, e.save(), textOf(e.form))
-	assert.Equal(t, []string{siteOwnBug}, s.savedTrigger(t, "tag").Do.AddLabels)
+	assert.Equal(t, []string{siteOwnBug}, s.savedTrigger(t, "m-tag").Do.AddLabels)
 }
 
 func TestEditor_WarnsWithNames(t *testing.T) {
@@ -193,8 +193,8 @@ func TestEditor_FillsInAnOfferedAction(t *testing.T) {
 	assert.Equal(t, []string{"which?", "Inbox"}, entryTexts(e.all("name", "input.column")[0]))
 	require.True(t, e.set("input.column", siteInbox).save(), textOf(e.form))
 	want := map[string]string{"title": "Follow up on ${card.title}", "board": siteOther, "column": siteInbox, "label": siteOwnBug}
-	assert.Equal(t, want, s.savedTrigger(t, "follow").Args)
-	e = s.customer.edit(t, "follow")
+	assert.Equal(t, want, s.savedTrigger(t, "m-follow").Args)
+	e = s.customer.edit(t, "m-follow")
 	assert.Equal(t, "Bug", e.shown().Get("input.label"))
 	assert.NotContains(t, e.read(), "65f1")
 	assert.Empty(t, e.all("name", "arg"))
@@ -230,17 +230,17 @@ func TestEditor_CreatesTheBotOfAnAddress(t *testing.T) {
 
 	e.set("max_per_card", "-1")
 	require.Equal(t, http.StatusUnprocessableEntity, saveAt(hook).Status)
-	_, err := s.Mem.Bots().Get(t.Context(), "acme", "zapier")
+	_, err := s.Mem.Bots().Get(t.Context(), "acme", "m-zapier")
 	require.ErrorIs(t, err, tracker.ErrNotFound, "a rejected trigger leaves no bot")
 
 	e.set("max_per_card", "")
 	require.Equal(t, "/w/acme/triggers", saveAt(hook).Path)
-	bot, err := s.Mem.Bots().Get(t.Context(), "acme", "zapier")
+	bot, err := s.Mem.Bots().Get(t.Context(), "acme", "m-zapier")
 	require.NoError(t, err)
 	assert.Equal(t, hook, bot.URL)
 	assert.Equal(t, trigger.ReplayUnsafe, bot.Replay)
 	assert.True(t, bot.OfMembers())
-	assert.Equal(t, "zapier", tracker.NameOf(s.savedTrigger(t, "done-zapier").BotID))
+	assert.Equal(t, "m-zapier", tracker.NameOf(s.savedTrigger(t, "m-done-zapier").BotID))
 
 	for _, name := range []string{"slack", "slack-2"} {
 		e = s.customer.edit(t, "new").set("event", "enters", "on.to", siteDone, "bot", "+notify", "message", "Done: ‹card›")
@@ -250,7 +250,7 @@ func TestEditor_CreatesTheBotOfAnAddress(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte((<-sent).Body), &message))
 		assert.Equal(t, "To do", message.Event.ColumnNames[siteTodo])
 		require.Equal(t, "/w/acme/triggers", saveAt("https://hooks.slack.example/services/T0/B0/"+name).Path)
-		assert.Equal(t, map[string]string{"text": "Done: ${card.display_name}"}, s.savedTrigger(t, "done-"+name).Args)
+		assert.Equal(t, map[string]string{"text": "Done: ${card.display_name}"}, s.savedTrigger(t, "m-done-"+name).Args)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestTemplatesOfADeclaredBoard(t *testing.T) {
 	for i := range stored {
 		assert.NotRegexp(t, `(?i)65f1|issue|pull request|warning about`, s.customer.edit(t, stored[i].Name()).read(), stored[i].Name())
 	}
-	assert.Equal(t, []string{siteHigh, siteBug}, s.savedTrigger(t, "stale").If.LabelsNone)
-	assert.Equal(t, []string{siteMona}, s.savedTrigger(t, "review").Do.Assign)
-	assert.Equal(t, "@${card.assignees} This is due tomorrow.", s.savedTrigger(t, "due-tomorrow").Do.Comment)
+	assert.Equal(t, []string{siteHigh, siteBug}, s.savedTrigger(t, "m-stale").If.LabelsNone)
+	assert.Equal(t, []string{siteMona}, s.savedTrigger(t, "m-review").Do.Assign)
+	assert.Equal(t, "@${card.assignees} This is due tomorrow.", s.savedTrigger(t, "m-due-tomorrow").Do.Comment)
 }

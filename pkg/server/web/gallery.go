@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -233,6 +234,9 @@ func (d *templatePage) chooseNames() {
 	isTitled := d.words.ByMember && len(d.Triggers) == 1 && !d.Triggers[0].Digest
 	for i := range d.Triggers {
 		s := &d.Triggers[i]
+		if d.words.ByMember {
+			s.Name = member.Name(s.Name)
+		}
 		wanted := s.Name
 		if isTitled {
 			s.Title = d.Title

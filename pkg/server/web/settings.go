@@ -11,6 +11,7 @@ import (
 
 func (p *Pages) settingsRoutes() {
 	p.form("/w/{tenant}/settings", p.settings, p.tokenCreate)
+	p.form("/w/{tenant}/settings/limits", p.memberLimits, p.memberLimitsSave)
 	p.form("/w/{tenant}/settings/revoke", p.tokenRevokeAsk, p.tokenRevoke)
 	p.form("/w/{tenant}/settings/revoke-person", p.personRevokeAsk, p.personRevoke)
 	p.form("/w/{tenant}/boards/{board}/delete", p.boardDeleteAsk, p.boardDelete)

@@ -76,6 +76,9 @@ func (d *triggerPage) CopyOf() string { return d.Draft.CopyOf }
 
 // PausedWords says who paused the trigger, and why.
 func (d *triggerPage) PausedWords() string {
+	if d.Stored.PausedBy == trigger.StormGuard && d.Restricted() {
+		return "It fired too often, so it was paused."
+	}
 	if d.Stored.PausedBy == trigger.StormGuard {
 		return "It fired too often, so it was paused. If such bursts are normal, set “Firings per minute” to 0, and give an HTTP bot a rate."
 	}
@@ -115,7 +118,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if d.Note(c.form.fields, true); len(c.form.fields) > 0 {
 		c.form.Problem = "" // each stands at its field
 	}
-	d.Suggested = d.NameFrom(d.Template)
+	d.Suggested = c.ownName(d.NameFrom(d.Template))
 	// A preview needs no address.
 	unreadable = slices.DeleteFunc(unreadable, func(f client.Field) bool { return f.Field == editor.AddressField })
 	if d.Would.Hint = d.Note(unreadable, false); d.Would.Hint == "" {
@@ -123,7 +126,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 			return nil, err
 		}
 	}
-	named := config.Named{Name: cmp.Or(d.Name, typedName(d.Typed("name")), d.Suggested)}
+	named := config.Named{Name: cmp.Or(d.Name, c.ownName(typedName(d.Typed("name"))), d.Suggested)}
 	if d.YAML, err = (apply.Subscription{Named: named, SubscriptionSpec: d.Spec}).YAML(); err != nil {
 		return nil, err
 	}
@@ -282,7 +285,7 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
 	body := api.Subscription{SubscriptionSpec: b.Spec}
 	if body.Name = c.PathValue("name"); body.Name == "" {
-		return p.triggerCreate(c, &body, b.NameFrom(gallery.Named(c.PostForm.Get("template"))))
+		return p.triggerCreate(c, &body, c.ownName(b.NameFrom(gallery.Named(c.PostForm.Get("template")))))
 	}
 	match := c.PostForm.Get("etag")
 	if c.PostForm.Get("anyway") != "" {
@@ -340,7 +343,7 @@ func startedByWords(names []string) string {
 
 // triggerCreate creates a trigger. Without a name it gets one that is free.
 func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (string, error) {
-	typed := typedName(c.PostForm.Get("name"))
+	typed := c.ownName(typedName(c.PostForm.Get("name")))
 	s.Name = cmp.Or(typed, suggested)
 	if s.Name == "new" {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Fields: []client.Field{{Field: "name", Message: "can’t be new, which is the address of this page"}}}

@@ -102,6 +102,7 @@ func New(p Params) *Engine {
 		r.Slots = g.Busy + g.Free
 		r.Busy = g.Busy
 		r.SendsKeys = true
+		r.MemberLimits = p.MemberLimits
 		if keys, ok := p.Sealer.(interface{ KeyIDs() string }); ok {
 			r.SealKeyIDs = keys.KeyIDs()
 		}

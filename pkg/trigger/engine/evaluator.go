@@ -149,7 +149,7 @@ func (v *Evaluator) conditions(ctx context.Context, s *trigger.Subscription, row
 
 // bot returns the compiled expressions of a bot.
 func (v *Evaluator) bot(b *trigger.Bot) *match.Bot {
-	return v.root().bots.Of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.StoredBot(&b.BotSpec) })
+	return v.root().bots.Of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.BudgetedBot(b) })
 }
 
 // EvaluatorConfig is the configuration that an Evaluator reads for each attempt.

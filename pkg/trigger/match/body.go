@@ -38,7 +38,7 @@ func conditionBody(target any) (any, error) {
 	if !ok || card.event.Body == nil {
 		return nil, errNoBody
 	}
-	return withLineEnds(unmarked(*card.event.Body), card.seesCR), nil
+	return withLineEnds(unmarked(card.reads.charge(*card.event.Body)), card.seesCR), nil
 }
 
 // unmarked returns a body without the hidden line of create.issue. The card keeps that line, because its text is

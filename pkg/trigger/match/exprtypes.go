@@ -51,7 +51,7 @@ const (
 var exprFields = map[string]map[string]*types.FieldType{
 	launchedCard: { // and the fields of Card
 		"title": textField(func(c *cardFacts) string { return c.now.Title }),
-		"body":  textField(func(c *cardFacts) string { return withLineEnds(unmarked(c.now.Body), c.seesCR) }),
+		"body":  textField(func(c *cardFacts) string { return withLineEnds(unmarked(c.reads.charge(c.now.Body)), c.seesCR) }),
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
 		"url":   textField(func(c *cardFacts) string { return c.names().CardURL(c.now, c.event.PagesURL) }),
 
@@ -144,12 +144,14 @@ var exprFields = map[string]map[string]*types.FieldType{
 	},
 	"Problem": problemFields,
 	"Comment": {
-		"text": textField(func(f *Facts) string { return withLineEnds(cmp.Or(f.e.Comment, noComment).Text, f.seesCR) }),
-		"url":  textField(func(f *Facts) string { return cmp.Or(f.e.Comment, noComment).URL }),
+		"text": textField(func(f *Facts) string {
+			return withLineEnds(f.reads.charge(cmp.Or(f.e.Comment, noComment).Text), f.seesCR)
+		}),
+		"url": textField(func(f *Facts) string { return cmp.Or(f.e.Comment, noComment).URL }),
 	},
 	"Command": {
 		"name": textField(func(f *Facts) string { return f.command().Name }),
-		"text": textField(func(f *Facts) string { return withLineEnds(f.command().Text, f.seesCR) }),
+		"text": textField(func(f *Facts) string { return withLineEnds(f.reads.charge(f.command().Text), f.seesCR) }),
 		"line": textField((*Facts).commandLine),
 	},
 	"Notice": {

@@ -30,6 +30,7 @@ const (
 type workCost struct {
 	usual   cost.ActualCostEstimator
 	perUnit uint64
+	work    func(function string, args []ref.Val, result ref.Val) uint64
 }
 
 var standardCosts = sync.OnceValue(cost.StandardOverloadTrackers)
@@ -37,7 +38,7 @@ var standardCosts = sync.OnceValue(cost.StandardOverloadTrackers)
 // CallCost implements cost.ActualCostEstimator.
 func (c workCost) CallCost(function, overload string, args []ref.Val, result ref.Val) *uint64 {
 	usual := c.usual.CallCost(function, overload, args, result)
-	units := callWork(function, args, result) / c.perUnit
+	units := c.work(function, args, result) / c.perUnit
 	if units <= 1 {
 		return usual
 	}

@@ -37,6 +37,8 @@ type Facts struct {
 	wantsDataParts bool
 	// seesCR is that of the current expression.
 	seesCR bool
+	// reads counts the comments that the current evaluation has read.
+	reads textReads
 	// headers are those of a request to a hook.
 	headers map[string]string
 	// launch is set for args and a bot's request.
@@ -52,6 +54,8 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
+	// reads counts the bodies that the current evaluation has read.
+	reads textReads
 	// event, seesCR, finished and files are those of the current evaluation.
 	event    *trigger.Event
 	seesCR   bool

@@ -57,13 +57,16 @@ func Stored(s *trigger.Subscription) *Matcher {
 		sub: s, onEvent: FiresOnEvent(s), Kinds: KindsOf(s), actors: foldPeople(s.On.Actors),
 		labelsAll: foldAll(s.If.LabelsAll), labelsAny: foldAll(s.If.LabelsAny), labelsNone: foldAll(s.If.LabelsNone),
 		assignees: foldPeople(s.If.Assignees),
-		args:      sync.OnceValues(func() (map[string]template, error) { return firstFault(compileArgs("args", s.Args, s.Digest)) }),
-		vars:      sync.OnceValues(func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars, false)) }),
-		actions:   sync.OnceValues(func() (map[string]template, error) { return firstFault(compileActions(s)) }),
+		args:      sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("args", s.Args, s.Digest)) })),
+		vars:      sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars, false)) })),
+		actions:   sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileActions(s)) })),
 	}
 	m.onActivity = slices.Contains(m.Kinds, tracker.KindActivity)
 	if s.When != "" {
 		m.when, m.broken = compileWhen(s.When, s.On.Zone, m.onEvent)
+	}
+	if s.Restricted {
+		m.when.restrict()
 	}
 	testsCard := !noConditions(&s.If) || s.On.Cards != "" || (m.when != nil && m.when.card)
 	changesCard := s.Mode == trigger.ModePromote || s.EditsCard()

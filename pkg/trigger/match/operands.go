@@ -13,7 +13,7 @@ type operand struct {
 }
 
 // compileOperands returns nil if the expression has only one operand, or one that is not valid alone.
-func compileOperands(env func() (*cel.Env, error), source string) (operands []operand) {
+func compileOperands(env func() (*cel.Env, error), source string, restricted bool) (operands []operand) {
 	parts := exprsource.Of(source).Conjuncts()
 	if len(parts) == 1 {
 		return nil
@@ -24,6 +24,7 @@ func compileOperands(env func() (*cel.Env, error), source string) (operands []op
 			return nil
 		}
 		x.seesCR = mentionsCR(source)
+		x.restricted = restricted
 		operands = append(operands, operand{part.String(), x})
 	}
 	return operands

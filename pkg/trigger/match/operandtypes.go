@@ -39,6 +39,9 @@ func (x *expression) withOperandTypes(original error, vars any) error {
 	if !errors.As(original, &ofEvaluation) {
 		return failure
 	}
+	if x.restricted { // the traced program has the larger budget
+		return failure
+	}
 	traced, err := x.traced()
 	if err != nil {
 		return failure

@@ -51,6 +51,8 @@ type Bot struct {
 	url   urlTemplate
 	body  bodyTemplate
 	judge trigger.Judge
+	// answer has the expressions of judge.
+	answer answerRule
 	// The errors if this version can't compile what was stored.
 	brokenURL, brokenBody, brokenAnswer error
 }
@@ -70,6 +72,7 @@ func StoredBot(s *trigger.BotSpec) *Bot {
 	}
 	if s.Answer != (trigger.BotAnswer{}) {
 		rule, found := compileAnswer(&s.Answer)
+		b.answer = rule
 		if b.judge = rule.judge; len(found) > 0 {
 			b.brokenAnswer = &found[0]
 		}

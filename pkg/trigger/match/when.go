@@ -48,6 +48,9 @@ type expression struct {
 	out     *types.Type
 	// traced compiles the expression again, to explain a failed evaluation.
 	traced func() (*tracedProgram, error)
+	// restrictedProgram replaces program if restricted is set.
+	restrictedProgram func() (cel.Program, error)
+	restricted        bool
 	// operands compiles the parts of a `when`, to explain why it is false.
 	operands func() []operand
 	// loops is set if the expression has loops, so that it may need an interrupt.
@@ -120,7 +123,7 @@ func compileWhen(source, zone string, onEvent bool) (*expression, error) {
 	case x.constant:
 		return nil, tracker.Fieldf("when", "does not depend on the card or the event, so its result never changes")
 	}
-	x.operands = sync.OnceValue(func() []operand { return compileOperands(env, source) })
+	x.operands = sync.OnceValue(func() []operand { return compileOperands(env, source, x.restricted) })
 	return x, nil
 }
 
@@ -185,8 +188,10 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		limit = filesCostMax
 	}
 	opts := []cel.ProgramOption{cel.EvalOptions(cel.OptOptimize), cel.CostLimit(limit)}
+	usual := charges
+	x.restrictedProgram = sync.OnceValues(func() (cel.Program, error) { return restrictedProgram(e, source, limit, usual) })
 	if x.loops {
-		charges = workCost{usual: charges, perUnit: workMax / limit}
+		charges = workCost{usual: charges, perUnit: workMax / limit, work: callWork}
 		opts = append(opts, cel.InterruptCheckFrequency(whenIterationsMax))
 	}
 	opts = append(opts, cel.CostTracking(charges))
@@ -351,6 +356,8 @@ func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
 	f.seesCR = x.seesCR
 	card.seesCR = x.seesCR
 	card.event = f.e
+	f.reads = textReads{restricted: x.restricted}
+	card.reads = f.reads
 	v, err := x.eval(&exprVars{f: f, card: card})
 	if err != nil && f.readPartOfText() {
 		return nil, errors.New(dataIsText)
@@ -370,7 +377,16 @@ func (x *expression) eval(vars any) (out ref.Val, err error) {
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()
-	v, _, err := x.run(x.program, vars)
+	program := x.program
+	if x.restricted {
+		if program, err = x.restrictedProgram(); err != nil {
+			return nil, err
+		}
+	}
+	v, _, err := x.run(program, vars)
+	if x.restricted && isOverBudget(err) {
+		return v, errTooMuchWork
+	}
 	if err != nil {
 		return v, x.withOperandTypes(err, vars)
 	}

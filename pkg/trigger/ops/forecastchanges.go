@@ -193,6 +193,9 @@ func tryDo(planner *editplan.Planner, declared editplan.Declared, m *match.Match
 		return nil, err
 	}
 	allowed := declared.Allow(card, s.Do, action, row.Event.Actor)
+	fitting, skipped := editplan.WithinRoom(s, card, allowed.CardAction, allowed.Undeclared)
+	allowed.CardAction = declared.WithoutSplitGroups(allowed.CardAction, fitting)
+	allowed.Undeclared = skipped
 	if action.Create != nil {
 		if err := editplan.CheckCreation(planner.Boards[cmp.Or(action.Create.BoardID, s.On.BoardID)]); err != nil {
 			return nil, err

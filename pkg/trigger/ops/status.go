@@ -32,6 +32,9 @@ type TenantStatus struct {
 	HoleSince *time.Time `json:"hole_since,omitempty" doc:"since when holes are watched"`
 	// Poison counts failures of the next event, if there are any.
 	Poison *trigger.PoisonWatch `json:"poison,omitempty"`
+	// MemberLimits are the tenant's own. EffectiveMemberLimits add the server's defaults.
+	MemberLimits          trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"the limits that an admin has set for the tenant's members"`
+	EffectiveMemberLimits trigger.MemberLimits `json:"effective_member_limits,omitzero" required:"false" doc:"member_limits, with the server's default for each field that they lack"`
 	// RetryAt is when the log is read again, after an error.
 	RetryAt *time.Time `json:"retry_at,omitempty"`
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/rule/words"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -387,6 +388,13 @@ var TenantColumns = []output.Column{
 			return ""
 		}
 		return wording.Span(time.Duration(s * float64(time.Second)))
+	}},
+	{Head: "MEMBER LIMITS", Show: func(i output.Item) string {
+		var limits trigger.MemberLimits
+		for _, f := range member.LimitFields(&limits) {
+			*f.Limit = trigger.Limit(i.Str("effective_member_limits." + f.Name))
+		}
+		return member.FormatLimits(limits)
 	}},
 	{Head: "CURSOR", Path: "cursor", Wide: true},
 	{Head: "OPEN HOLES", Show: func(i output.Item) string { return strings.TrimPrefix(i.Str("open_holes"), "0") }},

@@ -70,7 +70,7 @@ func TestACustomerAttachesATriggerAndRepairsIt(t *testing.T) {
 	p.Click("a", "Edit the bot")
 	p.Fill("Address", crm.URL+"/tickets")
 	p.Click("button.main", "Save")
-	p.At("/w/acme/bots/crm")
+	p.At("/w/acme/bots/m-crm")
 	p.Click("nav a", "attention")
 	p.Click(".cause button", "Retry 1")
 	p.Click(".ask button", "Retry")

@@ -76,7 +76,7 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 	p.Click("button.main", "Save")
 	p.At("/w/acme/triggers")
 	var saved api.Subscription
-	_, err := s.api(t).Get(t.Context(), "/v1/tenants/acme/subscriptions/review-assign", nil, &saved)
+	_, err := s.api(t).Get(t.Context(), "/v1/tenants/acme/subscriptions/m-review-assign", nil, &saved)
 	require.NoError(t, err)
 	require.Equal(t, []string{board.People[4000].ID}, saved.Do.Assign)
 
@@ -96,10 +96,10 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 	p.Click("button", "Send a test")
 	p.See("#tested", "delivered")
 	check()
-	p.Allow("422")
-	p.Fill("Name", "new")
+	p.Allow("409")
+	p.Fill("Name", "review-assign")
 	p.Click("button.main", "Save")
-	p.See("body", "can’t be new")
+	p.See("body", "already has a trigger of this name")
 	p.Fill("Name", "tell")
 	p.Click("button.main", "Save") // the address is still there
 	p.At("/w/acme/triggers")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -353,7 +354,7 @@ func (b *Builder) name() string {
 			break
 		}
 	}
-	does := s.BotID
+	does := strings.TrimPrefix(s.BotID, member.NamePrefix)
 	if use := b.NewBot(); use != nil {
 		does = use.name
 	}

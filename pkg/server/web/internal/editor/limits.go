@@ -3,6 +3,7 @@ package editor
 import (
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,8 +24,14 @@ func (b *Builder) Limits() string {
 	return wording.Capital(perCard + ", " + perMinute)
 }
 
+// Restricted reports whether the restrictions of runs_per_month apply to the trigger.
+func (b *Builder) Restricted() bool { return b.ByMember && b.LimitedRuns }
+
 // PerCard returns how often the trigger may fire for a card in a day; 0 if there is no limit.
 func (b *Builder) PerCard() int {
+	if b.Restricted() && b.Spec.MaxPerCard == nil && b.HasCard() {
+		return member.PerCardMax
+	}
 	chosen := b.Spec.BotID != "" || b.Spec.MaxPerCard != nil
 	if !chosen || !b.HasCard() {
 		return 0

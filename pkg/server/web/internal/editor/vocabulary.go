@@ -2,6 +2,7 @@ package editor
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/internal/rule/words"
@@ -27,6 +28,8 @@ type Vocabulary struct {
 	Names tracker.NameSource
 	// ByMember is set if the trigger that is being edited belongs to the members.
 	ByMember bool
+	// LimitedRuns is set if runs_per_month applies to the members' triggers.
+	LimitedRuns bool
 	// Features limit the menus.
 	Features features.Set
 	// ReadDirectory returns PeopleList or LabelList of a board, or for "" of all boards. It may be nil.
@@ -121,6 +124,9 @@ func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	if bot := v.botNamed(s.BotID); bot != nil {
 		names.BotTitle = bot.Title
 		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
+		if bot.ByMember {
+			names.BotName = strings.TrimPrefix(bot.Name, member.NamePrefix)
+		}
 	}
 	return words.Of(s, names)
 }

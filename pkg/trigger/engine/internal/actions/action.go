@@ -113,6 +113,7 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 	if action, err = x.withoutOvertaken(ctx, row, sub, action, card); err != nil {
 		return w, err
 	}
+	action, allowed.Undeclared = editplan.WithinRoom(sub, card, action, allowed.Undeclared)
 	action = allowed.declared.WithoutSplitGroups(allowed.CardAction, action)
 	edit, skipped, err := x.editOf(ctx, row, sub, action, card, allowed.board)
 	if err != nil {

@@ -1,0 +1,71 @@
+package web
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// limitInput is the input for one of a tenant's member_limits.
+type limitInput struct{ Name, Label, Value, Placeholder string }
+
+// limitsData is the form for a tenant's member_limits.
+type limitsData struct {
+	Inputs []limitInput
+	ETag   string
+}
+
+var limitLabels = map[string]string{"triggers": "Triggers", "bots": "Bots", "runs_per_month": "Runs per month"}
+
+// limitInputName is the path of the field, so that the API's error stands at its input.
+func limitInputName(f member.LimitField) string { return "member_limits." + f.Name }
+
+// memberLimits shows an admin the limits of the tenant's members.
+func (p *Pages) memberLimits(c *call) (*page, error) {
+	if c.Me.Role != trigger.RoleAdmin {
+		return errorPage(http.StatusNotFound, api.NotFound), nil
+	}
+	var tenant ops.TenantStatus
+	etag, err := c.api.Get(c.Context(), c.path(), nil, &tenant)
+	if err != nil {
+		return nil, err
+	}
+	data := &limitsData{ETag: etag}
+	effective := member.LimitFields(&tenant.EffectiveMemberLimits)
+	for i, own := range member.LimitFields(&tenant.MemberLimits) {
+		input := limitInput{Name: limitInputName(own), Label: limitLabels[own.Name], Value: string(*own.Limit), Placeholder: "the server’s default"}
+		if limit := *effective[i].Limit; input.Value == "" && limit != "" {
+			input.Placeholder = string(limit) + " by default"
+		} else if input.Value == "" {
+			input.Placeholder = "unlimited by default"
+		}
+		data.Inputs = append(data.Inputs, input)
+	}
+	return &page{Template: "member-limits", Title: "Members’ limits", Tab: "overview", Main: "page narrow", Data: data}, nil
+}
+
+func (p *Pages) memberLimitsSave(c *call) (string, error) {
+	var limits trigger.MemberLimits
+	for _, f := range member.LimitFields(&limits) {
+		*f.Limit = trigger.Limit(strings.TrimSpace(c.PostForm.Get(limitInputName(f))))
+	}
+	request := client.Request{Method: http.MethodPut, Path: c.path(), Body: api.TenantBody{MemberLimits: &limits}, IfMatch: c.PostForm.Get("etag")}
+	if _, err := c.api.Do(c.Context(), request, nil); err != nil {
+		return "", err
+	}
+	c.say("The limits were saved.")
+	return c.to("settings", "limits"), nil
+}
+
+// ownName returns the name for the visitor's new trigger or bot.
+func (c *call) ownName(name string) string {
+	if c.isMember() {
+		return member.Name(name)
+	}
+	return name
+}
