@@ -8,6 +8,7 @@
 //     It still uses memory, which is counted in places: one for each launch, and one more for each
 //     64 KiB of its body. A tenant that has more places than are free, and more than there are slots,
 //     begins nothing.
+//   - The bots of a tenant's members take at most half of the slots, and half of the places that the tenant could take.
 //   - A circuit breaker stops a lane whose bot keeps failing.
 //   - Rows of fast lanes are claimed before a slot is free, and wait in a queue.
 //   - Up to 32 lanes are visited concurrently, but rows with expired leases are reclaimed one at a time.
@@ -175,7 +176,11 @@ func (p *Pool) shareLocked(lane rows.Lane, limit int, now time.Time) (n int, sto
 	if p.isFast(lane) {
 		reserved = 1
 	}
-	return max(0, min(limit-p.lanes[lane], p.size-p.busy-reserved)), time.Time{}
+	ofMembers := p.membersLimitLocked(lane)
+	if ofMembers == 0 && p.lanes[lane] == 0 {
+		return 0, now.Add(membersRest)
+	}
+	return max(0, min(limit-p.lanes[lane], p.size-p.busy-reserved, ofMembers)), time.Time{}
 }
 
 // reservedSlots returns how many slots are left to fast and idle lanes.
@@ -267,6 +272,8 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 	lent, over := false, false
 	began := time.Now()
 	p.mu.Lock()
+	pace := p.paceLocked(lane)
+	pace.bodyPlaces += places - 1
 	p.addPlacesLocked(lane, places-1)
 	p.mu.Unlock()
 	timer := time.AfterFunc(slotWaitMax, task.Guard(nil, func() {
@@ -276,6 +283,7 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 		if lent = !over && p.waiting+places <= waitingMax; lent {
 			p.busy--
 			p.waiting += places
+			pace.lent++
 			p.recordDurationLocked(lane, slotWaitMax)
 			p.paceLocked(lane).recordRequest(slotWaitMax)
 			p.freed.Broadcast()
@@ -286,10 +294,12 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.addPlacesLocked(lane, 1-places)
+		pace.bodyPlaces -= places - 1
 		p.paceLocked(lane).recordRequest(time.Since(began))
 		if over = true; lent {
 			p.busy++
 			p.waiting -= places
+			pace.lent--
 		}
 	}
 }

@@ -46,6 +46,10 @@ type pace struct {
 	requestMean time.Duration
 	yielded     int  // attempts that wait for a permit
 	backlog     bool // the lane has more due rows than there was room for
+	// ofMembers is set for a members' bot. lent counts the attempts that wait for the bot without a slot, and bodyPlaces
+	// the places that large bodies add.
+	ofMembers        bool
+	lent, bodyPlaces int
 }
 
 func (p *pace) recordRequest(took time.Duration) {
@@ -122,14 +126,16 @@ func (p *Pool) Reserve(lane rows.Lane, n int, queue bool) Reservation {
 	return p.extend(Reservation{Lane: lane}, n, queue)
 }
 
-// extend is Reserve for a lane that holds some of the n slots already. If its breaker has opened since, it releases them.
+// extend is Reserve for a lane that holds some of the n slots already. It releases them if its breaker has opened
+// since, or if they have turned out to exceed the members' share.
 func (p *Pool) extend(r Reservation, n int, queue bool) Reservation {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	lane := r.Lane
 	now := time.Now()
 	room, _ := p.roomForDueLocked(lane, now)
-	if b := p.breakers[lane]; b != nil && now.Before(b.heldUntil) {
+	b := p.breakers[lane]
+	if stopped := b != nil && now.Before(b.heldUntil); stopped || p.membersRoomLocked(lane) < 0 {
 		p.releaseLocked(r)
 		p.freed.Broadcast()
 		return Reservation{Lane: lane}
@@ -220,6 +226,9 @@ func (p *Pool) InsertSize(batch []trigger.Effect) int {
 		if p.isFast(lane) {
 			return min(len(batch), laneQueueMax)
 		}
+		if batch[i].Members != "" && batch[i].Job().ForBot() { // the tenant's other rows must not wait for its measurement
+			continue
+		}
 		if room, _ := p.roomLocked(lane, time.Now()); (room > 0 || p.flows()) && p.isUnmeasured(lane) && p.lanes[lane] == 0 {
 			return min(len(batch), paceKnown)
 		}
@@ -273,7 +282,8 @@ func (p *Pool) reserveNewLocked(demands []Demand) (reserved []Reservation, enoug
 		// If the lane's pace is not known, wait until its rows in flight were measured, or until
 		// some can begin.
 		measuring := p.isUnmeasured(d.Lane) && (p.lanes[d.Lane] != r.Slots || p.flows())
-		enough = enough && !full && (r.Size() == d.Rows || !measuring)
+		worthWaiting := full || (r.Size() < d.Rows && measuring)
+		enough = enough && (!worthWaiting || p.isOfMembers(d.Lane)) // the tenant's other rows would wait too
 	}
 	return reserved, enough
 }

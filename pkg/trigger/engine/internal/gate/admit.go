@@ -99,6 +99,9 @@ var admitSteps = []func(*Gate, context.Context, Request, *Admission) error{
 // Admit returns what a lane may claim now.
 func (g *Gate) Admit(ctx context.Context, r Request) (Admission, error) {
 	a := Admission{Rows: r.Rows, lane: r.Lane}
+	if r.Bot != nil {
+		g.p.Pool.SetOfMembers(r.Lane, r.Bot.OfMembers())
+	}
 	for _, step := range admitSteps {
 		if err := step(g, ctx, r, &a); err != nil {
 			return Admission{}, err
