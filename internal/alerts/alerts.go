@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -49,6 +50,8 @@ type Watcher struct {
 	p      Params
 	store  *capability.Store
 	screen screenState
+	// suspected has the time of each tenant's latest Suspect.
+	suspected cache.Map[string, time.Time]
 }
 
 // New returns a watcher that is ready to Start.

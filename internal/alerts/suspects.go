@@ -33,6 +33,13 @@ type screenState struct {
 	misconfigured map[string]bool
 }
 
+// suspectedMax bounds the tenants whose Suspect is remembered.
+const suspectedMax = 10_000
+
+// Suspect has the next rounds screen a tenant whose problem no SuspectIndex shows. If this replica dies first, its
+// successor screens all tenants.
+func (w *Watcher) Suspect(tenantID string) { w.suspected.Put(tenantID, w.p.Store.Now(), suspectedMax) }
+
 // suspects returns those of the tenants that need a check. It sends no command for an idle, healthy tenant (T6).
 func (w *Watcher) suspects(ctx context.Context, tenants []string) ([]string, error) {
 	index := w.store.Suspects
@@ -57,6 +64,11 @@ func (w *Watcher) suspects(ctx context.Context, tenants []string) ([]string, err
 	}
 	troubled := setOf(slices.Concat(found.Troubled, others))
 	changed := setOf(found.Changed)
+	for _, id := range tenants {
+		if at, _ := w.suspected.Get(id); at.After(query.Since) {
+			changed[id] = true
+		}
+	}
 	if changed[""] { // the audit entry of a call without a tenant, such as an admin's apply, which can change any
 		changed = setOf(tenants)
 	}

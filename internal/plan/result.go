@@ -17,6 +17,7 @@ type Plan struct {
 
 	Paused       []string `json:"paused,omitempty" doc:"the paused triggers, which are played as if they were resumed now"`
 	TenantPaused bool     `json:"tenant_paused,omitempty" doc:"the whole tenant is paused, and is played as if it were resumed now"`
+	RunLimit     string   `json:"run_limit,omitempty" doc:"set if members' triggers fire nothing because of runs_per_month. They are played as if it were raised now"`
 	Cardless     []string `json:"cardless,omitempty" doc:"the schedules and digests that act on no single card, and so have no steps"`
 	Incomplete   Gaps     `json:"incomplete,omitempty" doc:"cards or fields that a trigger reads, and that are missing"`
 	Shared       []string `json:"shared,omitempty" doc:"warnings about the file's bots and triggers that another policy uses or owns, or that a closing rule needs"`

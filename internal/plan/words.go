@@ -165,6 +165,7 @@ func (p *Plan) Warnings() []string {
 	var lines phrases
 	lines.addIf(len(p.Paused) > 0, "paused, but planned as if resumed now: "+someNames(p.Paused))
 	lines.addIf(p.TenantPaused, "the tenant is paused, but planned as if resumed now")
+	lines.addIf(p.RunLimit != "", p.RunLimit+", but members' triggers are planned as if it were raised now")
 	return append(lines, p.Incomplete.Lines()...)
 }
 

@@ -149,6 +149,7 @@ var unfired = map[string]Entry{
 	"disabled":           {Status: Status{"stopped", "Disabled"}, Text: "the trigger is disabled"},
 	"not_read_yet":       {Status: Queued, Text: "the change has not been processed yet"},
 	"by_schedule":        {Status: NotStarted, Text: "the trigger runs on a cron schedule"},
+	"run_limit":          {Status: NotStarted, Text: "the monthly limit of runs was reached"},
 	"poison":             {Status: Failed, Text: "the change could not be processed"},
 	"evaluation_failed":  {Status: Failed, Text: "the condition can't be evaluated"},
 	"changed_since":      {Status: NotStarted, Text: "the trigger was edited after this change"},

@@ -18,6 +18,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 
 	"github.com/triggerd/triggerd/internal/service/archive"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -133,6 +134,7 @@ func TestArchiveMovesEveryCollection(t *testing.T) {
 	fillEveryCollection(t, native)
 	require.Equal(t, fieldNames(documentsOf(t, source)), fieldNames(documentsOf(t, native)), "both stores write the same documents")
 
+	require.NoError(t, member.AddUsage(ctx, source, source, "acme", member.Runs(412, source.Now())))
 	_, err := source.Database().Collection("added_later").InsertOne(ctx, bson.M{"_id": "acme/x", "n": 1})
 	require.NoError(t, err)
 	_, err = source.Database().Collection("event_outbox").InsertOne(ctx, bson.M{"tenant_id": "acme", "expire_at": 1})
@@ -151,6 +153,10 @@ func TestArchiveMovesEveryCollection(t *testing.T) {
 	}
 
 	file := restoreInto["file"](t, backupOf(t, source))
+	usage, err := member.ReadUsage(ctx, file, "acme")
+	require.NoError(t, err)
+	require.NotNil(t, usage)
+	require.Equal(t, []trigger.MonthUsage{{Runs: 412}}, slices.Collect(maps.Values(usage.Months)))
 	comments, err := file.CardComments(ctx, "acme", "c")
 	require.NoError(t, err)
 	require.Equal(t, []tracker.Comment{{ID: "first"}}, comments)

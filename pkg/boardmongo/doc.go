@@ -24,7 +24,7 @@
 //   - card_outbox (The sender's): Changes of keyed cards that applications have inserted (ADR 50), until they are applied.
 //   - event_outbox (The sender's): Events that other programs have inserted (ADR 39), until they are sent. Only on
 //     MongoDB.
-//   - tenant_heads (tenant): The latest seq, the cursor, and the watches on holes and poison events.
+//   - tenant_heads (tenant): The latest seq, the cursor, the members' usage, and the watches on holes and poison events.
 //   - trigger_effects (tenant/seq|trigger): The rows. A launch also holds its run and the replies to it.
 //   - run_outputs (Same as the row): The bounded log of the row's runs.
 //   - lanes (tenant/bot:id): When a lane's rows are due.

@@ -241,6 +241,7 @@ func New(p Params) (*Server, error) {
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL, MemberLimits: p.MemberLimits,
+		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) },
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake

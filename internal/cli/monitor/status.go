@@ -263,6 +263,8 @@ func advise(t *ops.Trouble, selector string) (commands []string) {
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)
 		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
+	case ops.TroubleRunLimit:
+		return []string{"tenants usage " + t.Tenant}
 	case ops.TroubleBudget:
 		return []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
 	case ops.TroubleHook, ops.TroubleWebhook, ops.TroubleReadOnly:

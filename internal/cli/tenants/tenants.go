@@ -25,6 +25,7 @@ import (
 type TenantsCmd struct {
 	Ls     tenantsLsCmd     `cmd:"" help:"List the tenants, and how far their events are processed."`
 	Show   tenantsShowCmd   `cmd:"" help:"Show one tenant."`
+	Usage  tenantsUsageCmd  `cmd:"" help:"Show how often members' triggers have run, by month."`
 	Create tenantsCreateCmd `cmd:"" help:"Create a tenant."`
 	Edit   tenantsEditCmd   `cmd:"" help:"Change a tenant's name or its limits; its id stays the same."`
 	Rename tenantsRenameCmd `cmd:"" hidden:"" help:"Deprecated: use tenants edit --name."`

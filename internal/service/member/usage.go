@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
@@ -86,4 +87,9 @@ func AddUsage(ctx context.Context, heads trigger.Heads, clock trigger.Clock, ten
 		}
 	}
 	return fmt.Errorf("the cursor of %s keeps moving: %w", tenantID, tracker.ErrConflict)
+}
+
+// HasEnabled reports whether one of the triggers is the members', and enabled.
+func HasEnabled(subs []trigger.Subscription) bool {
+	return slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.ByMember && !s.Disabled })
 }

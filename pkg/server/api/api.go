@@ -77,7 +77,8 @@ type API struct {
 	// explainer has compiled subscriptions, so there is one for all calls.
 	explainer *ops.Explainer
 	// memberViews serve the reads of members.
-	memberViews map[memberSource]func() *API
+	memberViews     map[memberSource]func() *API
+	memberForecasts *callLimit
 	// These log at most one line a second, since callers could
 	// otherwise fill the log.
 	badTokens, refused, overloaded zerolog.Logger
@@ -102,6 +103,8 @@ func New(p Params) *API {
 	}
 	a := &API{Params: p, mux: http.NewServeMux(), explainer: ops.NewExplainer(p.Store)}
 	a.explainer.Private = true
+	a.explainer.MemberLimits = p.MemberLimits
+	a.memberForecasts = newMemberForecasts()
 	a.explainer.PagesURL = p.PagesURL
 	a.public = urlpath.ParsePublic(p.PublicURL)
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
@@ -158,6 +161,7 @@ func (a *API) register(api *routeTable) {
 	a.registerFleetBulk(api)
 	a.registerFailures(api)
 	a.registerInbox(api)
+	a.registerMemberUsage(api)
 	a.registerCauses(api)
 	a.registerPauses(api)
 	a.registerHealth(api)

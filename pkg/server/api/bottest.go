@@ -124,6 +124,12 @@ func (a *API) botTry(ctx context.Context, bot *trigger.Bot) (*one[BotTest], erro
 	if err != nil {
 		return nil, a.refuse(err)
 	}
+	if isMember(ctx) {
+		if err := a.checkRunLimit(ctx, bot.TenantID); err != nil {
+			return nil, a.fail(err)
+		}
+		defer a.meterTest(ctx, bot.TenantID, a.Store.Now())
+	}
 	out := BotTest{}
 	request.Record = func(x *trigger.Exchange) {
 		x.At = a.Store.Now()

@@ -56,6 +56,9 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 			return nil, a.fail(err)
 		}
 	}
+	if err := a.noteRunLimit(ctx, s, dry); err != nil {
+		return nil, a.fail(err)
+	}
 	dry.Warnings = refs.Warnings(s)
 	return &one[ops.DryRun]{*dry}, nil
 }

@@ -29,7 +29,7 @@ func (a *API) registerHealth(api *routeTable) {
 
 // Health returns the health check behind the status operations.
 func (a *API) Health() *ops.Health {
-	return &ops.Health{Store: a.Store, Served: a.As == nil, Config: a.misconfigured}
+	return &ops.Health{Store: a.Store, Served: a.As == nil, Config: a.misconfigured, MemberLimits: a.MemberLimits}
 }
 
 func (a *API) health(ctx context.Context, tenantID string) (*one[ops.HealthReport], error) {

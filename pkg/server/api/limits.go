@@ -184,9 +184,9 @@ func (l *callLimit) end(tenant string) *tenantCalls {
 
 // limitCalls returns the middleware that refuses calls beyond a callLimit. It is used
 // twice: before the body is read, for limits that include this time, and after it.
-func limitCalls(api huma.API, bodies bool) func(huma.Context, func(huma.Context)) {
+func (a *API) limitCalls(api huma.API, bodies bool) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
-		if l, ok := ctx.Operation().Metadata["call_limit"].(*callLimit); ok && l.bodies == bodies {
+		if l := a.callLimitOf(ctx); l != nil && l.bodies == bodies {
 			tenant := ctx.Param("tenant")
 			if !l.enter(ctx.Context(), tenant) {
 				ctx.SetHeader("Retry-After", "1")

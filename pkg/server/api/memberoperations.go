@@ -19,16 +19,19 @@ type memberOperation struct {
 	source memberSource
 	// guard, if set, checks the object in the path.
 	guard func(*API, huma.Context) error
+	// forecasts is set if the operation reads many cards or events. A tenant's members run one of these at a time.
+	forecasts bool
 }
 
 // memberOperations defines the role member (T13, members). Every other operation of a tenant is denied.
 var memberOperations = map[string]memberOperation{
 	"get-tenant":     {},
+	"get-usage":      {},
 	"get-features":   {},
 	"list-assignees": {},
 	"list-pauses":    {},
 	"get-progress":   {},
-	"dry-run-plan":   {},
+	"dry-run-plan":   {forecasts: true},
 	"stream-events":  {},
 
 	"list-boards": {},
@@ -66,24 +69,24 @@ var memberOperations = map[string]memberOperation{
 	"list-subscription-stats":    {},
 	"list-subscription-versions": {},
 	"get-subscription":           {},
-	"get-subscription-cards":     {},
+	"get-subscription-cards":     {forecasts: true},
 	"get-subscription-progress":  {},
 	"log-subscription":           {},
 	"log-subscriptions":          {},
-	"dry-run-draft":              {},
-	"dry-run-subscription":       {fromView, theirTrigger},
+	"dry-run-draft":              {forecasts: true},
+	"dry-run-subscription":       {guard: theirTrigger, forecasts: true},
 
 	// resource.edit checks the owner of the version that it replaces.
 	"create-subscription":  {source: fromStore},
 	"replace-subscription": {source: fromStore},
 	"enable-subscription":  {source: fromStore},
 	"disable-subscription": {source: fromStore},
-	"delete-subscription":  {fromStore, theirStartableTrigger},
-	"pause-subscription":   {fromStore, theirTrigger},
+	"delete-subscription":  {source: fromStore, guard: theirStartableTrigger},
+	"pause-subscription":   {source: fromStore, guard: theirTrigger},
 	"resume-subscription":  {source: fromStore},
-	"run-subscription":     {fromStore, theirStartableTrigger},
-	"undo-subscription":    {fromStore, theirTrigger},
-	"dry-run-undo":         {fromStore, theirTrigger},
+	"run-subscription":     {source: fromStore, guard: theirStartableTrigger},
+	"undo-subscription":    {source: fromStore, guard: theirTrigger},
+	"dry-run-undo":         {source: fromStore, guard: theirTrigger},
 
 	"list-bots":       {},
 	"get-bot":         {},
@@ -96,9 +99,9 @@ var memberOperations = map[string]memberOperation{
 	"rotate-bot-secret":   {source: fromStore},
 	"finish-bot-rotation": {source: fromStore},
 	"cancel-bot-rotation": {source: fromStore},
-	"delete-bot":          {fromStore, theirStartableBot},
-	"pause-bot":           {fromStore, theirBot},
-	"resume-bot":          {fromStore, theirBot},
+	"delete-bot":          {source: fromStore, guard: theirStartableBot},
+	"pause-bot":           {source: fromStore, guard: theirBot},
+	"resume-bot":          {source: fromStore, guard: theirBot},
 
 	"list-effects": {},
 	"get-effect":   {},
@@ -109,17 +112,17 @@ var memberOperations = map[string]memberOperation{
 
 	// member.CheckDecision checks each row, also of a bulk decision.
 	"replay-effect":  {source: fromStore},
-	"rerun-effect":   {source: fromStore},
+	"rerun-effect":   {source: fromStore, guard: belowRunLimit},
 	"release-effect": {source: fromStore},
 	"discard-effect": {source: fromStore},
 	"resolve-effect": {source: fromStore},
-	"stop-effect":    {fromStore, theirLaunch},
-	"answer-effect":  {fromStore, theirRun},
+	"stop-effect":    {source: fromStore, guard: theirLaunch},
+	"answer-effect":  {source: fromStore, guard: theirRun},
 	"prepare-bulk":   {},
 	"dry-run-bulk":   {},
-	"get-bulk":       {fromStore, theirBulk},
-	"run-bulk":       {fromStore, theirBulk},
-	"stop-bulk":      {fromStore, theirBulk},
+	"get-bulk":       {source: fromStore, guard: theirBulk},
+	"run-bulk":       {source: fromStore, guard: theirRunnableBulk},
+	"stop-bulk":      {source: fromStore, guard: theirBulk},
 }
 
 // forMembers reports whether members may call an operation.

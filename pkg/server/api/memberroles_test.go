@@ -27,7 +27,7 @@ import (
 // The tables' calls concern an editor's resources, and cards without a key.
 func TestT13_TheRoleMatrix(t *testing.T) {
 	t.Parallel()
-	allowed := strings.Fields(`get-me get-tenant get-features list-assignees list-pauses get-progress stream-events dry-run-plan
+	allowed := strings.Fields(`get-me get-tenant get-usage get-features list-assignees list-pauses get-progress stream-events dry-run-plan
 		list-boards get-board view-board list-board-people list-board-labels get-display-names
 		list-cards get-card get-card-timeline get-change explain-card preview-card
 		list-card-effects list-card-pull-requests list-comments create-comment

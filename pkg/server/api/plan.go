@@ -84,6 +84,9 @@ func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (
 	}
 	out.Incomplete = slices.Concat(ofFile.Incomplete, out.Incomplete)
 	out.Shared = ofFile.Shared
+	if out.RunLimit, err = a.runLimitOfPlan(ctx, in.Tenant); err != nil {
+		return nil, err
+	}
 	out.Finish()
 	if next != nil {
 		out.Next = newCursor(in.list(), asJSON(next))

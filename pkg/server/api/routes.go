@@ -99,7 +99,7 @@ func (a *API) build(mux humago.Mux, routes ...route) *huma.OpenAPI {
 	format := huma.Format{Marshal: marshalResponse, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
 	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	api := humago.New(mux, conf)
-	api.UseMiddleware(a.admit(api), a.traced, limitCalls(api, true), a.validate(api), limitCalls(api, false), a.acceptDeprecated(api), a.withBoardOnlyReport(api), a.idempotent(api), a.audited(api), a.cardNames(api))
+	api.UseMiddleware(a.admit(api), a.traced, a.limitCalls(api, true), a.validate(api), a.limitCalls(api, false), a.acceptDeprecated(api), a.withBoardOnlyReport(api), a.idempotent(api), a.audited(api), a.cardNames(api))
 	api.UseMiddleware(a.guardMembers(api))
 	for _, r := range routes {
 		r.register(api)

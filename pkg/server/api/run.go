@@ -71,11 +71,14 @@ func (a *API) runSubscription(ctx context.Context, p ops.RunParams, all bool) (R
 	if all && p.CardID != "" {
 		return RunStarted{}, tracker.Fieldf("all", "can't be combined with card")
 	}
+	sub, err := a.Store.Subscriptions().Get(ctx, p.TenantID, p.SubscriptionID)
+	if err == nil && sub.ByMember {
+		err = a.checkRunLimit(ctx, p.TenantID)
+	}
+	if err != nil {
+		return RunStarted{}, err
+	}
 	if !all && p.CardID == "" {
-		sub, err := a.Store.Subscriptions().Get(ctx, p.TenantID, p.SubscriptionID)
-		if err != nil {
-			return RunStarted{}, err
-		}
 		all = sub.Sweeps()
 	}
 	if !all {

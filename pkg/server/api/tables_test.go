@@ -36,6 +36,7 @@ func calls() map[string]string {
 		"get-bot-stats": "/v1/tenants/acme/stats/bots",
 		"get-overview":  "/v1/tenants/acme/overview",
 		"get-day":       "/v1/tenants/acme/stats/day",
+		"get-usage":     "/v1/tenants/acme/usage",
 		"get-progress":  "/v1/tenants/acme/progress",
 
 		"get-bots-health": "/v1/tenants/acme/bot-health",
@@ -263,6 +264,7 @@ func badParameters() []badParameter {
 		{"get-bot-stats", "tenant", "/v1/tenants/" + at + "/stats/bots", "path.tenant"},
 		{"get-bot-stats", "since", "/v1/tenants/acme/stats/bots?since=" + in, "query.since"},
 		{"get-day", "tenant", "/v1/tenants/" + at + "/stats/day", "path.tenant"},
+		{"get-usage", "tenant", "/v1/tenants/" + at + "/usage", "path.tenant"},
 		{"get-progress", "tenant", "/v1/tenants/" + at + "/progress", "path.tenant"},
 		{"log-subscriptions", "tenant", "/v1/tenants/" + at + "/subscription-log", "path.tenant"},
 		{"log-subscriptions", "after", "/v1/tenants/acme/subscription-log?after=" + in, "query.after"},

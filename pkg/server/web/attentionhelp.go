@@ -35,6 +35,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleAnswered:           "docs/reference/closing.md#answers-to-a-warning",
 	ops.TroubleUnwarned:           "docs/reference/closing.md#the-warning",
 	ops.TroubleBlockerCycle:       "docs/launch-control.md#wait-for-blockers",
+	ops.TroubleRunLimit:           "docs/members.md#usage",
 	ops.TroubleBudget:             "docs/agents.md#limit-spending-with-a-daily-budget",
 	ops.TroubleRedBase:            "docs/pull-requests.md#when-the-base-branch-fails-the-tests",
 	ops.TroubleStranded:           "docs/troubleshooting.md#stranded-work",

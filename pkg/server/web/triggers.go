@@ -86,6 +86,7 @@ type triggerList struct {
 	Next      string
 	Templates *templateMenu
 	Offer     runOffer
+	Usage     *monthUsage
 	policies  map[string]policyCounts
 }
 
@@ -101,6 +102,9 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	list := &triggerList{Vocabulary: words, policies: make(map[string]policyCounts), Filter: c.filter("board", "text")}
 	found, err := list.find(c)
 	if err != nil {
+		return nil, err
+	}
+	if list.Usage, err = c.monthUsage(slices.ContainsFunc(found, func(t foundTrigger) bool { return t.ByMember })); err != nil {
 		return nil, err
 	}
 	after := c.URL.Query().Get("after")

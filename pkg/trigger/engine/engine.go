@@ -47,6 +47,8 @@ type Params struct {
 	Settled func(row trigger.Effect, s trigger.Settle)
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
+	// RunLimitReached, if set, is called when a tenant's members may have reached runs_per_month. It must not block.
+	RunLimitReached func(tenantID string)
 }
 
 // Engine is everything that runs in one replica, from a card's change to the bot's
@@ -108,7 +110,7 @@ func New(p Params) *Engine {
 		}
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
-	runMeter := &meter.Meter{Store: s, Tenant: evaluator.tenant, Defaults: p.MemberLimits, Logger: log}
+	runMeter := &meter.Meter{Store: s, Tenant: evaluator.tenant, Defaults: p.MemberLimits, Logger: log, UsedUp: p.RunLimitReached}
 	waits := &waiting.Waits{Store: s, Meter: runMeter, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
 	botRuns := runs.New(runs.Params{
 		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, Trust: p.Trust, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,

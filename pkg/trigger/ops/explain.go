@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -40,6 +41,8 @@ type Explainer struct {
 	PagesURL func() string
 	// Private says that the reader may see the triggers, so that an explanation can name the values in `when`.
 	Private bool
+	// MemberLimits has the server's defaults.
+	MemberLimits trigger.MemberLimits
 
 	matchers engine.Matchers
 	// looseMatchers has those of simulator.loose.
@@ -170,6 +173,8 @@ type cardHistory struct {
 	more   bool // there are older events
 	boards map[string]*tracker.Board
 	names  tracker.NameSource
+	// allowance is read if a members' trigger is explained.
+	allowance member.Allowance
 }
 
 // Explain explains a card for one subscription. It returns tracker.ErrNotFound if
@@ -206,6 +211,9 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		return nil, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
 	}
 	pending, err := PendingChangeOf(ctx, x.store, h.card)
+	if err == nil {
+		h.allowance, err = readAllowance(ctx, x.store, subs, x.MemberLimits)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("explain card %s/%s: %w", tenantID, cardID, err)
 	}
@@ -230,6 +238,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		if err := q.answer(ctx); err != nil {
 			return nil, fmt.Errorf("explain card %s/%s for trigger %s: %w", tenantID, cardID, s.ID, err)
 		}
+		q.addRunLimit()
 		if out[i].Row == nil && h.card != nil {
 			out[i].Unrelated = !Concerns(s, h.card.BoardID) || !s.On.Cards.Sees(h.card.External)
 		}

@@ -359,6 +359,8 @@ func (q *question) withoutRowYetFires(e *trigger.Event, unread bool) {
 	case e.Seq > 0 && e.Seq <= s.ActiveFromSeq && e.Fires == "":
 		q.say(AnswerEnabledAfter, "The trigger was enabled after %s: only events after event %d fire it. "+
 			"A change made at that very moment may fall on either side.", event, s.ActiveFromSeq)
+	case q.stoppedByRunLimit(e, unread):
+		q.say(AnswerRunLimit, "%s matches the trigger, but came after the members had reached their monthly limit of runs (runs_per_month).", wording.Capital(event))
 	case e.Seq == 0:
 		q.say(AnswerNotRead, "%s will fire the trigger, but is not in the log yet. This takes a few seconds.", wording.Capital(event))
 	case unread:

@@ -66,13 +66,13 @@ const (
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
 		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutboxIndex, TroubleOutbox, TroubleBoardChanges, TroubleCardChanges,
-		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleBusy, TroubleRetrying, TroubleWaiting, TroublePaused,
+		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleRunLimit, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleBusy, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,run_limit,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// ByMember follows the owner of what is broken: see troubleowner.go.
 	ByMember bool `json:"by_member,omitempty" doc:"a members' trigger or bot is broken, so the members can fix it"`
@@ -148,6 +148,8 @@ type Health struct {
 	Admin bool
 	// Config returns what is wrong with the configuration of a tenant.
 	Config func(ctx context.Context, tenantID string) ([]Trouble, error)
+	// MemberLimits has the server's defaults.
+	MemberLimits trigger.MemberLimits
 
 	backlogs keptBacklogs
 }
@@ -417,6 +419,11 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err := h.unconnected(ctx, id, subs); err != nil {
 		return err
 	}
+	reached, err := h.runLimit(ctx, subs)
+	if err != nil {
+		return err
+	}
+	h.out.Troubles = append(h.out.Troubles, reached...)
 	h.addTitles(id, subs)
 	h.markMemberTriggers(id, subs)
 	return h.cycles(ctx, id, subs)

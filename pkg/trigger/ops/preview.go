@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -79,6 +80,9 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if err := f.readPlanner(ctx); err != nil {
 		return nil, wrap(err)
 	}
+	if err := f.readAllowance(ctx); err != nil {
+		return nil, wrap(err)
+	}
 	if err := f.readOpenRows(ctx); err != nil {
 		return nil, wrap(err)
 	}
@@ -136,6 +140,7 @@ type forecast struct {
 	waits      waitReader
 	boardsByID map[string]*tracker.Board
 	planner    *editplan.Planner
+	allowance  member.Allowance
 	rows       []trigger.Effect // of the card, newest first
 }
 
@@ -201,6 +206,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 		}
 		rows = append(rows, r)
 	}
+	rows = f.meter(p, rows, f.store.Now())
 	slices.SortFunc(rows, func(a, b *fired) int {
 		if engine.RanksBefore(a.row, b.row) {
 			return -1
@@ -302,7 +308,9 @@ func (r *fired) behind(before []*fired, labelsLeft bool) (q queue, waiting []tri
 		if !labelsLeft || !o.sub.Launches() || o.Why != "" && o.Place == 0 {
 			continue
 		}
-		q.ofTenant++
+		if o.row.Metered != trigger.MeteredLimited {
+			q.ofTenant++
+		}
 		if o.row.BotID == r.row.BotID {
 			q.ofBot++
 		}

@@ -157,6 +157,9 @@ func (f *forecast) addSweep(ctx context.Context, p *Preview, m compiled, e *trig
 	}
 	r.Why = AnswerSchedule
 	r.Short = wording.NextSweep(&m.sub.SubscriptionSpec, sweep.At)
+	if m.sub.ByMember && f.allowance.UsedUp(sweep.At) {
+		r.Foreseen = f.atRunLimit(r.Foreseen)
+	}
 	p.Waits = append(p.Waits, r.Foreseen)
 	return nil
 }

@@ -66,6 +66,8 @@ func (t *Trouble) Title() string {
 		return launches + " unconfirmed: the bot may have started"
 	case TroubleNeedsInput:
 		return of("run") + " of " + t.Bot + " waiting for input"
+	case TroubleRunLimit:
+		return "members' triggers don't fire"
 	case TroubleBudget:
 		return "the daily budget of " + t.Bot + " has no effect"
 	case TroubleRedBase:

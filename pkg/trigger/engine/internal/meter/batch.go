@@ -47,6 +47,7 @@ func (m *Meter) Batch(ctx context.Context, head *trigger.Head, rows *[]trigger.E
 	}
 	metered := *head
 	metered.Metered = admit(allowance, rows, m.loggedAt)
+	m.reportIfUsedUp(head.TenantID, allowance, metered.Metered)
 	return &metered, nil
 }
 
@@ -81,7 +82,7 @@ func (m *Meter) Rematch(ctx context.Context, tenantID string, rows []trigger.Eff
 	if err := write(append(fresh, again...)); err != nil {
 		return err
 	}
-	m.add(ctx, tenantID, used)
+	m.add(ctx, tenantID, allowance, used)
 	return nil
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Meter is safe for concurrent use. All fields are required. A nil meter counts nothing, and stops nothing.
+// Meter is safe for concurrent use. All fields but UsedUp are required. A nil meter counts nothing, and stops nothing.
 type Meter struct {
 	Store interface {
 		trigger.Heads
@@ -28,6 +28,16 @@ type Meter struct {
 	Tenant   func(ctx context.Context, id string) (*trigger.Tenant, error)
 	Defaults trigger.MemberLimits
 	Logger   zerolog.Logger
+	// UsedUp is called if a tenant may have reached its limit.
+	UsedUp func(tenantID string)
+}
+
+// reportIfUsedUp calls UsedUp if the allowance has no room left after some more runs.
+func (m *Meter) reportIfUsedUp(tenantID string, allowance member.Allowance, used *trigger.MemberUsage) {
+	allowance.Usage = allowance.Usage.Plus(used)
+	if m.UsedUp != nil && allowance.UsedUp(m.Store.Now()) {
+		m.UsedUp(tenantID)
+	}
 }
 
 // limit returns an allowance without its usage.
@@ -58,7 +68,8 @@ func (m *Meter) Stops(ctx context.Context, sub *trigger.Subscription) (bool, err
 }
 
 // add counts runs outside a batch, also while the replica stops. used may be nil.
-func (m *Meter) add(ctx context.Context, tenantID string, used *trigger.MemberUsage) {
+func (m *Meter) add(ctx context.Context, tenantID string, allowance member.Allowance, used *trigger.MemberUsage) {
+	defer m.reportIfUsedUp(tenantID, allowance, used)
 	if used == nil {
 		return
 	}

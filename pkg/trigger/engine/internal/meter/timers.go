@@ -64,7 +64,7 @@ func (t *Timers) Stored(result trigger.WaitResult, n int) {
 // End counts the released timers.
 func (t *Timers) End(ctx context.Context) {
 	if t.released > 0 {
-		t.meter.add(ctx, t.tenantID, member.Runs(t.released, t.now))
+		t.meter.add(ctx, t.tenantID, *t.allowance, member.Runs(t.released, t.now))
 	}
 }
 
@@ -86,6 +86,6 @@ func (m *Meter) ClaimedTimer(ctx context.Context, row *trigger.Effect, sub *trig
 		return nil, rows.Lookup(err)
 	}
 	row.Metered = allowance.Metering()
-	m.add(ctx, row.TenantID, member.Runs(1, now))
+	m.add(ctx, row.TenantID, allowance, member.Runs(1, now))
 	return nil, nil
 }

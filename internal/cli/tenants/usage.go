@@ -1,0 +1,38 @@
+package tenants
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+)
+
+var usageColumns = []output.Column{{Head: "MONTH", Path: "month"}, {Head: "MEMBER RUNS", Path: "member_runs"}}
+
+type tenantsUsageCmd struct {
+	oneTenant
+	call.OutputFlag
+}
+
+// Run shows a tenant's usage by month.
+func (c *tenantsUsageCmd) Run(ctx context.Context, std output.Streams) error {
+	return c.with(ctx, std, func(a *call.APIClient) error {
+		var usage struct {
+			Items        []json.RawMessage `json:"items"`
+			RunsPerMonth *int              `json:"runs_per_month,omitempty"`
+		}
+		if _, err := a.Get(ctx, call.TenantPath(c.ID, "usage"), nil, &usage); err != nil {
+			return err
+		}
+		if !c.ForPeople() {
+			return c.Print(a.Out, usage)
+		}
+		if usage.RunsPerMonth != nil {
+			a.Note("The limit is %s a month.", wording.Many(*usage.RunsPerMonth, "run"))
+		}
+		return c.PrintItems(a, usageColumns, &client.Page{Items: usage.Items})
+	})
+}
