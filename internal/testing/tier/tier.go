@@ -1,4 +1,4 @@
-// Package tier assigns a test to `make quick`, which runs with -short, to `make test`, or to `make soak`.
+// Package tier assigns a test to `make quick`, which runs with -short, to `make test-all`, or to `make soak`.
 package tier
 
 import (
@@ -13,7 +13,7 @@ const EnvVariants = "TRIGGERD_TEST_VARIANTS"
 func Needs(tb testing.TB, what string) {
 	tb.Helper()
 	if testing.Short() {
-		tb.Skipf("needs %s: run `make test`", what)
+		tb.Skipf("needs %s: run `make test-all`", what)
 	}
 }
 
@@ -21,22 +21,22 @@ func Needs(tb testing.TB, what string) {
 func Slow(tb testing.TB) {
 	tb.Helper()
 	if testing.Short() {
-		tb.Skip("slow: run `make test`")
+		tb.Skip("slow: run `make test-all`")
 	}
 }
 
 // AllVariants reports whether the further variants of tests run too.
 func AllVariants() bool { return os.Getenv(EnvVariants) == "all" }
 
-// Soak marks a further variant: it repeats a test of `make test` with another store, tracker, forge or input.
+// Soak marks a further variant: it repeats a test of `make test-all` with another store, tracker, forge or input.
 func Soak(tb testing.TB) {
 	tb.Helper()
 	if !AllVariants() {
-		tb.Skip("a further variant: run `make test VARIANTS=all`")
+		tb.Skip("a further variant: run `make test-all VARIANTS=all`")
 	}
 }
 
-// SoakUnless is [Soak] for each variant of a test but those that `make test` runs.
+// SoakUnless is [Soak] for each variant of a test but those that `make test-all` runs.
 func SoakUnless(tb testing.TB, inMakeTest bool) {
 	tb.Helper()
 	if !inMakeTest {
@@ -44,7 +44,7 @@ func SoakUnless(tb testing.TB, inMakeTest bool) {
 	}
 }
 
-// Count returns how many inputs a test tries: few in `make test`, and all with the further variants.
+// Count returns how many inputs a test tries: few in `make test-all`, and all with the further variants.
 func Count(few, all int) int {
 	if AllVariants() {
 		return all
@@ -52,5 +52,5 @@ func Count(few, all int) int {
 	return few
 }
 
-// First returns the first few inputs in `make test`, and all with the further variants.
+// First returns the first few inputs in `make test-all`, and all with the further variants.
 func First[T any](few int, inputs []T) []T { return inputs[:Count(few, len(inputs))] }
