@@ -118,7 +118,10 @@ func runKanbanTests(t *testing.T, script string) {
 func TestTheGuidePrintsWhatTheExampleRuns(t *testing.T) {
 	t.Parallel()
 	_, files := withExamples(t, readFile(t, kanbanTests, "guide.js"), guidePage)
-	assert.Equal(t, map[string]string{"automation.js": readFile(t, kanbanDir, "automation.js")}, files)
+	require.Len(t, files, 3)
+	for _, name := range []string{"triggers.js", "automation.js", "actions.js"} {
+		assert.Equal(t, readFile(t, kanbanDir, name), files[name], name)
+	}
 }
 
 // usesTriggerd matches the lines of the example that exist only for triggerd, outside automation.js.
