@@ -194,7 +194,7 @@ func createNotes(ctx context.Context, c *customer) error {
 
 // saveExpressions saves conditions that never hold, and that read the large card's body for each pair of its labels.
 func saveExpressions(ctx context.Context, c *customer) error {
-	const rule = onMove + `, "when": %q, "do": {"comment": "` + memberComment + `"}`
+	const rule = `"on": {"board": "work", "kinds": ["card.edited"]}, "when": %q, "do": {"comment": "` + memberComment + `"}`
 	return saving(
 		fmt.Sprintf(rule, "card.labels.exists(a, card.labels.exists(b, size(card.body) < 0))"),
 		fmt.Sprintf(rule, "card.labels.exists(a, size(card.body) < 0)"),

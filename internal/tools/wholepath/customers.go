@@ -164,7 +164,10 @@ func (c *customer) probe(ctx context.Context) (others, own []owedResult, err err
 			own = append(own, owed)
 		}
 		if i%10 == 0 {
-			changes = append(changes, c.moveOf(c.own[len(c.own)-1]))
+			edit := c.nextVersion(c.own[len(c.own)-1])
+			edit.Actor = "u1"
+			edit.Title = fmt.Sprint("Title ", i)
+			changes = append(changes, edit)
 		}
 		if err := c.insert(ctx, changes); err != nil {
 			return nil, nil, err

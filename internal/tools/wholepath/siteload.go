@@ -36,6 +36,7 @@ type cardChange struct {
 	Bulk      string     `bson:"bulk,omitempty"`
 	Move      string     `bson:"move,omitempty"`
 	AddLabels []string   `bson:"add_labels,omitempty"`
+	Title     string     `bson:"title,omitempty"`
 	Create    *wholeCard `bson:"create,omitempty"`
 	Import    *wholeCard `bson:"import,omitempty"`
 	State     *cardState `bson:"state,omitempty"`
