@@ -24,6 +24,8 @@ func (t *Trouble) memberSummary() string {
 		return rule + " could not change a card"
 	case t.Subscription != "":
 		return "changes by " + rule + " are delayed"
+	case t.Kind == TroubleRunLimit:
+		return "your triggers do nothing, because " + t.Cause
 	case t.Bot == "":
 		return t.Title()
 	case t.Kind == TroubleFailed && t.Status != 0:

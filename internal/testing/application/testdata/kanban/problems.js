@@ -52,7 +52,15 @@ run(async () => {
       await shows();
     },
 
-    // LIMIT
+    async "the monthly limit"() {
+      const { team, card, doing, edit, saveRule, shows } = await customerWithMember();
+      await triggers.provision(team.id, { member_limits: { runs_per_month: 1 } });
+      await saveRule({ do: { add_labels: ["high"] } });
+      await edit(card, { list: doing.id });
+      await shows("your triggers do nothing, because the monthly limit of 1 run is reached");
+      await triggers.provision(team.id, { member_limits: { runs_per_month: 100 } });
+      await shows();
+    },
 
     async "a key that is no ObjectId"() {
       const { team } = await importedCustomer();
