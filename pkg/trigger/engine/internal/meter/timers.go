@@ -45,9 +45,7 @@ func (t *Timers) Admit(ctx context.Context, row *trigger.Effect, sub *trigger.Su
 		t.allowance = &allowance
 	}
 	if t.admitted >= t.allowance.Left(t.now) {
-		delay, _ := sub.Delay() // it was validated when it was saved
-		notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
-		return trigger.WaitResult{Fate: notDue, CheckAt: t.now.Add(delay), Postponed: true}, nil
+		return rows.FromZero(sub, t.now), nil
 	}
 	t.admitted++
 	result.Metered = t.allowance.Metering()
@@ -80,7 +78,7 @@ func (m *Meter) ClaimedTimer(ctx context.Context, row *trigger.Effect, sub *trig
 		return nil, rows.Lookup(err)
 	}
 	if allowance.UsedUp(now) {
-		return rows.Suspend(trigger.ReasonNotDue), nil
+		return rows.AwaitTime(), nil
 	}
 	if err := m.Store.EffectUpdate(ctx, row.Fence(), trigger.MeteredStep(allowance.Metering())); err != nil {
 		return nil, rows.Lookup(err)

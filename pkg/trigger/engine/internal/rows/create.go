@@ -106,6 +106,16 @@ func startWait(row *trigger.Effect, s *trigger.Subscription) {
 	row.AnnounceAt = row.NotBefore
 }
 
+// FromZero returns the result that starts a waiting timer again.
+func FromZero(s *trigger.Subscription, now time.Time) trigger.WaitResult {
+	delay, _ := s.Delay() // it was validated when it was saved
+	notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
+	return trigger.WaitResult{Fate: notDue, CheckAt: now.Add(delay), Postponed: true}
+}
+
+// AwaitTime returns the obstacle that hands a claimed timer back to the announcer.
+func AwaitTime() *Obstacle { return Suspend(trigger.ReasonNotDue) }
+
 // NewWriteBack returns the row that writes what an event changed to the card's tracker.
 func NewWriteBack(hookID string, e *trigger.Event, clock trigger.Clock) trigger.Effect {
 	now := clock.Now()
