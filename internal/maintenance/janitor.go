@@ -10,11 +10,14 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -31,6 +34,7 @@ const (
 	janitorPage    = 500
 	janitorPageMin = 10
 	janitorTenants = 1000
+	liftTogether   = 50
 	// restMax is the longest time for which a tenant with nothing to remove is skipped.
 	restMax = 24 * time.Hour
 )
@@ -371,15 +375,36 @@ func liftAll(ctx context.Context, heads trigger.Heads, tenants trigger.Table[tri
 		if err != nil {
 			return errors.Join(append(errs, fmt.Errorf("lift heads: %w", err))...)
 		}
+		var ids []string
 		for _, t := range page {
 			after = t.ID
 			if t.DeletingAt.IsZero() {
-				errs = append(errs, board.LiftHead(ctx, heads, log, t.ID))
+				ids = append(ids, t.ID)
 			}
+		}
+		for some := range slices.Chunk(ids, liftTogether) {
+			errs = append(errs, liftSome(ctx, heads, log, some)...)
 		}
 		if len(page) < janitorTenants {
 			break
 		}
 	}
 	return errors.Join(append(errs, ctx.Err())...)
+}
+
+// liftSome lifts heads as a cohort if the store has time to spare and can share their commands, or else one by one.
+func liftSome(ctx context.Context, heads trigger.Heads, log zerolog.Logger, tenantIDs []string) []error {
+	errs := make([]error, len(tenantIDs))
+	if chain.Of(heads) == nil {
+		for i, id := range tenantIDs {
+			errs[i] = board.LiftHead(ctx, heads, log, id)
+		}
+		return errs
+	}
+	var begun atomic.Int64
+	batch.Fork(ctx, len(tenantIDs), func(ctx context.Context) {
+		i := begun.Add(1) - 1
+		errs[i] = loop.Safely(func() error { return board.LiftHead(ctx, heads, log, tenantIDs[i]) })
+	})
+	return errs
 }

@@ -3,6 +3,7 @@ package boardmongo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -34,17 +35,25 @@ var (
 // a server prefers depends on the rows that it has tried.
 func (s *Store) EffectList(ctx context.Context, q trigger.EffectQuery) (rows []trigger.Effect, err error) {
 	if err = q.Check(); err == nil {
-		filter, opts := effectsFind(q)
-		if q.SlotsOf != "" && !q.HeldForPause {
-			rows, err = s.findSlotted(ctx, filter, q.Limit, opts)
-		} else {
-			rows, err = s.findDistinctRows(ctx, filter, q.Limit, opts)
-		}
+		rows, err = s.listRows(ctx, q)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("list rows of %s: %w", q.TenantID, err)
 	}
 	return rows, nil
+}
+
+func (s *Store) listRows(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+	if s.sharesCardRows(ctx, q) {
+		if rows, err := s.cardRowsShared(ctx, q); !errors.Is(err, errTooLarge) {
+			return rows, err
+		}
+	}
+	filter, opts := effectsFind(q)
+	if q.SlotsOf != "" && !q.HeldForPause {
+		return s.findSlotted(ctx, filter, q.Limit, opts)
+	}
+	return s.findDistinctRows(ctx, filter, q.Limit, opts)
 }
 
 // findSlotted reads rows by the index on slots, which Shard may replace while this store runs.
@@ -60,11 +69,15 @@ func (s *Store) findSlotted(ctx context.Context, filter bson.D, limit int, opts 
 	return rows, err
 }
 
-func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
-	opts := options.Find().SetProjection(withoutSnapshots)
+func projectionOf(q trigger.EffectQuery) bson.D {
 	if fields := q.Projection(); fields != nil {
-		opts.SetProjection(asc(fields...))
+		return asc(fields...)
 	}
+	return withoutSnapshots
+}
+
+func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
+	opts := options.Find().SetProjection(projectionOf(q))
 	filter := append(bson.D{{Key: "tenant_id", Value: q.TenantID}}, filterBy(q.EffectFilter)...)
 	if q.HeldForPause {
 		return append(filter, heldForPause...), opts.SetHint(indexHeld)
@@ -101,7 +114,7 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 		if q.States != nil {
 			filter = append(filter, bson.E{Key: "state", Value: in(q.States)})
 		}
-		opts.SetHint(indexCard)
+		opts.SetHint(cardIndexFor(q))
 	case q.State == "" && q.SubscriptionID != "":
 		opts.SetHint(indexSubscription)
 	case q.State == "":

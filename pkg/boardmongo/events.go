@@ -56,7 +56,7 @@ func (s *Store) HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, 
 	fail := func(err error) (trigger.Lifted, error) {
 		return trigger.Lifted{}, fmt.Errorf("lift head of %s: %w", tenantID, err)
 	}
-	if batch.InCohort(ctx) && !s.router.Load() { // a relay, which needs no Lifted.Log of an existing head
+	if batch.InCohort(ctx) && !s.router.Load() { // its caller needs no Lifted.Log of an existing head
 		if head := s.soundHead(ctx, tenantID); head != nil {
 			return trigger.Lifted{From: head.Seq, To: head.Seq}, nil
 		}

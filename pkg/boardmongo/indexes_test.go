@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/bench/explain"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -342,6 +343,17 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"CardComments", "cards", []string{"_id_"}, func() error { _, err := store.CardComments(ctx, tenant, "c7"); return err }},
 		{"EffectList, of a card", "trigger_effects", []string{"card_id"}, func() error {
 			found, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c7"}, Newest: true, AfterID: rows[99], Limit: 50})
+			require.Len(t, found, 1)
+			return err
+		}},
+		{"EffectList, of a card's timers", "trigger_effects", []string{"waiting_card"}, func() error {
+			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c7"}, States: []trigger.State{trigger.StateWaiting}, Limit: 50})
+			return err
+		}},
+		{"EffectList, of the cards of a cohort", "trigger_effects", []string{"card_id"}, func() error {
+			ctx, leave := new(batch.Cohort).Join(ctx)
+			defer leave()
+			found, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c10"}, States: []trigger.State{trigger.StatePending}, Limit: 50})
 			require.Len(t, found, 1)
 			return err
 		}},

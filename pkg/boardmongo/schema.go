@@ -62,6 +62,7 @@ const (
 	indexID           = "_id_"
 	indexLive         = "live_tenant_lane"
 	indexCard         = "card_id"
+	indexCardWaiting  = "waiting_card"
 	indexSubscription = "subscription_id"
 	indexParked       = "open_tenant_state"
 	indexOver         = "over_tenant"
@@ -155,6 +156,8 @@ func indexes() []index {
 		// Without it, a list of pending rows also reads the finished rows of a sweep.
 		{coll: collEffects, name: indexPending, keys: asc("state", "tenant_id", "_id"), partial: bson.D{{Key: "state", Value: trigger.StatePending}, forLists}},
 		{coll: collEffects, name: indexWaiting, keys: asc("tenant_id", "_id", "reason"), partial: bson.D{{Key: "state", Value: trigger.StateWaiting}}},
+		// Without it, each change of a card with timers also reads the card's finished rows.
+		{coll: collEffects, name: indexCardWaiting, keys: asc("card_id", "_id", "tenant_id"), partial: bson.D{{Key: "state", Value: trigger.StateWaiting}}},
 		{
 			coll: collEffects, name: indexLine, keys: asc("tenant_id", "order_key", "_id", "reason"),
 			partial: bson.D{{Key: "order_key", Value: exists}, {Key: "state", Value: in(trigger.LineStates())}},

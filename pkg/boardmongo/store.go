@@ -67,6 +67,7 @@ type Store struct {
 	reads, tokenReads batch.Group[[]query, [][]bson.Raw]
 	writes            batch.Group[write, bool]
 	outboxCalls       outboxCalls
+	cardRows          batch.Group[trigger.EffectQuery, []bson.Raw]
 	headChecks        batch.Group[*trigger.Head, bool]
 	lines             lineReads
 	chainsInFlight    atomic.Int32

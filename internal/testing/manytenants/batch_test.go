@@ -88,6 +88,10 @@ func (w *world) isReviewed(c *card) bool {
 func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 	t.Parallel()
 	const tenants = 20
+	timers := []trigger.SubscriptionSpec{
+		{If: trigger.Conditions{Columns: []string{"doing"}}, For: "72h", Do: &trigger.CardAction{AddLabels: []string{"slow"}}},
+		{Idle: "720h", Do: &trigger.CardAction{AddLabels: []string{"stale"}}},
+	}
 	for _, c := range []struct {
 		name  string
 		fired int // cards that enter "review"
@@ -96,7 +100,9 @@ func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 	}{
 		// The card and its board, the card's write, the seq and its read-back, the event, the triggers, the cursor, the cleanup.
 		{name: "no rule fires", limit: 9},
-		{name: "two rules fire", fired: 2, limit: 25},
+		{name: "two rules fire", fired: 2, limit: 24},
+		// Also the board, the card's timers for the idle trigger, the new rows, and the review with its writes.
+		{name: "timers", more: timers, limit: 16},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

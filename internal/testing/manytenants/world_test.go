@@ -66,12 +66,13 @@ func newWorld(t *testing.T, tenants, cards int) *world {
 func (w *world) configure(id string, more ...trigger.SubscriptionSpec) {
 	ctx := w.t.Context()
 	require.NoError(w.t, w.store.Tenants().Save(ctx, &trigger.Tenant{ID: id, Revision: 1}))
+	_, err := w.store.HeadLift(ctx, id)
+	require.NoError(w.t, err)
 	columns := []tracker.Column{{ID: "todo"}, {ID: "doing"}, {ID: "review"}, {ID: "done", Terminal: true}}
 	changed, err := engine.ApplyBoardChange(ctx, w.store, engine.NewBoard(w.store, zerolog.Nop()), id, tracker.BoardChange{Board: "work", Version: 1, Columns: columns})
 	require.NoError(w.t, err)
 	require.NoError(w.t, w.store.Bots().Save(ctx, &trigger.Bot{TenantID: id, ID: "app", Revision: 1, BotSpec: trigger.BotSpec{URL: "http://app.invalid/"}}))
 	rule := func(on trigger.EventFilter, label string) trigger.SubscriptionSpec {
-		on.BoardID = changed.Board.ID
 		return trigger.SubscriptionSpec{On: on, Do: &trigger.CardAction{AddLabels: []string{label}}}
 	}
 	specs := append([]trigger.SubscriptionSpec{
@@ -83,7 +84,11 @@ func (w *world) configure(id string, more ...trigger.SubscriptionSpec) {
 		rule(trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCommented}}, "discussed"),
 	}, more...)
 	for i, spec := range specs {
-		sub := &trigger.Subscription{TenantID: id, ID: fmt.Sprintf("rule%d", i), Revision: 1, SubscriptionSpec: spec}
+		sub := &trigger.Subscription{TenantID: id, ID: fmt.Sprintf("rule%d", i), SubscriptionSpec: spec}
+		if !sub.Feed {
+			sub.On.BoardID = changed.Board.ID
+		}
+		sub.Edited(w.store.Now())
 		require.NoError(w.t, w.store.Subscriptions().Save(ctx, sub))
 	}
 }

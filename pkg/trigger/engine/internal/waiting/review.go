@@ -20,10 +20,10 @@ import (
 // rowChange is what an event does to the existing rows of a card.
 type rowChange struct {
 	cardID string
-	// step applies to rows in its From states. Rows whose changes share the pointer are written together.
+	// step applies to waiting rows. Rows whose changes share the pointer are written together.
 	step *trigger.Step
-	// applies selects among those rows. It also gets the card's unfinished rows, oldest first, and the
-	// finished ones too if history is set.
+	// applies selects among those rows. It also gets the card's waiting rows, oldest first, and all
+	// others too if history is set.
 	applies func(row *trigger.Effect, ofCard []trigger.Effect) bool
 	history bool
 }
@@ -52,7 +52,7 @@ func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Ev
 // changeRows applies the changes. If a row was written concurrently, it reads the rows again.
 func changeRows(ctx context.Context, outbox trigger.EffectOutbox, tenantID string, changes []rowChange) error {
 	byCard := make(map[string][]rowChange)
-	states := rows.Unfinished
+	states := []trigger.State{trigger.StateWaiting}
 	for _, c := range changes {
 		byCard[c.cardID] = append(byCard[c.cardID], c)
 		if c.history {
