@@ -17,6 +17,7 @@ import (
 var polledTenants = []string{tenant, "beta", "gamma"}
 
 // pollStory has the commands that the tenants of a poll of card_outbox share. Each tenant creates a card, and moves it.
+// A rule then comments on it, so the tenants also share the commands of the tail and of their actions.
 var pollStory = story{
 	name: "outbox",
 	setup: func(w *world) {
@@ -27,6 +28,13 @@ var pollStory = story{
 			require.NoError(w.t, w.store.Boards().Save(ctx, &tracker.Board{
 				TenantID: id, ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open"}, {ID: "ready"}}},
 			}))
+			rule := &trigger.Subscription{TenantID: id, ID: "rule", SubscriptionSpec: trigger.SubscriptionSpec{
+				On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}, Do: &trigger.CardAction{Comment: "Moved"},
+			}}
+			rule.Edited(w.store.Now())
+			require.NoError(w.t, w.store.Subscriptions().Save(ctx, rule))
+			_, err := w.store.HeadLift(ctx, id)
+			require.NoError(w.t, err)
 			docs = append(docs,
 				bson.M{"tenant_id": id, "key": "a", "version": 1, "actor": "mona", "create": bson.M{"board": "b1", "column": "open", "labels": bson.A{"bug"}}},
 				bson.M{"tenant_id": id, "key": "a", "version": 2, "actor": "mona", "move": "ready"},
@@ -40,21 +48,38 @@ var pollStory = story{
 	steps: []step{readOutbox}, owed: 1,
 	check: func(w *world) {
 		for _, id := range polledTenants {
-			w.await("the cursor of "+id, func() bool {
-				head, err := w.store.HeadGet(w.t.Context(), id)
-				return err == nil && head.Cursor == head.Seq
-			})
+			w.await("the action and the cursor of "+id, func() bool { return w.hasActed(id) })
 			events, err := w.store.EventList(w.t.Context(), id, 0, 100)
 			require.NoError(w.t, err)
 			var versions []int64
+			comments := 0
 			for _, e := range events {
+				if e.Kind == tracker.KindCommented {
+					comments++
+				}
 				if e.FromApplication() {
 					versions = append(versions, e.Change.Version)
 				}
 			}
 			require.Equal(w.t, []int64{1, 2}, versions, id)
+			require.Equal(w.t, 1, comments, id)
 		}
 	},
+}
+
+// hasActed reports whether a tenant's rule has ended, and all its events have left their card and are matched.
+func (w *world) hasActed(tenantID string) bool {
+	ctx := w.t.Context()
+	rows, err := w.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: "rule"}, Limit: 10})
+	if err != nil || len(rows) != 1 || !rows[0].State.Over() {
+		return false
+	}
+	card, err := tracker.CardGet(ctx, w.store, tenantID, tracker.KeyedCardID("a"))
+	if err != nil || len(card.Pending) > 0 {
+		return false
+	}
+	head, err := w.store.HeadGet(ctx, tenantID)
+	return err == nil && head.Cursor == head.Seq
 }
 
 func (w *world) cardOutbox() *mongo.Collection {

@@ -3,12 +3,14 @@ package engine_test
 import (
 	"context"
 	"errors"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -39,6 +41,29 @@ func TestT6_IdlePollsBackOff(t *testing.T) {
 		touchAll(t, engine.NewBoard(p.store.Store, p.Tail.Logger), 1, 0)
 		time.Sleep(1100 * time.Millisecond)
 		require.EqualValues(t, 2, p.launched.Load(), "the next poll finds another process's write")
+	})
+}
+
+func TestT6_PollsStayAtRestDuringTheOutboxsChanges(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := startWholePath(t)
+		touchAll(t, p.Board, 20, 0)
+		time.Sleep(15 * time.Second)
+		p.store.take()
+		launched := p.launched.Load()
+		for i := range int64(20) {
+			ctx, leave := new(batch.Cohort).Join(t.Context())
+			_, err := p.Board.Edit(ctx, "acme", "c"+strconv.FormatInt(i, 10), touch)
+			leave()
+			require.NoError(t, err)
+			synctest.Wait()
+			require.Equal(t, launched+i+1, p.launched.Load(), "the change waits for no poll")
+			time.Sleep(time.Second)
+		}
+		calls := p.store.take()
+		require.InDelta(t, 20, calls["HeadsDirty"], 1)
+		require.InDelta(t, 20, calls["LanesDue"], 1)
 	})
 }
 
