@@ -169,7 +169,7 @@ func (c *customer) postRepeatedly(ctx context.Context, pause time.Duration, path
 		if ctx.Err() != nil {
 			break
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) { // a plan may wait long for its turn
 			return err
 		}
 		if rejected == nil {

@@ -48,7 +48,7 @@ type customer struct {
 }
 
 func newCustomer(ctx context.Context) (*customer, error) {
-	limits := fmt.Sprintf("triggers=50,bots=10,runs_per_month=%d", runsPerMonth)
+	limits := fmt.Sprintf("triggers=50,bots=10,runs_per_month=%d", *runLimit)
 	s, err := newSite(ctx, siteSpec{"customers", "triggerd", *tenants + 1, true}, 0, nil)
 	if err != nil {
 		return nil, err

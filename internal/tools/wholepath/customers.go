@@ -13,7 +13,6 @@ import (
 )
 
 const (
-	runsPerMonth = 10000
 	// probeEvery is the time between two changes that fire the operator's rule in an ordinary tenant.
 	probeEvery = 100 * time.Millisecond
 
@@ -196,11 +195,11 @@ func (c *customer) exhaustRuns(ctx context.Context) ([]reading, error) {
 	if err == nil && !finished {
 		err = fmt.Errorf("%d rows were still unfinished", used.unfinished)
 	}
-	if err == nil && used.metered < runsPerMonth {
+	if err == nil && used.metered < *runLimit {
 		err = fmt.Errorf("the sweeps ended after %d runs, below the limit", used.metered)
 	}
 	return append(used.readings(),
-		reading{"rows beyond the limit", exactly(max(0, used.rows-runsPerMonth))},
-		reading{"comments beyond the limit", amount{float64(max(0, used.comments-runsPerMonth)), !finished}},
+		reading{"rows beyond the limit", exactly(max(0, used.rows-*runLimit))},
+		reading{"comments beyond the limit", amount{float64(max(0, used.comments-*runLimit)), !finished}},
 	), err
 }

@@ -24,6 +24,7 @@ var (
 	sceneList  = flag.String("scenes", "", "in place of trials: play these scenes or groups of scenes, such as badday or bad,window-5. An unknown name lists them")
 	outboxList = flag.String("outbox", "", "in place of trials: compare changes through card_outbox in these scenes, or all. -systems then has new, old, many, api, old-api, plain and river, or all")
 	abuseList  = flag.String("customers", "", "in place of trials: measure all tenants while a member of one plays these scenes, or all")
+	runLimit   = flag.Int("runs-per-month", 10000, "with -customers: the limit of the member's runs")
 	previous   = flag.String("previous", "", "with -outbox: the binary of the systems old and old-api")
 	pprofDir   = flag.String("cpu-profiles", "", "with -outbox: directory for a CPU profile of each replica in each scene that measures costs")
 	suspend    = flag.Duration("starve", 0, "during a trial, suspend MongoDB for this long after every -starve-after that it has run")
