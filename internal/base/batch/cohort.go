@@ -10,12 +10,16 @@ import (
 )
 
 const (
-	// GatherMax is how long a cohort holds a call for its other members.
+	// GatherMax is how long a cohort holds a call for its other members, unless its steps are slow (gatherLimit).
 	GatherMax = 100 * time.Millisecond
 	// missedMax is how many times in a row a cohort waits in vain for a member. It then continues without it, until
 	// the member makes its next call.
 	missedMax = 2
 )
+
+// gatherLimit grows with the time that the quickest member has needed for its step. With a fixed limit, a cohort would
+// fall apart on a busy database, where sharing matters most.
+var gatherLimit = Limit{Commands: 3, Min: GatherMax, Max: StallAfter}
 
 // Cohort keeps tasks that take the same steps together, so that each step costs one command. It holds a member's call
 // of any Group until every other member has made a call too, or has left. The zero value is ready to use.
@@ -27,6 +31,8 @@ type Cohort struct {
 	held    []heldCall
 	// timer ends the wait. It is nil while no call is held.
 	timer *time.Timer
+	// releasedAt is when the latest step began; zero before the first.
+	releasedAt time.Time
 }
 
 // member is a task of a cohort. The cohort's mutex guards its fields.
@@ -141,7 +147,7 @@ func (m *member) isAwaited() bool { return !m.left && m.idle <= 0 && m.missed < 
 
 func (m *member) addIdle(n int) { m.update(func() { m.idle += n }) }
 
-// hold keeps a call until the cohort is complete, or for GatherMax.
+// hold keeps a call until the cohort is complete, or for its waitLimit.
 func (m *member) hold(enqueue func() (start func())) {
 	c := m.cohort
 	m.update(func() {
@@ -163,7 +169,7 @@ func (m *member) update(change func()) {
 		c.release()
 	case c.timer == nil:
 		var timer *time.Timer
-		timer = time.AfterFunc(GatherMax, task.Guard(nil, func() {
+		timer = time.AfterFunc(c.waitLimit(), task.Guard(nil, func() {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if c.timer == timer {
@@ -172,6 +178,14 @@ func (m *member) update(change func()) {
 		}))
 		c.timer = timer
 	}
+}
+
+// waitLimit returns how long the first call of a step is held. The caller holds the mutex.
+func (c *Cohort) waitLimit() time.Duration {
+	if c.releasedAt.IsZero() {
+		return GatherMax
+	}
+	return gatherLimit.at(time.Since(c.releasedAt))
 }
 
 // apply changes a member, and keeps the count of the awaited ones. The caller holds the mutex.
@@ -209,6 +223,7 @@ func (c *Cohort) release() {
 		}
 	}
 	c.held = nil
+	c.releasedAt = time.Now()
 	for _, start := range starts {
 		start()
 	}

@@ -83,8 +83,22 @@ func TestCohort_EachStepIsOneCommand(t *testing.T) {
 	})
 }
 
+func TestCohort_StaysTogetherWhileAllStepsAreSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log stepLog
+		takes := map[string]time.Duration{"a": 2 * GatherMax, "b": 4 * GatherMax}
+		runCohort(t.Context(), []string{"a", "b"}, func(ctx context.Context, tenant string) {
+			for range 3 {
+				log.step(ctx, "read", tenant)
+				time.Sleep(takes[tenant])
+			}
+		}).Wait()
+		require.Equal(t, []int{2, 2, 2}, log.sizes["read"])
+	})
+}
+
 func TestT6_ACohortContinuesWithoutAMemberThatHangs(t *testing.T) {
-	for hangsIn, delay := range map[string]time.Duration{"its own code": 0, "a shared command": StallAfter} {
+	for hangsIn, delay := range map[string]time.Duration{"its own code": 0, "a shared command": 2 * StallAfter} {
 		t.Run(hangsIn, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var log stepLog

@@ -9,6 +9,8 @@ import (
 const (
 	// outageMin is how long a replica must have been unable to send a tenant's documents for them to be a backlog.
 	outageMin = 15 * time.Second
+	// takeOverAfter is how long a replica leaves a document to its tenant's preferred replica.
+	takeOverAfter = 5 * time.Second
 	// backlogBulk is the tracker.BoardEvent.Bulk of a backlog's documents that have no time.
 	backlogBulk = "event_outbox"
 )
@@ -23,8 +25,10 @@ type backlog struct {
 	left int
 	// countFailed is set if the latest count has failed.
 	countFailed bool
-	// first is a hash of the first document of the latest page that was left to another replica; 0 if there is none.
-	first uint64
+	// first is a hash of the first document of the latest page that was left to another replica, and firstAt is when that
+	// document was first seen there. They are zero if no page was left.
+	first   uint64
+	firstAt time.Time
 	// takenOver is set once that replica has made no progress.
 	takenOver bool
 }
@@ -47,13 +51,19 @@ func (b *backlog) measure(ctx context.Context, count counter, tenantID string, r
 	return err
 }
 
-// isLeft reports whether a page is left to the tenant's preferred replica. It is not once two pages in a row begin
-// with the same document, because that replica may be dead, or too old to know the outbox.
-func (b *backlog) isLeft(firstStored []byte) bool {
+// isLeft reports whether a page is left to the tenant's preferred replica. That begins while divided is set, and lasts
+// until the tenant has no documents, or until that replica makes no progress. It may be dead, or too old to know the outbox.
+func (b *backlog) isLeft(firstStored []byte, divided bool, now time.Time) bool {
+	if b.takenOver || (!divided && b.firstAt.IsZero()) {
+		return false
+	}
 	hash := fnv.New64a()
 	_, _ = hash.Write(firstStored)
-	b.takenOver = b.takenOver || hash.Sum64() == b.first
-	b.first = hash.Sum64()
+	if hash.Sum64() != b.first {
+		b.first = hash.Sum64()
+		b.firstAt = now
+	}
+	b.takenOver = now.Sub(b.firstAt) >= takeOverAfter
 	return !b.takenOver
 }
 

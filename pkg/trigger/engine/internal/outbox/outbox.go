@@ -22,6 +22,8 @@ import (
 const (
 	// pollEvery gives, with the loop's jitter, fewer than one poll a second, and at most 1.7 seconds between two.
 	pollEvery = 1350 * time.Millisecond
+	// slowPage is the duration of a page from which two replicas' polls would mostly overlap.
+	slowPage = pollEvery / 3
 	// slots is how many tenants' pages a queue sends at once. A queue of card changes has room for two full reads.
 	slots       = 32
 	changeSlots = 2 * cardoutbox.PageUnits

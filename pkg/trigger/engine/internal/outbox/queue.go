@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
@@ -56,6 +57,8 @@ type queue[E any] struct {
 	mu    sync.Mutex
 	// busy has the tenants that polls leave out: their page is being sent, or they pause.
 	busy map[string]bool
+	// slow is set if the latest page took longer than slowPage.
+	slow atomic.Bool
 
 	// Only poll uses these.
 	polledAt time.Time           // when the latest complete pass ended
@@ -215,24 +218,27 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 	})
 }
 
-// serve sends a page, unless it is part of a backlog that another replica works on. The result is shared only if this
+// serve sends a page, unless the replicas divide the tenants and it is another one's. The result is shared only if this
 // replica should give way.
 func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlog, readAt time.Time) (result outcome, err error) {
 	if err := waited.measure(ctx, q.count, page.tenantID, readAt); err != nil {
 		return result, err
 	}
+	divided := page.inBacklog || q.slow.Load()
 	switch {
 	case q.together && q.reader.prefers(page.tenantID):
 		result, err = q.send(ctx, page.tenantID, page.entries, waited)
 		result.shared = false
-	case q.together && page.inBacklog && waited.isLeft(q.storedOf(&page.entries[0])):
-		result.shared = true
+	case q.together && waited.isLeft(q.storedOf(&page.entries[0]), divided, readAt):
+		waited.servedAt = readAt
+		return outcome{shared: true}, nil
 	default:
 		result, err = q.send(ctx, page.tenantID, page.entries, waited)
 		waited.takenOver = waited.takenOver && !result.shared
 	}
 	if err == nil {
 		waited.servedAt = q.reader.events.Store.Now()
+		q.slow.Store(waited.servedAt.Sub(readAt) > slowPage)
 	}
 	return result, err
 }
