@@ -9,8 +9,11 @@ import (
 const (
 	// outageMin is how long a replica must have been unable to send a tenant's documents for them to be a backlog.
 	outageMin = 15 * time.Second
-	// takeOverAfter is how long a replica leaves a document to its tenant's preferred replica.
-	takeOverAfter = 5 * time.Second
+	// A replica leaves a document to its tenant's preferred replica for as long as takeOverPages of its own pages take,
+	// within these limits.
+	takeOverPages = 3
+	takeOverMin   = 5 * time.Second
+	takeOverMax   = 30 * time.Second
 	// backlogBulk is the tracker.BoardEvent.Bulk of a backlog's documents that have no time.
 	backlogBulk = "event_outbox"
 )
@@ -51,9 +54,11 @@ func (b *backlog) measure(ctx context.Context, count counter, tenantID string, r
 	return err
 }
 
-// isLeft reports whether a page is left to the tenant's preferred replica. That begins while divided is set, and lasts
-// until the tenant has no documents, or until that replica makes no progress. It may be dead, or too old to know the outbox.
-func (b *backlog) isLeft(firstStored []byte, divided bool, now time.Time) bool {
+// isLeft reports whether a page is left to the tenant's preferred replica. That begins in a backlog, or while
+// pages are slow. It lasts until the tenant has no documents, or until that replica makes no progress: it may be dead,
+// or too old to know the outbox.
+func (b *backlog) isLeft(firstStored []byte, inBacklog bool, pageTook time.Duration, now time.Time) bool {
+	divided := inBacklog || pageTook > slowPage
 	if b.takenOver || (!divided && b.firstAt.IsZero()) {
 		return false
 	}
@@ -63,7 +68,7 @@ func (b *backlog) isLeft(firstStored []byte, divided bool, now time.Time) bool {
 		b.first = hash.Sum64()
 		b.firstAt = now
 	}
-	b.takenOver = now.Sub(b.firstAt) >= takeOverAfter
+	b.takenOver = now.Sub(b.firstAt) >= min(max(takeOverPages*pageTook, takeOverMin), takeOverMax)
 	return !b.takenOver
 }
 

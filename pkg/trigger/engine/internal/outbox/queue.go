@@ -57,8 +57,8 @@ type queue[E any] struct {
 	mu    sync.Mutex
 	// busy has the tenants that polls leave out: their page is being sent, or they pause.
 	busy map[string]bool
-	// slow is set if the latest page took longer than slowPage.
-	slow atomic.Bool
+	// pageTook is the duration of the latest page that was sent.
+	pageTook atomic.Int64
 
 	// Only poll uses these.
 	polledAt time.Time           // when the latest complete pass ended
@@ -224,12 +224,11 @@ func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlo
 	if err := waited.measure(ctx, q.count, page.tenantID, readAt); err != nil {
 		return result, err
 	}
-	divided := page.inBacklog || q.slow.Load()
 	switch {
 	case q.together && q.reader.prefers(page.tenantID):
 		result, err = q.send(ctx, page.tenantID, page.entries, waited)
 		result.shared = false
-	case q.together && waited.isLeft(q.storedOf(&page.entries[0]), divided, readAt):
+	case q.together && waited.isLeft(q.storedOf(&page.entries[0]), page.inBacklog, time.Duration(q.pageTook.Load()), readAt):
 		waited.servedAt = readAt
 		return outcome{shared: true}, nil
 	default:
@@ -238,7 +237,7 @@ func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlo
 	}
 	if err == nil {
 		waited.servedAt = q.reader.events.Store.Now()
-		q.slow.Store(waited.servedAt.Sub(readAt) > slowPage)
+		q.pageTook.Store(int64(waited.servedAt.Sub(readAt)))
 	}
 	return result, err
 }
