@@ -318,6 +318,9 @@ components:
           type: integer
         bot:
           type: string
+        by_member:
+          description: the bot belongs to the members
+          type: boolean
         each_ms:
           description: "how long a launch and its run take: the mean of the latest 25"
           format: int64
@@ -2870,6 +2873,35 @@ components:
       required:
         - causes
       type: object
+    CauseShares:
+      additionalProperties: false
+      properties:
+        members:
+          $ref: "#/components/schemas/CauseTotals"
+          description: the causes with by_member
+        operator:
+          $ref: "#/components/schemas/CauseTotals"
+      required:
+        - operator
+        - members
+      type: object
+    CauseTotals:
+      additionalProperties: false
+      properties:
+        causes:
+          format: int64
+          type: integer
+        launches:
+          format: int64
+          type: integer
+        tenants:
+          format: int64
+          type: integer
+      required:
+        - launches
+        - tenants
+        - causes
+      type: object
     Change:
       additionalProperties: false
       properties:
@@ -4529,6 +4561,9 @@ components:
           items:
             type: string
           type: array
+        by_member:
+          description: members' triggers or bots have failed
+          type: boolean
         corrected:
           description: how many were rejected before their template or args changed. A bulk rerun with corrected sends those
           format: int64
@@ -4590,7 +4625,7 @@ components:
           description: not all effects were read, so each count may be higher
           type: boolean
         causes:
-          description: up to 100, the largest first
+          description: up to 100, the largest first. Those of members come last
           items:
             $ref: "#/components/schemas/FailureCause"
           type: array
@@ -4605,6 +4640,9 @@ components:
         outages:
           $ref: "#/components/schemas/Outages"
           description: the causes of launches that have not failed yet, and wait for a failing receiver; absent if there are none
+        shares:
+          $ref: "#/components/schemas/CauseShares"
+          description: divides the totals; absent if members have no cause
         tenants:
           description: how many tenants have such effects
           format: int64
@@ -4622,6 +4660,9 @@ components:
           type: boolean
         declared_boards:
           description: an application declares at least one board
+          type: boolean
+        limited_runs:
+          description: runs_per_month applies to the tenant's members, and so do its restrictions
           type: boolean
         new_cards:
           description: an action can create a card. False if all boards are declared
@@ -5108,6 +5149,9 @@ components:
         failures:
           $ref: "#/components/schemas/Failures"
           description: the causes of the failed effects, also of omitted tenants
+        members:
+          $ref: "#/components/schemas/MemberProblems"
+          description: "in the report of all tenants: counts the troubles with by_member, which come last, and those of omitted tenants"
         more_tenants:
           type: boolean
         omitted_at_least:
@@ -5118,7 +5162,7 @@ components:
           format: int64
           type: integer
         omitted_tenants:
-          description: how many tenants with unfinished work or a problem were not checked
+          description: how many tenants with unfinished work or a problem were not checked, apart from those of members
           format: int64
           type: integer
         outages:
@@ -6736,6 +6780,54 @@ components:
         - name
         - role
       type: object
+    MemberLimits:
+      additionalProperties: false
+      properties:
+        bots:
+          anyOf:
+            - maximum: 1000000000
+              minimum: 0
+              type: integer
+            - enum:
+                - unlimited
+              type: string
+          description: the maximum number of members' bots
+        runs_per_month:
+          anyOf:
+            - maximum: 1000000000
+              minimum: 0
+              type: integer
+            - enum:
+                - unlimited
+              type: string
+          description: how often members' triggers may fire in a calendar month (UTC); 0 suspends them
+        triggers:
+          anyOf:
+            - maximum: 1000000000
+              minimum: 0
+              type: integer
+            - enum:
+                - unlimited
+              type: string
+          description: the maximum number of members' triggers
+      type: object
+    MemberProblems:
+      additionalProperties: false
+      properties:
+        at_least:
+          description: there may be more
+          type: boolean
+        problems:
+          description: a tenant that was not checked counts as one
+          format: int64
+          type: integer
+        tenants:
+          format: int64
+          type: integer
+      required:
+        - problems
+        - tenants
+      type: object
     Mirror:
       additionalProperties: false
       properties:
@@ -6786,6 +6878,20 @@ components:
         - wanted
         - found
         - held
+      type: object
+    MonthlyUsage:
+      additionalProperties: false
+      properties:
+        member_runs:
+          description: the firings of members' triggers, and members' test launches
+          format: int64
+          type: integer
+        month:
+          description: a calendar month in UTC, such as 2027-01
+          type: string
+      required:
+        - month
+        - member_runs
       type: object
     MoveBody:
       additionalProperties: false
@@ -6896,6 +7002,9 @@ components:
           minLength: 1
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
+        member_limits:
+          $ref: "#/components/schemas/MemberLimits"
+          description: limits for the tenant's members; a missing field has the server's default
         name:
           maxLength: 200
           minLength: 1
@@ -6997,6 +7106,9 @@ components:
         busy:
           description: the receiver keeps responding that it is busy
           type: boolean
+        by_member:
+          description: members' triggers or bots fail
+          type: boolean
         effect:
           description: one of the launches
           type: string
@@ -7057,7 +7169,7 @@ components:
           description: not all launches were read, so each count may be higher
           type: boolean
         causes:
-          description: up to 100, the largest first
+          description: up to 100, the largest first. Those of members come last
           items:
             $ref: "#/components/schemas/Outage"
           type: array
@@ -7065,6 +7177,9 @@ components:
           description: how many further causes the totals include
           format: int64
           type: integer
+        shares:
+          $ref: "#/components/schemas/CauseShares"
+          description: divides the totals; absent if members have no cause
         tenants:
           description: how many tenants have such launches
           format: int64
@@ -7588,6 +7703,16 @@ components:
       properties:
         name:
           type: string
+        saved:
+          description: "after revoking: the members' bots and triggers that the person last saved. They keep running"
+          items:
+            $ref: "#/components/schemas/SavedResource"
+          type: array
+        tenants:
+          description: "after revoking: the tenants that the revoked tokens were for"
+          items:
+            type: string
+          type: array
         tokens:
           items:
             $ref: "#/components/schemas/Token"
@@ -7673,6 +7798,9 @@ components:
           items:
             type: string
           type: array
+        run_limit:
+          description: set if members' triggers fire nothing because of runs_per_month. They are played as if it were raised now
+          type: string
         scanned:
           description: how many cards this page covers, with or without steps
           format: int64
@@ -7876,6 +8004,9 @@ components:
     ProblemReport:
       additionalProperties: false
       properties:
+        by_member:
+          description: a members' trigger or bot is broken, so the members can fix it
+          type: boolean
         count:
           description: how many launches or other things are affected; at least 1
           format: int64
@@ -8385,6 +8516,9 @@ components:
       type: object
     ProtocolProblemReport:
       properties:
+        by_member:
+          description: a members' trigger or bot is broken, so the members can fix it
+          type: boolean
         count:
           description: how many launches or other things are affected; at least 1
           format: int64
@@ -9287,6 +9421,29 @@ components:
       required:
         - field
         - text
+      type: object
+    SavedResource:
+      additionalProperties: false
+      properties:
+        kind:
+          enum:
+            - bot
+            - trigger
+          type: string
+        name:
+          type: string
+        pause:
+          description: the method and the path of the request that pauses it
+          type: string
+        tenant:
+          type: string
+        title:
+          type: string
+      required:
+        - tenant
+        - kind
+        - name
+        - pause
       type: object
     SavedSteps:
       additionalProperties: false
@@ -10703,12 +10860,14 @@ components:
           maximum: 1000000
           minimum: 1
           type: integer
+        member_limits:
+          $ref: "#/components/schemas/MemberLimits"
+          description: replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept
         name:
+          description: required, unless the body has only member_limits
           maxLength: 200
           minLength: 1
           type: string
-      required:
-        - name
       type: object
     TenantLogEntry:
       additionalProperties: false
@@ -10802,6 +10961,9 @@ components:
         cursor:
           format: int64
           type: integer
+        effective_member_limits:
+          $ref: "#/components/schemas/MemberLimits"
+          description: member_limits, with the server's default for each field that they lack
         hole_since:
           description: since when holes are watched
           format: date-time
@@ -10815,6 +10977,9 @@ components:
         launches_per_day:
           format: int64
           type: integer
+        member_limits:
+          $ref: "#/components/schemas/MemberLimits"
+          description: the limits that an admin has set for the tenant's members
         name:
           type: string
         open_holes:
@@ -10843,6 +11008,21 @@ components:
         - lag_seconds
         - open_holes
       type: object
+    TenantUsage:
+      additionalProperties: false
+      properties:
+        items:
+          description: this month and the 12 before it, newest first
+          items:
+            $ref: "#/components/schemas/MonthlyUsage"
+          type: array
+        runs_per_month:
+          description: the limit that applies now, which may be the server's default; absent if there is none
+          format: int64
+          type: integer
+      required:
+        - items
+      type: object
     TenantView:
       additionalProperties: false
       properties:
@@ -10856,6 +11036,9 @@ components:
           description: the maximum number of launches per day (UTC); further ones wait for the next day
           format: int64
           type: integer
+        member_limits:
+          $ref: "#/components/schemas/MemberLimits"
+          description: the limits that an admin has set for the tenant's members
         name:
           type: string
         rev:
@@ -11429,6 +11612,9 @@ components:
           type: string
         bot_kind:
           type: string
+        by_member:
+          description: a members' trigger or bot is broken, so the members can fix it
+          type: boolean
         card:
           description: the name of its card
           type: string
@@ -11479,6 +11665,7 @@ components:
             - token_read_only
             - subscription_failing
             - subscription_paused
+            - run_limit
             - blocker_cycle
             - unwarned
             - budget_uncounted
@@ -11557,6 +11744,16 @@ components:
     Undeclared:
       additionalProperties: false
       properties:
+        excess_labels:
+          description: the labels that a member's action skipped, because the card has 80
+          items:
+            type: string
+          type: array
+        excess_people:
+          description: the people whom a member's action skipped, because the card has 80 assignees
+          items:
+            type: string
+          type: array
         labels:
           items:
             type: string
@@ -12633,7 +12830,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Revoke all tokens, sessions and invitations of a name, and return them. For admins, and for editors with their tenant's members.
+      summary: Revoke all tokens, sessions and invitations of a name, and return them with the members' bots and triggers that the person last saved. For admins, and for editors with their tenant's members.
       tags:
         - people
       x-roles:
@@ -19330,6 +19527,37 @@ paths:
         - admin
         - editor
         - member
+  /v1/tenants/{tenant}/usage:
+    get:
+      operationId: get-usage
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/TenantUsage"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Count the runs of members' triggers by month, for billing and for runs_per_month.
+      tags:
+        - usage
+      x-roles:
+        - admin
+        - editor
+        - member
         - viewer
   /v1/tokens:
     get:
@@ -19523,6 +19751,7 @@ tags:
   - name: subscriptions
   - name: tenants
   - name: tokens
+  - name: usage
   - name: bot-protocol
 webhooks:
   launch:
