@@ -98,11 +98,13 @@ func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 		more  []trigger.SubscriptionSpec
 		limit int
 	}{
-		// The card and its board, the card's write, the seq and its read-back, the event, the triggers, the cursor, the cleanup.
-		{name: "no rule fires", limit: 9},
-		{name: "two rules fire", fired: 2, limit: 24},
-		// Also the board, the card's timers for the idle trigger, the new rows, and the review with its writes.
-		{name: "timers", more: timers, limit: 16},
+		// Nine at best: the card and its board, the card's write, the seq and its read-back, the event, the triggers,
+		// the cursor and the cleanup. Each limit has some room, but none for a command of each tenant.
+		{name: "no rule fires", limit: 12},
+		// Each action also saves its plan, and looks up the card's earlier actions.
+		{name: "two rules fire", fired: 2, limit: 30},
+		// Also the board, the card's timers for the idle trigger, the new rows, and the review's reads.
+		{name: "timers", more: timers, limit: 19},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
