@@ -86,6 +86,14 @@ func TestT4_MergedCursorMovesHaveTheirOwnResults(t *testing.T) {
 	}
 }
 
+func TestT4_AMergedMoveWhoseProofIsGoneIsNoConflict(t *testing.T) {
+	t.Parallel()
+	s := newSharing(t)
+	tenants := s.tenants("displaced", 2)
+	require.Equal(t, []bool{true, true}, s.SplitDisplacedMoves(t.Context(), tenants, 1))
+	require.Equal(t, []bool{false, false}, s.SplitDisplacedMoves(t.Context(), tenants, 0))
+}
+
 func TestT14_ACursorMoveInACohortCountsItsRuns(t *testing.T) {
 	t.Parallel()
 	s := newSharing(t)
@@ -101,6 +109,36 @@ func TestT14_ACursorMoveInACohortCountsItsRuns(t *testing.T) {
 			require.Equal(t, used, s.head(tenant).MemberUsage)
 		}
 		return len(commands) == 1
+	})
+}
+
+func TestT14_AResentWriteCountsItsRunsOnce(t *testing.T) {
+	t.Parallel()
+	s := newSharing(t)
+	used := &trigger.MemberUsage{Months: map[string]trigger.MonthUsage{trigger.MonthOf(s.Now()): {Runs: 2}}}
+	for tenant, cursor := range map[string]int64{"batch": 3, "timers": 0} {
+		added, err := s.ResendHeadUpdate(t.Context(), &trigger.Head{TenantID: s.tenant(tenant)}, &trigger.Head{Cursor: cursor, Metered: used})
+		require.NoError(t, err)
+		require.True(t, added, tenant)
+		require.Equal(t, used, s.head(tenant).MemberUsage, tenant)
+	}
+}
+
+// A statement changes a document only once, so it can't serve two calls of a tenant.
+func TestT6_ACohortGivesEachCallOfATenantItsOwnSeqs(t *testing.T) {
+	t.Parallel()
+	s := newSharing(t)
+	s.needBulkWrite()
+	s.untilShared(func(prefix string) bool {
+		tenant := s.tenants(prefix, 1)[0]
+		firsts := make([]int64, 2)
+		commands := s.inCohort([]string{tenant, tenant}, func(ctx context.Context, i int, tenant string) {
+			var err error
+			firsts[i], _, err = s.SeqReserve(ctx, tenant, 2, false, 0)
+			assert.NoError(t, err)
+		})
+		require.ElementsMatch(t, []int64{4, 6}, firsts)
+		return len(commands) == 2 // one write and one read
 	})
 }
 

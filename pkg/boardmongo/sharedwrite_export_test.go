@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // InsertTogether inserts a document for each key, as calls that share a command. It returns the keys that
@@ -53,4 +54,28 @@ func (s *Store) ResendMove(ctx context.Context, w chain.MoveWrite, after chain.P
 	resent := &writeChain{links: links}
 	err = s.sendChain(ctx, &batch.Call[write, bool]{In: write{chain: resent}, Resent: true})
 	return chain.Progress(resent.applied.Load()), err
+}
+
+// ResendHeadUpdate is HeadUpdate for a write that was applied, and whose response was lost.
+func (s *Store) ResendHeadUpdate(ctx context.Context, have, next *trigger.Head) (bool, error) {
+	w, _ := cursorWrite(have, next, 0)
+	if _, err := s.writeAlone(ctx, w); err != nil {
+		return false, err
+	}
+	return s.writeAgain(ctx, w)
+}
+
+// SplitDisplacedMoves returns which of some merged cursor moves have an unknown outcome, if the statement has changed
+// so many heads, and no proof is left.
+func (s *Store) SplitDisplacedMoves(ctx context.Context, tenantIDs []string, modified int64) (unknown []bool) {
+	m := &merge{modified: modified}
+	for _, tenantID := range tenantIDs {
+		w, _ := cursorWrite(&trigger.Head{TenantID: tenantID}, &trigger.Head{Cursor: 1}, 0)
+		m.calls = append(m.calls, &batch.Call[write, bool]{In: w})
+	}
+	s.splitResult(ctx, m, false)
+	for _, c := range m.calls {
+		unknown = append(unknown, errors.Is(c.Err, errUnconfirmed))
+	}
+	return unknown
 }
