@@ -9,6 +9,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
+// restMin is the least time that a timer waits again at the limit. Each restart is a write that no limit bounds.
+const restMin = 10 * time.Minute
+
 // isUncountedTimer reports whether a row is a timer of a members' trigger that has yet to count. sub may be nil.
 func isUncountedTimer(row *trigger.Effect, sub *trigger.Subscription) bool {
 	return sub != nil && sub.ByMember && row.Members != "" && row.Timer != "" && row.Metered == ""
@@ -45,7 +48,11 @@ func (t *Timers) Admit(ctx context.Context, row *trigger.Effect, sub *trigger.Su
 		t.allowance = &allowance
 	}
 	if t.admitted >= t.allowance.Left(t.now) {
-		return rows.FromZero(sub, t.now), nil
+		again := rows.FromZero(sub, t.now)
+		if earliest := t.now.Add(restMin); again.CheckAt.Before(earliest) {
+			again.CheckAt = earliest
+		}
+		return again, nil
 	}
 	t.admitted++
 	result.Metered = t.allowance.Metering()

@@ -132,6 +132,28 @@ func TestT14_ADueTimerStartsAgainAtTheLimit(t *testing.T) {
 	})
 }
 
+// Otherwise a suspended customer's timers would each cost a write every second, for ever.
+func TestT14_AShortTimerRestsAtTheLimit(t *testing.T) {
+	play(t, func(t *testing.T, w *world) {
+		w.limit(0)
+		w.save("timer", "timer", func(s *trigger.Subscription) { s.For = "1s" })
+		w.start()
+		w.create(1, "timer")
+		enginetest.Pass(time.Minute)
+		waiting := func() []trigger.Effect {
+			return slices.DeleteFunc(w.rows(), func(row trigger.Effect) bool { return row.Reason != trigger.ReasonNotDue })
+		}
+		resting := waiting()
+		require.Len(t, resting, 1)
+		enginetest.Pass(5 * time.Minute)
+		require.Equal(t, resting[0].UpdatedAt, waiting()[0].UpdatedAt)
+
+		w.limit(1)
+		enginetest.Pass(6 * time.Minute)
+		require.Equal(t, map[string]int{"timer": 1}, w.launches())
+	})
+}
+
 func TestT14_AReleasedTimerCounts(t *testing.T) {
 	play(t, func(t *testing.T, w *world) {
 		w.limit(1)
