@@ -22,7 +22,7 @@ type TenantUsage struct {
 // MonthlyUsage is the usage of one month.
 type MonthlyUsage struct {
 	Month      string `json:"month" doc:"a calendar month in UTC, such as 2027-01"`
-	MemberRuns int    `json:"member_runs" doc:"the firings of members' triggers, and members' test launches"`
+	MemberRuns int    `json:"member_runs" doc:"the firings of members' triggers, and members' test launches and reruns"`
 }
 
 func (a *API) registerMemberUsage(api *routeTable) {

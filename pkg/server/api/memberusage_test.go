@@ -68,6 +68,30 @@ func TestT14_UsageAndTheLimitInTheAPI(t *testing.T) {
 	assert.Equal(t, 2, s.usage().Items[0].MemberRuns, "a rejected test is no run")
 }
 
+// A rerun launches anew, and is exempt from launches_per_day. If it were free, nothing would limit a member's launches.
+func TestT14_AMembersRerunCounts(t *testing.T) {
+	t.Parallel()
+	s := newCustomerScene(t, launch.Loopback...)
+	used := func() int { return s.usage().Items[0].MemberRuns }
+	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))
+	s.addCard()
+	wait.Until(t, "the firing is counted", func() bool { return used() == 1 })
+
+	s.ok("POST "+s.await("mine", trigger.StateFailed)+"/replay", "")
+	s.byEditor("POST "+s.await("mine", trigger.StateFailed)+"/rerun", "")
+	assert.Equal(t, 1, used(), "a retry and an editor's rerun are free")
+
+	s.ok("POST "+s.await("mine", trigger.StateFailed)+"/rerun", "")
+	assert.Equal(t, 2, used())
+
+	s.await("mine", trigger.StateFailed)
+	reruns := body[Bulk](t, s.try("POST effects/bulk", `{"action":"rerun","filter":{"state":"failed"}}`), http.StatusCreated)
+	for range 2 {
+		s.ok("POST effects/bulk/"+reruns.ID+"/run", `{"digest":"`+reruns.Digest+`"}`)
+		assert.Equal(t, 3, used())
+	}
+}
+
 func TestW9_MembersForecastOneAtATime(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -268,8 +268,9 @@ func (r *bulkRun) until(ctx context.Context, end int, part *trigger.Bulk) (err e
 			// Count what was decided also if the caller is gone, or the bulk decision was
 			// stopped meanwhile. If a concurrent call was faster, take its progress.
 			from := r.bulk.Next
+			var isFirst bool
 			r.bulk, err = r.dl.bulkChange(context.WithoutCancel(ctx), r.bulk.TenantID, r.bulk.ID, func(b *trigger.Bulk) bool {
-				if b.Next != from {
+				if isFirst = b.Next == from; !isFirst {
 					return false
 				}
 				page.addTo(b)
@@ -281,6 +282,9 @@ func (r *bulkRun) until(ctx context.Context, end int, part *trigger.Bulk) (err e
 			})
 			if err != nil {
 				return errors.Join(perr, err)
+			}
+			if isFirst && r.bulk.Filter.ByMember && r.bulk.Action == trigger.ActionRerun {
+				r.dl.meterReruns(ctx, r.bulk.TenantID, page.applied)
 			}
 		}
 		if perr != nil && ctx.Err() == nil {

@@ -39,6 +39,8 @@ type DeadLetters struct {
 	Board *engine.Board
 	// Wake, if set, wakes the worker of this process when a lane is due.
 	Wake func()
+	// Usage, if set, counts members' reruns toward runs_per_month.
+	Usage trigger.Heads
 	// BulkRate is the maximum number of rows a second of one BulkRun; 100 if 0.
 	BulkRate int
 
@@ -49,7 +51,7 @@ type DeadLetters struct {
 func NewDeadLetters(store trigger.Store, board *engine.Board, log zerolog.Logger) *DeadLetters {
 	return &DeadLetters{
 		Outbox: store, Lanes: store, Tables: store, Heads: store, Clock: store, Logger: log,
-		Board: board,
+		Board: board, Usage: store,
 	}
 }
 
@@ -107,6 +109,9 @@ func (dl *DeadLetters) Decide(ctx context.Context, d trigger.Decision) (*trigger
 		return nil, err
 	}
 	dl.releaser().Mark(ctx, engine.LaneMarks{}.Add(row).List())
+	if d.ByMember && d.Action == trigger.ActionRerun {
+		dl.meterReruns(ctx, d.TenantID, 1)
+	}
 	return row, nil
 }
 
