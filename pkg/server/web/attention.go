@@ -54,6 +54,8 @@ type waiting struct {
 	Outbox []ops.Trouble
 	// Other has the remaining problems, such as a paused bot.
 	Other []otherProblem
+	// RunLimit tells a member that their triggers fire nothing. The others find that in Other.
+	RunLimit string
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
 	// Failed is how many failed launches match the filter.
@@ -187,6 +189,9 @@ func (p *Pages) attention(c *call) (*page, error) {
 				data.Late = append(data.Late, late)
 			}
 		}
+	}
+	if data.RunLimit, err = c.membersRunLimit(); err != nil {
+		return nil, err
 	}
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err

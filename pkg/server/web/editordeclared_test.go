@@ -271,7 +271,9 @@ func TestTemplatesOfADeclaredBoard(t *testing.T) {
 	require.Equal(t, []string{"urgent", "approved", "crashes", "take-turns", "review", "needs-info", "stale", "due-tomorrow", "digest", "deploy"}, offered)
 	for _, name := range offered {
 		e := &editorPage{t: t, v: s.customer}
-		e.load(s.customer.get(t, "/w/acme/templates/"+name+"?board="+siteBoard))
+		unanswered := s.customer.get(t, "/w/acme/templates/"+name+"?board="+siteBoard)
+		assert.False(t, strings.Contains(unanswered.Body, "a deleted label"), "%s: a label that is yet to be chosen was not deleted", name)
+		e.load(unanswered)
 		if slices.Contains(e.questions(), "label") && name != "crashes" { // its example is bug
 			require.False(t, e.save(), "the board lacks the example's label")
 		}

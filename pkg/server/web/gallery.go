@@ -57,7 +57,22 @@ func (d *templatePage) Sentence(s *apply.Subscription) template.HTML {
 	if d.Lacking != nil {
 		spec.BotID = "a new " + d.Lacking.Noun
 	}
-	return styled(d.words.Rule(&spec).Sentence()).html()
+	words := *d.words
+	if words.Names != nil {
+		words.Names = unchosenLabels{words.Names}
+	}
+	return styled(words.Rule(&spec).Sentence()).html()
+}
+
+// unchosenLabels leaves a gap for a template's example label that the board lacks, which would read as deleted.
+type unchosenLabels struct{ tracker.NameSource }
+
+// LabelName implements tracker.NameSource.
+func (n unchosenLabels) LabelName(boardID, id string) (string, bool) {
+	if name, ok := n.NameSource.LabelName(boardID, id); ok {
+		return name, true
+	}
+	return "…", true
 }
 
 // TitleOf returns the title of one of the tenant's triggers, if it has one.
@@ -347,6 +362,9 @@ func (d *templatePage) add(c *call) (string, error) {
 	}
 	if len(d.Errors) > 0 {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "nothing was added. " + strings.Join(d.Errors, " ")}
+	}
+	if err := c.checkRoom(d.words.Triggers, len(d.Triggers)); err != nil {
+		return "", err
 	}
 	if err := d.NotPlanned.apply(c, d.Board); err != nil {
 		return "", err

@@ -1,11 +1,13 @@
 package web
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -60,6 +62,34 @@ func (p *Pages) memberLimitsSave(c *call) (string, error) {
 	}
 	c.say("The limits were saved.")
 	return c.to("settings", "limits"), nil
+}
+
+// checkRoom rejects a template whose triggers exceed a member's limit. The API's error would also count those that
+// were added first, and that are then deleted.
+func (c *call) checkRoom(stored []api.Subscription, adding int) error {
+	if !c.isMember() || adding == 1 {
+		return nil
+	}
+	var tenant ops.TenantStatus
+	if _, err := c.api.Get(c.Context(), c.path(), nil, &tenant); err != nil {
+		return err
+	}
+	have := 0
+	for i := range stored {
+		if stored[i].ByMember {
+			have++
+		}
+	}
+	most, limited := tenant.EffectiveMemberLimits.Triggers.Count()
+	if !limited || have+adding <= most {
+		return nil
+	}
+	advice := "ask for a higher limit"
+	if adding <= most {
+		advice = fmt.Sprintf("delete %d first, or %s", have+adding-most, advice)
+	}
+	detail := fmt.Sprintf("your limit is %s, you have %d, and this template adds %d: %s", wording.Plural(most, "trigger"), have, adding, advice)
+	return &client.Error{Status: http.StatusConflict, Problem: true, Detail: detail}
 }
 
 // ownName returns the name for the visitor's new trigger or bot.

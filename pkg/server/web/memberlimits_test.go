@@ -1,10 +1,14 @@
 package web
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,6 +30,23 @@ func TestAnAdminSetsTheMembersLimits(t *testing.T) {
 	assert.Contains(t, customer.get(t, "/w/acme/triggers/new").Body, "100 per card per day")
 	refused := customer.submit(t, customer.get(t, "/w/acme/bots/new"), "url", "name", "second", "url", "https://customer.example")
 	assert.Contains(t, refused.Body, "limit is 1 bot,")
+}
+
+func TestATemplateSaysHowMuchRoomItNeeds(t *testing.T) {
+	t.Parallel()
+	s := customerSite(t)
+	subs, err := s.Mem.Subscriptions().List(t.Context(), "acme")
+	require.NoError(t, err)
+	have := len(slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return !s.ByMember }))
+	admin := s.as(t, trigger.RoleAdmin)
+	customer := s.as(t, trigger.RoleMember)
+	addWithRoomFor := func(room int) string {
+		admin.submit(t, admin.get(t, "/w/acme/settings/limits"), "member_limits.triggers", "member_limits.triggers", strconv.Itoa(have+room))
+		return customer.submit(t, customer.get(t, "/w/acme/templates/stale?board=work"), "template").Body
+	}
+	assert.Contains(t, addWithRoomFor(1), fmt.Sprintf("you have %d, and this template adds 3: delete 2 first", have))
+	addWithRoomFor(3)
+	assert.Equal(t, http.StatusOK, customer.get(t, "/w/acme/triggers/m-stale-close").Status)
 }
 
 func TestAMembersNamesStartWithAPrefix(t *testing.T) {
