@@ -68,6 +68,35 @@ func TestW30_AProblemBelongsToTheOwnerOfWhatIsBroken(t *testing.T) {
 	}
 }
 
+// A member can neither see nor discard the failed event, so nothing else would ever clear the problem.
+func TestW30_AMembersFailedConditionClearsWithItsTrigger(t *testing.T) {
+	for name, mend := range map[string]func(*world, *trigger.Subscription) error{
+		"edited": func(w *world, s *trigger.Subscription) error {
+			s.When = ""
+			s.Failing = ""
+			s.UpdatedAt = time.Now()
+			s.Revision++
+			return w.store.Subscriptions().Save(w.t.Context(), s)
+		},
+		"deleted": func(w *world, s *trigger.Subscription) error {
+			return w.store.Subscriptions().Delete(w.t.Context(), tenant, s.ID, s.Revision)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			watched(t, func(t *testing.T, w *world) {
+				w.tellOwners()
+				w.memberRule("hook", offered, nil, func(s *trigger.Subscription) { s.When = `card.labels[7] == "x"` })
+				w.expect(10*time.Minute, "^opened failed members")
+
+				sub, err := w.store.Subscriptions().Get(t.Context(), tenant, "hook")
+				require.NoError(t, err)
+				require.NoError(t, mend(w, sub))
+				w.expect(10*time.Minute, "^cleared failed members")
+			})
+		})
+	}
+}
+
 func TestW30_MembersHaveTheirOwnHourlyLimit(t *testing.T) {
 	watched(t, func(t *testing.T, w *world) {
 		w.tellOwners()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -58,7 +59,32 @@ func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.
 			list = append(list, next)
 		}
 	}
-	return h.addHidden(ctx, tenantID, list, open)
+	list, err := h.addHidden(ctx, tenantID, list, open)
+	if err != nil {
+		return nil, err
+	}
+	return h.withoutMended(ctx, list)
+}
+
+// withoutMended removes the incidents of members' failed conditions whose trigger was edited or deleted since. Only an
+// editor can decide about those events, so the members could not clear the problem otherwise.
+func (h *health) withoutMended(ctx context.Context, list []Incident) ([]Incident, error) {
+	for i := range h.out.Troubles {
+		t := &h.out.Troubles[i]
+		if !t.ByMember || t.Reason != trigger.ReasonPoison || t.Subscription == "" {
+			continue
+		}
+		sub, err := h.Subscriptions().Get(ctx, t.Tenant, t.Subscription)
+		deleted := errors.Is(err, tracker.ErrNotFound)
+		if err != nil && !deleted {
+			return nil, fmt.Errorf("read the trigger of a failed condition: %w", err)
+		}
+		list = slices.DeleteFunc(list, func(in Incident) bool {
+			mended := deleted || (sub.Failing == "" && sub.UpdatedAt.After(in.FailedAt))
+			return mended && in.ID == t.failureID()
+		})
+	}
+	return list, nil
 }
 
 // identified is a trouble with the id of its incident.
