@@ -15,6 +15,8 @@ import (
 const (
 	// probeEvery is the time between two changes that fire the operator's rule in an ordinary tenant.
 	probeEvery = 100 * time.Millisecond
+	// sweptCardTime is the pace of members' sweeps, with a margin.
+	sweptCardTime = 60 * time.Millisecond
 
 	othersMeasure = "other tenants' results: p95 seconds"
 	ownMeasure    = "that tenant's own results: p95 seconds"
@@ -186,11 +188,11 @@ func (c *customer) exhaustRuns(ctx context.Context) ([]reading, error) {
 	}
 	var used, earlier consumption
 	var err error
-	finished := within(ctx, 2*resultPatience, func() bool {
+	finished := within(ctx, resultPatience+time.Duration(*runLimit)*sweptCardTime, func() bool {
 		sleep(ctx, 3*time.Second)
 		earlier = used
 		used, err = c.consumption(ctx)
-		return err != nil || (used == earlier && used.unfinished == 0)
+		return err != nil || (used == earlier && used.unfinished == 0 && used.metered >= *runLimit)
 	})
 	if err == nil && !finished {
 		err = fmt.Errorf("%d rows were still unfinished", used.unfinished)

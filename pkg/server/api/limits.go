@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/duty"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -118,6 +119,8 @@ type callLimit struct {
 	// calls wait.
 	wait    time.Duration
 	waiting int
+	// budget is used only for members' plans and forecasts.
+	budget duty.Budget
 
 	mu    sync.Mutex
 	calls map[string]*tenantCalls
@@ -194,7 +197,7 @@ func (a *API) limitCalls(api huma.API, bodies bool) func(huma.Context, func(huma
 					fmt.Sprintf("too many concurrent calls of this kind for the tenant: at most %d on a replica; retry", l.max))
 				return
 			}
-			defer l.leave(tenant)
+			defer a.leaveCall(ctx.Context(), l, tenant, time.Now())
 		}
 		next(ctx)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -133,6 +134,35 @@ func newMemberForecasts() *callLimit {
 	limit := newCallLimit(1, false)
 	limit.wait = memberForecastWait
 	return limit
+}
+
+// Under runs_per_month, a member's plan or forecast is followed by a pause of some times its duration, up to a limit.
+const (
+	memberForecastPauseFactor = 5
+	memberForecastPauseMax    = memberForecastWait / 2
+)
+
+// leaveCall ends a call under a limit. After a member's plan or forecast, the next one waits until the tenant's budget allows it.
+func (a *API) leaveCall(ctx context.Context, limit *callLimit, tenantID string, began time.Time) {
+	var pause time.Duration
+	if limit == a.memberForecasts {
+		took := time.Since(began)
+		cost := took + min(memberForecastPauseFactor*took, memberForecastPauseMax)
+		pause = time.Until(limit.budget.Spend(tenantID, began, cost))
+	}
+	if pause <= 0 || !a.restrictsMembers(ctx, tenantID) {
+		limit.leave(tenantID)
+		return
+	}
+	time.AfterFunc(pause, task.Guard(nil, func() { limit.leave(tenantID) }))
+}
+
+// restrictsMembers reports whether a tenant has runs_per_month. If the tenant can't be read, the server's default decides.
+func (a *API) restrictsMembers(ctx context.Context, tenantID string) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault) // the caller may have hung up
+	defer cancel()
+	tenant, _ := a.Store.Tenants().Get(ctx, "", tenantID)
+	return member.Restricts(member.Limits(tenant, a.MemberLimits))
 }
 
 // callLimitOf returns the limit of a call, or nil.

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -14,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -127,4 +129,36 @@ func TestW9_MembersForecastOneAtATime(t *testing.T) {
 	wait.Until(t, "the ended request has left", admitted(5))
 	limit.leave("acme")
 	calls.Wait()
+}
+
+func TestW9_MembersForecastsGetAShareOfTheTime(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		runs       trigger.Limit
+		took, want time.Duration
+	}{
+		"a short plan":           {trigger.LimitOf(100), time.Second, 0},
+		"a long plan":            {trigger.LimitOf(100), 4 * time.Second, 15 * time.Second},
+		"a very long plan":       {trigger.LimitOf(100), time.Minute, 25 * time.Second},
+		"without runs_per_month": {trigger.Unlimited, time.Minute, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				a := &API{memberForecasts: newMemberForecasts()}
+				a.Store = boardmem.New()
+				a.MemberLimits.RunsPerMonth = c.runs
+				limit := a.memberForecasts
+				began := time.Now()
+				require.True(t, limit.enter(t.Context(), "acme"))
+				time.Sleep(c.took)
+				a.leaveCall(t.Context(), limit, "acme", began)
+
+				ended := time.Now()
+				require.True(t, limit.enter(t.Context(), "other"))
+				require.True(t, limit.enter(t.Context(), "acme"))
+				assert.Equal(t, c.want, time.Since(ended))
+			})
+		})
+	}
 }

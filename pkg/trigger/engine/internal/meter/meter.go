@@ -58,6 +58,15 @@ func (m *Meter) read(ctx context.Context, tenantID string) (member.Allowance, er
 	return allowance, err
 }
 
+// Restricts reports whether a trigger is a members' trigger under runs_per_month.
+func (m *Meter) Restricts(ctx context.Context, sub *trigger.Subscription) (bool, error) {
+	if m == nil || !sub.ByMember {
+		return false, nil
+	}
+	allowance, err := m.limit(ctx, sub.TenantID)
+	return err == nil && allowance.Metering() == trigger.MeteredLimited, err
+}
+
 // Stops reports whether a trigger would fire nothing now.
 func (m *Meter) Stops(ctx context.Context, sub *trigger.Subscription) (bool, error) {
 	if m == nil || !sub.ByMember {

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -49,7 +50,7 @@ func (s boardSwitch) follow(ctx context.Context, sub *trigger.Subscription) erro
 	m := match.Stored(&onBoard)
 	change := s.changeOfRows(sub)
 	for at := (trigger.Backfill{}); !at.Done; {
-		cards, next, err := nextCards(ctx, s.Store, m, at)
+		cards, next, err := nextCards(ctx, s.Store, m, at, rows.PageSize)
 		if err != nil {
 			return err
 		}

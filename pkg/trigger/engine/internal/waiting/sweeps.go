@@ -70,7 +70,14 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 	progress := *sub // the matcher is shared, and keeps sub
 	sweep := sub.Schedule.Sweep
 	for page := 0; sweep.Active() && page < backfillPages; page++ {
-		if sweep.Progress, err = w.sweepPage(ctx, m, &sweep); err != nil {
+		turn, err := w.takeTurn(ctx, sub, page > 0)
+		if err != nil {
+			return err
+		}
+		if turn.size == 0 {
+			return w.awaitTurn(ctx, sub, progress.WithSweep(sweep, w.Store.Now()), turn)
+		}
+		if sweep.Progress, err = w.sweepPage(ctx, m, &sweep, turn); err != nil {
 			return fmt.Errorf("fire for the matching cards: %w", err)
 		}
 		if sweep.Progress.Done {
@@ -86,12 +93,13 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 }
 
 // sweepPage appends the events of the next page, and returns how far the sweep has come.
-func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep) (trigger.Backfill, error) {
+func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep, turn pageTurn) (trigger.Backfill, error) {
 	if stopped, err := w.Meter.Stops(ctx, m.Subscription()); stopped || err != nil { // the tail would drop the events' rows
+		w.endTurn(m.Subscription(), turn, 0)
 		return trigger.Backfill{Done: stopped}, err
 	}
 	read := loop.WallTime()
-	selected, next, err := selectPage(ctx, w.Store, m, sweep, undecidedFunc(ctx, w.Store, m))
+	selected, next, err := selectPage(ctx, w.Store, m, sweep, turn.size, undecidedFunc(ctx, w.Store, m))
 	if err != nil {
 		return next, err
 	}
@@ -101,6 +109,7 @@ func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.
 			events = append(events, selected[i].Event)
 		}
 	}
+	w.endTurn(m.Subscription(), turn, len(events))
 	for some := range slices.Chunk(events, rows.PageSize) {
 		if _, err := w.Relay.AppendAllNew(ctx, some[0].TenantID, some, read); err != nil {
 			return next, err
@@ -111,9 +120,9 @@ func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.
 
 // selectPage returns the matching cards of a sweep's next page, in the order of their board. It includes the
 // cards for whose events undecided is true.
-func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, undecided func(*trigger.Event) bool) (selected []Selected, next trigger.Backfill, err error) {
+func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, size int, undecided func(*trigger.Event) bool) (selected []Selected, next trigger.Backfill, err error) {
 	sub := m.Subscription()
-	cards, next, err := nextCards(ctx, store, m, sweep.Progress)
+	cards, next, err := nextCards(ctx, store, m, sweep.Progress, size)
 	if err != nil {
 		return nil, next, err
 	}
@@ -156,7 +165,7 @@ func SelectAll(ctx context.Context, store trigger.Store, m *match.Matcher, sweep
 			return err
 		}
 		var selected []Selected
-		if selected, at.Progress, err = selectPage(ctx, store, m, &at, undecided); err != nil {
+		if selected, at.Progress, err = selectPage(ctx, store, m, &at, rows.PageSize, undecided); err != nil {
 			return err
 		}
 		for i := range selected {

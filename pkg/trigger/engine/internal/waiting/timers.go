@@ -51,8 +51,14 @@ func (w *Waits) startTimers(ctx context.Context, sub *trigger.Subscription) (boo
 		if page == backfillPages {
 			return false, nil
 		}
-		var err error
-		if sub.Schedule.Backfill, err = w.backfill(ctx, sub); err != nil {
+		turn, err := w.takeTurn(ctx, sub, page > 0)
+		if err != nil {
+			return false, err
+		}
+		if turn.size == 0 {
+			return false, w.awaitTurn(ctx, sub, sub.Schedule, turn)
+		}
+		if sub.Schedule.Backfill, err = w.backfill(ctx, sub, turn); err != nil {
 			return false, fmt.Errorf("start the timer for existing cards: %w", err)
 		}
 		if moved, err := moveSchedule(ctx, w.Store, sub, sub.Schedule); !moved {
@@ -74,7 +80,7 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 }
 
 // backfill appends the timer's events for the next page of cards, and returns how far it has come.
-func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigger.Backfill, error) {
+func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription, turn pageTurn) (trigger.Backfill, error) {
 	read := loop.WallTime()
 	boards, err := rows.ReadBoardsOf(ctx, w.Store.Boards(), sub)
 	if err != nil {
@@ -85,7 +91,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 		m = m.WithBoards(boards)
 	}
 	had := HadTimer(sub, boards)
-	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
+	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill, turn.size)
 	if err != nil {
 		return next, err
 	}
@@ -110,6 +116,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 			}
 		}
 	}
+	w.endTurn(sub, turn, len(events))
 	if _, err = w.Relay.Append(ctx, sub.TenantID, events, read); errors.Is(err, trigger.ErrEventExists) {
 		err = nil // the card was on another board when its event was appended
 	}
@@ -133,9 +140,9 @@ func (w *Waits) relayPending(ctx context.Context, tenantID string, cards []*trac
 
 // nextCards returns the cards of the next page that may match. It adds the cards that were moved since the
 // previous page, because they may have left the part of the list that was still to come.
-func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at trigger.Backfill) (cards []*tracker.Card, next trigger.Backfill, err error) {
+func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at trigger.Backfill, size int) (cards []*tracker.Card, next trigger.Backfill, err error) {
 	sub := m.Subscription()
-	p := tracker.CardListParams{TenantID: sub.TenantID, BoardID: sub.On.BoardID, Limit: rows.PageSize}
+	p := tracker.CardListParams{TenantID: sub.TenantID, BoardID: sub.On.BoardID, Limit: size}
 	if at.After != (tracker.CardKey{}) {
 		p.After = &at.After
 	} else if at.Seq, err = logEnd(ctx, store, sub.TenantID); err != nil {

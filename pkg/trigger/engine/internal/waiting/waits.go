@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/base/duty"
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/declared"
@@ -40,6 +41,8 @@ type Waits struct {
 	Matchers      *rows.Matchers
 	WakeAnnouncer func()
 	Meter         *meter.Meter
+
+	memberPages duty.Budget
 }
 
 // Decide releases, ends or postpones waiting rows of one tenant that the announcer has read.
