@@ -16,7 +16,7 @@ import (
 
 var (
 	outsider = tracker.Account{Login: "eve", Presumed: tracker.Outsider}
-	member   = tracker.Account{Login: "max", Presumed: tracker.Trusted}
+	trusted  = tracker.Account{Login: "max", Presumed: tracker.Trusted}
 )
 
 // openedBy creates an outsider's card with the label "agent", by an event of the account.
@@ -62,7 +62,7 @@ func TestW15_AnEditDuringAnAttemptKeepsTheLabel(t *testing.T) {
 		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
 		r.Worker.Evaluator.Trust = onLookUp(sync.OnceFunc(func() { r.Change(t, Tenant, "c1", authorEdits) }))
 		r.StartCore(t)
-		r.Change(t, Tenant, "c1", openedBy(member))
+		r.Change(t, Tenant, "c1", openedBy(trusted))
 		row := r.settled(t)
 		require.Equal(t, trigger.ReasonOutsiderEdit, row.Reason)
 		require.False(t, row.ConsumeMarked)
@@ -75,7 +75,7 @@ func TestW15_ApprovalIsRequestedAfterScreening(t *testing.T) {
 		r.ReportingBot(t, "bot", Pulls)
 		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Approve = true })
 		r.StartCore(t)
-		r.Change(t, Tenant, "c1", openedBy(member))
+		r.Change(t, Tenant, "c1", openedBy(trusted))
 		require.Equal(t, trigger.ReasonApproval, r.settled(t).Reason)
 	})
 }

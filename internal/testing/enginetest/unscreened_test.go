@@ -74,7 +74,7 @@ func TestW13_TheCardLimitWaitsForScreening(t *testing.T) {
 					r.Worker.Evaluator.Trust = trust
 					r.StartCore(t)
 					r.CreateCard(t, Tenant, "c1")
-					for _, account := range []tracker.Account{outsider, outsider, member} {
+					for _, account := range []tracker.Account{outsider, outsider, trusted} {
 						r.relabel(t, account)
 					}
 					require.Equal(t, slices.Repeat([]string{""}, 3), r.results(t))
