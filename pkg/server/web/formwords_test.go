@@ -64,8 +64,8 @@ func TestFormWords_CoverTheMessages(t *testing.T) {
 	own := regexp.MustCompile(`has do$|^is empty: give|\[a-z0-9-\]$|event\.(kind|id|each|when)\b|auth_header`)
 	checked := 0
 	for _, pattern := range []string{
-		"../config/*.go", "../../tracker/validate.go", "../../tracker/blockers.go", "../../launch/amqp.go", "../../launch/github.go", "../../launch/headers.go", "../../launch/kinds.go",
-		"../../launch/secret.go", "../../trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go", "../../../internal/rule/lint/*.go",
+		"../config/*.go", "../../tracker/validate.go", "../../tracker/blockers.go", "../../../internal/service/botcheck/*.go",
+		"../../trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go", "../../../internal/rule/lint/*.go",
 	} {
 		files, err := filepath.Glob(pattern)
 		require.NoError(t, err)
