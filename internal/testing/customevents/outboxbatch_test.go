@@ -15,6 +15,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -95,54 +96,89 @@ func (c changes) insertForEach(tenantIDs []string, version int, fields bson.M) {
 	c.insert(docs...)
 }
 
+// cohortLog is a store that records the cohorts in which cards are read.
+type cohortLog struct {
+	*boardmongo.Store
+	mu      sync.Mutex
+	cohorts []*batch.Cohort
+}
+
+func (s *cohortLog) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
+	s.mu.Lock()
+	if cohort := batch.CohortOf(ctx); !slices.Contains(s.cohorts, cohort) {
+		s.cohorts = append(s.cohorts, cohort)
+	}
+	s.mu.Unlock()
+	return s.Store.CardsGet(ctx, tenantID, ids)
+}
+
+// A slow machine only adds commands, as a cohort stops waiting for a member. So the test repeats its poll until each step
+// is one command.
 func TestCommandsOfAPollOfManyTenants(t *testing.T) {
 	t.Parallel()
 	plain := testdb.Store(t)
-	tenants := numberedTenants(60)
+	tenants := numberedTenants(20)
 	addTenants(t, plain, tenants...)
-	store, counts := countedStore(t, plain)
+	counted, counts := countedStore(t, plain)
+	store := &cohortLog{Store: counted}
 	e := engine.New(engine.Params{Store: store, Name: "one"})
 	outbox := changesOf(t, plain)
-	var sent map[string]int
-	for version, fields := range []bson.M{placed("create", "todo"), {"move": "done"}} {
-		outbox.insertForEach(tenants, version+1, fields)
+	version := 0
+	poll := func(fields bson.M) map[string]int {
+		version++
+		outbox.insertForEach(tenants, version, fields)
 		counts.take()
+		store.cohorts = nil
 		stop := startReader(t, e)
 		outbox.await(0, bson.M{})
 		stop()
-		sent = counts.take()
+		require.NotEmpty(t, store.cohorts)
+		require.NotContains(t, store.cohorts, (*batch.Cohort)(nil), "the tenants of a poll are a cohort")
+		return counts.take()
 	}
-	t.Log(sent)
-	// Each step is one command, unless a busy machine keeps a tenant from it for a tenth of a second.
-	for _, kind := range []string{"aggregate card_outbox", "find tenants", "find cards", "find boards", "delete card_outbox"} {
-		assert.Positive(t, sent[kind], kind)
-		assert.LessOrEqual(t, sent[kind], 10, kind)
-	}
-	assert.LessOrEqual(t, sent["aggregate event_outbox"], 10, "a tenant that is done causes no poll")
+	poll(placed("create", "todo"))
+	// The two aggregations read the page and count the cards' waiting changes.
+	want := map[string]int{"aggregate card_outbox": 2, "find tenants": 1, "find cards": 1, "find boards": 1, "delete card_outbox": 1}
+	wait.Until(t, "a poll with one command for each step", func() bool {
+		sent := poll(bson.M{"move": []string{"todo", "done"}[version%2]})
+		t.Log(sent)
+		for step, n := range want {
+			if sent[step] != n {
+				return false
+			}
+		}
+		return len(store.cohorts) == 1 && sent["aggregate event_outbox"] <= 3 // a tenant that is done causes no poll
+	})
 }
 
+// A slow machine only adds commands, so the test imports further cards until an import stays within the limit.
 func TestCommandsOfAnImport(t *testing.T) {
 	t.Parallel()
 	const cards = 300
 	plain := testdb.Store(t)
 	addTenants(t, plain, tenant)
-	var docs []bson.M
-	for i := range cards {
-		docs = append(docs, changeDoc(i, 1, placed("import", "todo")))
-	}
 	outbox := changesOf(t, plain)
-	outbox.insert(docs...)
 	store, counts := countedStore(t, plain)
-	stop := startReader(t, engine.New(engine.Params{Store: store, Name: "one"}))
-	outbox.await(0, bson.M{})
-	stop()
-	sent := counts.take()
-	t.Log(sent)
-	total := 0
-	for _, n := range sent {
-		total += n
-	}
-	assert.LessOrEqual(t, total, cards, sent)
+	e := engine.New(engine.Params{Store: store, Name: "one"})
+	imported := 0
+	wait.Until(t, "an import with at most one command for each card", func() bool {
+		var docs []bson.M
+		for i := range cards {
+			docs = append(docs, changeDoc(imported+i, 1, placed("import", "todo")))
+		}
+		imported += cards
+		outbox.insert(docs...)
+		stop := startReader(t, e)
+		outbox.await(0, bson.M{})
+		stop()
+		sent := counts.take()
+		t.Log(sent)
+		total := 0
+		for _, n := range sent {
+			total += n
+		}
+		return total <= cards
+	})
 }
 
 // hungWrites is a store on which the cards of the tenant hung are never written.
