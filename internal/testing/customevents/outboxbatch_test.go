@@ -133,7 +133,7 @@ func TestCommandsOfAPollOfManyTenants(t *testing.T) {
 		outbox.await(0, bson.M{})
 		stop()
 		require.NotEmpty(t, store.cohorts)
-		require.NotContains(t, store.cohorts, (*batch.Cohort)(nil), "the tenants of a poll are a cohort")
+		require.Less(t, len(store.cohorts), len(tenants), "the tenants of a poll share a cohort")
 		return counts.take()
 	}
 	poll(placed("create", "todo"))
