@@ -98,6 +98,7 @@ const (
 	AnswerPoison          Answer = "poison"
 	AnswerEvaluation      Answer = "evaluation_failed"
 	AnswerChangedSince    Answer = "changed_since"
+	AnswerRunLimit        Answer = "run_limit"
 	AnswerAlreadyTrue     Answer = "already_true"
 	AnswerEventNotKept    Answer = "event_not_kept"
 	AnswerCardUnknown     Answer = "card_unknown"

@@ -10,9 +10,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// AnswerRunLimit says that runs_per_month has kept a members' trigger from firing (T14, the meter).
-const AnswerRunLimit Answer = "run_limit"
-
 // TroubleRunLimit says that a tenant's members have reached runs_per_month.
 const TroubleRunLimit TroubleKind = "run_limit"
 
