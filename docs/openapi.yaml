@@ -6883,7 +6883,7 @@ components:
       additionalProperties: false
       properties:
         member_runs:
-          description: the firings of members' triggers, and members' test launches
+          description: the firings of members' triggers, and members' test launches and reruns
           format: int64
           type: integer
         month:
