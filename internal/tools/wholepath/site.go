@@ -203,7 +203,7 @@ func (s *site) spareTenant() int {
 	return s.size - 1 - (s.spares-1)%s.size
 }
 
-// open starts the servers, and warms them up with a change for each of -tenants.
+// open starts the servers, and warms them up with a change for each tenant.
 func (s *site) open(ctx context.Context) error {
 	if err := s.start(ctx, 0); err != nil {
 		return err
@@ -216,7 +216,7 @@ func (s *site) open(ctx context.Context) error {
 			return err
 		}
 	}
-	release, err := s.stageBacklog(ctx, *tenants)
+	release, err := s.stageBacklog(ctx, s.size)
 	if err != nil {
 		return err
 	}
