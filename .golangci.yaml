@@ -158,6 +158,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/service/declared
+            - github.com/triggerd/triggerd/internal/service/failures
             - github.com/triggerd/triggerd/internal/loop
             - github.com/google/uuid
             - github.com/rs/zerolog
@@ -259,6 +260,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/service/bsondoc
+            - github.com/triggerd/triggerd/internal/service/failures
             - github.com/triggerd/triggerd/internal/service/storeformat
             - github.com/tidwall/btree
             - go.etcd.io/bbolt

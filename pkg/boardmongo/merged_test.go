@@ -69,8 +69,9 @@ func TestT4_MergedCursorMovesHaveTheirOwnResults(t *testing.T) {
 						have.Cursor = 2 // that of the next tenant
 					}
 					moved, err := s.HeadUpdate(ctx, have, &trigger.Head{Cursor: int64(3 + i/2)}, 0)
-					assert.NoError(t, err)
-					assert.Equal(t, i != outdated, moved, tenant)
+					if assert.NoError(t, err) {
+						assert.Equal(t, i != outdated, moved, tenant)
+					}
 				})
 				for i, tenant := range tenants {
 					want := int64(3 + i/2)
@@ -162,9 +163,10 @@ func TestT6_MergedAllocationsAreAppliedOnce(t *testing.T) {
 						assert.Error(t, err)
 						return
 					}
-					assert.NoError(t, err)
-					assert.EqualValues(t, 4+i, first, tenant)
-					assert.EqualValues(t, i, cursor, tenant)
+					if assert.NoError(t, err) {
+						assert.EqualValues(t, 4+i, first, tenant)
+						assert.EqualValues(t, i, cursor, tenant)
+					}
 				})
 				for i, tenant := range tenants {
 					if i != damaged {

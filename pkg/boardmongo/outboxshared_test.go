@@ -43,8 +43,11 @@ func TestT6_SharedCountsOfTheOutboxKeepTenantsApart(t *testing.T) {
 	store := testdb.Store(t)
 	object := bson.NewObjectID()
 	insertAll(t, store, "card_outbox", []any{
-		bson.M{"tenant_id": "a", "key": 7}, bson.M{"tenant_id": "a", "key": "7"}, bson.M{"tenant_id": "a", "key": "other"},
-		bson.M{"tenant_id": object, "key": 7}, bson.M{"tenant_id": object.Hex(), "key": 8},
+		bson.M{"tenant_id": "a", "key": 7},
+		bson.M{"tenant_id": "a", "key": "7"},
+		bson.M{"tenant_id": "a", "key": "other"},
+		bson.M{"tenant_id": object, "key": 7},
+		bson.M{"tenant_id": object.Hex(), "key": 8},
 	})
 	insertAll(t, store, "card_outbox", slices.Repeat([]any{bson.M{"tenant_id": "flood", "key": 7}}, 500))
 	counts := func(ctx context.Context, tenantID string) (map[string]int, error) {

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -14,13 +13,14 @@ func TestT6_AMemberThatIsCanceledOrPanicsHoldsUpNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log stepLog
 		began := time.Now()
+		var canceledErr error
 		runCohort(t.Context(), []string{"canceled", "panics", "a", "b"}, func(ctx context.Context, tenant string) {
 			switch tenant {
 			case "canceled":
 				ctx, cancel := context.WithTimeout(ctx, time.Microsecond)
 				defer cancel()
 				_, err := log.group.Do(ctx, "write", tenant, tenant, func(context.Context, []*Call[string, struct{}]) error { return nil })
-				assert.ErrorIs(t, err, context.DeadlineExceeded)
+				canceledErr = err
 			case "panics":
 				Fork(ctx, 2, func(context.Context) { panic("broken") })
 			default:
@@ -28,6 +28,7 @@ func TestT6_AMemberThatIsCanceledOrPanicsHoldsUpNoOther(t *testing.T) {
 				log.step(ctx, "later", tenant)
 			}
 		}).Wait()
+		require.ErrorIs(t, canceledErr, context.DeadlineExceeded)
 		require.Equal(t, []int{2, 2}, log.sizes["later"])
 		require.Less(t, time.Since(began), GatherMax)
 	})

@@ -161,10 +161,11 @@ func TestMembersHaveTheirOwnRoom(t *testing.T) {
 	assert.Contains(t, last.Body, "the expressions of all triggers")
 
 	bot := func(name string) string { return "  - {name: " + name + ", kind: pull}\n" }
-	file := "triggers:\n  - {name: mine, bot: closed, on: {kinds: [card.created]}, when: \"" + long + "\"}\nbots:\n"
+	var bots strings.Builder
 	for i := range config.Bots.Max - operators {
-		file += bot(fmt.Sprint("b", i))
+		bots.WriteString(bot(fmt.Sprint("b", i)))
 	}
+	file := "triggers:\n  - {name: mine, bot: closed, on: {kinds: [card.created]}, when: \"" + long + "\"}\nbots:\n" + bots.String()
 	body[apply.Result](t, s.applyFile(file), http.StatusOK)
 	assert.Contains(t, s.applyFile(file+bot("m-1")).Body, "at most 100 bots", "a bot that is taken over needs room")
 	exported := body[apply.Exported](t, s.as(s.editor, "GET export", ""), http.StatusOK)

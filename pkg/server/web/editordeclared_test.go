@@ -272,7 +272,7 @@ func TestTemplatesOfADeclaredBoard(t *testing.T) {
 	for _, name := range offered {
 		e := &editorPage{t: t, v: s.customer}
 		unanswered := s.customer.get(t, "/w/acme/templates/"+name+"?board="+siteBoard)
-		assert.False(t, strings.Contains(unanswered.Body, "a deleted label"), "%s: a label that is yet to be chosen was not deleted", name)
+		assert.NotContains(t, unanswered.Body, "a deleted label", "%s: a label that is yet to be chosen was not deleted", name)
 		e.load(unanswered)
 		if slices.Contains(e.questions(), "label") && name != "crashes" { // its example is bug
 			require.False(t, e.save(), "the board lacks the example's label")

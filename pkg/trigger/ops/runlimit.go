@@ -68,10 +68,10 @@ func (q *question) addRunLimit() {
 	}
 	reached := runLimitText(q.h.allowance)
 	q.note("%s. Members' triggers fire nothing until it is raised, or the next month allows more.", wording.Capital(reached))
-	switch {
-	case q.out.Answer == AnswerNotDue:
+	switch q.out.Answer {
+	case AnswerNotDue:
 		q.out.Short += "; " + reached + ", so it may start again instead of firing"
-	case q.out.Answer == AnswerSchedule:
+	case AnswerSchedule:
 		q.out.Answer = AnswerRunLimit
 		q.out.Short = reached
 		q.out.Sentence = "The schedule fires nothing, because " + reached + "."

@@ -243,6 +243,7 @@ func TestT14_ARetriedEventCountsItsNewRows(t *testing.T) {
 }
 
 func TestW13_RunsPerMonthReplacesTheDailyLimit(t *testing.T) {
+	t.Parallel()
 	for name, want := range map[trigger.Limit]map[string]int{
 		"100":             {"own": 5, "offered": 5, "operator": 2},
 		trigger.Unlimited: {"operator": 2},

@@ -41,6 +41,7 @@ func (w *world) withSlowBots(n int, takes time.Duration) *atomic.Int64 {
 }
 
 func TestW9_MembersHangingBotsDoNotDelayTheFeed(t *testing.T) {
+	t.Parallel()
 	for name, gap := range map[string]time.Duration{"a burst": 0, "one change a second": time.Second} {
 		t.Run(name, func(t *testing.T) {
 			play(t, func(t *testing.T, w *world) {

@@ -4,8 +4,8 @@ package scenarios_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -123,7 +123,7 @@ func (w *world) limit(runs int) {
 func (w *world) create(n int, labels ...string) (id string) {
 	for range n {
 		w.cards++
-		key := fmt.Sprint(w.cards)
+		key := strconv.Itoa(w.cards)
 		id = tracker.KeyedCardID(key)
 		w.Change(w.t, tenant, id, func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 			card := &tracker.Card{BoardID: "b1", ColumnID: "open", Title: id, Labels: labels, AppKey: key}
