@@ -73,7 +73,7 @@ type RunFilter struct {
 	Since string
 	// All adds timers, actions and write-backs.
 	All bool
-	// ForMember adds the actions of triggers, and leaves out the feed.
+	// ForMember adds the actions of triggers, and leaves out the feed and alerts.
 	ForMember bool
 	After     string
 	Limit     int
@@ -215,7 +215,7 @@ func (r *runReader) listsActions() bool { return r.Trigger != "" || r.ForMember 
 
 func (r *runReader) shows(e *api.Effect) bool {
 	switch {
-	case r.listed[e.ID], r.ForMember && e.Feed, !strings.Contains(tracker.Fold(e.Title), r.title):
+	case r.listed[e.ID], r.ForMember && IsForApplication(e), !strings.Contains(tracker.Fold(e.Title), r.title):
 		return false
 	case r.State.stored == trigger.StateRunning:
 		asks := e.Row().Question() != ""
@@ -233,3 +233,6 @@ func IsWork(e *api.Effect) bool {
 	finishedAction := e.Job().IsAction() && e.State.Over()
 	return !finishedAction && !wording.Background(e.Job(), e.State, e.Reason)
 }
+
+// IsForApplication reports whether a launch carries results or problems to the application. Members' pages leave it out.
+func IsForApplication(e *api.Effect) bool { return e.Feed || trigger.IsProblemEvent(e.EventKind) }

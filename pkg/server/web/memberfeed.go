@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,9 +23,7 @@ func (c *call) hides(s *api.Subscription) bool { return (s.Feed || s.Alerts()) &
 
 // withoutFeeds removes the launches of the feed and of alerts from a member's list.
 func (c *call) withoutFeeds(rows []api.Effect) []api.Effect {
-	return slices.DeleteFunc(rows, func(e api.Effect) bool {
-		return (e.Feed || trigger.IsProblemEvent(e.EventKind)) && c.isMember()
-	})
+	return slices.DeleteFunc(rows, func(e api.Effect) bool { return listing.IsForApplication(&e) && c.isMember() })
 }
 
 // withoutFeedBot removes the feed's bot from a member's list, unless members may use that bot too.

@@ -143,7 +143,7 @@ func TestPicturesOfTheKanbanExample(t *testing.T) {
 	save()
 
 	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 544})
-	p.Go(k.URL + triggers + "/announce")
+	p.Go(k.URL + triggers + "/m-announce")
 	p.See("#cards", "Speed up the search")
 	p.See(".live", "Live")
 	keepPicture(t, p, "customer")

@@ -151,7 +151,7 @@ func (k *kanban) runTriggers(t *testing.T, card string) (comments, messages int)
 	_, err := k.api(t).Get(t.Context(), tenant+"/subscriptions", nil, &triggers)
 	require.NoError(t, err)
 	for _, s := range triggers.Items {
-		if s.Feed {
+		if s.Feed || s.Alerts() { // the application's own
 			continue
 		}
 		body := map[string]string{"card": "key:" + card}
@@ -203,6 +203,7 @@ func (k *kanban) walk(t *testing.T, m *member, first *fetchedPage) (paths []stri
 				continue
 			}
 			seen[link.String()] = true
+			assert.NotContains(t, link.Path, "problems", "%s links to the trigger that forwards problems", page.url.RequestURI())
 			assert.NotContains(t, link.Path, "/cards/", "%s links to a card outside the application", page.url.RequestURI())
 			shape := link.Path + "?" + strings.Join(slices.Sorted(maps.Keys(link.Query())), "&")
 			variants[shape]++

@@ -68,6 +68,7 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 	begin("Review", "assign")
 	p.Fill("Assign", "miller")
 	p.Count(1, "main:has(#people option:nth-child(2):last-child)")
+	p.Allow("422") // the preview of an ambiguous name
 	p.Fill("Assign", "Zoë Miller")
 	p.See("#wrong", "More than one person")
 	p.Fill("Assign", "Zoë Miller (…1fa0)")
