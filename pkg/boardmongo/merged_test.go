@@ -244,8 +244,9 @@ func TestT4_ACohortLiftsTheHeadsThatAreBehind(t *testing.T) {
 		}
 		lift := func(ctx context.Context, i int, tenant string) {
 			lifted, err := s.HeadLift(ctx, tenant)
-			assert.NoError(t, err)
-			assert.Equal(t, cases[i].seq, lifted.To, tenant)
+			if assert.NoError(t, err) {
+				assert.Equal(t, cases[i].seq, lifted.To, tenant)
+			}
 		}
 		s.inCohort(tenants, lift)
 		for i, tenant := range tenants {
