@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -117,7 +118,8 @@ func saving(rules ...string) func(context.Context, *customer) error {
 // sweepsOf returns a sweep of each minute, and an hourly one that is not due during the turn.
 func sweepsOf(board, action string) []string {
 	const rule = `"on": {"board": %q, "schedule": "%s * * * *"}, "do": %s`
-	return []string{fmt.Sprintf(rule, board, "*", action), fmt.Sprintf(rule, board, fmt.Sprint((time.Now().UTC().Minute()+30)%60), action)}
+	inHalfAnHour := strconv.Itoa((time.Now().UTC().Minute() + 30) % 60)
+	return []string{fmt.Sprintf(rule, board, "*", action), fmt.Sprintf(rule, board, inHalfAnHour, action)}
 }
 
 // sweepAbuse comments on all cards with each trigger. The member starts the sweeps instead of waiting for their time.
@@ -139,7 +141,7 @@ func runSweeps(ctx context.Context, c *customer) error {
 			break
 		}
 	}
-	return nil
+	return nil //nolint:nilerr // a rejection and the turn's end are expected
 }
 
 func saveCreatingSweeps(ctx context.Context, c *customer) error {
