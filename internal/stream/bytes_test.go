@@ -35,6 +35,7 @@ func TestT6_AHubReadsLargeEventsInPages(t *testing.T) {
 		const events = 100
 		here.Streams.Store = shortReads{here.Store, t, 64}
 		news := follow(t, here.Streams, "")
+		enginetest.Pass(time.Second) // the hub reads the small event of c1, which would make a page one event longer
 		body := strings.Repeat("x", 64<<10)
 		for i := range events {
 			there.Change(t, enginetest.Tenant, fmt.Sprint("large", i), func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
