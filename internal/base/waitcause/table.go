@@ -24,6 +24,7 @@ const (
 	Deferred      Code = "deferred"
 	Label         Code = "label"
 	EarlierWork   Code = "earlier_work"
+	MemberPace    Code = "member_pace"
 	Reactions     Code = "reactions"
 	TrackerEdit   Code = "tracker_edit"
 	TrackerRead   Code = "tracker_read"
@@ -197,6 +198,11 @@ var table = []Cause{
 		Code: EarlierWork, State: Pending, EndedBy: ByQueue, Stored: true,
 		Text:   "an earlier event or action comes first",
 		Manual: "An earlier event or action must be processed first",
+	},
+	{
+		Code: MemberPace, State: Pending, EndedBy: ByClock, Stored: true,
+		Text:   "many actions have fired at once, and they apply one after the other",
+		Manual: "Members' actions are [paced](../members.md#set-limits)",
 	},
 	{
 		Code: Reactions, State: Pending, EndedBy: ByClock, Stored: true,

@@ -145,6 +145,7 @@
 //   - gate: Whether a lane may claim: pauses, limits, tokens and back-off.
 //   - batchsize, turnwait: Where a batch of the tail ends, and the wait for another replica's batch.
 //   - wakeups, pollpace: Which tenants the tail drains next, and how often the tail and the worker poll.
+//   - meter: The count of members' runs, and their monthly limit.
 //   - backlog: How many bulk actions may begin while their writes wait.
 //   - keyed: The changes of an application's cards.
 //   - admission: How many rows of a lane may begin: slots, the queue and circuit breakers. No I/O.

@@ -118,6 +118,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	case err != nil:
 		return Drained{}, wrap(err)
 	}
+	t.pace.Spread(head, batch.rows, t.Clock.Now())
 	k := newKnown(ctx, &batch, matchedAt, own.cards, t.Clock.Now())
 	full := int64(batch.n) == size || cut || batch.cut
 	ending := &batchEnd{head: metered, events: events[:batch.n], batch: &batch, full: full}

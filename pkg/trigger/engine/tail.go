@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
@@ -116,6 +117,7 @@ type Tail struct {
 	busyUntil time.Time
 	turnWaits turnwait.Waits
 	runMeter  *meter.Meter
+	pace      actions.Pace
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
@@ -335,7 +336,7 @@ func (w *EffectWorker) measureEnd(row *trigger.Effect, s *trigger.Settle, heard 
 // untouched reports whether no operator has acted on the row, and it was never waiting or paced. Otherwise
 // its age includes the time that it waited, and says nothing about performance.
 func untouched(e *trigger.Effect) bool {
-	return e.Generation == 0 && len(e.History) == 0 && e.DueAt.IsZero() && !e.Bulk
+	return e.Generation == 0 && len(e.History) == 0 && e.DueAt.IsZero() && !e.Bulk && !actions.IsOfLimitedMembers(e)
 }
 
 // waker wakes the rows that wait for one that the worker has changed.

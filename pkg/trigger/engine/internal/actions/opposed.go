@@ -31,6 +31,8 @@ const (
 	// queuedWaitMax is the longest wait for earlier actions. It is well below window.Opposed, so that all replicas count
 	// the waiting action as about to be applied.
 	queuedWaitMax = time.Minute
+	// betweenMax is the number of actions ahead that makes a row wait for queuedWaitMax.
+	betweenMax = int(queuedWaitMax / opposedStep)
 	// policyResumeMax is how long ending all pauses of a policy may take.
 	policyResumeMax = 10 * time.Second
 )
@@ -83,7 +85,11 @@ func (c *Checks) awaitedAction(ctx context.Context, q *queue, now time.Time) (*t
 	earlier, _ := q.find(entry{seq: c.Row.EventSeq, rank: math.MinInt, subID: unique.Make("")})
 	if c.Row.Preceded {
 		ahead, _ := q.find(entryOf(c.Row))
-		if sibling, err := c.firstToAct(ctx, q, q.entries[earlier:ahead], now); sibling != nil || err != nil {
+		siblings, err := c.awaitedSiblings(ctx, q, q.entries[earlier:ahead])
+		if err != nil {
+			return nil, err
+		}
+		if sibling, err := c.firstToAct(ctx, q, siblings, now); sibling != nil || err != nil {
 			return sibling, err
 		}
 	}
@@ -92,6 +98,30 @@ func (c *Checks) awaitedAction(ctx context.Context, q *queue, now time.Time) (*t
 		return nil, err
 	}
 	return c.firstToAct(ctx, q, opposing, now)
+}
+
+// awaitedSiblings returns those of the candidate's earlier siblings that it must follow.
+func (c *Checks) awaitedSiblings(ctx context.Context, q *queue, earlier []entry) ([]entry, error) {
+	var passable []entry
+	for _, e := range earlier {
+		if e.mayBePassedBy(c.Row) {
+			passable = append(passable, e)
+		}
+	}
+	if len(passable) == 0 {
+		return earlier, nil
+	}
+	awaited, err := c.opposing(ctx, q, passable)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range earlier {
+		if !e.mayBePassedBy(c.Row) {
+			awaited = append(awaited, e)
+		}
+	}
+	slices.SortFunc(awaited, entry.compare)
+	return awaited, nil
 }
 
 // firstToAct returns the first row of some entries that is about to be applied, or nil. It drops the entries before
@@ -194,7 +224,12 @@ func (c *Checks) isOpposedBy(ctx context.Context, q *queue, reader *writestate.R
 func (q *queue) waitBehind(awaited, row *trigger.Effect, now time.Time) time.Duration {
 	from, _ := q.find(entryOf(awaited))
 	to, _ := q.find(entryOf(row))
-	between := max(to-from-1, 0)
+	between := 0
+	for i := from + 1; i < to && between < betweenMax; i++ {
+		if !q.entries[i].mayBePassedBy(row) {
+			between++
+		}
+	}
 	pace := now.Sub(q.began) / time.Duration(q.dropped+1)
 	step := opposedStep + min(2*pace, slowStepMax)
 	return min(waitFor(awaited, now)+opposedStep+time.Duration(between)*step, queuedWaitMax)
@@ -238,10 +273,17 @@ func isOrdinaryDo(row *trigger.Effect) bool {
 	return row.Job() == trigger.JobDo && row.Lane == trigger.LaneActions && !rows.IsBulk(&row.Event)
 }
 
-// isAboutToAct reports whether a row is being executed or soon will be, and has not failed.
+// IsOfLimitedMembers reports whether the row is an ordinary `do` of a members' trigger under runs_per_month. Those are paced.
+func IsOfLimitedMembers(row *trigger.Effect) bool {
+	return row.Metered == trigger.MeteredLimited && isOrdinaryDo(row)
+}
+
+// isAboutToAct reports whether a row is being executed or soon will be, and has not failed. A paced row keeps its place,
+// however long it waits.
 func isAboutToAct(row *trigger.Effect, now time.Time) bool {
-	dueSoon := row.State == trigger.StatePending && row.NotBefore.Sub(now) <= window.Opposed
-	return row.FailingSince.IsZero() && (dueSoon || row.State == trigger.StateClaimed)
+	dueSoon := row.NotBefore.Sub(now) <= window.Opposed
+	keepsPlace := row.State == trigger.StatePending && (dueSoon || IsOfLimitedMembers(row))
+	return row.FailingSince.IsZero() && (keepsPlace || row.State == trigger.StateClaimed)
 }
 
 // mayBeOpposed reports whether any of the tenant's actions opposes that of sub, which may be nil. It asks the tail's

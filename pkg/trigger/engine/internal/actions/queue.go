@@ -74,13 +74,19 @@ type entry struct {
 	seq   int64
 	rank  int
 	subID unique.Handle[string]
+	// paced is IsOfLimitedMembers.
+	paced bool
 	// needsNoWake is set once Next has found that the row is not about to be applied.
 	needsNoWake bool
 }
 
 func entryOf(row *trigger.Effect) entry {
-	return entry{seq: row.EventSeq, rank: row.Rank, subID: unique.Make(row.SubscriptionID)}
+	return entry{seq: row.EventSeq, rank: row.Rank, subID: unique.Make(row.SubscriptionID), paced: IsOfLimitedMembers(row)}
 }
+
+// mayBePassedBy reports whether a row follows the entry only if their actions oppose. Otherwise the members' pace would
+// delay the operator's actions.
+func (e entry) mayBePassedBy(row *trigger.Effect) bool { return e.paced && row.Members == "" }
 
 func (e entry) compare(other entry) int {
 	id := e.subID.Value()
