@@ -41,7 +41,7 @@ func ofTenant(tenantID string, doc bson.M) bson.M {
 	return doc
 }
 
-// weighedLoads is a store that counts the bytes of the large changes that were loaded and are not yet deleted. No load
+// weighedLoads is a store that counts the bytes of the large changes that were loaded and are still held. No load
 // returns before open is closed.
 type weighedLoads struct {
 	*boardmongo.Store
@@ -85,7 +85,21 @@ func (s *weighedLoads) CardOutboxLoad(ctx context.Context, summary *cardoutbox.E
 	case <-s.open:
 	case <-ctx.Done():
 	}
-	return s.Store.CardOutboxLoad(ctx, summary)
+	loaded, err := s.Store.CardOutboxLoad(ctx, summary)
+	if err != nil {
+		s.weigh(summary, 0)
+	}
+	return loaded, err
+}
+
+// CardOutboxPostpone gets a loaded change that a busy database has failed to apply. The reader then drops it.
+func (s *weighedLoads) CardOutboxPostpone(ctx context.Context, entries []cardoutbox.Entry) error {
+	for i := range entries {
+		if !entries[i].IsSummary() {
+			defer s.weigh(&entries[i], 0)
+		}
+	}
+	return s.Store.CardOutboxPostpone(ctx, entries)
 }
 
 func (s *weighedLoads) CardOutboxDelete(ctx context.Context, entries []cardoutbox.Entry) (int, error) {
