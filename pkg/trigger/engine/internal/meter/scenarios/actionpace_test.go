@@ -48,7 +48,7 @@ func TestW9_MembersActionsHaveAPace(t *testing.T) {
 		w.saveCommenters(triggers)
 		w.save("ours-first", "go", ofOperator, onCreation(-1, trigger.CardAction{Comment: "First"}))
 		w.save("ours-last", "go", ofOperator, onCreation(1, trigger.CardAction{Comment: "Last"}))
-		w.start()
+		w.StartCore(t)
 		w.create(cards, "go")
 
 		enginetest.Pass(time.Second)
@@ -71,7 +71,7 @@ func TestW9_ActionsHaveNoPaceWithoutAMonthlyLimit(t *testing.T) {
 	const cards, triggers = 20, 10
 	play(t, func(t *testing.T, w *world) {
 		w.saveCommenters(triggers)
-		w.start()
+		w.StartCore(t)
 		w.create(cards, "go")
 
 		enginetest.Pass(3 * time.Second)
@@ -104,9 +104,9 @@ func TestA2_AnOpposingActionWaitsForAPacedOne(t *testing.T) {
 				w.create(c.cardsAhead, "go")
 				id := w.create(1, "last")
 				w.Change(t, tenant, id, assignMona)
-				w.start()
+				w.StartCore(t)
 
-				enginetest.Pass(3 * time.Minute)
+				enginetest.Pass(2 * time.Minute)
 				require.Equal(t, c.cardsAhead*triggers+1, w.applied(true))
 				card, err := w.store.CardGet(t.Context(), tenant, id)
 				require.NoError(t, err)
