@@ -153,7 +153,7 @@ ablate: npm-packages bin/testdb ## Take out the guards of internal/tools/ablate/
 	$(FAST) bin/testdb go run ./internal/tools/ablate $(GUARDS)
 
 .PHONY: bench
-bench: build bin/testdb ## The whole path, from a card's move to the bot, beside the peers; 105 minutes (PARTS="tenant latency" runs some)
+bench: build bin/testdb ## The whole path, from a card's move to the bot, beside the peers; over an hour (PARTS="tenant latency" runs some)
 	@scripts/bench $(PARTS)
 
 .PHONY: bench-growth
