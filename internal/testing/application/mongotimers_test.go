@@ -17,6 +17,19 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
+// wholePlan returns the responses of all pages of the plan. Time ends a page, so a busy machine needs several.
+func (s *site) wholePlan() string {
+	s.t.Helper()
+	var pages strings.Builder
+	for next := ""; ; {
+		page := s.call("POST plan?continue="+next, "{}")
+		pages.WriteString(page)
+		if next = decode[struct{ Next string }](s.t, page).Next; next == "" {
+			return pages.String()
+		}
+	}
+}
+
 func TestW17_ARejectedChangeKeepsATimerWaiting(t *testing.T) {
 	t.Parallel()
 	store := testdb.Store(t)
@@ -51,7 +64,7 @@ func TestW17_ARejectedChangeKeepsATimerWaiting(t *testing.T) {
 		assert.Equal(t, "card_changes", explained.Wait)
 		assert.Contains(t, explained.Sentence, want)
 	}
-	planned := s.call("POST plan", "{}")
+	planned := s.wholePlan()
 	assert.Equal(t, 3, strings.Count(planned, `"hold":"card_changes"`), planned)
 	assert.Nil(t, decode[api.CardDetail](t, s.call("GET cards/key:repeated", "")).PendingChange)
 
