@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
@@ -134,7 +135,7 @@ func TestArchiveMovesEveryCollection(t *testing.T) {
 	fillEveryCollection(t, native)
 	require.Equal(t, fieldNames(documentsOf(t, source)), fieldNames(documentsOf(t, native)), "both stores write the same documents")
 
-	require.NoError(t, member.AddUsage(ctx, source, source, "acme", member.Runs(412, source.Now())))
+	member.AddUsage(ctx, new(zerolog.Nop()), source, source, "acme", member.Runs(412, source.Now()))
 	_, err := source.Database().Collection("added_later").InsertOne(ctx, bson.M{"_id": "acme/x", "n": 1})
 	require.NoError(t, err)
 	_, err = source.Database().Collection("event_outbox").InsertOne(ctx, bson.M{"tenant_id": "acme", "expire_at": 1})

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,9 +68,17 @@ func Runs(n int, at time.Time) *trigger.MemberUsage {
 	return &trigger.MemberUsage{Months: map[string]trigger.MonthUsage{trigger.MonthOf(at): {Runs: n}}}
 }
 
-// AddUsage counts runs that have happened outside a batch of the tail. Don't repeat it after an error, because they
-// may have been counted.
-func AddUsage(ctx context.Context, heads trigger.Heads, clock trigger.Clock, tenantID string, used *trigger.MemberUsage) error {
+// AddUsage counts runs that have happened outside a batch of the tail, even if ctx has ended. It logs an error and
+// doesn't retry, because the runs may have been counted.
+func AddUsage(ctx context.Context, logger *zerolog.Logger, heads trigger.Heads, clock trigger.Clock, tenantID string, used *trigger.MemberUsage) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
+	defer cancel()
+	if err := addToHead(ctx, heads, clock, tenantID, used); err != nil {
+		logger.Warn().Err(err).Str("tenant", tenantID).Msg("meter: some runs of members may not have been counted")
+	}
+}
+
+func addToHead(ctx context.Context, heads trigger.Heads, clock trigger.Clock, tenantID string, used *trigger.MemberUsage) error {
 	for range retry.Attempts(ctx) {
 		head, err := heads.HeadGet(ctx, tenantID)
 		if errors.Is(err, tracker.ErrNotFound) {

@@ -104,7 +104,7 @@ func New(p Params) *API {
 	a := &API{Params: p, mux: http.NewServeMux(), explainer: ops.NewExplainer(p.Store)}
 	a.explainer.Private = true
 	a.explainer.MemberLimits = p.MemberLimits
-	a.memberForecasts = newMemberForecasts()
+	a.memberForecasts = a.newMemberForecasts()
 	a.explainer.PagesURL = p.PagesURL
 	a.public = urlpath.ParsePublic(p.PublicURL)
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/message"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -128,7 +129,7 @@ func (a *API) botTry(ctx context.Context, bot *trigger.Bot) (*one[BotTest], erro
 		if err := a.checkRunLimit(ctx, bot.TenantID); err != nil {
 			return nil, a.fail(err)
 		}
-		defer a.meterTest(ctx, bot.TenantID, a.Store.Now())
+		defer member.AddUsage(ctx, &a.Logger, a.Store, a.Store, bot.TenantID, member.Runs(1, a.Store.Now()))
 	}
 	out := BotTest{}
 	request.Record = func(x *trigger.Exchange) {

@@ -12,8 +12,8 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/base/duty"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -119,8 +119,8 @@ type callLimit struct {
 	// calls wait.
 	wait    time.Duration
 	waiting int
-	// budget is used only for members' plans and forecasts.
-	budget duty.Budget
+	// pause, if set, returns how long a call that has ended still counts.
+	pause func(ctx context.Context, tenant string, began time.Time) time.Duration
 
 	mu    sync.Mutex
 	calls map[string]*tenantCalls
@@ -174,6 +174,19 @@ func (l *callLimit) enter(ctx context.Context, tenant string) bool {
 
 func (l *callLimit) leave(tenant string) { <-l.end(tenant).running }
 
+// leaveAfterPause is leave, delayed by the limit's pause. It doesn't block.
+func (l *callLimit) leaveAfterPause(ctx context.Context, tenant string, began time.Time) {
+	var pause time.Duration
+	if l.pause != nil {
+		pause = l.pause(ctx, tenant, began)
+	}
+	if pause <= 0 {
+		l.leave(tenant)
+		return
+	}
+	time.AfterFunc(pause, task.Guard(nil, func() { l.leave(tenant) }))
+}
+
 // end forgets a call, and returns the others of its tenant.
 func (l *callLimit) end(tenant string) *tenantCalls {
 	l.mu.Lock()
@@ -197,7 +210,7 @@ func (a *API) limitCalls(api huma.API, bodies bool) func(huma.Context, func(huma
 					fmt.Sprintf("too many concurrent calls of this kind for the tenant: at most %d on a replica; retry", l.max))
 				return
 			}
-			defer a.leaveCall(ctx.Context(), l, tenant, time.Now())
+			defer l.leaveAfterPause(ctx.Context(), tenant, time.Now())
 		}
 		next(ctx)
 	}

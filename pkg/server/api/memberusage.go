@@ -3,11 +3,9 @@ package api
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -86,15 +84,6 @@ func theirRunnableBulk(a *API, ctx huma.Context) error {
 	return belowRunLimit(a, ctx)
 }
 
-// meterTest counts a member's test launch that has been sent.
-func (a *API) meterTest(ctx context.Context, tenantID string, sentAt time.Time) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault) // hanging up must not save a run
-	defer cancel()
-	if err := member.AddUsage(ctx, a.Store, a.Store, tenantID, member.Runs(1, sentAt)); err != nil {
-		a.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("meter: some runs of members may not have been counted")
-	}
-}
-
 // noteRunLimit tells the reader of a dry run that the trigger would not fire now, whatever it matches.
 func (a *API) noteRunLimit(ctx context.Context, s *trigger.Subscription, dry *ops.DryRun) error {
 	if !s.ByMember {
@@ -123,53 +112,4 @@ func (a *API) runLimitOfPlan(ctx context.Context, tenantID string) (string, erro
 		return "", err
 	}
 	return reached, nil
-}
-
-// memberForecastWait is the longest time that a member's plan or forecast waits for those of the others.
-const memberForecastWait = time.Minute
-
-// newMemberForecasts returns the limit that members' plans and forecasts share. It applies after the body is read, because
-// only then does the server notice that a waiting caller has left.
-func newMemberForecasts() *callLimit {
-	limit := newCallLimit(1, false)
-	limit.wait = memberForecastWait
-	return limit
-}
-
-// Under runs_per_month, a member's plan or forecast is followed by a pause of some times its duration, up to a limit.
-const (
-	memberForecastPauseFactor = 5
-	memberForecastPauseMax    = memberForecastWait / 2
-)
-
-// leaveCall ends a call under a limit. After a member's plan or forecast, the next one waits until the tenant's budget allows it.
-func (a *API) leaveCall(ctx context.Context, limit *callLimit, tenantID string, began time.Time) {
-	var pause time.Duration
-	if limit == a.memberForecasts {
-		took := time.Since(began)
-		cost := took + min(memberForecastPauseFactor*took, memberForecastPauseMax)
-		pause = time.Until(limit.budget.Spend(tenantID, began, cost))
-	}
-	if pause <= 0 || !a.restrictsMembers(ctx, tenantID) {
-		limit.leave(tenantID)
-		return
-	}
-	time.AfterFunc(pause, task.Guard(nil, func() { limit.leave(tenantID) }))
-}
-
-// restrictsMembers reports whether a tenant has runs_per_month. If the tenant can't be read, the server's default decides.
-func (a *API) restrictsMembers(ctx context.Context, tenantID string) bool {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault) // the caller may have hung up
-	defer cancel()
-	tenant, _ := a.Store.Tenants().Get(ctx, "", tenantID)
-	return member.Restricts(member.Limits(tenant, a.MemberLimits))
-}
-
-// callLimitOf returns the limit of a call, or nil.
-func (a *API) callLimitOf(ctx huma.Context) *callLimit {
-	if memberOperations[ctx.Operation().OperationID].forecasts && isMember(ctx.Context()) {
-		return a.memberForecasts
-	}
-	limit, _ := ctx.Operation().Metadata["call_limit"].(*callLimit)
-	return limit
 }

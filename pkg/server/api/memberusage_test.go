@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -30,7 +31,7 @@ func TestT14_UsageAndTheLimitInTheAPI(t *testing.T) {
 	s := newCustomerScene(t, launch.Loopback...)
 	now := s.Mem.Now().UTC()
 	aYearAgo := time.Date(now.Year()-1, now.Month(), 1, 0, 0, 0, 0, time.UTC)
-	require.NoError(t, member.AddUsage(t.Context(), s.Mem, s.Mem, "acme", member.Runs(412, aYearAgo)))
+	member.AddUsage(t.Context(), new(zerolog.Nop()), s.Mem, s.Mem, "acme", member.Runs(412, aYearAgo))
 	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))
 	s.byEditor("POST subscriptions", onNewCards("sync", `"bot":"shared"`))
 	s.addCard()
@@ -145,14 +146,14 @@ func TestW9_MembersForecastsGetAShareOfTheTime(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				a := &API{memberForecasts: newMemberForecasts()}
+				a := &API{}
 				a.Store = boardmem.New()
 				a.MemberLimits.RunsPerMonth = c.runs
-				limit := a.memberForecasts
+				limit := a.newMemberForecasts()
 				began := time.Now()
 				require.True(t, limit.enter(t.Context(), "acme"))
 				time.Sleep(c.took)
-				a.leaveCall(t.Context(), limit, "acme", began)
+				limit.leaveAfterPause(t.Context(), "acme", began)
 
 				ended := time.Now()
 				require.True(t, limit.enter(t.Context(), "other"))

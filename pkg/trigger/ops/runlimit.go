@@ -113,12 +113,7 @@ func (f *forecast) readAllowance(ctx context.Context) (err error) {
 
 // meterReruns counts a member's reruns that have been applied, also if the caller is gone.
 func (dl *DeadLetters) meterReruns(ctx context.Context, tenantID string, n int) {
-	if dl.Usage == nil || n == 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
-	defer cancel()
-	if err := member.AddUsage(ctx, dl.Usage, dl.Clock, tenantID, member.Runs(n, dl.Clock.Now())); err != nil {
-		dl.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("meter: some runs of members may not have been counted")
+	if dl.Usage != nil && n > 0 {
+		member.AddUsage(ctx, &dl.Logger, dl.Usage, dl.Clock, tenantID, member.Runs(n, dl.Clock.Now()))
 	}
 }

@@ -78,15 +78,10 @@ func (m *Meter) Stops(ctx context.Context, sub *trigger.Subscription) (bool, err
 
 // add counts runs outside a batch, also while the replica stops. used may be nil.
 func (m *Meter) add(ctx context.Context, tenantID string, allowance member.Allowance, used *trigger.MemberUsage) {
-	defer m.reportIfUsedUp(tenantID, allowance, used)
-	if used == nil {
-		return
+	if used != nil {
+		member.AddUsage(ctx, &m.Logger, m.Store, m.Store, tenantID, used)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
-	defer cancel()
-	if err := member.AddUsage(ctx, m.Store, m.Store, tenantID, used); err != nil {
-		m.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("meter: some runs of members may not have been counted")
-	}
+	m.reportIfUsedUp(tenantID, allowance, used)
 }
 
 // loggedAt returns the time whose month a new row counts toward. It is the same on every replica.

@@ -9,8 +9,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// restMin is the least time that a timer waits again at the limit. Each restart is a write that no limit bounds.
-const restMin = 10 * time.Minute
+// backoffMin is the least time that a timer waits again at the limit. Each restart is a write that no limit bounds.
+const backoffMin = 10 * time.Minute
 
 // isUncountedTimer reports whether a row is a timer of a members' trigger that has yet to count. sub may be nil.
 func isUncountedTimer(row *trigger.Effect, sub *trigger.Subscription) bool {
@@ -49,7 +49,7 @@ func (t *Timers) Admit(ctx context.Context, row *trigger.Effect, sub *trigger.Su
 	}
 	if t.admitted >= t.allowance.Left(t.now) {
 		again := rows.FromZero(sub, t.now)
-		if earliest := t.now.Add(restMin); again.CheckAt.Before(earliest) {
+		if earliest := t.now.Add(backoffMin); again.CheckAt.Before(earliest) {
 			again.CheckAt = earliest
 		}
 		return again, nil
