@@ -15,6 +15,8 @@ type evidence struct {
 	waits    map[string]wording.WaitCode     // by the row's id
 	// openBreakers is set, by Trouble.owner, for the bots of TroubleBusy whose circuit breaker is open.
 	openBreakers map[string]bool
+	// triggers are the tenant's. They were read after its rows.
+	triggers []trigger.Subscription
 }
 
 // backlog has the number of pending rows, and the id of the newest.
@@ -27,6 +29,22 @@ func newEvidence() *evidence {
 	return &evidence{
 		failures: map[string]trigger.AttemptError{}, backlogs: map[string]backlog{}, waits: map[string]wording.WaitCode{}, openBreakers: map[string]bool{},
 	}
+}
+
+func (e *evidence) setTriggers(subs []trigger.Subscription) {
+	if e != nil {
+		e.triggers = subs
+	}
+}
+
+// triggerNamed returns nil if the tenant has no such trigger.
+func (e *evidence) triggerNamed(name string) *trigger.Subscription {
+	for i := range e.triggers {
+		if e.triggers[i].Name() == name {
+			return &e.triggers[i]
+		}
+	}
+	return nil
 }
 
 func (e *evidence) addFailure(cause *EffectCause, row *trigger.Effect) {

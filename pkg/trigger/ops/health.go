@@ -377,6 +377,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+	h.evidence.setTriggers(subs)
 	for i := range subs {
 		s := &subs[i]
 		if s.Failing != "" {

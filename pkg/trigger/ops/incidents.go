@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -63,28 +62,24 @@ func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.
 	if err != nil {
 		return nil, err
 	}
-	return h.withoutMended(ctx, list)
+	return h.withoutFixed(list), nil
 }
 
-// withoutMended removes the incidents of members' failed conditions whose trigger was edited or deleted since. Only an
+// withoutFixed removes the incidents of members' failed conditions whose trigger was edited or deleted since. Only an
 // editor can decide about those events, so the members could not clear the problem otherwise.
-func (h *health) withoutMended(ctx context.Context, list []Incident) ([]Incident, error) {
+func (h *health) withoutFixed(list []Incident) []Incident {
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
 		if !t.ByMember || t.Reason != trigger.ReasonPoison || t.Subscription == "" {
 			continue
 		}
-		sub, err := h.Subscriptions().Get(ctx, t.Tenant, t.Subscription)
-		deleted := errors.Is(err, tracker.ErrNotFound)
-		if err != nil && !deleted {
-			return nil, fmt.Errorf("read the trigger of a failed condition: %w", err)
-		}
+		sub := h.evidence.triggerNamed(t.Subscription)
 		list = slices.DeleteFunc(list, func(in Incident) bool {
-			mended := deleted || (sub.Failing == "" && sub.UpdatedAt.After(in.FailedAt))
-			return mended && in.ID == t.failureID()
+			fixed := sub == nil || (sub.Failing == "" && sub.UpdatedAt.After(in.FailedAt))
+			return fixed && in.ID == t.failureID()
 		})
 	}
-	return list, nil
+	return list
 }
 
 // identified is a trouble with the id of its incident.
