@@ -95,15 +95,9 @@ func (p *Plan) differenceWords() string {
 	return text
 }
 
-// Compare words what unsaved configuration changes in a tenant's plan. It stops after a time, and then says so. The
-// result is empty if no card differs, or if the tenant has neither timers nor sweeps.
-func Compare(ctx context.Context, store *planned.Store, tenantID string, limit time.Duration) (string, error) {
-	sentence, _, err := CompareOrCut(ctx, store, tenantID, limit)
-	return sentence, err
-}
-
-// CompareOrCut is Compare, and also reports whether the time ended before all cards were compared.
-func CompareOrCut(ctx context.Context, store *planned.Store, tenantID string, limit time.Duration) (sentence string, cut bool, err error) {
+// Compare words what unsaved configuration changes in a tenant's plan. It stops after a time, and then says so
+// and sets cut. The sentence is empty if no card differs, or if the tenant has neither timers nor sweeps.
+func Compare(ctx context.Context, store *planned.Store, tenantID string, limit time.Duration) (sentence string, cut bool, err error) {
 	saved, err := store.Store.Subscriptions().List(ctx, tenantID)
 	actsByTime := func(s trigger.Subscription) bool { return !s.Disabled && (s.Timed() || s.Sweeps()) }
 	if err != nil || !slices.ContainsFunc(slices.Concat(saved, store.NewTriggers), actsByTime) {

@@ -134,7 +134,7 @@ func TestA7_ADifferenceAgreesWithBothPlans(t *testing.T) {
 			assert.Equal(w, w.plan(30).Totals, p.Difference.Before)
 			assert.Equal(w, lines(w.plan(30, rule)), lines(p))
 		}
-		cut, err := plan.Compare(w.Context(), w.with(closeStale+", title: Close"), tenant, 0)
+		cut, _, err := plan.Compare(w.Context(), w.with(closeStale+", title: Close"), tenant, 0)
 		require.NoError(w, err)
 		assert.Contains(w, cut, "the comparison was cut after 1 card.")
 	})
@@ -209,7 +209,7 @@ func BenchmarkEditedWait(b *testing.B) {
 			shorter := strings.Replace(warn, "60d", "30d", 1)
 			for b.Loop() {
 				w.forecast(shorter, ops.DryRunParams{CountTime: time.Hour})
-				sentence, err := plan.Compare(b.Context(), w.with(shorter), tenant, time.Hour)
+				sentence, _, err := plan.Compare(b.Context(), w.with(shorter), tenant, time.Hour)
 				require.NoError(b, err)
 				require.Contains(b, sentence, "issues close")
 			}

@@ -42,7 +42,7 @@ func (a *API) differenceOfDraft(ctx context.Context, draft *trigger.Subscription
 	if quick {
 		limit = quickDifferenceTime
 	}
-	sentence, cut, err := plan.CompareOrCut(ctx, store, draft.TenantID, limit)
+	sentence, cut, err := plan.Compare(ctx, store, draft.TenantID, limit)
 	if cut && isMember(ctx) { // who can't run the command that compares all cards
 		return "", err
 	}
@@ -74,7 +74,7 @@ func (a *API) differencesOfFile(ctx context.Context, file *apply.File, p apply.P
 		if left := time.Until(deadline); left > 0 {
 			var store *planned.Store
 			if store, err = a.plannedStore(ctx, tenantID, file.Policy(), changes); err == nil {
-				sentence, err = plan.Compare(ctx, store, tenantID, left)
+				sentence, _, err = plan.Compare(ctx, store, tenantID, left)
 			}
 			if err != nil {
 				sentence = a.failedDifference(ctx, tenantID, err)

@@ -34,12 +34,17 @@ var cleanupTimeout = batch.Limit{Commands: 10, Min: 3 * time.Second, Max: 10 * t
 // then the cards are as a crash after the insert leaves them (E3, nothing is lost). It works only while
 // a sweeper runs, so that a short-lived program leaves nothing behind.
 type cleanup struct {
-	mu    sync.Mutex
-	store tracker.CardStore // nil while no sweeper runs
-	// removals has one for each tenant, and under "" one for the events of cohorts, whose tenants share a command.
-	removals map[string]*removal
+	mu       sync.Mutex
+	store    tracker.CardStore // nil while no sweeper runs
+	removals map[removalKey]*removal
 	events   int
 	running  sync.WaitGroup
+}
+
+// removalKey selects a tenant's removal, or the one for the events of cohorts, whose tenants share a command.
+type removalKey struct {
+	tenantID  string
+	ofCohorts bool
 }
 
 // removal has the events that are removed at one time.
@@ -54,7 +59,7 @@ func (c *cleanup) start(store tracker.CardStore) {
 	defer c.mu.Unlock()
 	c.store = store
 	if c.removals == nil {
-		c.removals = make(map[string]*removal)
+		c.removals = make(map[removalKey]*removal)
 	}
 }
 
@@ -73,10 +78,10 @@ func (c *cleanup) stop(context.Context) {
 
 // add reports whether the event will be removed from the card later. Otherwise the caller removes it.
 func (c *cleanup) add(ctx context.Context, card *tracker.Card, eid string) bool {
-	key := card.TenantID
+	key := removalKey{tenantID: card.TenantID}
 	delay := cleanupDelay
 	if batch.InCohort(ctx) {
-		key = ""
+		key = removalKey{ofCohorts: true}
 		delay = cohortCleanupDelay
 	}
 	c.mu.Lock()
@@ -105,7 +110,7 @@ func (c *cleanup) add(ctx context.Context, card *tracker.Card, eid string) bool 
 	return true
 }
 
-func (c *cleanup) remove(store tracker.CardStore, key string) {
+func (c *cleanup) remove(store tracker.CardStore, key removalKey) {
 	defer c.running.Done()
 	c.mu.Lock()
 	r := c.removals[key]
@@ -114,13 +119,18 @@ func (c *cleanup) remove(store tracker.CardStore, key string) {
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(store))
 	defer cancel()
-	if key != "" {
-		if chain.Of(store) != nil {
-			ctx = batch.WithPatience(ctx, cleanupPatience)
-		}
-		removePending(ctx, store, key, r.cards[key])
+	if key.ofCohorts {
+		r.removeAsCohort(ctx, store)
 		return
 	}
+	if chain.Of(store) != nil {
+		ctx = batch.WithPatience(ctx, cleanupPatience)
+	}
+	removePending(ctx, store, key.tenantID, r.cards[key.tenantID])
+}
+
+// removeAsCohort removes the events of all its tenants with shared commands.
+func (r *removal) removeAsCohort(ctx context.Context, store tracker.CardStore) {
 	tenants := make(chan string, len(r.cards))
 	for tenantID := range r.cards {
 		tenants <- tenantID
