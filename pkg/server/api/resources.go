@@ -16,12 +16,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// resourceMaxBytes allows a body with the largest subscription.
-const resourceMaxBytes = 256 << 10
-
-// saveWait is how long a subscription or a bot waits to be saved while the tenant saves others.
-const saveWait = 10 * time.Second
-
 // Status is what triggerd keeps about every resource.
 type Status struct {
 	Revision  int64     `json:"revision"`
@@ -112,75 +106,6 @@ type ResourceEdit struct {
 type newResource[V any] struct {
 	TenantInput
 	Body V
-}
-
-func (k *resource[T, V]) register(api *routeTable) {
-	all := "/v1/tenants/{tenant}/" + k.kind.Path
-	path := all + "/{name}"
-	bots := func(where string) func(*huma.Operation) {
-		if k.kind.Name == config.Bots.Name {
-			return botReads(where)
-		}
-		return func(*huma.Operation) {}
-	}
-	// Expressions may take a second to compile.
-	saves := newCallLimit(2, false)
-	saves.wait = saveWait
-	k.memberCreations = newCallLimit(1, false)
-	k.memberCreations.wait = saveWait
-	compiles := func(o *huma.Operation) {
-		if k.kind.Compile != nil {
-			saves.apply(o)
-		}
-	}
-	size := func(o *huma.Operation) {
-		o.MaxBodyBytes = resourceMaxBytes
-		compiles(o)
-	}
-	onGet(api, all, k.list, named("list-"+k.kind.Path, "List the tenant's "+noun(k.kind.Path)+", by name."), bots(botInObject))
-	onPost(api, all, k.post, named("create-"+k.kind.Name, k.create), creates, size)
-	onGet(api, path, func(ctx context.Context, in *ResourceInput) (*tagged[V], error) {
-		var have *T
-		out, err := k.edit(ctx, in, &MatchInput{}, false, func(_ *config.References, v *T) (bool, error) {
-			have = v
-			return false, nil
-		})
-		if err != nil || k.more == nil {
-			return out, err
-		}
-		if err := k.more(ctx, have, &out.Body); err != nil {
-			return nil, k.fail(err)
-		}
-		return out, nil
-	}, named("get-"+k.kind.Name, "Get a "+noun(k.kind.Name)+"."), bots(botInPath))
-	onPut(api, path, func(ctx context.Context, in *struct {
-		ResourceEdit
-		Body V
-	},
-	) (*tagged[V], error) {
-		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, true, func(refs *config.References, next *T) (bool, error) {
-			was := *next
-			name, spec, secret := k.parts(&in.Body)
-			if name != in.Name {
-				return false, tracker.Fieldf("name", "can't be changed: create a new one, and delete this one")
-			}
-			// The spec says what the secret has to be.
-			if err := k.set(ctx, refs, next, spec); err != nil || secret == nil {
-				return true, err
-			}
-			if err := k.keepToken(ctx, &was, next, &in.Body); err != nil {
-				return true, err
-			}
-			return true, k.keep(k.kind.Secret(next), *secret)
-		})
-	}, named("replace-"+k.kind.Name, k.replace), size)
-	onDelete(api, path, k.drop, named("delete-"+k.kind.Name, k.delete), func(o *huma.Operation) { o.DefaultStatus = http.StatusOK })
-	if k.kind.Secret != nil {
-		k.registerSecret(api, path)
-	}
-	if k.kind.Switch != nil {
-		k.registerSwitch(api, path, compiles)
-	}
 }
 
 // set gives v a spec and the next revision. Call it after v was read, and before it is saved
@@ -475,43 +400,6 @@ func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Delet
 // deletedKey returns the id of the receipt which says that a resource was deleted. Otherwise a
 // repeated create would make it again, with the same id (T9, names can be used again).
 func deletedKey(id string) string { return "deleted/" + id }
-
-// registerSwitch registers the operations that enable and disable a resource.
-func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles func(*huma.Operation)) {
-	onPost(api, path+"/enable", func(ctx context.Context, in *struct {
-		ResourceEdit
-		Body *NoBody
-	},
-	) (*tagged[V], error) {
-		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, false, func(refs *config.References, next *T) (bool, error) {
-			if !*k.kind.Switch(next).Disabled {
-				return false, nil
-			}
-			want := *next
-			*k.kind.Switch(&want).Disabled = false
-			_, spec, _ := k.parts(new(k.show(refs, &want)))
-			err := k.set(ctx, refs, next, spec)
-			if f, ok := errors.AsType[faults](err); ok {
-				err = huma.Error409Conflict("the "+noun(k.kind.Name)+" can't be enabled, because some fields are no longer valid: edit it first", f.fields("")...)
-			}
-			return true, err
-		})
-	}, named("enable-"+k.kind.Name, "Enable the "+noun(k.kind.Name)+" for events from now on."), smallBody, compiles)
-	onPost(api, path+"/disable", func(ctx context.Context, in *struct {
-		ResourceEdit
-		Body *NoBody
-	},
-	) (*tagged[V], error) {
-		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, false, func(_ *config.References, next *T) (bool, error) {
-			if *k.kind.Switch(next).Disabled {
-				return false, nil
-			}
-			*k.kind.Switch(next).Disabled = true
-			k.kind.Edited(next, k.Store.Now())
-			return true, nil
-		})
-	}, named("disable-"+k.kind.Name, "Disable the "+noun(k.kind.Name)+". Its queued effects end with the outcome subscription_disabled."), smallBody)
-}
 
 // noun returns what messages call a kind of resource.
 func noun(kind string) string { return strings.Replace(kind, "subscription", "trigger", 1) }
