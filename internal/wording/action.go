@@ -51,6 +51,9 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 			steps = slices.Insert(steps, 0, SetsLock(values[0]))
 		case f.Text == &a.Comment:
 			add(f.Does, quote(a.Comment))
+		case f.Sets == history.Label && values[0] == display.DeletedLabel: // which has its own noun
+			verb, _, _ := strings.Cut(f.Does, " ")
+			add(verb, values...)
 		case f.Sets == history.Label && len(values) > 1:
 			add(f.Does+"s", values...)
 		default:

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -73,15 +74,17 @@ var clauses = map[rule.Field]entry{
 		outline:   "with {}",
 		attribute: listing("with {}", (*Rule).label, "and"),
 		predicate: listing("has {}", (*Rule).label, "and"),
-		condition: repeating("the card has the label {}", (*Rule).label, " and the label "),
+		condition: repeating("the card has {}", (*Rule).theLabel, " and "),
 		steps:     func(_ *Rule, _ []string, unmet match.Condition) []Plan { return []Plan{{{AddLabels, unmet.Lacks}}} },
 	},
 	rule.LabelsAny: {
 		outline:   "with one of {}",
 		attribute: listing("with {}", (*Rule).label, "or"),
 		predicate: listing("has {}", (*Rule).label, "or"),
-		condition: repeating("the card has the label {}", (*Rule).label, " or "),
-		steps:     anyOne(AddLabels),
+		condition: func(r *Rule, ids []string) Phrase {
+			return say("the card has "+display.LabelNoun(r.shown.Label(ids[0]))+"{}", separated(each(ids, r.label), " or "))
+		},
+		steps: anyOne(AddLabels),
 	},
 	rule.LabelsNone: {
 		outline:   "without {}",
@@ -176,4 +179,11 @@ func (r *Rule) label(id string) Phrase {
 		return Phrase{{ConsumedLabel, r.shown.Label(id)}}
 	}
 	return Phrase{{Label, r.shown.Label(id)}}
+}
+
+func (r *Rule) theLabel(id string) Phrase { return r.theLabels([]string{id}) }
+
+// theLabels lists labels after their noun: "the labels bug and docs".
+func (r *Rule) theLabels(ids []string) Phrase {
+	return say(display.LabelNoun(r.shown.Labels(ids)...)+"{}", join(each(ids, r.label), "and"))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 )
 
@@ -50,11 +51,17 @@ func (r *Rule) whenAttributes() (said []Phrase, ok bool) {
 	return each(when.Terms, func(t phrasebook.Term) Phrase { return r.term(t, t.Phrase().Attribute) }), when.Code == ""
 }
 
+// hasDeletedLabel replaces the clause for a label that has no name any more.
+var hasDeletedLabel = phrasebook.Words{Is: "it has {}", IsNot: "it does not have {}"}
+
 // term is termWords with the term's time zone, unless the trigger's schedule names the same.
 func (r *Rule) term(t phrasebook.Term, words phrasebook.Words) Phrase {
 	switch t.Phrase().Takes {
 	case phrasebook.Labels:
 		t.Values = r.shown.Labels(t.Values)
+		if display.LabelNoun(t.Values...) == "" && words == phrasebook.Named(phrasebook.Label).Clause {
+			words = hasDeletedLabel
+		}
 	case phrasebook.People:
 		t.Values = r.shown.People(t.Values)
 	}

@@ -104,17 +104,13 @@ func (r *Rule) advice(plan Plan, statusLabels string) Phrase {
 }
 
 func (r *Rule) step(s Step) Phrase {
-	labels := "the label {}"
-	if len(s.Values) > 1 {
-		labels = "the labels {}"
-	}
 	switch s.Verb {
 	case Move:
 		return say("move the issue to {}", r.column(s.Values[0]))
 	case AddLabels:
-		return say("add "+labels+" to the issue", join(each(s.Values, r.label), "and"))
+		return say("add {} to the issue", r.theLabels(s.Values))
 	case RemoveLabels:
-		return say("remove "+labels+" from the issue", join(each(s.Values, r.label), "and"))
+		return say("remove {} from the issue", r.theLabels(s.Values))
 	case Assign:
 		return say("assign the issue to {}", r.person(s.Values[0]))
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -171,9 +172,13 @@ func happened(body *trigger.LaunchBody) string {
 		return "had " + wording.PullChange(notice)
 	}
 	names := namesOf(body)
+	added := strings.Join(names.Added, ", ")
+	removed := strings.Join(names.Removed, ", ")
 	return strings.NewReplacer(
+		"the label {added}", display.LabelNoun(added)+added,
+		"the label {removed}", display.LabelNoun(removed)+removed,
 		"{from}", wording.Place(column(e.FromColumn), names.FromBoard), "{to}", column(e.ToColumn),
-		"{added}", strings.Join(names.Added, ", "), "{removed}", strings.Join(names.Removed, ", "),
+		"{added}", added, "{removed}", removed,
 		"{notice}", notice.Name, "{result}", strings.ReplaceAll(notice.Result, "_", " "),
 	).Replace(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Card, string(e.Kind)))
 }

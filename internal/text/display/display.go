@@ -223,3 +223,14 @@ func (Boards) PersonName(_, id string) (name string, ok bool) { return id, true 
 
 // LabelName implements tracker.NameSource.
 func (Boards) LabelName(_, id string) (name string, ok bool) { return id, true }
+
+// LabelNoun returns the words before a list of labels' display names, with a space. DeletedLabel has its own noun.
+func LabelNoun(names ...string) string {
+	switch {
+	case len(names) > 0 && names[0] == DeletedLabel:
+		return ""
+	case len(names) > 1:
+		return "the labels "
+	}
+	return "the label "
+}

@@ -151,7 +151,7 @@ func TestA3_AnActionSkipsUndeclaredPeopleAndLabels(t *testing.T) {
 			w.rules(onTodo + `do: {add_labels: ['${"seen"}', bug], remove_labels: [low], assign: ['${"u1"}', u2, '${actor.id}']}`)
 			w.create("T-1", "low")
 			w.declare(shortened)
-			assert.Equal(t, "add the label Seen, remove the label a deleted label and assign Lisa, an unknown person (skipping the label bug, the assignee u2, which the board doesn't declare)",
+			assert.Equal(t, "add the label Seen, remove a deleted label and assign Lisa, an unknown person (skipping the label bug, the assignee u2, which the board doesn't declare)",
 				w.foreseen("T-1").Does)
 			w.moveToTodo("T-1")
 			steps := w.planned()
