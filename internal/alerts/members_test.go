@@ -61,7 +61,7 @@ func TestW30_AProblemBelongsToTheOwnerOfWhatIsBroken(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			watched(t, func(_ *testing.T, w *world) {
 				w.tellOwners()
-				w.memberRule("hook", c.bot, c.err, c.change)
+				w.memberRule("m-hook", c.bot, c.err, c.change)
 				w.expect(3*time.Minute, "^opened "+c.want)
 			})
 		})
@@ -70,7 +70,7 @@ func TestW30_AProblemBelongsToTheOwnerOfWhatIsBroken(t *testing.T) {
 
 // A member can neither see nor discard the failed event, so nothing else would ever clear the problem.
 func TestW30_AMembersFailedConditionClearsWithItsTrigger(t *testing.T) {
-	for name, mend := range map[string]func(*world, *trigger.Subscription) error{
+	for name, fix := range map[string]func(*world, *trigger.Subscription) error{
 		"edited": func(w *world, s *trigger.Subscription) error {
 			s.When = ""
 			s.Failing = ""
@@ -90,7 +90,7 @@ func TestW30_AMembersFailedConditionClearsWithItsTrigger(t *testing.T) {
 
 				sub, err := w.store.Subscriptions().Get(t.Context(), tenant, "hook")
 				require.NoError(t, err)
-				require.NoError(t, mend(w, sub))
+				require.NoError(t, fix(w, sub))
 				w.expect(10*time.Minute, "^cleared failed members")
 			})
 		})

@@ -129,7 +129,7 @@ func (p *Plan) Finish() {
 		p.Totals.add(&p.Cards[i])
 	}
 	p.mergeLoad()
-	p.Notes = p.notes()
+	p.Notes = p.NotesNaming(func(name string) string { return name })
 	if p.Difference != nil {
 		p.finishDifference()
 	}

@@ -169,7 +169,8 @@ func (p *Plan) Warnings() []string {
 	return append(lines, p.Incomplete.Lines()...)
 }
 
-func (p *Plan) notes() []string {
+// NotesNaming returns the plan's Notes. cardName says what they call the card with a name.
+func (p *Plan) NotesNaming(cardName func(name string) string) []string {
 	var notes phrases
 	failing := make(map[string]bool) // by trigger
 	oldWarning := false
@@ -181,7 +182,7 @@ func (p *Plan) notes() []string {
 			unfollowed = unfollowed || s.Creates || cmp.Or(s.Launch, s.Promote, s.Projection, s.Hold) != ""
 			if s.Error != "" && !failing[s.Trigger] {
 				failing[s.Trigger] = true
-				notes = append(notes, s.Text+", first for "+p.Cards[i].Name+": "+s.Error)
+				notes = append(notes, s.Text+", first for "+cardName(p.Cards[i].Name)+": "+s.Error)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func (r *Rule) Caption(name string) Phrase {
 	if r.spec.Approve {
 		pattern = "{} needs approval to {} {}"
 	}
-	return say(pattern, subject, plain(verb), strong(cmp.Or(r.spec.BotID, name)))
+	return say(pattern, subject, plain(verb), strong(cmp.Or(r.botName(), name)))
 }
 
 // subject says what fires the trigger. It is nil if a clause has no words for a caption.

@@ -38,19 +38,22 @@ func (r *Rule) Effect() Phrase {
 	return say("{} and consume {}", out, join(each(s.Consume, r.label), "and"))
 }
 
+// botName returns what the words call the trigger's bot; "" if it has none.
+func (r *Rule) botName() string { return cmp.Or(r.names.BotName, r.spec.BotID) }
+
 // deed is Effect without its options.
 func (r *Rule) deed() Phrase {
 	s := r.spec
-	bot := strong(s.BotID)
-	receiver := cmp.Or(r.names.BotName, s.BotID)
+	receiver := r.botName()
+	bot := strong(receiver)
 	isNamedSlack := r.names.Channel && receiver == "slack"
 	switch {
 	case s.Do != nil:
 		return plain(r.Does(s.Do))
 	case r.Type == ruletype.Digest:
-		return say("send {} a digest of the {}{}", strong(cmp.Or(s.BotID, "a bot")), plain(NounFor(s.On.Cards).Many), r.swept())
+		return say("send {} a digest of the {}{}", strong(cmp.Or(receiver, "a bot")), plain(NounFor(s.On.Cards).Many), r.swept())
 	case r.Type == ruletype.Feed:
-		return say("send its state to {}", strong(cmp.Or(s.BotID, "a bot")))
+		return say("send its state to {}", strong(cmp.Or(receiver, "a bot")))
 	case s.BotID == "":
 		return plain("launch a bot")
 	case s.Mode == trigger.ModePromote && s.ToColumn != "":
@@ -62,9 +65,9 @@ func (r *Rule) deed() Phrase {
 	case isNamedSlack:
 		return say("notify {}", strong("Slack"))
 	case r.names.Channel:
-		return say("notify {} on Slack", strong(receiver))
+		return say("notify {} on Slack", bot)
 	case r.names.Webhook:
-		return say("call the webhook {}", strong(receiver))
+		return say("call the webhook {}", bot)
 	}
 	return say("launch {}", bot)
 }

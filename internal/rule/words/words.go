@@ -26,7 +26,7 @@ type Names struct {
 	Webhook bool
 	// BotTitle is set if the trigger's bot is an action that an application offers.
 	BotTitle string
-	// BotName, if set, replaces the name of a channel or a webhook.
+	// BotName, if set, replaces the name of the bot.
 	BotName string
 	// Private says that the reader may see the trigger, so a condition can name the values in `when`.
 	Private bool

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -30,3 +31,6 @@ func Name(name string) string {
 	}
 	return name
 }
+
+// ShownName returns the name of a members' trigger or bot as members read it.
+func ShownName(name string) string { return cmp.Or(strings.TrimPrefix(name, NamePrefix), name) }

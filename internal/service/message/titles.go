@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // addTitles adds the titles of the launch's trigger, and of the one whose action or launch the event is about.
+// A members' trigger without a title gets its name without the prefix.
 func addTitles(ctx context.Context, event *trigger.LaunchEvent, from Sources) error {
 	named := []*trigger.Subscription{from.Trigger}
 	if id := otherTrigger(&event.Event); id != "" {
@@ -25,6 +27,8 @@ func addTitles(ctx context.Context, event *trigger.LaunchEvent, from Sources) er
 	for _, s := range named {
 		if s.Title != "" {
 			event.TriggerTitles[s.Name()] = s.Title
+		} else if shown := member.ShownName(s.Name()); s.ByMember && shown != s.Name() {
+			event.TriggerTitles[s.Name()] = shown
 		}
 	}
 	return nil

@@ -173,11 +173,12 @@ func (p *Pages) attention(c *call) (*page, error) {
 			if t.Kind == ops.TroubleReference && t.Subscription != "" { // its cause is the path of a field
 				t.Cause = "Choose another value for “" + editor.FieldLabel(t.Cause) + "”."
 			}
-			data.Other = append(data.Other, otherProblem{t, wording.Capital(t.Title())})
+			data.Other = append(data.Other, otherProblem{t, wording.Capital(c.unprefixedIn(t.Title()))})
 		}
 		for _, t := range list.Late {
 			late := lateLaunches{Trouble: t}
 			late.Subscription = data.titles.of(t.Subscription)
+			late.Bot = c.unprefixed(t.Bot)
 			if t.Severity == ops.SeverityInfo {
 				e := c.waitOf(&api.Effect{ID: t.Effect})
 				if late.Wait = e.Wait; e.Row().Deferred() {
@@ -237,6 +238,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 		item.Trigger = w.titles.of(item.Trigger)
 		byCause := item.Kind == ops.InboxStranded || item.Kind == ops.InboxTrouble && w.Filter["person"] == ""
 		if !byCause && item.matches(w.Filter) && w.count(item.Status().Class, 1, false) {
+			item.Bot = w.titles.call.unprefixed(item.Bot) // the filter has the stored name
 			w.Items = append(w.Items, item)
 			ofCause[item.Cause]++
 		}
@@ -279,6 +281,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 func (w *waiting) causeTitle(cause *ops.EffectCause) string {
 	shown := *cause
 	shown.Subscription = w.titles.of(cause.Subscription)
+	shown.Bot = w.titles.call.unprefixed(cause.Bot)
 	shown.Triggers = strings.Join(w.titles.ofEach(strings.Split(cause.Triggers, ", ")), ", ")
 	if cause.State == trigger.StateHeld {
 		return shown.Subscription + ": " + listing.HoldText(cause.Reason)

@@ -162,6 +162,7 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	if len(body.IDs) > 0 {
 		a.Bot = ""
 	}
+	a.Bot = c.unprefixed(a.Bot)
 	return a, c.previewBulk(a, body)
 }
 

@@ -139,6 +139,7 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	}
 	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{Columns: columns}}}
 	b.words.Boards[0].Name = b.Name
+	b.words.Unprefix = c.unprefixed // a board shows no sentence of the API
 	b.readNames(c)
 	var spent []string
 	for i := range b.Triggers {
@@ -253,7 +254,7 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 		f.CanEdit = false
 	}
 	f.DueDate = b.dueOf(&card.CardHead)
-	if card.Run != nil && isTimer(card.Run) {
+	if card.Run != nil {
 		f.BoardCard = new(*card)
 		f.Run = b.titled(card.Run)
 	}
@@ -266,11 +267,12 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 	return f
 }
 
-// titled returns a copy of a timer for display, with its trigger's title.
+// titled returns a copy of a row for display, with its trigger's title.
 func (b *boardPage) titled(e *api.Effect) *api.Effect {
 	shown := *e
+	shown.Bot = b.words.Unprefixed(e.Bot)
 	if i := slices.IndexFunc(b.Triggers, func(t api.BoardTrigger) bool { return t.Name == e.Subscription }); i >= 0 {
-		shown.Subscription = cmp.Or(b.Triggers[i].Title, e.Subscription)
+		shown.Subscription = b.titleOf(&b.Triggers[i])
 	}
 	return &shown
 }

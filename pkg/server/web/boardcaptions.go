@@ -35,7 +35,7 @@ func (b *boardPage) Everywhere() template.HTML {
 		if caption := b.caption(t); caption != nil {
 			captions = append(captions, b.linkTo(t, caption))
 		} else {
-			names = append(names, b.linkTo(t, phrase{strong(cmp.Or(t.Title, t.Name))}))
+			names = append(names, b.linkTo(t, phrase{strong(b.titleOf(t))}))
 		}
 	}
 	switch {
@@ -59,7 +59,7 @@ func (b *boardPage) EverywhereList() (lines []template.HTML) {
 		return nil
 	}
 	slices.SortStableFunc(triggers, func(x, y *api.BoardTrigger) int {
-		return compareShown(cmp.Or(x.Title, x.Name), cmp.Or(y.Title, y.Name))
+		return compareShown(b.titleOf(x), b.titleOf(y))
 	})
 	for _, t := range triggers {
 		lines = append(lines, b.linkTo(t, b.captionOrName(t)).html())
@@ -94,12 +94,17 @@ func (b *boardPage) Line(column *api.BoardColumn) string {
 	return line
 }
 
+// titleOf returns what the board calls a trigger.
+func (b *boardPage) titleOf(t *api.BoardTrigger) string {
+	return cmp.Or(t.Title, b.words.Unprefixed(t.Name))
+}
+
 // caption says in few words what a trigger starts: "ship-it starts implementer". It is nil if only the name fits.
 func (b *boardPage) caption(t *api.BoardTrigger) phrase {
 	if t.OnHold {
-		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(t.BotID, t.Title, t.Name), " is paused", template.HTML(`</span>`)}
+		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(b.words.Unprefixed(t.BotID), b.titleOf(t)), " is paused", template.HTML(`</span>`)}
 	}
-	return styled(b.words.Rule(&t.SubscriptionSpec).Caption(cmp.Or(t.Title, t.Name)))
+	return styled(b.words.Rule(&t.SubscriptionSpec).Caption(b.titleOf(t)))
 }
 
 // captionOrName is caption for a line of its own.
@@ -107,7 +112,7 @@ func (b *boardPage) captionOrName(t *api.BoardTrigger) phrase {
 	if caption := b.caption(t); caption != nil {
 		return caption
 	}
-	return phrase{"The trigger ", strong(cmp.Or(t.Title, t.Name)), " applies"}
+	return phrase{"The trigger ", strong(b.titleOf(t)), " applies"}
 }
 
 // linkTo links a text to a trigger. The link's title is the trigger's sentence.

@@ -42,6 +42,8 @@ type call struct {
 	answer *page
 	// shown is set by the first call of names.
 	shown *apinames.Source
+	// owners is filled by bots and triggers.
+	owners owners
 	// problems and feeds are shared by all calls.
 	problems *cache.Map[string, recentProblems]
 	feeds    *cache.Map[string, feedState]
@@ -91,8 +93,12 @@ func (c *call) boards() ([]api.Board, error) {
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) {
 	bots, err := all[api.Bot](c, "bots")
+	c.owners.hasBots = true
 	if err != nil {
 		return nil, err
+	}
+	for i := range bots {
+		c.owners.note(bots[i].Name, bots[i].ByMember)
 	}
 	return c.withoutFeedBot(bots)
 }
@@ -237,7 +243,7 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	case refused == nil || refused.Status == http.StatusUnauthorized || refused.Status >= 500:
 		p.fail(c, err)
 	case fromScript:
-		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
+		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: c.unprefixedIn(refusal(refused)), Bad: true}, Fields: refusedForm(c, refused).Errors})
 	case show != nil:
 		c.form = refusedForm(c, refused)
 		p.show(c, show)
@@ -317,13 +323,13 @@ func refusedForm(c *call, err *client.Error) Form {
 	for _, field := range err.Fields {
 		name := strings.TrimPrefix(field.Field, "body.")
 		input, _, _ := strings.Cut(name, "[") // one input has all entries of a list
-		f.Errors[input] = cmp.Or(f.Errors[input], editor.FormWords(name, field.Message))
+		f.Errors[input] = cmp.Or(f.Errors[input], c.unprefixedIn(editor.FormWords(name, field.Message)))
 		if !c.PostForm.Has(input) {
 			others.Fields = append(others.Fields, field)
 		}
 	}
 	if len(others.Fields) > 0 || len(err.Fields) == 0 {
-		f.Problem = refusal(&others)
+		f.Problem = c.unprefixedIn(refusal(&others))
 	}
 	return f
 }
@@ -362,7 +368,7 @@ type said struct {
 }
 
 // say tells the visitor what a change did, on the next page.
-func (c *call) say(text string) { c.said = said{Text: text} }
+func (c *call) say(text string) { c.said = said{Text: c.unprefixedIn(text)} }
 
 const saidCookie = "said"
 

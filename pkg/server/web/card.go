@@ -65,6 +65,7 @@ type cardPage struct {
 
 	words    *editor.Vocabulary
 	triggers []api.Subscription
+	titles   titles
 	// launches are the card's latest effects, newest first.
 	launches []*api.Effect
 	// replaced has the ids of the holds that a later launch has replaced.
@@ -152,6 +153,7 @@ func (p *Pages) card(c *call) (*page, error) {
 			return nil, err
 		}
 		d.Names = c.names().On("")
+		d.titles = c.titlesOf(nil)
 		d.Gone, pg.Title, pg.Status = true, "This card was deleted", http.StatusNotFound
 		return pg, d.readLog(c)
 	}
@@ -159,7 +161,6 @@ func (p *Pages) card(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Close = c.to("boards", d.Board)
-	d.Names = c.names().On(d.Board)
 	c.setSubject(d.Key == "")
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
 	for _, read := range []func(*call) error{d.readBoard, d.readCardAgain, d.readWork, d.readWhys, d.readNext, d.readLog} {
@@ -183,9 +184,11 @@ func (d *cardPage) readBoard(c *call) (err error) {
 	if d.words, err = c.vocabulary(); err != nil {
 		return err
 	}
+	d.Names = c.names().On(d.Board)
 	if d.triggers, err = c.triggers(); err != nil {
 		return err
 	}
+	d.titles = c.titlesOf(d.triggers)
 	d.Under, err = c.board(d.Board, url.Values{})
 	if isStatus(err, http.StatusNotFound) {
 		return nil // the board was deleted
@@ -213,7 +216,7 @@ func (c *call) preview(board string, change *api.PreviewBody) ([]ops.Preview, er
 	var found api.Page[ops.Preview]
 	_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPost, Path: c.cardPath("preview"), Body: change, Reads: true}, &found)
 	for i := range found.Items {
-		namePreview(&found.Items[i], c.names().On(board))
+		c.namePreview(&found.Items[i], c.names().On(board))
 	}
 	return found.Items, err
 }

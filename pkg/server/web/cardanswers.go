@@ -43,7 +43,7 @@ func (q *whyNot) words() phrase {
 		}
 	case ops.AnswerOneShotSpent:
 		if q.x.Taker != nil {
-			return phrase{titlesOf(q.d.triggers).of(q.x.Taker.Subscription) + " consumed the label first"}
+			return phrase{q.d.titles.of(q.x.Taker.Subscription) + " consumed the label first"}
 		}
 	}
 	return timed(q.plain().Text)
@@ -87,7 +87,7 @@ func (q *whyNot) fixes() []fix {
 func runNow(q *whyNot) []fix {
 	return []fix{{
 		Text: "Launch now", To: q.to("triggers", q.s.Name, "run"), Name: "card", Value: q.d.ID,
-		Note: phrase{"This starts ", strong(cmp.Or(q.s.BotID, q.s.Name)), ", even if the conditions are not met."}.html(),
+		Note: phrase{"This starts ", strong(q.unprefixed(cmp.Or(q.s.BotID, q.s.Name))), ", even if the conditions are not met."}.html(),
 	}}
 }
 
@@ -101,7 +101,7 @@ func again(q *whyNot) []fix {
 	}
 	return []fix{{
 		Text: "Add " + q.d.Names.Label(labels[i]) + " again", To: q.d.At + "/relabel", Name: "label", Value: labels[i], Main: true,
-		Note: phrase{"This removes the label and adds it again, which starts ", strong(cmp.Or(q.s.BotID, q.s.Name)), "."}.html(),
+		Note: phrase{"This removes the label and adds it again, which starts ", strong(q.unprefixed(cmp.Or(q.s.BotID, q.s.Name))), "."}.html(),
 	}}
 }
 

@@ -55,7 +55,7 @@ func (d *cardPage) readLog(c *call) error {
 		d.Older = d.At + "?after=" + url.QueryEscape(log.Next) + "#log"
 	}
 	d.openWhy(log.Items)
-	t := &told{d, c, make(map[string]*api.Subscription), titlesOf(d.triggers), d.questions(log.Items)}
+	t := &told{d, c, make(map[string]*api.Subscription), d.questions(log.Items)}
 	for i := range d.triggers {
 		t.triggers[d.triggers[i].Name] = &d.triggers[i]
 	}
@@ -110,7 +110,6 @@ type told struct {
 	*cardPage
 	call     *call
 	triggers map[string]*api.Subscription
-	titles   titles
 	// questions has the line that says what a comment answered, by the comment's id.
 	questions map[string][]came
 }
@@ -129,7 +128,7 @@ func (d *cardPage) questions(log []api.TimelineEntry) map[string][]came {
 	found := make(map[string][]came)
 	for _, id := range slices.Sorted(maps.Keys(launches)) {
 		for _, answer := range launches[id].Row().Answers() {
-			what := phrase{strong(launches[id].Bot), " had asked: ", quoted(message(answer.Question))}
+			what := phrase{strong(d.titles.inRow(launches[id]).Bot), " had asked: ", quoted(message(answer.Question))}
 			if answer.Confirms {
 				what = foldedRequest(&answer)
 			}
@@ -327,7 +326,7 @@ func (t *told) missing(list []ops.Missing) phrase {
 		if sub := t.triggers[m.Subscription]; sub != nil {
 			required = t.words.Rule(&sub.SubscriptionSpec).Needed(&m.Condition)
 		}
-		m.Bot = cmp.Or(m.Bot, t.titles.of(m.Subscription))
+		m.Bot = cmp.Or(t.call.unprefixed(m.Bot), t.titles.of(m.Subscription))
 		switch {
 		case len(m.Lacks) == 1:
 			none = append(none, phrase{"no ", label{text: t.Names.Label(m.Lacks[0])}})
@@ -360,7 +359,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), Effect: &e.Effect}}
 	}
 	to := func(kind, name string) template.HTML {
-		text := name
+		text := t.call.unprefixed(name)
 		if kind == "triggers" {
 			text = t.titles.of(name)
 		}
@@ -371,6 +370,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 		line.What = phrase{to("triggers", e.Subscription), " will launch ", to("bots", e.Bot), ". ", latestWords(&e.Effect)}.html()
 		return []came{line}
 	}
+	bot := t.call.unprefixed(e.Bot)
 	fires := phrase{to("triggers", e.Subscription), " fired"}
 	if e.Consumed {
 		fires = append(fires, " and consumed ", join(each(t.Names.Labels(e.Consume), spentLabel), "and"))
@@ -388,21 +388,21 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 		}
 		sent := came{Icon: "send", What: line.html()}
 		if e.AcceptedAt != nil && (len(e.Errors) > 0 || e.Generation > 0) {
-			sent.Of = e.Bot
+			sent.Of = bot
 			sent.At = *e.AcceptedAt
 		}
 		out = append(out, sent)
 	}
-	out = append(out, earlierResults(&e.Effect)...)
+	out = append(out, earlierResults(t.titles.inRow(&e.Effect))...)
 	if d := e.Decided; d != nil && d.Action != trigger.ActionDiscard { // the outcome says that
-		out = append(out, came{Icon: "arrow", What: phrase{strong(cmp.Or(d.ByName, who(d.By))), " " + wording.Actions[d.Action].Past}.html(), Of: e.Bot, At: d.At})
+		out = append(out, came{Icon: "arrow", What: phrase{strong(cmp.Or(d.ByName, who(d.By))), " " + wording.Actions[d.Action].Past}.html(), Of: bot, At: d.At})
 	}
 	if t.leads(e.ID) {
 		return out
 	}
 	outcome := t.outcome(&e.Effect)
 	if launched || e.Decided != nil {
-		outcome.Of = e.Bot
+		outcome.Of = bot
 	}
 	return append(out, outcome)
 }

@@ -118,7 +118,7 @@ type whyNot struct {
 }
 
 func (q *whyNot) why() (why, error) {
-	w := why{Trigger: shownName(q.s), name: q.s.Name, far: farAway, x: q.x}
+	w := why{Trigger: q.shownName(q.s), name: q.s.Name, far: farAway, x: q.x}
 	w.state = state(q.status())
 	w.Icon = w.Class
 	w.Words = q.words().html()

@@ -120,7 +120,7 @@ func (c *call) checkUnused(board, column string) error {
 	var users []phrase
 	for i := range triggers {
 		if s := &triggers[i]; slices.ContainsFunc(config.ColumnRefs(&trigger.Subscription{SubscriptionSpec: s.SubscriptionSpec}), isColumn) {
-			users = append(users, phrase{"the trigger “" + shownName(s) + "”"})
+			users = append(users, phrase{"the trigger “" + c.shownName(s) + "”"})
 		}
 	}
 	for i := range projections {

@@ -92,8 +92,20 @@ func namedChange(e *ops.TimelineEntry, names display.Names) *ops.TimelineEntry {
 	return &shown
 }
 
-// namePreview replaces the ids of the labels that a preview's verdict shows.
-func namePreview(p *ops.Preview, names display.Names) {
+// namePreview replaces the ids of the labels, and the stored names, that a preview's verdict shows.
+func (c *call) namePreview(p *ops.Preview, names display.Names) {
+	for _, list := range [][]ops.Foreseen{p.Starts, p.Waits} {
+		for i := range list {
+			f := &list[i]
+			f.Bot = c.unprefixed(f.Bot)
+			f.Title = cmp.Or(f.Title, c.unprefixed(f.Subscription))
+		}
+	}
+	for i := range p.Ends {
+		e := &p.Ends[i]
+		e.Bot = c.unprefixed(e.Bot)
+		e.Title = cmp.Or(e.Title, c.unprefixed(e.Subscription))
+	}
 	for i := range p.Starts {
 		p.Starts[i].Spends = names.Labels(p.Starts[i].Spends)
 	}

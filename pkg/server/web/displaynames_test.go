@@ -52,7 +52,7 @@ func newHexSite(t *testing.T) *hexSite {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.launches = append(s.launches, r)
-		if tracker.NameOf(r.BotID) == "broken" {
+		if tracker.NameOf(r.BotID) == "m-broken" {
 			return trigger.Launched{}, &trigger.LaunchError{Message: "not found", Status: http.StatusNotFound, Permanent: true, Definite: true}
 		}
 		return trigger.Launched{}, nil
@@ -142,13 +142,14 @@ func TestSlackUsesDeclaredNames(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newHexSite(t)
-		s.post(s.member, "/subscriptions", `{"name":"all","on":{"kinds":["card.created","card.moved","card.labeled","card.assigned"]},"bot":"chat"}`)
+		s.post(s.member, "/subscriptions", `{"name":"all","on":{"kinds":["card.created","card.moved","card.labeled","card.unlabeled","card.assigned"]},"bot":"chat"}`)
 		s.post(s.member, "/subscriptions", `{"name":"weekly","on":{"schedule":"0 9 1 6 *","board":"$site"},"digest":true,"bot":"chat"}`)
 		const eve = "&lt;b&gt;Eve&lt;/b&gt; &lt;!channel&gt; [2Jשלום"
 		for _, c := range []struct{ key, change, want string }{
 			{"$one", `"create":{"board":"$site","column":"$todo","title":"Door","display_name":"NW-1"}`, "|NW-1 Door> was created in To do (Mona Lisa)"},
 			{"$two", `"create":{"board":"$site","column":"$todo","title":"Roof"}`, "|Roof> was created in To do (Mona Lisa)"},
 			{"$one", `"add_labels":["$bug","$evil","$never"]`, "|NW-1 Door> got the label Bug, " + eve + ", a deleted label (Mona Lisa)"},
+			{"$one", `"remove_labels":["$never"]`, "|NW-1 Door> lost a deleted label (Mona Lisa)"},
 			{"$one", `"assign":["$eve","$guest"]`, "|NW-1 Door> was assigned to " + eve + ", an unknown person (Mona Lisa)"},
 			{"$one", `"move":"$unknown"`, "|NW-1 Door> moved from To do to a deleted column (Mona Lisa)"},
 			{"$tri", `"create":{"board":"$site","column":"$todo","title":"Wall"}`, "|Wall> was created in To do (Mona Lisa)"},
@@ -268,5 +269,34 @@ func TestThePageOfADeclaredBoard(t *testing.T) {
 		assert.Contains(t, page, ">Board 999</a>")
 		s.post(s.editor, "/board-changes", `{"board":"$other","version":2,"delete":true}`)
 		assert.Contains(t, v.get(t, hexed("/w/acme/boards/$other")).Body, "This board was deleted")
+	})
+}
+
+func TestATriggersPageExplainsACardWithDeclaredNames(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.member, "/subscriptions", `{"name":"tell","on":{"board":"$site"},"if":{"labels_all":["$bug"]},"bot":"chat"}`)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
+		assert.Contains(t, s.signedIn(s.editor).get(t, "/w/acme/triggers/tell?find=Door").Body, ">Add Bug</button>")
+	})
+}
+
+func TestALiveUpdateHasThePresentNames(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		news := s.signedIn(s.member).follow(t, hexed("/w/acme/stream?board=$site"))
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door","labels":["$bug"]}`)
+		assert.Contains(t, until(t, news, "card", "Door"), "Bug")
+
+		s.website.Labels[0].Name = "Defect"
+		s.declare()
+		s.post(s.member, "/bots", `{"name":"m-zapier","url":"https://customer.example","reports":true}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$ice"},"bot":"m-zapier"}`)
+		s.change("$one", `"move":"$ice"`)
+		card := until(t, news, "card", "zapier")
+		assert.Contains(t, card, "Defect")
+		assert.NotContains(t, card, "m-zapier")
 	})
 }

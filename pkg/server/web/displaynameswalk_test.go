@@ -26,20 +26,25 @@ func busyHexSite(t *testing.T) *hexSite {
 	s := newHexSite(t)
 	s.post(s.editor, "/subscriptions", `{"name":"sync","feed":true,"bot":"app"}`)
 	s.post(s.editor, "/subscriptions", `{"name":"theirs","on":{"board":"$site","to":"$ice"},"do":{"add_labels":["$old"]}}`)
-	s.post(s.member, "/bots", `{"name":"broken","url":"https://customer.example"}`)
+	s.post(s.member, "/bots", `{"name":"m-broken","url":"https://customer.example"}`)
+	s.post(s.member, "/bots", `{"name":"m-news","kind":"slack","url":"https://slack.example/news"}`)
+	s.post(s.member, "/bots", `{"name":"m-worker","url":"https://customer.example/work","reports":true}`)
 	for name, spec := range map[string]string{
-		"tell":    `"on":{"board":"$site","to":"$done"},"bot":"chat"`,
-		"fail":    `"on":{"board":"$site","to":"$done"},"if":{"assignees":["$mona"]},"bot":"broken"`,
-		"ask":     `"on":{"board":"$site","to":"$done"},"approve":true,"bot":"chat"`,
+		"tell":    `"on":{"board":"$site","to":"$done"},"bot":"m-news"`,
+		"fail":    `"on":{"board":"$site","to":"$done"},"if":{"assignees":["$mona"]},"bot":"m-broken"`,
+		"work":    `"on":{"board":"$site","to":"$done"},"bot":"m-worker"`,
+		"gone":    `"on":{"board":"$site","kinds":["card.commented"]},"do":{"add_labels":["$evil"]}`,
+		"poison":  `"on":{"board":"$site","kinds":["card.commented"]},"when":"card.labels[9] == 'a'","bot":"m-news"`,
+		"ask":     `"on":{"board":"$site","to":"$done"},"approve":true,"bot":"m-news"`,
 		"triage":  `"on":{"board":"$site","kinds":["card.labeled"],"actors":["$mona"]},"if":{"labels_all":["$bug"]},"do":{"move":"$ice","assign":["$eve","$left"],"add_labels":["$evil"]}`,
-		"spend":   `"if":{"labels_all":["$old"]},"consume":["$old"],"bot":"chat"`,
-		"missing": `"on":{"board":"$site","to":"$todo"},"if":{"labels_all":["$evil"],"labels_none":["$old"]},"when":"!('$bug' in card.labels)","bot":"chat"`,
+		"spend":   `"if":{"labels_all":["$old"]},"consume":["$old"],"bot":"m-news"`,
+		"missing": `"on":{"board":"$site","to":"$todo"},"if":{"labels_all":["$evil"],"labels_none":["$old"]},"when":"!('$bug' in card.labels) && !('$old' in card.labels)","bot":"m-news"`,
 		"nudge":   `"on":{"board":"$site"},"if":{"columns":["$todo"]},"idle":"3d","do":{"add_labels":["$bug"],"assign":["$mona"],"comment":"@${card.assignees} Any news?"}`,
-		"leave":   `"on":{"board":"$site"},"if":{"columns":["$todo"]},"for":"2d","bot":"chat"`,
-		"weekly":  `"on":{"schedule":"0 9 * * 1","board":"$site"},"if":{"labels_any":["$bug","$old"]},"digest":true,"bot":"chat"`,
+		"leave":   `"on":{"board":"$site"},"if":{"columns":["$todo"]},"for":"2d","bot":"m-news"`,
+		"weekly":  `"on":{"schedule":"0 9 * * 1","board":"$site"},"if":{"labels_any":["$bug","$old"]},"digest":true,"bot":"m-news"`,
 		"sweep":   `"on":{"schedule":"0 9 * * 2","board":"$site"},"do":{"unassign":["$eve"],"remove_labels":["$evil"]}`,
 	} {
-		s.post(s.member, "/subscriptions", `{"name":"`+name+`",`+spec+`}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-`+name+`",`+spec+`}`)
 	}
 	for _, key := range []string{"$one", "$two", "$tri", "$gone"} {
 		s.change(key, `"create":{"board":"$site","column":"$todo","title":"Door","assignees":["$mona"]}`)
@@ -49,8 +54,9 @@ func busyHexSite(t *testing.T) *hexSite {
 	s.change("$gone", `"move":"$done"`)
 	s.change("$gone", `"delete":true`)
 	s.change("$tri", `"comment":"Hello"`)
-	s.post(s.member, "/subscriptions/spend/pause", `{}`)
-	s.do(t, s.member, http.MethodPut, "/bots/broken/pause", `{}`, nil)
+	s.post(s.member, "/subscriptions/m-spend/pause", `{}`)
+	s.do(t, s.member, http.MethodPut, "/bots/m-broken/pause", `{}`, nil)
+	s.do(t, s.member, http.MethodDelete, "/subscriptions/m-gone", "", nil)
 	var held api.Page[api.Effect]
 	s.do(t, s.member, http.MethodGet, "/effects?state=held", "", &held)
 	require.NotEmpty(t, held.Items)
@@ -68,7 +74,7 @@ func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
 		s := busyHexSite(t)
 		v := s.signedIn(s.member)
 		// No link leads a member to a card's page, but its address works.
-		queue := strings.Fields(hexed("/w/acme /w/acme/upcoming /w/acme/runs?all=1 /w/acme/triggers/triage/undo?since=1h /w/acme/triggers/sweep/run-all" +
+		queue := strings.Fields(hexed("/w/acme /w/acme/upcoming /w/acme/runs?all=1 /w/acme/triggers/m-triage/undo?since=1h /w/acme/triggers/m-sweep/run-all" +
 			" /w/acme/cards/key:$one /w/acme/cards/key:$two /w/acme/cards/key:$tri /w/acme/cards/key:$gone"))
 		var all []string
 		toApplication := 0
@@ -80,8 +86,10 @@ func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
 			texts, links := pagetext.Shown(page)
 			all = append(all, texts...)
 			assert.NotContains(t, got.Body, "<b>Eve", queue[i])
+			assert.NotContains(t, strings.Join(texts, ""), "the label a deleted label", queue[i])
 			for _, text := range texts {
-				if pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || strings.ContainsAny(text, "\x1b\u202e") {
+				isForOperators := pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || pagetext.MemberPrefix.MatchString(text)
+				if isForOperators || strings.ContainsAny(text, "\x1b\u202e") {
 					t.Errorf("%s shows %.200q", queue[i], text)
 				}
 			}

@@ -210,6 +210,9 @@ func (d *templatePage) chooseBot(use *editor.BotUse) {
 		d.Bot = names[0]
 	default:
 		question := menuOf("bot", "Which "+use.Noun, names)
+		for i, name := range names {
+			question.Options[i].Text = d.words.Unprefixed(name)
+		}
 		question.Options = append(question.Options, editor.Option{Value: use.Placeholder(), Text: "another " + use.Noun})
 		d.Bot = d.ask(question)
 	}
@@ -381,9 +384,9 @@ func (d *templatePage) add(c *call) (string, error) {
 		names = append(names, s.Name)
 	}
 	if len(names) == 1 {
-		return c.triggerSaved(&saved, "Created "+shownName(&saved)+"."), nil
+		return c.triggerSaved(&saved, "Created "+c.shownName(&saved)+"."), nil
 	}
-	c.say("Created " + strings.Join(names, ", ") + ".")
+	c.say("Created " + strings.Join(c.titles().ofEach(names), ", ") + ".")
 	return c.to("triggers"), nil
 }
 

@@ -25,9 +25,7 @@ func idleWords(e *api.Effect) phrase {
 func (d *cardPage) IdleTimers() (lines []template.HTML) {
 	for _, e := range d.launches {
 		if isIdleTimer(e) {
-			shown := *e
-			shown.Subscription = titlesOf(d.triggers).of(e.Subscription)
-			lines = append(lines, idleWords(&shown).html())
+			lines = append(lines, idleWords(d.titles.inRow(e)).html())
 		}
 	}
 	return lines

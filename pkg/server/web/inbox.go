@@ -168,6 +168,8 @@ func (p *Pages) serveNotifications(c *call) {
 			to = p.public.Add(to)
 		}
 		if item.matches(c.filter("person")) {
+			item.Bot = c.unprefixed(item.Bot)
+			item.Trigger = c.unprefixed(item.Trigger)
 			out = append(out, notification{item.ID, item.Name(), item.Says(), to})
 		}
 	}

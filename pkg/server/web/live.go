@@ -119,6 +119,7 @@ func (w *liveWriter) Write(text []byte) (int, error) {
 
 // news returns what a page has to show after some messages of the API's stream.
 func (p *Pages) news(c *call, board string, text []byte) ([]byte, error) {
+	c.shown = nil       // names may have changed since the stream's last update
 	cards := []string{} // not null: the script looks into it
 	columns, effects := false, false
 	for message := range bytes.SplitSeq(text, []byte("\n\n")) {

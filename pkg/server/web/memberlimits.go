@@ -91,11 +91,3 @@ func (c *call) checkRoom(stored []api.Subscription, adding int) error {
 	detail := fmt.Sprintf("your limit is %s, you have %d, and this template adds %d: %s", wording.Plural(most, "trigger"), have, adding, advice)
 	return &client.Error{Status: http.StatusConflict, Problem: true, Detail: detail}
 }
-
-// ownName returns the name for the visitor's new trigger or bot.
-func (c *call) ownName(name string) string {
-	if c.isMember() {
-		return member.Name(name)
-	}
-	return name
-}

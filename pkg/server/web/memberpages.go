@@ -71,7 +71,7 @@ func (c *call) triggerSummary(d *triggerPage) (*page, error) {
 	}
 	data := &triggerSummary{Subscription: d.Stored, Sentence: styled(d.Rule(&d.Stored.SubscriptionSpec).Sentence()).html(), Log: log}
 	data.Why, err = c.triggerWhy(d.Stored)
-	return &page{Template: "trigger-summary", Title: shownName(d.Stored), Tab: "triggers", Data: data}, err
+	return &page{Template: "trigger-summary", Title: c.shownName(d.Stored), Tab: "triggers", Data: data}, err
 }
 
 // adviceOnWait returns what the visitor can do about a launch that waits. A member can't start a runner.

@@ -54,7 +54,7 @@ func compareListed(a, b foundTrigger) int {
 	if a.Policy != b.Policy && (a.Policy == "" || b.Policy == "") {
 		return cmp.Compare(b.Policy, a.Policy)
 	}
-	return cmp.Or(cmp.Compare(a.Policy, b.Policy), cmp.Compare(a.placeInPolicy(), b.placeInPolicy()), compareShown(shownName(a.Subscription), shownName(b.Subscription)))
+	return cmp.Or(cmp.Compare(a.Policy, b.Policy), cmp.Compare(a.placeInPolicy(), b.placeInPolicy()), compareShown(a.shown, b.shown))
 }
 
 func (t foundTrigger) placeInPolicy() int {

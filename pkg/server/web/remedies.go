@@ -26,7 +26,7 @@ func (c *call) remedy(code string, e *api.Effect) *fix {
 	case waitcause.AtOverview:
 		return link("Open the overview", "overview")
 	case waitcause.AtBot:
-		return link("Open "+e.Bot, "bots", e.Bot)
+		return link("Open "+c.unprefixed(e.Bot), "bots", e.Bot)
 	case waitcause.AtBotSettings:
 		return link("Edit "+e.Bot, "bots", e.Bot, "edit")
 	case waitcause.AtTrigger:

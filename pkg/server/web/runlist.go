@@ -45,9 +45,9 @@ func (p *Pages) runs(c *call) (*page, error) {
 		err = nil
 	}
 	expectCards(c, data.Rows, func(e *api.Effect) string { return e.Card })
-	titles := titlesOf(data.Triggers)
+	titles := c.titlesOf(data.Triggers)
 	for i := range data.Rows {
-		data.Rows[i].Subscription = titles.of(data.Rows[i].Subscription) // no row links to its trigger
+		data.Rows[i] = *titles.inRow(&data.Rows[i]) // no row links to its trigger or its bot
 	}
 	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
 }

@@ -89,10 +89,9 @@ func (p *Pages) run(c *call) (*page, error) {
 	e.Consume = names.Labels(e.Consume)
 	nameDeciders(&e, c)
 	titles := c.titles()
-	shown := e.Effect
-	shown.Subscription = titles.of(e.Subscription)
+	shown := titles.inRow(&e.Effect)
 	data := &runPage{
-		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&shown), Trigger: shown.Subscription, Change: changeWords(&e, names, titles).html(),
+		EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(shown), Trigger: shown.Subscription, Change: changeWords(&e, names, titles).html(),
 	}
 	entries := runlog.Parse(e.Output)
 	ofAgent := runlog.OfAgent(entries)

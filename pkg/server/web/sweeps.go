@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -23,6 +24,9 @@ func (s *sweeps) To(segments ...string) string { return pageURL(s.Tenant, segmen
 func (c *call) sweeps(board string) (*sweeps, error) {
 	s := &sweeps{Tenant: c.Tenant, Board: board, CanEdit: c.canEdit() && !c.isMember()}
 	_, err := c.api.Get(c.Context(), c.path("progress"), nil, &s.BulkProgress)
+	for i := range s.Items {
+		s.Items[i].Title = cmp.Or(s.Items[i].Title, c.unprefixed(s.Items[i].Subscription))
+	}
 	if board != "" {
 		s.Items = slices.DeleteFunc(s.Items, func(p ops.Progress) bool {
 			elsewhere := p.Board != "" && p.Board != board

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -11,12 +12,15 @@ import (
 )
 
 // titles has the titles of a tenant's triggers, by name. Pages show titles, and use names in addresses and forms.
-type titles map[string]string
+type titles struct {
+	byName map[string]string
+	call   *call
+}
 
-func titlesOf(triggers []api.Subscription) titles {
-	found := make(titles)
+func (c *call) titlesOf(triggers []api.Subscription) titles {
+	found := titles{byName: make(map[string]string), call: c}
 	for i := range triggers {
-		found[triggers[i].Name] = triggers[i].Title
+		found.byName[triggers[i].Name] = triggers[i].Title
 	}
 	return found
 }
@@ -24,18 +28,26 @@ func titlesOf(triggers []api.Subscription) titles {
 // titles reads the tenant's titles. After an error, the page shows names.
 func (c *call) titles() titles {
 	triggers, _ := c.triggers()
-	return titlesOf(triggers)
+	return c.titlesOf(triggers)
 }
 
 // titleOf is titles().of for a page that names one trigger.
 func (c *call) titleOf(name string) string {
 	var s api.Subscription
 	_, _ = c.api.Get(c.Context(), c.path("subscriptions", name), nil, &s)
-	return cmp.Or(s.Title, name)
+	return cmp.Or(s.Title, c.unprefixed(name))
 }
 
 // of returns what pages call a trigger: its title, or its name if it has none or was deleted.
-func (t titles) of(name string) string { return cmp.Or(t[name], name) }
+func (t titles) of(name string) string { return cmp.Or(t.byName[name], t.call.unprefixed(name)) }
+
+// inRow returns a copy of a row for display, whose trigger and bot are of no use for addresses.
+func (t titles) inRow(e *api.Effect) *api.Effect {
+	shown := *e
+	shown.Subscription = t.of(e.Subscription)
+	shown.Bot = t.call.unprefixed(e.Bot)
+	return &shown
+}
 
 // ofEach is of for several triggers.
 func (t titles) ofEach(names []string) (shown []string) {
@@ -49,6 +61,10 @@ func (t titles) ofEach(names []string) (shown []string) {
 func (t titles) inChange(e *ops.TimelineEntry) *ops.TimelineEntry {
 	shown := *e
 	shown.Ran = t.of(e.Ran)
+	if e.Report != nil {
+		shown.Report = new(*e.Report)
+		shown.Report.Bot = t.call.unprefixed(e.Report.Bot)
+	}
 	if e.Action == nil {
 		return &shown
 	}
@@ -61,9 +77,12 @@ func (t titles) inChange(e *ops.TimelineEntry) *ops.TimelineEntry {
 }
 
 // shownName returns what pages call a trigger; "" for nil.
-func shownName(s *api.Subscription) string {
+func (c *call) shownName(s *api.Subscription) string {
 	if s == nil {
 		return ""
+	}
+	if s.ByMember && c.isMember() {
+		return cmp.Or(s.Title, member.ShownName(s.Name))
 	}
 	return cmp.Or(s.Title, s.Name)
 }
@@ -74,7 +93,7 @@ func compareShown(a, b string) int { return cmp.Compare(tracker.Fold(a), tracker
 // triggersByTitle reads the tenant's triggers, sorted by what pages call them.
 func (c *call) triggersByTitle() ([]api.Subscription, error) {
 	triggers, err := c.triggers()
-	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(shownName(&a), shownName(&b)) })
+	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(c.shownName(&a), c.shownName(&b)) })
 	return triggers, err
 }
 

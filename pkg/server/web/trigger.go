@@ -114,7 +114,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Base = string(base)
-	pg := &page{Template: "trigger", Title: cmp.Or(shownName(d.Stored), "New trigger"), Tab: "triggers", Scripts: []string{"trigger.js"}, Data: d}
+	pg := &page{Template: "trigger", Title: cmp.Or(c.shownName(d.Stored), "New trigger"), Tab: "triggers", Scripts: []string{"trigger.js"}, Data: d}
 	if d.Note(c.form.fields, true); len(c.form.fields) > 0 {
 		c.form.Problem = "" // each stands at its field
 	}
@@ -299,7 +299,7 @@ func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.triggerSaved(&saved, "Saved "+shownName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
+	return c.triggerSaved(&saved, "Saved "+c.shownName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
 }
 
 // triggerSaved confirms a save, and returns the next page: the list, or the trigger's own page if
@@ -308,7 +308,7 @@ func (c *call) triggerSaved(s *api.Subscription, message string) string {
 	notifies := c.PostForm.Get("next") == "notify"
 	second := c.to("triggers", "new") + "?notify=" + s.Name
 	if len(s.Warnings) > 0 {
-		c.say("Saved " + shownName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes))
+		c.say("Saved " + c.shownName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes))
 		if notifies {
 			c.said.Link = second
 			c.said.Label = "Continue with the notification"
@@ -358,7 +358,7 @@ func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (s
 		if err != nil {
 			return "", err
 		}
-		message := "Created " + shownName(&saved) + "."
+		message := "Created " + c.shownName(&saved) + "."
 		if !coversExistingCards(&s.SubscriptionSpec) {
 			message += " It fires for changes from now on."
 		}

@@ -134,8 +134,8 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	w.Difference = dry.Difference
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
-		w.IfSaved = asSentences(dry.IfSaved)
-		w.IfDeleted = asSentences(dry.IfDeleted)
+		w.IfSaved = c.unprefixedIn(asSentences(dry.IfSaved))
+		w.IfDeleted = c.unprefixedIn(asSentences(dry.IfDeleted))
 	}
 	onPushes := slices.Contains(s.On.Kinds, tracker.KindPushed) // the log may lack those, and the forecast says so
 	switch {

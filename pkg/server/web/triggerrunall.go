@@ -82,12 +82,15 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &runAllPage{Name: shownName(&s), Idle: s.Idle, Does: words.Rule(&s.SubscriptionSpec).Effect().String()}
+	d := &runAllPage{Name: c.shownName(&s), Idle: s.Idle, Does: words.Rule(&s.SubscriptionSpec).Effect().String()}
 	cards, err := c.matching(s.Name)
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status < http.StatusInternalServerError {
 		d.Refusal = refusal(refused)
 	} else if err != nil {
 		return nil, err
+	}
+	for i, line := range cards.Forecast {
+		cards.Forecast[i] = c.unprefixedIn(line)
 	}
 	d.All = c.wantsAll()
 	d.listMatching(c, &cards)

@@ -39,7 +39,7 @@ func (c *call) vocabulary() (*editor.Vocabulary, error) {
 		return nil, err
 	}
 	bots, err := c.bots()
-	return &editor.Vocabulary{Boards: boards, Bots: bots, Names: c.names(), ByMember: c.isMember()}, err
+	return &editor.Vocabulary{Boards: boards, Bots: bots, Names: c.names(), ByMember: c.isMember(), Unprefix: c.unprefixedIn}, err
 }
 
 // triggerRow is a trigger in the list.
@@ -132,6 +132,8 @@ type foundTrigger struct {
 	*api.Subscription
 	cursor string
 	marks  []string
+	// shown is what the list calls it.
+	shown string
 }
 
 func triggerPageAt(cursor string) url.Values {
@@ -153,7 +155,7 @@ func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
 			}
 			l.policies[s.Policy] = l.policies[s.Policy].with(s)
 			if len(l.Filter) == 0 || l.passes(s) {
-				found = append(found, foundTrigger{s, cursor, l.Marks(&s.SubscriptionSpec)})
+				found = append(found, foundTrigger{s, cursor, l.Marks(&s.SubscriptionSpec), c.shownName(s)})
 			}
 		}
 		cursor = subs.Next
@@ -191,7 +193,7 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		s := found[i].Subscription
 		t := l.Rule(&s.SubscriptionSpec)
 		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: styled(t.Gist()).html(), Whole: t.Sentence().String(), Steps: len(t.Then()), Stats: byName[s.Name], Change: "pause"}
-		row.Title = shownName(s)
+		row.Title = found[i].shown
 		row.Managed = s.ManagedByFile
 		row.Policy = s.Policy
 		row.ByMember = s.ByMember
@@ -277,7 +279,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 	if _, err := c.api.Get(c.Context(), at(), nil, &s); err != nil {
 		return "", err
 	}
-	shown := shownName(&s)
+	shown := c.shownName(&s)
 	switch change {
 	case "pause", "disable", "enable":
 		var changed api.Subscription

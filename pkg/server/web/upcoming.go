@@ -181,7 +181,7 @@ func (d *upcomingPage) readMenus(c *call) error {
 	d.Boards = boardOptions(boards)
 	triggers, err := c.triggersByTitle()
 	for i := range triggers {
-		d.Triggers = append(d.Triggers, option{triggers[i].Name, shownName(&triggers[i])})
+		d.Triggers = append(d.Triggers, option{triggers[i].Name, c.shownName(&triggers[i])})
 	}
 	d.findExample(c, triggers)
 	return err
@@ -260,13 +260,17 @@ func (d *cardPage) readNext(c *call) error {
 
 func actsByTime(s *trigger.SubscriptionSpec) bool { return s.Timed() || (s.Sweeps() && !s.Digest) }
 
-// TriggerTitle returns what pages call a trigger.
-func (d *cardPage) TriggerTitle(name string) string {
-	if at := slices.IndexFunc(d.triggers, func(s api.Subscription) bool { return s.Name == name }); at >= 0 {
-		return shownName(&d.triggers[at])
+// PlanNotes returns a plan's notes with the names that the visitor knows.
+func (v *view) PlanNotes(p *plan.Plan) []string {
+	notes := p.NotesNaming(v.call.cardName)
+	for i, note := range notes {
+		notes[i] = v.call.unprefixedIn(note)
 	}
-	return name
+	return notes
 }
+
+// TriggerTitle returns what pages call a trigger.
+func (d *cardPage) TriggerTitle(name string) string { return d.titles.of(name) }
 
 // readPlan plans the board as if the template were added, if that has a timer or a sweep.
 func (d *templatePage) readPlan(c *call) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -11,8 +12,8 @@ import (
 // memberSummary describes a problem of the members in words that an application can show to its customer. It quotes
 // no error, because that may have an id, a secret of the webhook or advice for an operator.
 func (t *Trouble) memberSummary() string {
-	rule := "the trigger “" + cmp.Or(t.SubscriptionTitle, t.Subscription) + "”"
-	webhook := "the webhook “" + t.Bot + "”"
+	rule := "the trigger “" + cmp.Or(t.SubscriptionTitle, member.ShownName(t.Subscription)) + "”"
+	webhook := "the webhook “" + member.ShownName(t.Bot) + "”"
 	switch {
 	case t.Kind == TroubleSubscriptionFails, t.Reason == trigger.ReasonPoison:
 		return "the condition of " + rule + " can't be evaluated"

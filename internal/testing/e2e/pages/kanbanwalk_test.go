@@ -180,7 +180,7 @@ func (k *kanban) assertReadable(t *testing.T, where string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		text = k.cardAddress.ReplaceAllString(text, "")
-		if pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) {
+		if pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || pagetext.MemberPrefix.MatchString(text) {
 			t.Errorf("%s shows %.200q", where, text)
 		}
 	}

@@ -32,7 +32,7 @@ run(async () => {
       await saveRule({ bot: "m-zapier" });
       await edit(card, { list: doing.id });
       await eventually(async () => assert.equal((await admin("GET", "effects?state=failed")).items.length, 2));
-      await shows("requests to the webhook “m-zapier” have failed with status 404");
+      await shows("requests to the webhook “zapier” have failed with status 404");
 
       const { items: [failed] } = await member("GET", "effects?state=failed&subscription=m-rule");
       await member("POST", `effects/${encodeURIComponent(failed.id)}/discard`, {});

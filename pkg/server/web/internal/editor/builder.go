@@ -354,7 +354,7 @@ func (b *Builder) name() string {
 			break
 		}
 	}
-	does := strings.TrimPrefix(s.BotID, member.NamePrefix)
+	does := member.ShownName(s.BotID)
 	if use := b.NewBot(); use != nil {
 		does = use.name
 	}

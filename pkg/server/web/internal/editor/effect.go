@@ -179,7 +179,7 @@ func (b *Builder) effectMenu() (menu []Option) {
 		}
 		bots := b.BotsFor(use)
 		for _, name := range bots {
-			menu = append(menu, Option{name, verb + name})
+			menu = append(menu, Option{name, verb + b.Unprefixed(name)})
 		}
 		mayAdd := !b.ByMember || use != useLaunch
 		if len(bots) > 0 && use.TakesAddress() {

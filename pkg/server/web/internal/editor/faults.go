@@ -48,7 +48,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	case strings.HasSuffix(name, ".unassign"):
 		return "The same person can’t be assigned and unassigned.", false
 	case name != "" && name == actionPath.FindString(name):
-		return "This never happens, because " + s.BotID + " does not report its runs. Empty these fields, or choose another bot.", false
+		return "This never happens, because " + b.Unprefixed(s.BotID) + " does not report its runs. Empty these fields, or choose another bot.", false
 	case name == "for" && badDuration == nil:
 		return "A duration needs a state that lasts, such as a column or a label. It can’t depend on where the card came from, or on who changed it.", false
 	case name == "name" || name == "etag": // the page says what they are about
@@ -132,7 +132,7 @@ var opaqueID = lazyregexp.MustCompile(`(?i)\b[0-9a-f][0-9a-f-]{23,}\b`)
 
 // withNames returns a message of the API with names for such ids of boards, and of a board's columns, labels and people.
 func (v *Vocabulary) withNames(board, message string) string {
-	return opaqueID.ReplaceAllStringFunc(message, func(id string) string {
+	return opaqueID.ReplaceAllStringFunc(v.Unprefixed(message), func(id string) string {
 		if names := v.namesOn(id); names.Declared() {
 			return names.Board()
 		}

@@ -61,7 +61,7 @@ func (b *Builder) ForVisitor(lines []string) []string {
 	}
 	out := make([]string, len(lines))
 	for i, text := range lines {
-		out[i] = memberTerms.Replace(text)
+		out[i] = memberTerms.Replace(b.Unprefixed(text))
 	}
 	return out
 }

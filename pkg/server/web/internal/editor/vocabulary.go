@@ -2,7 +2,6 @@ package editor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/internal/rule/words"
@@ -28,6 +27,8 @@ type Vocabulary struct {
 	Names tracker.NameSource
 	// ByMember is set if the trigger that is being edited belongs to the members.
 	ByMember bool
+	// Unprefix returns a name or a sentence with the names of triggers and bots as the visitor reads them. It may be nil.
+	Unprefix func(text string) string
 	// LimitedRuns is set if runs_per_month applies to the members' triggers.
 	LimitedRuns bool
 	// Features limit the menus.
@@ -68,10 +69,18 @@ func (v *Vocabulary) TitleOf(name string) string {
 	return ""
 }
 
+// Unprefixed calls Unprefix, if that is set.
+func (v *Vocabulary) Unprefixed(text string) string {
+	if v.Unprefix == nil {
+		return text
+	}
+	return v.Unprefix(text)
+}
+
 // Mentions returns what a sentence calls each of the named triggers.
 func (v *Vocabulary) Mentions(names []string) (out []string) {
 	for _, name := range names {
-		out = append(out, wording.Trigger(name, v.TitleOf(name)))
+		out = append(out, wording.Trigger(v.Unprefixed(name), v.TitleOf(name)))
 	}
 	return out
 }
@@ -121,11 +130,12 @@ func (v *Vocabulary) BoardNamed(name string) *tracker.Board {
 func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	board := v.BoardNamed(s.On.BoardID)
 	names := words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true}
+	names.BotName = v.Unprefixed(s.BotID)
 	if bot := v.botNamed(s.BotID); bot != nil {
 		names.BotTitle = bot.Title
 		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
 		if bot.ByMember {
-			names.BotName = strings.TrimPrefix(bot.Name, member.NamePrefix)
+			names.BotName = member.ShownName(bot.Name)
 		}
 	}
 	return words.Of(s, names)

@@ -1,0 +1,59 @@
+package web
+
+import (
+	"net/http"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	chat "github.com/triggerd/triggerd/internal/service/message"
+)
+
+func TestMessagesLeaveOutThePrefixOfMembersTriggers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
+		s.post(s.editor, "/bots", `{"name":"ops","kind":"slack","url":"https://slack.example/ops"}`)
+		const digest = `"on":{"schedule":"0 9 1 6 *","board":"$site"},"digest":true`
+		s.post(s.member, "/subscriptions", `{"name":"m-weekly",`+digest+`,"bot":"chat"}`)
+		s.post(s.editor, "/subscriptions", `{"name":"m-and-a",`+digest+`,"bot":"ops"}`)
+		s.post(s.editor, "/subscriptions/m-weekly/run", `{}`)
+		s.post(s.editor, "/subscriptions/m-and-a/run", `{}`)
+
+		theirs := s.take("chat")
+		require.Len(t, theirs, 1)
+		assert.Regexp(t, `^\*weekly\*: 1 card\n`, chat.Slack(&theirs[0]))
+		assert.Regexp(t, `^weekly: 1 card\n`, chat.Plain(&theirs[0]))
+		assert.Equal(t, "m-weekly", theirs[0].Subscription.Name)
+		operators := s.take("ops")
+		require.Len(t, operators, 1)
+		assert.Regexp(t, `^\*m-and-a\*: 1 card\n`, chat.Slack(&operators[0]))
+	})
+}
+
+func TestOnlyMembersReadTheirNamesWithoutThePrefix(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.editor, "/bots", `{"name":"m-pesa","url":"https://app.example/pay","for_members":true}`)
+		s.post(s.member, "/bots", `{"name":"m-zapier","url":"https://customer.example"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","kinds":["card.created"]},"bot":"m-zapier"}`)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"m-zapier is down"}`)
+
+		customer := s.signedIn(s.member)
+		runs := customer.get(t, "/w/acme/runs?bot=m-zapier&trigger=m-tell").Body
+		assert.Contains(t, runs, "<td>zapier</td>")
+		assert.Contains(t, runs, `<option value="m-zapier" selected>zapier</option>`)
+		assert.Contains(t, runs, `<option value="m-tell" selected>tell</option>`)
+		assert.Contains(t, runs, ">m-pesa</option>", "the operator has chosen that name")
+		assert.Contains(t, runs, ">m-zapier is down</a>", "a card's title stays")
+		assert.Contains(t, s.signedIn(s.editor).get(t, "/w/acme/runs").Body, "<td>m-zapier</td>")
+
+		paused := customer.post(t, "/w/acme/bots/m-zapier/pause")
+		require.Equal(t, http.StatusOK, paused.Status)
+		assert.Contains(t, paused.Body, ">zapier is paused. Its launches wait.")
+	})
+}
