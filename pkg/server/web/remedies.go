@@ -28,7 +28,7 @@ func (c *call) remedy(code string, e *api.Effect) *fix {
 	case waitcause.AtBot:
 		return link("Open "+c.unprefixed(e.Bot), "bots", e.Bot)
 	case waitcause.AtBotSettings:
-		return link("Edit "+e.Bot, "bots", e.Bot, "edit")
+		return link("Edit "+c.unprefixed(e.Bot), "bots", e.Bot, "edit")
 	case waitcause.AtTrigger:
 		return link("Open the trigger", "triggers", e.Subscription)
 	case waitcause.AtCard:
