@@ -125,6 +125,7 @@ func startCountedTenant(t *testing.T, boards, people int) *countedTenant {
 		p.Launcher = enginetest.LauncherFunc(enginetest.AcceptsAll)
 		p.Settled = nil
 	})
+	c.server.engine.Fleet.Stop() // its periodic health check lists the boards
 	return c
 }
 

@@ -72,6 +72,8 @@ func newCommunity(t *testing.T, p communityParams) *community {
 			params.Launcher = p.launch
 		}
 	})
+	// A fetch gets nothing until the worker's first round has ended.
+	require.Eventually(t, func() bool { return c.server.engine.Worker.Rounds() > 1 }, servertest.Wait, servertest.Tick)
 	c.admin = c.token(t, "")
 	bot, err := c.Mem.Bots().Get(t.Context(), "acme", servertest.BotID)
 	require.NoError(t, err)

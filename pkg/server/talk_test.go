@@ -287,10 +287,14 @@ func (b *talk) pull(t *testing.T, name, fields string) <-chan pulled {
 	return runs
 }
 
+// succeed ends a run. It returns in a later millisecond, because a story is ordered by stored times.
 func (b *talk) succeed(t *testing.T, run pulled) {
 	t.Helper()
 	run.end <- nil
-	require.Eventually(t, func() bool { return b.rowOf(t, run.LaunchBody).Outcome == trigger.OutcomeSucceeded }, servertest.Wait, servertest.Tick)
+	require.Eventually(t, func() bool {
+		row := b.rowOf(t, run.LaunchBody)
+		return row.Outcome == trigger.OutcomeSucceeded && b.Mem.Now().Sub(row.DoneAt) >= time.Millisecond
+	}, servertest.Wait, servertest.Tick)
 }
 
 func TestW16_ACommentAfterTheLastTurnStartsANewRun(t *testing.T) {
