@@ -105,8 +105,9 @@ func setsDue(text string) string {
 	if date, err := duedate.Parse(text); err == nil && date == "" {
 		return "remove the due date"
 	}
-	if _, err := duration.Parse(text); err == nil {
-		return "set the due date " + text + " ahead"
+	span := duedate.Span(text)
+	if _, err := duration.Parse(span); err == nil {
+		return "set the due date " + span + " ahead"
 	}
 	return "set the due date to " + text
 }

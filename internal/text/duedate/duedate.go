@@ -56,6 +56,12 @@ func Resolve(text string, from time.Time) (string, error) {
 	return from.In(time.FixedZone("", offset)).Add(ahead).Format(time.DateOnly), nil
 }
 
+// Span returns the duration in a time ahead: "3 days" for "in 3 days", and "2w" for "+2w".
+func Span(text string) string {
+	text = strings.ToLower(strings.TrimSpace(text))
+	return strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(text, "in"), "+"))
+}
+
 func parseAhead(text string) (time.Duration, error) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	switch text {
@@ -64,7 +70,7 @@ func parseAhead(text string) (time.Duration, error) {
 	case "tomorrow":
 		return duration.Day, nil
 	}
-	ahead, err := duration.Parse(strings.TrimPrefix(strings.TrimPrefix(text, "in"), "+"))
+	ahead, err := duration.Parse(Span(text))
 	switch {
 	case err != nil || ahead < 0:
 		return 0, errRelative
