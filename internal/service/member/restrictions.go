@@ -1,9 +1,9 @@
 package member
 
 import (
-	"cmp"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -17,7 +17,7 @@ func Restricts(limits trigger.MemberLimits) bool {
 }
 
 // NamePrefix keeps a file from taking over a member's trigger or bot by accident.
-const NamePrefix = "m-"
+const NamePrefix = display.MemberPrefix
 
 // Name returns the name that the editor gives to a member's trigger or bot. It leaves room for a number.
 func Name(name string) string {
@@ -33,4 +33,4 @@ func Name(name string) string {
 }
 
 // ShownName returns the name of a members' trigger or bot as members read it.
-func ShownName(name string) string { return cmp.Or(strings.TrimPrefix(name, NamePrefix), name) }
+func ShownName(name string) string { return display.Unprefixed(name) }

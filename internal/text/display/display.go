@@ -23,6 +23,12 @@ const (
 	DeletedCard   = "a deleted card"
 )
 
+// MemberPrefix begins the stored names of members' triggers and bots.
+const MemberPrefix = "m-"
+
+// Unprefixed returns the name of a members' trigger or bot as members read it.
+func Unprefixed(name string) string { return cmp.Or(strings.TrimPrefix(name, MemberPrefix), name) }
+
 // Names has the display names of one board. The zero value returns ids.
 type Names struct {
 	source  tracker.NameSource

@@ -57,3 +57,14 @@ func TestOnlyMembersReadTheirNamesWithoutThePrefix(t *testing.T) {
 		assert.Contains(t, paused.Body, ">zapier is paused. Its launches wait.")
 	})
 }
+
+func TestATextNamesAMembersTriggerWithoutThePrefix(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.member, "/subscriptions", `{"name":"m-finish","on":{"board":"$site","kinds":["card.created"]},"do":{"move":"$done"}}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$done"},"bot":"chat","args":{"text":"${actor.display_name} did it"}}`)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
+		assert.Equal(t, []string{"finish did it"}, s.slack())
+	})
+}

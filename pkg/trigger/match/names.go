@@ -35,7 +35,12 @@ func namesField(ids func(*tracker.Snapshot) []string, named func(display.Names, 
 }
 
 func actorDisplayName(e *trigger.Event) string {
-	actor := display.On(e.Names, e.BoardID).Actor(e.Actor)
+	names := display.On(e.Names, e.BoardID)
+	actor := names.Actor(e.Actor)
+	byTrigger := e.Action != nil && actor.Kind == tracker.ActorSystem
+	if byTrigger && names.Declared() {
+		actor.Name = display.Unprefixed(actor.Name)
+	}
 	return cmp.Or(actor.Name, actor.Login(), tracker.NameOf(actor.ID))
 }
 
