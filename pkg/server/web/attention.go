@@ -56,6 +56,8 @@ type waiting struct {
 	Other []otherProblem
 	// RunLimit tells a member that their triggers fire nothing. The others find that in Other.
 	RunLimit string
+	// Stalled has a member's bots that fail or are paused. The others find those in Late and Other.
+	Stalled []*botRow
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
 	// Failed is how many failed launches match the filter.
@@ -196,6 +198,12 @@ func (p *Pages) attention(c *call) (*page, error) {
 	}
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
+	}
+	if len(data.Filter) == 0 {
+		if data.Stalled, err = c.membersStalledBots(data.Bots); err != nil {
+			return nil, err
+		}
+		data.All.Count += len(data.Stalled)
 	}
 	if data.Ask, err = c.ask(data, list.Causes); err != nil {
 		return nil, err

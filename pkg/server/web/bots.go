@@ -149,29 +149,39 @@ func (b *botRow) HeaderLines() string {
 	return strings.TrimSpace(lines.String())
 }
 
-func (p *Pages) bots(c *call) (*page, error) {
-	bots, err := c.bots()
-	if err != nil {
-		return nil, err
-	}
+// botRows reads the health of bots.
+func (c *call) botRows(bots []api.Bot) (rows []*botRow, _ error) {
 	var health api.BotsHealth
 	if _, err := c.api.Get(c.Context(), c.path("bot-health"), nil, &health); err != nil {
 		return nil, err
 	}
-	data := struct {
-		Rows    []*botRow
-		Failing int
-	}{}
 	for _, b := range bots {
 		row := &botRow{Bot: b}
 		if i := slices.IndexFunc(health.Items, func(h ops.BotHealth) bool { return h.Bot == b.Name }); i >= 0 {
 			row.Health = health.Items[i]
 		}
 		row.namePauser(c)
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+func (p *Pages) bots(c *call) (*page, error) {
+	bots, err := c.bots()
+	if err != nil {
+		return nil, err
+	}
+	data := struct {
+		Rows    []*botRow
+		Failing int
+	}{}
+	if data.Rows, err = c.botRows(bots); err != nil {
+		return nil, err
+	}
+	for _, row := range data.Rows {
 		if row.Health.State == ops.BotFails {
 			data.Failing++
 		}
-		data.Rows = append(data.Rows, row)
 	}
 	return &page{Template: "bots", Title: "Bots", Tab: "bots", Data: data}, nil
 }
