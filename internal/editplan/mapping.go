@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,6 +30,10 @@ func IsOpen(card *tracker.Card) bool { return card.Upstream.Facts[FactState].Val
 
 // StoreFact stores a fact, and a state as StateOf reads it.
 func StoreFact(up *tracker.Upstream, key string, f tracker.Fact) {
+	closesIssue := key == FactState && f.Value != "" && up.Facts[FactState].Value == ""
+	if closesIssue { // a comparison skips finished cards, so it would never remove the mark
+		retired.Forget(up)
+	}
 	switch {
 	case key != FactState:
 	case f.Value == StateNotPlanned:

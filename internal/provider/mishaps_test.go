@@ -138,3 +138,18 @@ func TestARepositoryIsRetiredUntilItReturns(t *testing.T) {
 		require.Empty(p.t, p.state().Follow.Notes)
 	})
 }
+
+func TestAnIssueThatClosesBeforeTheComparisonDoesNotStayRetired(t *testing.T) {
+	withIssue(t, func(p *polled, issue *giteatest.Issue) {
+		p.Set(p.t, "archived", true)
+		p.after(time.Hour)
+		require.True(p.t, retired.Is(p.card(issue)))
+
+		p.Set(p.t, "archived", false)
+		issue.Edit(p.t, giteatest.Writer, giteatest.Object{"state": "closed"})
+		p.after(time.Minute)
+		require.Equal(p.t, "done", p.card(issue).ColumnID)
+		p.after(time.Hour)
+		require.False(p.t, retired.Is(p.card(issue)), "its timers would wait forever")
+	})
+}

@@ -16,6 +16,13 @@ const marked = "true"
 // Is reports whether a card has the mark.
 func Is(card *tracker.Card) bool { return card.Upstream.Facts[fact].Value == marked }
 
+// Forget removes the mark from a card's mirror. A dormant card stays dormant.
+func Forget(up *tracker.Upstream) {
+	if up.Facts[fact].Value == marked {
+		delete(up.Facts, fact)
+	}
+}
+
 // Mark returns the change that sets or clears the mark. It has no event.
 func Mark(on bool) tracker.Changer {
 	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
@@ -23,7 +30,7 @@ func Mark(on bool) tracker.Changer {
 			return nil, nil, nil
 		}
 		if !on {
-			delete(card.Upstream.Facts, fact)
+			Forget(&card.Upstream)
 			return card, nil, nil
 		}
 		if card.Upstream.Facts == nil {
