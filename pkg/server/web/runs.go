@@ -10,11 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 func (p *Pages) runRoutes() {
@@ -88,6 +90,7 @@ func (p *Pages) run(c *call) (*page, error) {
 	names := c.names().On(e.Event.BoardID)
 	e.Consume = names.Labels(e.Consume)
 	nameDeciders(&e, c)
+	nameBotsPauser(&e, c)
 	titles := c.titles()
 	shown := titles.inRow(&e.Effect)
 	data := &runPage{
@@ -125,6 +128,17 @@ func nameDeciders(e *api.EffectDetail, c *call) {
 	}
 	if e.Run != nil && e.Run.StopBy != "" {
 		e.Run.StopBy = named(e.Run.StopBy)
+	}
+}
+
+// nameBotsPauser replaces the person who has paused a launch's bot by their display name. After an error, the id stays.
+func nameBotsPauser(e *api.EffectDetail, c *call) {
+	if e.Wait != string(waitcause.BotPaused) {
+		return
+	}
+	var health ops.BotHealth
+	if _, err := c.api.Get(c.Context(), c.path("bots", e.Bot, "health"), nil, &health); err == nil && health.By != "" {
+		e.Waits = strings.Replace(e.Waits, wording.Who(health.By), c.who(health.By), 1)
 	}
 }
 
