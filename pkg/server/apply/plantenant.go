@@ -153,7 +153,8 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 	old := config.ByName(stored)
 	for i := range stored {
 		v, name := &stored[i], tracker.NameOf(trigger.KeyOf(&stored[i]).ID)
-		if k.Switch != nil && *k.Switch(v).Disabled || slices.ContainsFunc(items, func(it item) bool { return it.name == name }) {
+		isDisabled := k.Switch != nil && *k.Switch(v).Disabled
+		if isDisabled || slices.ContainsFunc(items, func(it item) bool { return it.name == name }) {
 			continue // it needs no column, or the file says which
 		}
 		if ofTriggers && t.policy.drops(trigger.KeyOf(v).ID) {

@@ -49,7 +49,9 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 			if !row.ListedWithCard() {
 				continue
 			}
-			if !row.Job().ForBot() && row.State != trigger.StateWaiting || row.Event.BoardID != v.Board.ID || row.State == trigger.StateFailed && !row.NeedsRetry() {
+			launchesOrWaits := row.Job().ForBot() || row.State == trigger.StateWaiting
+			needsNoRetry := row.State == trigger.StateFailed && !row.NeedsRetry()
+			if !launchesOrWaits || row.Event.BoardID != v.Board.ID || needsNoRetry {
 				continue
 			}
 			if state != "" {
