@@ -108,7 +108,7 @@ func TestA2_AnOpposingActionWaitsForAPacedOne(t *testing.T) {
 
 				enginetest.Pass(2 * time.Minute)
 				require.Equal(t, c.cardsAhead*triggers+1, w.applied(true))
-				card, err := w.store.CardGet(t.Context(), tenant, id)
+				card, err := tracker.CardGet(t.Context(), w.store, tenant, id)
 				require.NoError(t, err)
 				require.Equal(t, []string{"last"}, card.Labels)
 			})
