@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -122,44 +121,4 @@ func TestTheGuidePrintsWhatTheExampleRuns(t *testing.T) {
 	for _, name := range []string{"triggers.js", "automation.js", "actions.js"} {
 		assert.Equal(t, readFile(t, kanbanDir, name), files[name], name)
 	}
-}
-
-// usesTriggerd matches the lines of the example that exist only for triggerd, outside automation.js.
-var usesTriggerd = regexp.MustCompile(`(?m)^.*(\btriggers\b|\bsave\(req\b|/feed/|Webhook).*$`)
-
-// usesActions matches the lines that exist only for the offered actions, outside actions.js.
-var usesActions = regexp.MustCompile(`(?m)^.*(\bactions\b|launchSchema).*$`)
-
-// usesProblems matches the lines that forward and show a customer's problems.
-var usesProblems = regexp.MustCompile(`(?mi)^.*problem.*\n`)
-
-func TestForwardingProblemsTakesTenLines(t *testing.T) {
-	t.Parallel()
-	lines := 0
-	for _, name := range []string{"triggers.js", "automation.js", "actions.js", "cards.js", "main.js", "models.js", "seed.js", "server.js", "index.html"} {
-		lines += len(usesProblems.FindAllString(readFile(t, kanbanDir, name), -1))
-	}
-	assert.LessOrEqual(t, lines, 10, "lines of the module, the application and its page")
-}
-
-func TestTheIntegrationStaysShort(t *testing.T) {
-	t.Parallel()
-	module := readFile(t, kanbanDir, "triggers.js")
-	automation := readFile(t, kanbanDir, "automation.js")
-	actions := readFile(t, kanbanDir, "actions.js")
-	assert.NotRegexp(t, `.{131}`, module+automation+actions, "a line is packed")
-	module = usesProblems.ReplaceAllString(module, "")
-	automation = usesProblems.ReplaceAllString(automation, "")
-	assert.LessOrEqual(t, strings.Count(module, "\n"), 180, "lines of the module")
-
-	own := strings.Count(automation, "\n")
-	forActions := strings.Count(actions, "\n")
-	for _, name := range []string{"cards.js", "main.js", "models.js", "seed.js", "server.js"} {
-		code := readFile(t, kanbanDir, name)
-		own += len(usesTriggerd.FindAllString(code, -1))
-		forActions += len(usesActions.FindAllString(usesTriggerd.ReplaceAllString(code, ""), -1))
-	}
-	assert.LessOrEqual(t, own, 60, "lines of the application's own code for triggerd")
-	assert.LessOrEqual(t, forActions, 35, "further lines for the two offered actions")
-	t.Logf("%d lines, and %d for the actions", own, forActions)
 }

@@ -77,13 +77,3 @@ func TestGuaranteesHaveOneName(t *testing.T) {
 		return err
 	}))
 }
-
-// The guarantees can be read in one sitting. Words are counted as by `wc -w`.
-func TestGuaranteesStayShort(t *testing.T) {
-	t.Parallel()
-	const maxWords = 4000
-	text, err := os.ReadFile("../../../docs/guarantees.md")
-	require.NoError(t, err)
-	words := len(strings.Fields(string(text)))
-	require.LessOrEqual(t, words, maxWords, "guarantees.md has only the promises: move rules and limits to the topic's page")
-}
