@@ -29,6 +29,9 @@ const (
 // earlier one, so none is missed on its way (docs/ops/backup.md#the-archive-format).
 var dumpedLast = []string{collEffects, collCards, collBoardOutbox, collBoardLists, collBoards, collBots, collHooks, collProjections, collSubscriptions, collEvents, collTenants}
 
+// outboxColls are written by applications, which keep running during triggerd's maintenance.
+var outboxColls = []string{collOutbox, collCardOutbox, collBoardOutbox}
+
 // Dump calls put for each document of each collection, for `triggerd backup`. It reports whether they
 // are from one snapshot. A replica set keeps a snapshot for five minutes by default; after that, and on
 // other deployments, Dump reads the current documents.
@@ -134,7 +137,7 @@ func (d *dump) page(ctx context.Context, coll string, filter bson.D, order int) 
 
 // Load fills an empty database with documents that Dump of either store returned, for `triggerd restore`.
 // It builds the indexes and calls finish. Until it has succeeded, Connect rejects the database, and
-// another Load starts over.
+// another Load starts over. The outboxes may have documents: Load keeps them, and adds those that are missing.
 func Load(ctx context.Context, p Params, documents func(put func(collection string, doc []byte) error) error, finish func(context.Context, trigger.Store) error) error {
 	p.command = commandRestore
 	s, err := Connect(ctx, p)
@@ -175,12 +178,13 @@ type load struct {
 }
 
 // begin marks the database as unfinished if it is empty, and empties it if an earlier Load left it unfinished.
+// It ignores the outboxes.
 func (l *load) begin(ctx context.Context) error {
 	names, err := l.collections(ctx)
 	if err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return name == collSchema })
+	names = slices.DeleteFunc(names, func(name string) bool { return name == collSchema || slices.Contains(outboxColls, name) })
 	marker := bson.D{{Key: "_id", Value: formatKey}}
 	own := bson.D{{Key: "$set", Value: formatMarker{Key: formatKey, Format: storeformat.Current, Unfinished: commandRestore, Owner: l.owner}}}
 	again, err := l.updateOne(ctx, collSchema, append(marker, bson.E{Key: "unfinished", Value: commandRestore}), own)
@@ -195,7 +199,7 @@ func (l *load) begin(ctx context.Context) error {
 		} else if found, err := l.contains(ctx, l.db, coll, bson.D{}); err != nil {
 			return err
 		} else if found {
-			return fmt.Errorf("the database %s is not empty: the collection %s has documents. Nothing was changed. Choose another with --database, or drop its collections", l.db.Name(), coll)
+			return fmt.Errorf("the database %s is not empty: the collection %s has documents. Nothing was changed. Choose another with --database, or drop its collections except the outboxes", l.db.Name(), coll)
 		}
 	}
 	if err := l.markFormat(ctx); err != nil {
@@ -234,14 +238,23 @@ func (l *load) flush(ctx context.Context) error {
 		return err
 	}
 	for docs := range slices.Chunk(l.batch, dumpPage) {
-		octx, cancel := l.op(ctx)
-		_, err := l.db.Collection(l.coll).InsertMany(octx, docs)
-		cancel()
-		if err != nil {
+		if err := l.insert(ctx, docs); err != nil {
 			return fmt.Errorf("restore %s: %w", l.coll, err)
 		}
 	}
 	l.batch = nil
 	l.bytes = 0
 	return nil
+}
+
+// insert skips the documents of an outbox whose ids exist. The existing ones may have been corrected since the backup.
+func (l *load) insert(ctx context.Context, docs []bson.Raw) error {
+	ctx, cancel := l.op(ctx)
+	defer cancel()
+	isOutbox := slices.Contains(outboxColls, l.coll)
+	_, err := l.db.Collection(l.coll).InsertMany(ctx, docs, options.InsertMany().SetOrdered(!isOutbox))
+	if isOutbox && onlyDuplicates(err) {
+		return nil
+	}
+	return err
 }

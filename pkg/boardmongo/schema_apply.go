@@ -119,8 +119,7 @@ func (s *Store) indexesCreate(ctx context.Context, coll string, models ...mongo.
 // OutboxIndexesRestore implements cardoutbox.Store. Applications write to the outboxes, and their object mappers drop
 // the indexes that they don't know.
 func (s *Store) OutboxIndexesRestore(ctx context.Context) (created []string, err error) {
-	outboxes := []string{collOutbox, collCardOutbox, collBoardOutbox}
-	wanted := slices.DeleteFunc(indexes(), func(ix index) bool { return !slices.Contains(outboxes, ix.coll) })
+	wanted := slices.DeleteFunc(indexes(), func(ix index) bool { return !slices.Contains(outboxColls, ix.coll) })
 	there, err := s.indexNames(ctx, schema{indexes: wanted})
 	if err != nil {
 		return nil, err
@@ -210,8 +209,8 @@ func (s *Store) schemaCheck(ctx context.Context, sc schema) ([]SchemaIndex, erro
 			continue
 		}
 		// A listed index may still be under construction. A query that names
-		// it is refused until it is ready.
-		_, err := findAll[struct{}](ctx, s, ix.coll, bson.D{}, options.Find().SetHint(ix.name).SetLimit(1).SetProjection(asc("_id")))
+		// it is refused until it is ready. The result is not decoded, because an outbox's ids have any type.
+		_, err := findEach(ctx, s, ix.coll, bson.D{}, rawOf, options.Find().SetHint(ix.name).SetLimit(1).SetProjection(asc("_id")))
 		switch {
 		case hasCode(err, codeBadValue):
 			out[i].Status = SchemaNotReady
