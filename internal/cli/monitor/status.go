@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
@@ -219,33 +220,31 @@ func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, selector string) error 
 	return output.PrintTrouble(w, t.Severity != ops.SeverityInfo, what, commands...)
 }
 
-// advise returns the commands that show or fix a trouble, and adapts its cause to the terminal.
+// advise returns the commands that show or fix a trouble, and adapts its cause to the terminal. The table of
+// problems has the commands that don't depend on the trouble's details.
 func advise(t *ops.Trouble, selector string) (commands []string) {
-	show := "launches show " + trigger.ShortID(t.Effect)
+	placeholders := strings.NewReplacer("{launch}", trigger.ShortID(t.Effect), "{selector}", selector,
+		"{tenant}", t.Tenant, "{trigger}", t.Subscription, "{bot}", t.Bot, "{connection}", t.Hook)
+	for _, command := range problemkind.Of(string(t.Kind)).Commands {
+		commands = append(commands, placeholders.Replace(command))
+	}
 	switch t.Kind {
-	case ops.TroubleNoReplica:
-		return []string{"serve"}
 	case ops.TroubleReference:
 		for _, of := range [][2]string{{t.Subscription, "triggers"}, {t.Projection, "projections"}, {t.Hook, "connections"}} {
 			if of[0] != "" {
 				return []string{of[1] + " edit " + of[0] + " " + flagFor(t.Cause)}
 			}
 		}
-	case ops.TroubleLog:
-		return []string{"tenants show " + t.Tenant}
-	case ops.TroubleUnlogged:
-		return []string{"fsck"}
 	case ops.TroubleFailed:
 		if t.Reason == trigger.ReasonPoison {
-			return []string{show}
+			return commands
 		}
-		commands = []string{show}
 		replay := "launches retry --all --state failed " + selector
 		if t.Webhooks {
 			return append(commands, replay)
 		}
 		if t.Hook != "" {
-			return []string{show, "connections check " + t.Hook, replay}
+			return append(commands, "connections check "+t.Hook, replay)
 		}
 		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
 			t.Cause += ". Give the bot's token that access on GitHub, then retry"
@@ -256,23 +255,8 @@ func advise(t *ops.Trouble, selector string) (commands []string) {
 			}
 		}
 		return append(commands, replay)
-	case ops.TroubleReconcile, ops.TroubleRetrying, ops.TroubleRedBase:
-		return []string{show}
-	case ops.TroubleBusy:
-		return []string{show, "launches discard " + trigger.ShortID(t.Effect)}
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)
-		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
-	case ops.TroubleRunLimit:
-		return []string{"tenants usage " + t.Tenant}
-	case ops.TroubleBudget:
-		return []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
-	case ops.TroubleHook, ops.TroubleWebhook, ops.TroubleReadOnly:
-		return []string{"connections check " + t.Hook}
-	case ops.TroublePayload:
-		return []string{"connections deliveries " + t.Hook}
-	case ops.TroubleSubscriptionFails, ops.TroubleLabel, ops.TroubleRepository:
-		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
 		resume := "triggers resume " + t.Subscription
 		if t.Unprotected { // otherwise the resumed trigger acts on the cards that the label protected
@@ -282,22 +266,11 @@ func advise(t *ops.Trouble, selector string) (commands []string) {
 			return append(commands, resume)
 		}
 		return append(commands, "triggers log "+t.Subscription, resume, resume+" --discard")
-	case ops.TroubleHeld:
-		return []string{show, "launches release --all --state held " + selector}
-	case ops.TroubleUnconnected:
-		return []string{"launches ls --state waiting --reason unconnected", "connections ls"}
-	case ops.TroubleAnswered:
-		return []string{"launches ls --state waiting --reason answered", "launches ls --state held"}
-	case ops.TroubleUnwarned:
-		return []string{"launches ls --state waiting --reason unwarned", "launches ls --state failed"}
-	case ops.TroubleBlockerCycle:
-		return []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
 	case ops.TroubleWaiting:
 		if t.Cause == "" {
 			t.Cause = "no replica has claimed them"
 		}
 		t.Cause = output.LocalTimes(t.Cause)
-		return []string{show}
 	case ops.TroublePaused:
 		if t.Until != nil {
 			t.Cause += " (" + waitcause.Of(waitcause.CircuitOpen).Text + ")"
@@ -308,9 +281,8 @@ func advise(t *ops.Trouble, selector string) (commands []string) {
 		case t.Bot == "":
 			return []string{"tenants resume " + t.Tenant}
 		}
-		return []string{"resume --tenant " + t.Tenant + " --bot " + t.Bot}
 	}
-	return nil
+	return commands
 }
 
 // flagFor returns the flag of an edit that changes a field with a reference.

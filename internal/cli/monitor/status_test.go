@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -76,4 +77,15 @@ func TestStatusOffersToDiscardWhatAPauseHolds(t *testing.T) {
 	require.Equal(t, []string{"triggers log sweep", "triggers resume sweep", "triggers resume sweep --discard"}, advise(paused, ""))
 	paused.Unprotected = true
 	require.Contains(t, advise(paused, "")[0], "triggers edit sweep --no-label")
+}
+
+func TestStatusFillsEachPlaceholderOfItsCommands(t *testing.T) {
+	t.Parallel()
+	for _, kind := range problemkind.Table {
+		commands := advise(&ops.Trouble{Kind: ops.TroubleKind(kind.Code), Tenant: "acme", Bot: "billing"}, "--cause c1")
+		require.GreaterOrEqual(t, len(commands), len(kind.Commands), kind.Code)
+		for _, command := range commands {
+			require.NotContains(t, command, "{", kind.Code)
+		}
+	}
 }

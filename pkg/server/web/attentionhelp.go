@@ -2,49 +2,12 @@ package web
 
 import (
 	"cmp"
+	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
-
-// troubleSections has the manual's section for each kind of problem.
-var troubleSections = map[ops.TroubleKind]string{
-	ops.TroubleNoMajority:         "docs/troubleshooting.md#the-database-has-no-majority",
-	ops.TroubleNoReplica:          "docs/ops/deploy.md#health-checks-and-shutdown",
-	ops.TroubleSecret:             "docs/ops/security.md#the-seal-key",
-	ops.TroubleLog:                "docs/troubleshooting.md#events-are-not-matched",
-	ops.TroubleOverdue:            "docs/troubleshooting.md#timers-or-schedules-are-late",
-	ops.TroubleUnlogged:           "docs/troubleshooting.md#events-are-not-matched",
-	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
-	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",
-	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
-	ops.TroubleHook:               "docs/trackers.md#when-the-tracker-fails",
-	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
-	ops.TroubleBoardChanges:       "docs/reference/board-changes.md#rejected-snapshots",
-	ops.TroubleCardChanges:        "docs/reference/card-changes.md#stuck-changes",
-	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
-	ops.TroubleOutboxIndex:        "docs/event-outbox.md#dropped-indexes",
-	ops.TroublePayload:            "docs/reference/connections.md#omitted-payloads",
-	ops.TroubleReference:          "docs/ops/monitoring.md#problems",
-	ops.TroubleRepository:         "docs/trackers.md#a-rule-for-a-repository-that-is-not-connected",
-	ops.TroubleReadOnly:           "docs/trackers.md#a-token-that-cant-write",
-	ops.TroubleUnconnected:        "docs/trackers.md#cards-without-a-connection",
-	ops.TroubleLabel:              "docs/trackers.md#renamed-labels-and-deleted-issues",
-	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
-	ops.TroubleSubscriptionPaused: "docs/launch-control.md#storm-guard",
-	ops.TroubleAnswered:           "docs/reference/closing.md#answers-to-a-warning",
-	ops.TroubleUnwarned:           "docs/reference/closing.md#the-warning",
-	ops.TroubleBlockerCycle:       "docs/launch-control.md#wait-for-blockers",
-	ops.TroubleRunLimit:           "docs/members.md#usage",
-	ops.TroubleBudget:             "docs/agents.md#limit-spending-with-a-daily-budget",
-	ops.TroubleRedBase:            "docs/pull-requests.md#when-the-base-branch-fails-the-tests",
-	ops.TroubleStranded:           "docs/troubleshooting.md#stranded-work",
-	ops.TroubleHeld:               "docs/troubleshooting.md#held-launches",
-	ops.TroubleBusy:               "docs/http-bots.md#busy-bots",
-	ops.TroubleRetrying:           "docs/http-bots.md#responses-and-retries",
-	ops.TroubleWaiting:            "docs/troubleshooting.md#a-bot-did-not-start",
-	ops.TroublePaused:             "docs/troubleshooting.md#pause-launches",
-}
 
 // reasonSections has the reasons of failed and held launches that have their own section.
 var reasonSections = map[trigger.Reason]string{
@@ -76,12 +39,17 @@ var itemSections = map[ops.InboxKind]string{
 // troubleSection returns the manual's section for a problem.
 func troubleSection(t ops.Trouble) string {
 	if t.Unprotected {
-		return troubleSections[ops.TroubleLabel]
+		return problemkind.Of(string(ops.TroubleLabel)).Section
 	}
 	if t.Socket {
 		return "docs/events.md#socket-mode"
 	}
-	return cmp.Or(reasonSections[t.Reason], troubleSections[t.Kind])
+	return cmp.Or(reasonSections[t.Reason], problemkind.Of(string(t.Kind)).Section)
+}
+
+// connectionHeading is the title of a connection's problem in the inbox, where it begins with the connection's name.
+func connectionHeading(t ops.Trouble) string {
+	return strings.ReplaceAll(strings.TrimPrefix(t.Title(), "the connection "), "'", "’")
 }
 
 // launchSection returns the manual's section for launches that wait for a person.

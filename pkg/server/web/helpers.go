@@ -32,7 +32,7 @@ var funcs = template.FuncMap{
 	"count": wording.Plural, "action": func(a trigger.Action) string { return wording.Actions[a].Label }, "field": field, "join": strings.Join,
 	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": leftOut, "verdict": verdict,
 	"waits": waitWords, "timer": func(e api.Effect) bool { return isTimer(&e) }, "actor": func(e api.Effect) string { return runOf(&e) },
-	"manual": manual.Address, "fieldsection": editor.FieldSection, "troublesection": troubleSection,
+	"manual": manual.Address, "fieldsection": editor.FieldSection, "troublesection": troubleSection, "connectionheading": connectionHeading,
 }
 
 // dict makes a map of keys and values, for templates that take several.

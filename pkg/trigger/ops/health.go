@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/pausedby"
+	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -27,7 +28,7 @@ const (
 // TroubleKind is what is not all right.
 type TroubleKind string
 
-// The troubles, the worst first.
+// The troubles. problemkind.Table describes them.
 const (
 	TroubleNoReplica          TroubleKind = "no_replica"
 	TroubleSecret             TroubleKind = "secret_sealed"
@@ -62,13 +63,8 @@ const (
 	TroublePaused             TroubleKind = "paused"
 )
 
-// troubleKinds lists all kinds, the worst first.
-func troubleKinds() []TroubleKind {
-	return []TroubleKind{
-		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutboxIndex, TroubleOutbox, TroubleBoardChanges, TroubleCardChanges,
-		TroubleReference, TroubleLabel, TroubleRepository, TroubleReadOnly, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleRunLimit, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleUnconnected, TroubleAnswered, TroubleHeld, TroubleBusy, TroubleRetrying, TroubleWaiting, TroublePaused,
-	}
-}
+// row returns the kind's row in the table of problems.
+func (k TroubleKind) row() problemkind.Kind { return problemkind.Of(string(k)) }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
@@ -189,7 +185,6 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 
 // sortTroubles puts the worst first. Within a kind, the tenant with the highest total comes first.
 func sortTroubles(troubles []Trouble) {
-	order := troubleKinds()
 	type group struct {
 		kind   TroubleKind
 		tenant string
@@ -199,7 +194,7 @@ func sortTroubles(troubles []Trouble) {
 		totals[group{troubles[i].Kind, troubles[i].Tenant}] += troubles[i].Count
 	}
 	slices.SortStableFunc(troubles, func(a, b Trouble) int {
-		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)),
+		return cmp.Or(cmp.Compare(problemkind.Rank(string(a.Kind)), problemkind.Rank(string(b.Kind))),
 			cmp.Compare(totals[group{b.Kind, b.Tenant}], totals[group{a.Kind, a.Tenant}]),
 			cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(b.Count, a.Count),
 			cmp.Compare(a.Bot+a.Subscription+a.Projection+a.Hook, b.Bot+b.Subscription+b.Projection+b.Hook), cmp.Compare(a.Cause, b.Cause))
@@ -219,7 +214,7 @@ func (h *health) run(ctx context.Context, tenantID string) error {
 	}
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
-		t.Severity = cmp.Or(t.Severity, t.Kind.severities()[0])
+		t.Severity = cmp.Or(t.Severity, Severity(t.Kind.row().Severities[0]))
 	}
 	return nil
 }

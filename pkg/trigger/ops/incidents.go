@@ -129,8 +129,6 @@ func (h *health) identify(open []trigger.AnnouncedProblem) (list []identified) {
 // that causes no alert. A kind that it does not name is a problem unless its severity is info.
 func incidentID(t *Trouble, wait wording.WaitCode) string {
 	switch t.Kind {
-	case TroubleNoReplica, TroubleLog, TroubleUnlogged: // an alert could only arrive after their end
-		return ""
 	case TroubleRetrying, TroubleHook:
 		if t.Partial {
 			return t.hash(string(t.Kind), t.Repository)
@@ -161,10 +159,11 @@ func incidentID(t *Trouble, wait wording.WaitCode) string {
 		case waitcause.Of(wait).Severity != waitcause.Expected:
 			return t.hash(string(wait), t.Repository)
 		}
-	case TroubleOutbox, TroubleOutboxIndex, TroubleBoardChanges, TroubleCardChanges:
-		return t.hash(string(t.Kind), alike(t.Cause))
 	}
-	if t.Severity == SeverityInfo {
+	switch kind := t.Kind.row(); {
+	case kind.AlertPerCause:
+		return t.hash(string(t.Kind), alike(t.Cause))
+	case kind.NoAlert, t.Severity == SeverityInfo:
 		return ""
 	}
 	return t.hash(string(t.Kind), t.Repository)
@@ -365,11 +364,10 @@ func (c *Health) AddTroubles(ctx context.Context, tenantID string, list *CauseLi
 			list.Stranded = append(list.Stranded, t)
 		case TroubleOutbox:
 			list.Outbox = append(list.Outbox, t)
-		case TroubleUnconnected, TroubleAnswered: // they are no incidents
-			list.Other = append(list.Other, t)
 		default:
 			listed := t.Kind == TroubleSubscriptionPaused && slices.ContainsFunc(list.Causes, holds)
-			if !listed && incidentID(&t, "") != "" {
+			neverAlerts := slices.Equal(t.Kind.row().Severities, []string{string(SeverityInfo)})
+			if !listed && (neverAlerts || incidentID(&t, "") != "") {
 				list.Other = append(list.Other, t)
 			}
 		}

@@ -12,21 +12,17 @@ import (
 // memberSummary describes a problem of the members in words that an application can show to its customer. It quotes
 // no error, because that may have an id, a secret of the webhook or advice for an operator.
 func (t *Trouble) memberSummary() string {
-	rule := "the trigger “" + cmp.Or(t.SubscriptionTitle, member.ShownName(t.Subscription)) + "”"
+	rule := t.membersTrigger()
 	webhook := "the webhook “" + member.ShownName(t.Bot) + "”"
 	switch {
-	case t.Kind == TroubleSubscriptionFails, t.Reason == trigger.ReasonPoison:
-		return "the condition of " + rule + " can't be evaluated"
-	case t.Kind == TroubleSubscriptionPaused:
-		return rule + " was paused automatically, and does nothing until you resume it"
-	case t.Kind == TroubleReference, t.Kind == TroubleLabel, t.Kind == TroubleRepository:
-		return rule + " refers to something that no longer exists"
+	case t.Reason == trigger.ReasonPoison:
+		return t.fill(TroubleSubscriptionFails.row().Member)
+	case t.Kind.row().Member != "":
+		return t.fill(t.Kind.row().Member)
 	case t.Subscription != "" && t.Kind == TroubleFailed:
 		return rule + " could not change a card"
 	case t.Subscription != "":
 		return "changes by " + rule + " are delayed"
-	case t.Kind == TroubleRunLimit:
-		return "your triggers do nothing, because " + t.Cause
 	case t.Bot == "":
 		return t.Title()
 	case t.Kind == TroubleFailed && t.Status != 0:
@@ -41,4 +37,8 @@ func (t *Trouble) memberSummary() string {
 		return "requests to " + webhook + " are delayed"
 	}
 	return webhook + " keeps failing, so its requests are delayed"
+}
+
+func (t *Trouble) membersTrigger() string {
+	return "the trigger “" + cmp.Or(t.SubscriptionTitle, member.ShownName(t.Subscription)) + "”"
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -97,22 +98,6 @@ func sortBySeverity(troubles []Trouble) {
 	slices.SortStableFunc(troubles, func(a, b Trouble) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })
 }
 
-// severities returns the severities that a kind can have. The first one is the default.
-func (k TroubleKind) severities() []Severity {
-	switch k {
-	case TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleOverdue, TroubleReconcile:
-		return []Severity{SeverityCritical}
-	case TroubleWaiting:
-		return []Severity{SeverityCritical, SeverityWarning, SeverityInfo}
-	case TroublePaused, TroubleSubscriptionPaused: // a warning if triggerd paused it
-		return []Severity{SeverityInfo, SeverityWarning}
-	case TroubleNeedsInput, TroubleAnswered, TroubleHeld, TroubleStranded, TroubleUnconnected:
-		return []Severity{SeverityInfo}
-	default:
-		return []Severity{SeverityWarning}
-	}
-}
-
 // Totals runs Check for all tenants, and returns its result as numbers for the metrics.
 func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 	h := c.newRepeatedHealth()
@@ -144,12 +129,13 @@ func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 // noProblems returns a zero for each kind and severity.
 func noProblems() map[string]map[string]int64 {
 	problems := make(map[string]map[string]int64)
-	for _, kind := range troubleKinds() {
+	for _, kind := range problemkind.Table {
 		counts := make(map[string]int64)
-		for _, severity := range kind.severities() {
-			counts[string(severity)] = 0
+		for _, severity := range kind.Severities {
+			counts[severity] = 0
 		}
-		problems[string(kind)] = counts
+		problems[kind.Code] = counts
 	}
+	delete(problems, string(TroubleNoMajority)) // the gauges need a write
 	return problems
 }

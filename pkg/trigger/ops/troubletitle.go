@@ -2,7 +2,6 @@ package ops
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/majority"
@@ -19,123 +18,68 @@ func (t *Trouble) AfterTitle(cause string) string {
 }
 
 // Title says what is wrong, without the cause, such as "3 launches of billing failed".
-func (t *Trouble) Title() string {
-	least := ""
+func (t *Trouble) Title() string { return cmp.Or(t.titleVariant(), t.fill(t.Kind.row().Title)) }
+
+// fill replaces the placeholders in a text of the table of problems.
+func (t *Trouble) fill(text string) string {
+	return strings.NewReplacer(
+		"{count}", t.counted(t.Kind.row().Counts), "{launches}", t.launches(), "{launch}", trigger.ShortID(t.Effect),
+		"{owner}", t.shownOwner(), "{trigger}", t.shownTrigger(), "{rule}", t.membersTrigger(), "{bot}", t.Bot, "{connection}", t.Hook,
+		"{cause}", t.Cause, "{hold}", wording.Hold(t.Reason).Text, "{document}", t.Document,
+		"{repository}", t.Repository, "{instance}", t.Instance, "{dir}", t.Dir,
+	).Replace(text)
+}
+
+func (t *Trouble) least() string {
 	if t.AtLeast {
-		least = "at least "
+		return "at least "
 	}
-	of := func(thing string) string { return least + wording.Plural(t.Count, thing) }
-	launches := least + wording.Effects(t.Count, t.Bot, t.shownTrigger(), t.Projection, t.Hook)
-	switch t.Kind {
-	case TroubleNoMajority:
+	return ""
+}
+
+func (t *Trouble) counted(noun string) string { return t.least() + wording.Plural(t.Count, noun) }
+
+func (t *Trouble) launches() string {
+	return t.least() + wording.Effects(t.Count, t.Bot, t.shownTrigger(), t.Projection, t.Hook)
+}
+
+// titleVariant returns the title of a trouble that its kind's title doesn't fit, and otherwise "".
+func (t *Trouble) titleVariant() string {
+	switch {
+	case t.Kind == TroubleNoMajority:
 		return majority.ErrMissing.Error()
-	case TroubleNoReplica:
-		return "no server is running, so nothing is launched"
-	case TroubleSecret:
-		return of("secret") + " of bots and connections can't be decrypted"
-	case TroubleReference:
-		return t.shownOwner() + " refers to something deleted"
-	case TroubleLabel:
-		return t.shownOwner() + " names a label that has vanished"
-	case TroubleRepository:
-		return t.shownOwner() + " names only repositories that are not connected"
-	case TroubleReadOnly:
-		return "the connection " + t.Hook + " can't write to its tracker"
-	case TroubleLog:
-		if t.Count == 0 {
-			return "the tenant can't be read"
-		}
-		return of("event") + " not processed"
-	case TroubleUnlogged:
-		return of("event") + " not in the log yet"
-	case TroubleOverdue:
-		return of("check") + " of timers, schedules or runs overdue"
-	case TroubleFailed:
-		switch {
-		case t.Reason == trigger.ReasonPoison && t.Subscription != "":
-			return of("event") + " could not be processed by trigger " + t.shownTrigger()
-		case t.Reason == trigger.ReasonPoison:
-			return of("event") + " could not be processed"
-		case t.Webhooks:
-			return of("webhook") + " of the connection " + t.Hook + " not applied"
-		case t.Hook != "":
-			return of("change") + " not written back by the connection " + t.Hook + wording.OfTriggers(t.Triggers)
-		}
-		return launches + " failed"
-	case TroubleReconcile:
-		return launches + " unconfirmed: the bot may have started"
-	case TroubleNeedsInput:
-		return of("run") + " of " + t.Bot + " waiting for input"
-	case TroubleRunLimit:
-		return "members' triggers don't fire"
-	case TroubleBudget:
-		return "the daily budget of " + t.Bot + " has no effect"
-	case TroubleRedBase:
-		if t.Repository == "" {
-			return launches + " waiting for the base branch"
-		}
-		return of("launch") + " waiting for the base branch of " + t.Repository
-	case TroubleStranded:
-		return "work is stranded on " + t.Instance + " in " + t.Dir
-	case TroubleUnconnected:
-		return "timers and sweeps wait for " + of("card") + " without a connection"
-	case TroubleHook:
-		if t.Partial {
-			return "the connection " + t.Hook + " can't sync some issues"
-		}
-		if t.Socket {
-			return "the connection " + t.Hook + " can't receive events from Slack"
-		}
-		return "the connection " + t.Hook + " can't sync with its tracker"
-	case TroubleWebhook:
-		return "the connection " + t.Hook + " rejected the latest webhook"
-	case TroubleOutboxIndex:
-		return "an outbox can't be read"
-	case TroubleBoardChanges:
-		return t.stuckBoardTitle(least)
-	case TroubleCardChanges:
-		return t.stuckCardTitle(least)
-	case TroubleOutbox:
-		return of("document") + " in event_outbox rejected, such as _id " + t.Document
-	case TroublePayload:
-		return "the connection " + t.Hook + " left out the payload of a webhook"
-	case TroubleSubscriptionFails:
-		return "trigger " + t.shownTrigger() + " can't be evaluated"
-	case TroubleSubscriptionPaused:
-		if t.Count > 0 {
-			return "trigger " + t.shownTrigger() + " is paused, and " + of("launch") + " held"
-		}
-		return "trigger " + t.shownTrigger() + " is paused"
-	case TroubleHeld:
-		return fmt.Sprintf("%s of trigger %s held: %s", of("launch"), t.shownTrigger(), wording.Hold(t.Reason).Text)
-	case TroubleBlockerCycle:
-		return "blockers form a cycle, so launches wait forever"
-	case TroubleAnswered:
-		return of("issue") + " not closed, because somebody has answered the warning"
-	case TroubleUnwarned:
-		return of("issue") + " not closed, because the warning never reached the tracker"
-	case TroubleBusy:
-		if t.Count == 1 {
-			return "launch " + trigger.ShortID(t.Effect) + " of " + t.Bot + " rejected for over an hour"
-		}
-		return launches + " rejected for over an hour, such as " + trigger.ShortID(t.Effect)
-	case TroubleRetrying:
-		return launches + " failing, and will be retried"
-	case TroubleWaiting:
-		if t.owner() == "" {
-			return of("event") + " waiting"
-		}
-		return launches + " waiting"
-	case TroublePaused:
-		switch {
-		case t.Tenant == "":
-			return "all launches are paused"
-		case t.Bot == "":
-			return "the tenant's launches are paused"
-		}
-		return "launches of " + t.Bot + " are paused"
+	case t.Kind == TroubleLog && t.Count == 0:
+		return "the tenant can't be read"
+	case t.Kind == TroubleFailed && t.Reason == trigger.ReasonPoison && t.Subscription != "":
+		return t.counted("event") + " could not be processed by trigger " + t.shownTrigger()
+	case t.Kind == TroubleFailed && t.Reason == trigger.ReasonPoison:
+		return t.counted("event") + " could not be processed"
+	case t.Kind == TroubleFailed && t.Webhooks:
+		return t.counted("webhook") + " of the connection " + t.Hook + " not applied"
+	case t.Kind == TroubleFailed && t.Hook != "":
+		return t.counted("change") + " not written back by the connection " + t.Hook + wording.OfTriggers(t.Triggers)
+	case t.Kind == TroubleRedBase && t.Repository == "":
+		return t.launches() + " waiting for the base branch"
+	case t.Kind == TroubleHook && t.Partial:
+		return "the connection " + t.Hook + " can't sync some issues"
+	case t.Kind == TroubleHook && t.Socket:
+		return "the connection " + t.Hook + " can't receive events from Slack"
+	case t.Kind == TroubleBoardChanges:
+		return t.stuckBoardTitle(t.least())
+	case t.Kind == TroubleCardChanges:
+		return t.stuckCardTitle(t.least())
+	case t.Kind == TroubleSubscriptionPaused && t.Count > 0:
+		return "trigger " + t.shownTrigger() + " is paused, and " + t.counted("launch") + " held"
+	case t.Kind == TroubleBusy && t.Count == 1:
+		return "launch " + trigger.ShortID(t.Effect) + " of " + t.Bot + " rejected for over an hour"
+	case t.Kind == TroubleWaiting && t.owner() == "":
+		return t.counted("event") + " waiting"
+	case t.Kind == TroublePaused && t.Tenant == "":
+		return "all launches are paused"
+	case t.Kind == TroublePaused && t.Bot == "":
+		return "the tenant's launches are paused"
 	}
-	return cmp.Or(string(t.Kind), "problem")
+	return ""
 }
 
 // owner names the resource that the trouble is about, such as "bot billing"; "" if there is none.
