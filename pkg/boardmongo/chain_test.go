@@ -83,27 +83,6 @@ func TestE1_AChainStopsAtTheFirstWriteThatDoesNotApply(t *testing.T) {
 	}
 }
 
-func TestT1_AChainMovesTheCursorOnlyAfterInsertingAllRows(t *testing.T) {
-	t.Parallel()
-	s, chains := newChaining(t)
-	tenant := s.tenant("acme")
-	write := func(from, wantCursor int64, seqs ...int64) int {
-		var rows []trigger.Effect
-		for _, seq := range seqs {
-			rows = append(rows, claimedRow(tenant, seq, "mine"))
-		}
-		refs, moved := chains.BatchWrite(t.Context(), rows, chain.Cursor{Have: &trigger.Head{TenantID: tenant, Cursor: from}, Next: &trigger.Head{Cursor: from + 1}})
-		head, err := s.HeadGet(t.Context(), tenant)
-		require.NoError(t, err)
-		require.Equal(t, wantCursor, head.Cursor)
-		require.Equal(t, wantCursor == from+1, moved)
-		return len(refs)
-	}
-	require.Equal(t, 2, write(0, 1, 1, 2))
-	require.Zero(t, write(1, 1, 3, 2), "a row exists")
-	require.Equal(t, 1, write(2, 1, 4), "the cursor is elsewhere")
-}
-
 func TestT6_AChainThatStopsAffectsNoOtherCall(t *testing.T) {
 	t.Parallel()
 	s, chains := newChaining(t)

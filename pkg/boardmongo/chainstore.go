@@ -49,19 +49,6 @@ func (c chainStore) BatchRead(ctx context.Context, q trigger.MatchConfigQuery) (
 	return c.s.readConfig(ctx, q, []string{docKey("", q.TenantID)})
 }
 
-func (c chainStore) BatchWrite(ctx context.Context, rows []trigger.Effect, cursor chain.Cursor) ([]trigger.EffectRef, bool) {
-	insert, err := rowsInsert(cursor.Have.TenantID, rows)
-	if err != nil {
-		return nil, false
-	}
-	move, _ := cursorWrite(cursor.Have, cursor.Next, cursor.Wait)
-	applied := c.s.writeChained(ctx, insert, move)
-	if applied == 0 {
-		return nil, false
-	}
-	return refsOf(rows), applied == 2
-}
-
 func (c chainStore) MoveWrite(ctx context.Context, w chain.MoveWrite) chain.Progress {
 	links, err := c.moveLinks(w)
 	if err != nil {

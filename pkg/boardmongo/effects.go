@@ -34,19 +34,19 @@ func in[T any](list []T) bson.D { return bson.D{{Key: "$in", Value: list}} }
 // EffectMaterialize implements trigger.EffectOutbox (R3).
 func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []trigger.Effect) ([]trigger.EffectRef, error) {
 	ids := make([]string, len(rows))
+	docs := make([]doc[trigger.Effect], len(rows))
 	for i := range rows {
 		if rows[i].TenantID != tenantID {
 			return nil, fmt.Errorf("materialize %s: row of another tenant", rows[i].ID)
 		}
 		ids[i] = rows[i].ID
+		docs[i] = doc[trigger.Effect]{rows[i].ID, rows[i]}
+		docs[i].V.ID = "" // decodeRow reads it from the key
 	}
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	insert, err := rowsInsert(tenantID, rows)
-	if err == nil {
-		_, err = s.write(ctx, insert)
-	}
+	err := insertShared(ctx, s, write{tenantID: tenantID, coll: collEffects, unordered: true}, docs...)
 	switch {
 	case err == nil:
 		return refsOf(rows), nil
@@ -65,15 +65,6 @@ func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []t
 
 // InsertsWithSlots tells the engine that EffectMaterialize fails for a row whose slot is taken. It is not meant for other callers.
 func (s *Store) InsertsWithSlots() bool { return true }
-
-func rowsInsert(tenantID string, rows []trigger.Effect) (write, error) {
-	docs := make([]doc[trigger.Effect], len(rows))
-	for i := range rows {
-		docs[i] = doc[trigger.Effect]{rows[i].ID, rows[i]}
-		docs[i].V.ID = "" // decodeRow reads it from the key
-	}
-	return insertOf(write{tenantID: tenantID, coll: collEffects, unordered: true}, docs...)
-}
 
 func (s *Store) effectRefs(ctx context.Context, tenantID string, ids []string) ([]trigger.EffectRef, error) {
 	rows, err := s.findRows(ctx, bson.D{{Key: "_id", Value: in(ids)}, {Key: "tenant_id", Value: tenantID}},

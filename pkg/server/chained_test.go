@@ -33,30 +33,3 @@ func TestAMoveIsAuditedWhetherOrNotItWritesItsCard(t *testing.T) {
 		require.Len(t, entries[0].Changes, c.changes)
 	}
 }
-
-func TestT1_TheCursorIsNotChainedWhileABatchNeedsMoreThanItsRows(t *testing.T) {
-	t.Parallel()
-	for name, spec := range map[string]trigger.SubscriptionSpec{
-		"a review":    {OnLeave: trigger.LeaveCancel},
-		"a lane mark": {},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			log := &commandLog{}
-			spec.If.Columns = []string{"todo"}
-			b, store, token := startCounted(t, log, spec)
-			if spec.OnLeave == "" { // no worker preclaims the rows of a bot that fetches them
-				bot := &trigger.Bot{TenantID: "counted", ID: "bot", Revision: 2, BotSpec: trigger.BotSpec{Kind: trigger.BotPull}}
-				require.NoError(t, store.Bots().Save(t.Context(), bot))
-			}
-			for range 2 {
-				card := as[api.Card](t, http.StatusCreated, b.send(t, token, "POST", "/v1/tenants/counted/cards", "", `{"board":"work","column":"todo","title":"A"}`))
-				awaitQuiet(t, store, card.ID)
-			}
-			rows, err := store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "counted", Limit: 10})
-			require.NoError(t, err)
-			require.Len(t, rows, 2)
-			require.NotContains(t, log.take(), batchChain)
-		})
-	}
-}

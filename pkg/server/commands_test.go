@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ import (
 type commandLog struct {
 	mu    sync.Mutex
 	names []string
+	// before, if set, is called before a recorded command is sent.
+	before func(name string)
 }
 
 func (l *commandLog) started(_ context.Context, e *event.CommandStartedEvent) {
@@ -39,10 +42,14 @@ func (l *commandLog) started(_ context.Context, e *event.CommandStartedEvent) {
 		collection = strings.TrimSpace(collection + " " + name)
 	}
 	if collection == "api_tokens" || bytes.Contains(e.Command, []byte("counted")) {
+		// A store allocates a seq with either command, depending on its earlier allocations.
+		name := strings.Replace(e.CommandName, "findAndModify", "update", 1) + " " + collection
+		if l.before != nil {
+			l.before(name)
+		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		// A store allocates a seq with either command, depending on its earlier allocations.
-		l.names = append(l.names, strings.Replace(e.CommandName, "findAndModify", "update", 1)+" "+collection)
+		l.names = append(l.names, name)
 	}
 }
 
@@ -61,7 +68,7 @@ func TestCommandsOfOneChange(t *testing.T) {
 	t.Parallel()
 	request := []string{"find api_tokens", "update audit"}
 	relay := []string{"update tenant_heads", "insert board_events"}
-	launch := []string{"aggregate trigger_subscriptions", batchChain, "update trigger_effects"}
+	launch := []string{"aggregate trigger_subscriptions", "insert trigger_effects", "update tenant_heads", "update trigger_effects"}
 	cleanup := []string{"update cards"}
 	move := slices.Concat(request, []string{"aggregate cards", moveChain}, launch, cleanup)
 	onMove := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}}
@@ -75,9 +82,9 @@ func TestCommandsOfOneChange(t *testing.T) {
 		// ofIssue makes the card that of an issue.
 		ofIssue bool
 	}{
-		{name: "move", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8},
-		{name: "move on two replicas", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8, twoReplicas: true},
-		{name: "move of an issue", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 8, ofIssue: true},
+		{name: "move", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 9},
+		{name: "move on two replicas", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 9, twoReplicas: true},
+		{name: "move of an issue", path: "/move", body: `{"column":"ready"}`, spec: onMove, want: move, count: 9, ofIssue: true},
 		{
 			name: "one-shot label", path: "/labels", body: `{"add":["go"]}`,
 			spec: trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, Consume: []string{"go"}},
@@ -85,7 +92,7 @@ func TestCommandsOfOneChange(t *testing.T) {
 			want: slices.Concat(request, []string{"insert audit", "find cards", "update cards"}, relay, launch,
 				[]string{"update trigger_effects", "update cards", "update trigger_effects"},
 				relay, []string{"find trigger_subscriptions", "update tenant_heads"}, cleanup),
-			count: 18,
+			count: 19,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -131,38 +138,66 @@ func TestCommandsOfOneChange(t *testing.T) {
 	}
 }
 
-// These are the chained commands, with their collections.
-const (
-	moveChain  = "bulkWrite audit cards tenant_heads board_events"
-	batchChain = "bulkWrite trigger_effects tenant_heads"
-)
+// moveChain is the chained command, with its collections.
+const moveChain = "bulkWrite audit cards tenant_heads board_events"
 
 // unchained returns the commands for a server without bulkWrite.
-func unchained(names []string) (out []string) {
-	for _, name := range names {
-		switch name {
-		case moveChain:
-			out = append(out, "insert audit", "update cards", "update tenant_heads", "insert board_events")
-		case batchChain:
-			out = append(out, "insert trigger_effects", "update tenant_heads")
-		default:
-			out = append(out, name)
-		}
-	}
-	return out
+func unchained(names []string) []string {
+	return replaced(names, moveChain, "insert audit", "update cards", "update tenant_heads", "insert board_events")
 }
 
 // withOutcomeApart counts the audit entry's outcome as a command of its own, which it is if the tail is slow.
 func withOutcomeApart(names []string) []string {
-	at := slices.Index(names, "bulkWrite audit trigger_effects tenant_heads")
+	names = replaced(names, "bulkWrite audit trigger_effects", "update audit", "insert trigger_effects")
+	return slices.Sorted(slices.Values(names))
+}
+
+func replaced(names []string, name string, by ...string) []string {
+	at := slices.Index(names, name)
 	if at < 0 {
 		return names
 	}
-	return slices.Sorted(slices.Values(slices.Replace(names, at, at+1, "update audit", batchChain)))
+	return slices.Concat(names[:at], by, names[at+1:])
 }
 
 func sharedByChance(name string) bool {
-	return strings.HasPrefix(name, "bulkWrite") && name != moveChain && name != batchChain
+	return strings.HasPrefix(name, "bulkWrite") && name != moveChain
+}
+
+// The test holds back the command that moves the cursor until the bot has its launch.
+func TestALaunchDoesNotWaitForTheCursor(t *testing.T) {
+	t.Parallel()
+	var inserted, held atomic.Bool
+	launched := make(chan struct{})
+	log := &commandLog{before: func(name string) {
+		isWrite := !strings.HasPrefix(name, "find") && !strings.HasPrefix(name, "aggregate")
+		if isWrite && strings.Contains(name, "trigger_effects") {
+			inserted.Store(true)
+		}
+		if isWrite && inserted.Load() && strings.Contains(name, "tenant_heads") {
+			held.Store(true)
+			select {
+			case <-launched:
+			case <-t.Context().Done():
+			}
+		}
+	}}
+	b, store, token := startCounted(t, log, trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}})
+	card := as[api.Card](t, http.StatusCreated, b.send(t, token, "POST", "/v1/tenants/counted/cards", "", `{"board":"work","column":"todo","title":"A"}`))
+	awaitQuiet(t, store, card.ID)
+
+	// The response may wait, because the audit entry's outcome can share the cursor's command.
+	var request sync.WaitGroup
+	defer request.Wait()
+	defer close(launched)
+	request.Go(func() {
+		b.send(t, token, "POST", "/v1/tenants/counted/cards/"+card.ID+"/move", "", `{"column":"ready"}`)
+	})
+	servertest.Recv(t, b.Launched)
+	require.Eventually(t, held.Load, servertest.Wait, servertest.Tick)
+	head, err := store.HeadGet(t.Context(), "counted")
+	require.NoError(t, err)
+	require.Equal(t, head.Seq-1, head.Cursor)
 }
 
 // awaitLaunch waits until one of two replicas has settled a launch.

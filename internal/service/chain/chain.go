@@ -34,7 +34,7 @@ func Of(store any) Store {
 	return nil
 }
 
-// Store has the two chains, and the read that precedes each.
+// Store has the chain of a move, and the combined reads before and after it.
 type Store interface {
 	// MoveRead is trigger.CombinedReader.CardAndBoardGet that also reads the tenant's head.
 	MoveRead(ctx context.Context, tenantID, cardID, boardID string) (MoveState, error)
@@ -44,8 +44,6 @@ type Store interface {
 	// BatchRead is trigger.CombinedReader.MatchConfigGet that also reads the tenant, which is nil if it is
 	// missing or can't be decoded.
 	BatchRead(ctx context.Context, q trigger.MatchConfigQuery) (trigger.MatchConfig, *trigger.Tenant, error)
-	// BatchWrite inserts rows. If none of them existed, it returns their refs, and moves the cursor.
-	BatchWrite(ctx context.Context, rows []trigger.Effect, cursor Cursor) (refs []trigger.EffectRef, moved bool)
 }
 
 // MoveState is what a move reads. A field is nil if its document is missing or can't be decoded.
@@ -73,12 +71,6 @@ const (
 	SeqAllocated
 	Logged
 )
-
-// Cursor has the arguments of trigger.Heads.HeadUpdate.
-type Cursor struct {
-	Have, Next *trigger.Head
-	Wait       time.Duration
-}
 
 // Reserver is the log of a relay whose replica matches its own events.
 type Reserver interface {

@@ -71,7 +71,7 @@ func (m *Move) SaveEntry(ctx context.Context) error {
 const outcomePatience = 20 * time.Millisecond
 
 // SaveOutcome saves the audit entry's second revision, after the first if the move has written no card. If the chain
-// has logged the event, the tail is about to move the cursor, and the outcome shares that command.
+// has logged the event, the tail is about to insert rows or to move the cursor, and the outcome shares that command.
 func (m *Move) SaveOutcome(ctx context.Context, ended *trigger.AuditEntry) error {
 	if err := m.SaveEntry(ctx); err != nil {
 		return err

@@ -62,7 +62,7 @@ func failingAt(request []byte, index int) []byte {
 	return out
 }
 
-// moveStory has both chains: that of a move, and that of its row.
+// moveStory has the chain of a move.
 var moveStory = story{
 	name: "move",
 	setup: func(w *world) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -36,18 +34,13 @@ type chainCuts struct {
 func TestSimulation_Chains(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	const writes = 6
+	const writes = 4
 	cuts := &chainCuts{sent: make(map[string]int), hit: make(map[string]bool)}
 	first := random.Seed(t)
 	least := random.Longer(uint64(8))
 	for seed := first; seed < first+least || len(cuts.hit) < writes*len(chainFaults); seed++ {
 		require.Less(t, seed, first+least+200, "only these faults were injected: %v", cuts.hit)
-		_, err := simulate(t, calmHistory(seed), func(s *simulation) {
-			s.chains = cuts
-			if seed%4 != 0 {
-				s.subs = unreviewedSubs()
-			}
-		})
+		_, err := simulate(t, calmHistory(seed), func(s *simulation) { s.chains = cuts })
 		require.NoError(t, err, "history %d", seed)
 	}
 	t.Logf("chains, by their last write: %v", cuts.sent)
@@ -63,17 +56,6 @@ func calmHistory(seed uint64) simHistory {
 		h.steps = append(h.steps, step)
 	}
 	return h
-}
-
-// unreviewedSubs returns simSubs, with a subscription that never fires in place of each that keeps the cursor out of chains.
-func unreviewedSubs() map[string]trigger.SubscriptionSpec {
-	subs := maps.Clone(simSubs)
-	for id, spec := range subs {
-		if spec.Rounds > 0 || spec.LeavePolicy() != trigger.LeaveKeep {
-			subs[id] = trigger.SubscriptionSpec{If: trigger.Conditions{LabelsAll: []string{"never"}}}
-		}
-	}
-	return subs
 }
 
 // change changes a card. In a simulation with chains, it does so as the API moves one.
@@ -136,35 +118,6 @@ func (v *view) MoveWrite(ctx context.Context, w chain.MoveWrite) chain.Progress 
 		links = append(links, simLink{"seq", allocate}, simLink{"event", insert})
 	}
 	return chain.Progress(v.sendChain(ctx, links...))
-}
-
-func (v *view) BatchWrite(ctx context.Context, rows []trigger.Effect, cursor chain.Cursor) ([]trigger.EffectRef, bool) {
-	rows = slices.Clone(rows)
-	var refs []trigger.EffectRef
-	insert := func() error {
-		for i := range rows {
-			if _, err := v.Store.EffectGet(ctx, Tenant, rows[i].ID); !errors.Is(err, tracker.ErrNotFound) {
-				return errors.Join(err, tracker.ErrConflict)
-			}
-			ref, err := v.Store.EffectMaterialize(ctx, Tenant, rows[i:i+1])
-			if err != nil {
-				return err
-			}
-			refs = append(refs, ref...)
-		}
-		return nil
-	}
-	advance := func() error {
-		if moved, err := v.Store.HeadUpdate(ctx, cursor.Have, cursor.Next, cursor.Wait); !moved {
-			return errors.Join(err, tracker.ErrConflict)
-		}
-		return nil
-	}
-	applied := v.sendChain(ctx, simLink{"rows", insert}, simLink{"cursor", advance})
-	if applied == 0 {
-		return nil, false
-	}
-	return refs, applied == 2
 }
 
 // sendChain returns how many writes are confirmed. Each waits at the gate, so anything can happen between two of them.

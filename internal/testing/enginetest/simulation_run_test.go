@@ -78,7 +78,7 @@ func (s *simulation) spawn(i int) {
 		timing.TailBatch = 1
 	}
 	if s.chains != nil {
-		timing.Lease = engine.LeaseDefault // a row with a short lease needs a lane mark, and so is never chained
+		timing.Lease = engine.LeaseDefault // so that preclaimed rows get no lane mark
 	}
 	r := &simReplica{view: v}
 	r.ctx, r.cancel = context.WithCancel(s.store.ctx)

@@ -21,10 +21,8 @@ func (v *Evaluator) actions() *actions.Executor {
 	x.Tables = resolved.tables
 	x.Store = resolved.store
 	x.Issues = resolved.issues
-	if v.Tail != nil {
-		x.Finder = v.Tail.finder
-		x.Heads = v.Tail.Heads
-	}
+	x.Finder = v.borrowed().finder
+	x.Heads = v.borrowed().heads
 	if v.view != nil { // a preview or a plan shares nothing with the worker's attempts
 		x.Queues = &v.root().queues
 	}
@@ -122,10 +120,7 @@ func (p actionsPort) Recheck(ctx context.Context, action rows.Candidate) (*rows.
 }
 
 func (p actionsPort) StatusScopes(tenantID string) *editplan.StatusScopes {
-	if p.v.Tail == nil {
-		return nil
-	}
-	if set, _ := p.v.Tail.cache.tenants.Get(tenantID); set != nil {
+	if set, _ := p.v.borrowed().cache.tenants.Get(tenantID); set != nil {
 		return set.statusScopes.Load()
 	}
 	return nil
@@ -133,10 +128,7 @@ func (p actionsPort) StatusScopes(tenantID string) *editplan.StatusScopes {
 
 // MayHaveTrigger asks the tail's cache, provided that the cache has this revision of sub.
 func (p actionsPort) MayHaveTrigger(sub *trigger.Subscription, test func(*trigger.Subscription) bool) bool {
-	if p.v.Tail == nil {
-		return true
-	}
-	set, _ := p.v.Tail.cache.tenants.Get(sub.TenantID)
+	set, _ := p.v.borrowed().cache.tenants.Get(sub.TenantID)
 	if set == nil || !set.has(trigger.SubscriptionRef{ID: sub.ID, Revision: sub.Revision, UpdatedAt: sub.UpdatedAt}) {
 		return true
 	}

@@ -37,9 +37,7 @@ func (v *Evaluator) resolve() {
 		c.cards = v.Board.Cards
 		ports = append(ports, v.Board.Cards, v.Board.Log)
 	}
-	if v.Tail != nil {
-		ports = append(ports, v.Tail.finder.Store)
-	}
+	ports = append(ports, v.borrowed().finder.Store)
 	whole := capability.Behind(ports...)
 	c.store = whole.Store
 	if c.store == nil {

@@ -309,7 +309,7 @@ func (c *candidate) checkOrder(ctx context.Context) (*rows.Obstacle, error) {
 		return nil, nil
 	}
 	if !c.Foreseen {
-		if c.v.Tail == nil {
+		if c.v.borrowed().heads == nil {
 			return nil, rows.Lookup(errors.New("ordered launches need an evaluator with a tail"))
 		}
 		if c.v.knownFirst(ctx, row) {

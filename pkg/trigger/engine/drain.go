@@ -19,7 +19,11 @@ import (
 // settled long before it ends, and the lane sweeper marks the lanes of the others (W4, lost leases).
 const unmarkedLease = time.Minute
 
-var errPrimaryChanged = errors.New("the primary changed between reading the events and the triggers")
+var (
+	errPrimaryChanged = errors.New("the primary changed between reading the events and the triggers")
+	// errMatchAgain says that the cursor or a subscription was changed while a batch was matched.
+	errMatchAgain = errors.New("the batch has to be matched again")
+)
 
 // Drained is the result of one Drain.
 type Drained struct {
@@ -46,126 +50,182 @@ func (t *Tail) Drain(ctx context.Context, tenantID string) (Drained, error) {
 	return t.drain(ctx, head)
 }
 
-// drain implements Drain.
+// tailBatch is one batch of a tenant's log, on its way through the steps of drain.
+type tailBatch struct {
+	head *trigger.Head
+	room *batchsize.Meter
+
+	// Set by read.
+	events    []trigger.Event // match drops those that it leaves to the next batch
+	cards     []*tracker.Card // as this replica's relay has written them
+	epoch     int64           // of the primary, before the events were read
+	single    bool            // the batch has one event, because an earlier write has failed
+	maxEvents int64
+	last      int64 // the last seq that this batch or a later one should drain now
+	short     bool  // the events end early, at a hole or a limit
+	full      bool  // a limit has ended the batch; match may set it too
+
+	// Set by match.
+	matchedBatch
+	matchedAt time.Time
+	metered   *trigger.Head // head, with the members' runs that the batch adds
+
+	// Set by advance.
+	moved bool          // false if another replica has moved the cursor since the head was read
+	hold  time.Duration // the turn of the next event's writer
+}
+
+// drain implements Drain. The cursor moves last, so all other steps are repeated after a crash.
 func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
-	tenantID := head.TenantID
-	wrap := func(err error) error { return fmt.Errorf("drain %s: %w", tenantID, err) }
-	size := int64(cmp.Or(t.Batch, TailBatchDefault))
-	single, _ := t.single.Get(tenantID)
-	if single {
-		size = 1
-	}
-	epoch := t.Epochs.Epoch()
-	own := t.handover.take(tenantID, head.Cursor, epoch)
-	last := max(head.Seq, head.Cursor+int64(len(own.events)))
-	// A seq that this replica is about to insert is no hole, and its relay will wake the tail (T3, holes).
-	expected := own.inserting && head.HoleUpTo <= head.Cursor && (len(own.events) > 0 || !overdue(t.Clock.Now(), head.DrainAfter))
-	if expected {
-		last = min(last, own.last)
-	}
-	end := min(last, head.Cursor+size)
-	if end <= head.Cursor {
+	wrap := func(err error) error { return fmt.Errorf("drain %s: %w", head.TenantID, err) }
+	b := &tailBatch{head: head, room: t.batches.Begin(ctx, head.TenantID)}
+	defer b.room.End()
+
+	switch err := t.read(ctx, b); {
+	case err != nil:
+		return Drained{}, wrap(err)
+	case len(b.events) == 0 && b.short:
+		return t.hole(ctx, head)
+	case len(b.events) == 0:
 		return Drained{}, nil
 	}
-	meter := t.batches.Begin(ctx, tenantID)
-	defer meter.End()
-	events := own.events[:min(int64(len(own.events)), size)]
-	cut := false // the log has more events than the batch has room for
-	if int64(len(events)) < end-head.Cursor {
-		var rest []trigger.Event
-		var err error
-		if rest, cut, err = t.readEvents(ctx, tenantID, meter, head.Cursor+int64(len(events)), end); err != nil {
-			return Drained{}, wrap(err)
-		}
-		events = contiguous(slices.Concat(events, rest), head.Cursor)
-		if len(events) == 0 && expected {
-			return Drained{}, nil
-		}
-	}
-	hole := int64(len(events)) < end-head.Cursor
-	if len(events) == 0 {
-		return t.hole(ctx, head)
-	}
-	matchedAt := time.Now()
-	batch, err := t.matchBatch(ctx, head, events, meter)
-	if err != nil {
-		return Drained{}, wrap(err)
-	}
-	if t.Epochs.Epoch() != epoch {
-		// The new primary may lack subscriptions that were saved before the events
-		// (T7, new triggers).
-		return Drained{}, wrap(errPrimaryChanged)
-	}
-	metered, err := t.runMeter.Batch(ctx, head, &batch.rows)
-	if errors.Is(err, tracker.ErrConflict) {
+	switch err := t.match(ctx, b); {
+	case errors.Is(err, errMatchAgain):
 		return Drained{More: true}, nil
-	}
-	if err != nil {
-		return Drained{}, wrap(err)
-	}
-	if err := t.deliverComments(ctx, events[:batch.n], &batch); err != nil {
-		return Drained{}, wrap(err)
-	}
-	if err := t.restartTimers(ctx, events[:batch.n], &batch); err != nil {
-		return Drained{}, wrap(err)
-	}
-	if err := t.markFollowUps(ctx, batch.rows); err != nil {
-		return Drained{}, wrap(err)
-	}
-	switch err := t.guard(ctx, tenantID, head.Cursor, &batch); {
-	case errors.Is(err, tracker.ErrConflict):
-		return Drained{More: true}, nil // a subscription was changed concurrently: match again
 	case err != nil:
 		return Drained{}, wrap(err)
 	}
-	t.pace.Spread(head, batch.rows, t.Clock.Now())
-	k := newKnown(ctx, &batch, matchedAt, own.cards, t.Clock.Now())
-	full := int64(batch.n) == size || cut || batch.cut
-	ending := &batchEnd{head: metered, events: events[:batch.n], batch: &batch, full: full}
-	if err := t.write(ctx, tenantID, batch.rows, k, ending); err != nil {
-		return Drained{}, wrap(t.writeFailed(ctx, head, events[:batch.n], single, err))
-	}
-	if err := t.review(ctx, tenantID, events[:batch.n], &batch); err != nil {
+	if err := t.write(ctx, b); err != nil {
 		return Drained{}, wrap(err)
 	}
-	to := head.Cursor + int64(batch.n)
-	hold := t.nextTurn(head, ending.full)
-	// If another replica has moved the cursor, it did the same work. It also continues
-	// with the rest: otherwise both would do everything twice. But it may have given this one the turn.
-	moved := ending.moved
-	if !moved {
-		if moved, err = t.advance(ctx, metered, to, hold); err != nil {
-			return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
-		}
+	if err := t.review(ctx, b); err != nil {
+		return Drained{}, wrap(err)
 	}
-	t.single.Delete(tenantID)
-	t.storm.commit(tenantID, batch.storm, to, batch.subs)
-	if moved {
-		t.handover.moved(tenantID, to)
-		if t.waits != nil {
-			t.waits.WakeNext(ctx, batch.rows)
-		}
-		t.countBatch(&batch)
-		t.flag(ctx, batch.failing)
+	if err := t.advance(ctx, b); err != nil {
+		return Drained{}, err
 	}
-	return Drained{Moved: true, More: moved && (to < last || hole) || !moved && hold > 0}, nil
+	return t.finish(ctx, b), nil
 }
 
-// readEvents reads the first of the events with after < seq <= upTo. cut says that the room has ended the read.
-func (t *Tail) readEvents(ctx context.Context, tenantID string, meter *batchsize.Meter, after, upTo int64) (events []trigger.Event, cut bool, err error) {
-	n, maxBytes := meter.ReadLimit(upTo - after)
-	events, cut, err = bytelimit.Read(ctx, maxBytes, func(ctx context.Context) ([]trigger.Event, error) {
-		return t.Log.EventList(ctx, tenantID, after, after+n)
+// read reads the events after the cursor, up to the first missing seq. It takes those that this replica's relay
+// has handed over, and reads the rest from the log.
+func (t *Tail) read(ctx context.Context, b *tailBatch) error {
+	head := b.head
+	b.maxEvents = int64(cmp.Or(t.Batch, TailBatchDefault))
+	if b.single, _ = t.single.Get(head.TenantID); b.single {
+		b.maxEvents = 1
+	}
+	b.epoch = t.Epochs.Epoch()
+	own := t.handover.take(head.TenantID, head.Cursor, b.epoch)
+	b.cards = own.cards
+	b.last = max(head.Seq, head.Cursor+int64(len(own.events)))
+	// A seq that this replica is about to insert is no hole, and its relay will wake the tail (T3, holes).
+	expected := own.inserting && head.HoleUpTo <= head.Cursor && (len(own.events) > 0 || !overdue(t.Clock.Now(), head.DrainAfter))
+	if expected {
+		b.last = min(b.last, own.last)
+	}
+	wanted := min(b.last-head.Cursor, b.maxEvents)
+	if wanted <= 0 {
+		return nil
+	}
+	b.events = own.events[:min(int64(len(own.events)), b.maxEvents)]
+	missing := wanted - int64(len(b.events))
+	if missing <= 0 {
+		return nil
+	}
+	after := head.Cursor + int64(len(b.events))
+	n, maxBytes := b.room.ReadLimit(missing)
+	rest, cut, err := bytelimit.Read(ctx, maxBytes, func(ctx context.Context) ([]trigger.Event, error) {
+		return t.Log.EventList(ctx, head.TenantID, after, after+n)
 	})
-	return events, cut || after+n < upTo, err
+	if err != nil {
+		return err
+	}
+	b.full = cut || n < missing
+	b.events = contiguous(slices.Concat(b.events, rest), head.Cursor)
+	awaitsRelay := len(b.events) == 0 && expected
+	b.short = int64(len(b.events)) < wanted && !awaitsRelay
+	return nil
 }
 
-// advance moves the cursor. It returns false if another replica has moved it since the
-// head was read. hold is the turn of the next event's writer.
-func (t *Tail) advance(ctx context.Context, head *trigger.Head, to int64, hold time.Duration) (bool, error) {
-	next := *head
-	next.Cursor = to
-	return t.Heads.HeadUpdate(ctx, head, &next, hold)
+// match builds the rows of the batch's events, as they are to be inserted.
+func (t *Tail) match(ctx context.Context, b *tailBatch) (err error) {
+	b.matchedAt = time.Now()
+	if b.matchedBatch, err = t.matchBatch(ctx, b.head, b.events, b.room); err != nil {
+		return err
+	}
+	if t.Epochs.Epoch() != b.epoch {
+		// The new primary may lack subscriptions that were saved before the events
+		// (T7, new triggers).
+		return errPrimaryChanged
+	}
+	b.events = b.events[:b.n]
+	b.full = b.full || b.cut || int64(b.n) == b.maxEvents
+	if b.metered, err = t.runMeter.Batch(ctx, b.head, &b.rows); err != nil {
+		return matchAgainAfterConflict(err)
+	}
+	if err := t.deliverComments(ctx, b.events, &b.matchedBatch); err != nil {
+		return err
+	}
+	if err := t.restartTimers(ctx, b.events, &b.matchedBatch); err != nil {
+		return err
+	}
+	if err := t.markFollowUps(ctx, b.rows); err != nil {
+		return err
+	}
+	if err := t.guard(ctx, b.head.TenantID, b.head.Cursor, &b.matchedBatch); err != nil {
+		return matchAgainAfterConflict(err)
+	}
+	t.pace.Spread(b.head, b.rows, t.Clock.Now())
+	return nil
+}
+
+func matchAgainAfterConflict(err error) error {
+	if errors.Is(err, tracker.ErrConflict) {
+		return errMatchAgain
+	}
+	return err
+}
+
+// write stores the batch's rows. The worker begins with the preclaimed ones at once, and doesn't wait for the cursor.
+func (t *Tail) write(ctx context.Context, b *tailBatch) error {
+	k := newKnown(ctx, &b.matchedBatch, b.matchedAt, b.cards, t.Clock.Now())
+	if err := t.writeRows(ctx, b.head.TenantID, b.rows, k); err != nil {
+		return t.writeFailed(ctx, b, err)
+	}
+	return nil
+}
+
+// advance moves the cursor past the batch, by compare-and-swap.
+func (t *Tail) advance(ctx context.Context, b *tailBatch) (err error) {
+	next := *b.metered
+	next.Cursor += int64(b.n)
+	b.hold = t.nextTurn(b.head, b.full)
+	if b.moved, err = t.Heads.HeadUpdate(ctx, b.metered, &next, b.hold); err != nil {
+		return fmt.Errorf("advance cursor %s from %d to %d: %w", b.head.TenantID, b.head.Cursor, next.Cursor, err)
+	}
+	return nil
+}
+
+// finish updates the tail's caches and counters after a batch. Nothing repeats it after a crash, so a step that must
+// not be lost belongs before advance.
+func (t *Tail) finish(ctx context.Context, b *tailBatch) Drained {
+	tenantID := b.head.TenantID
+	to := b.head.Cursor + int64(b.n)
+	t.single.Delete(tenantID)
+	t.storm.commit(tenantID, b.storm, to, b.subs)
+	if !b.moved {
+		// The other replica did the same work. It also continues with the rest: otherwise both would do
+		// everything twice. But it may have given this one the turn.
+		return Drained{Moved: true, More: b.hold > 0}
+	}
+	t.handover.moved(tenantID, to)
+	if t.waits != nil {
+		t.waits.WakeNext(ctx, b.rows)
+	}
+	t.countBatch(&b.matchedBatch)
+	t.flag(ctx, b.failing)
+	return Drained{Moved: true, More: to < b.last || b.short}
 }
 
 // contiguous returns the events up to the first missing seq, which the cursor must not
@@ -179,11 +239,11 @@ func contiguous(events []trigger.Event, cursor int64) []trigger.Event {
 	return events
 }
 
-// write inserts the rows that are absent, and marks the lanes of all of them. Rows that
+// writeRows inserts the rows that are absent, and marks the lanes of all of them. Rows that
 // were there already may have no mark: the replica that inserted them may have died
 // first. The lane of such a row is the stored one, because its subscription may have been
-// given another bot since. k and end may be nil.
-func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effect, k *known, end *batchEnd) error {
+// given another bot since. k may be nil.
+func (t *Tail) writeRows(ctx context.Context, tenantID string, fresh []trigger.Effect, k *known) error {
 	if len(fresh) == 0 {
 		return nil
 	}
@@ -197,7 +257,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 	}
 	var refs []trigger.EffectRef
 	for len(fresh) > 0 {
-		got, n, err := t.insert(ctx, tenantID, fresh[:batchsize.InsertSize(fresh)], k, end)
+		got, n, err := t.insert(ctx, tenantID, fresh[:batchsize.InsertSize(fresh)], k)
 		if err != nil {
 			return fmt.Errorf("write %d rows: %w", n, err)
 		}
@@ -228,7 +288,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 
 // insert inserts the first n rows, except those that are there already. The worker
 // preclaims as many of them as it has room for. It returns the rows whose lanes may need a mark.
-func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effect, k *known, end *batchEnd) (refs []trigger.EffectRef, n int, err error) {
+func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effect, k *known) (refs []trigger.EffectRef, n int, err error) {
 	var claimed *preclaim
 	if t.Worker != nil {
 		claimed, n = t.Worker.preclaim(ctx, rows, k)
@@ -237,7 +297,7 @@ func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effec
 	if claimed != nil {
 		defer claimed.cancel() // does nothing after begin
 	}
-	refs, err = t.materialize(ctx, tenantID, rows, end)
+	refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
 	if err != nil && claimed != nil {
 		// The rows may have been inserted although the response was lost. The second call
 		// then finds them, and they need not wait for the end of their lease.

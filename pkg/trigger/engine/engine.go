@@ -120,8 +120,8 @@ func New(p Params) *Engine {
 	*tail = Tail{
 		Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: log,
 		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers, alone: members.Alone,
-		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits, finder: links.Finder{Store: s, Board: cards},
-		keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All, runMeter: runMeter,
+		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits,
+		shared: shared{finder: links.Finder{Store: s, Board: cards}, runMeter: runMeter, keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All},
 	}
 	*evaluator = Evaluator{
 		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,

@@ -244,8 +244,8 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	if err := c.recordApproval(ctx); err != nil {
 		return Evaluation{Err: err}
 	}
-	if obstacle == nil && checkErr == nil && v.Tail != nil {
-		obstacle, checkErr = v.Tail.runMeter.ClaimedTimer(ctx, row, sub)
+	if obstacle == nil && checkErr == nil {
+		obstacle, checkErr = v.borrowed().runMeter.ClaimedTimer(ctx, row, sub)
 	}
 	if obstacle != nil {
 		return v.applyObstacle(ctx, c, obstacle)

@@ -300,5 +300,5 @@ func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trig
 // sends no empty vars, and may make another attempt of the launch (W12, same key, same bytes). Rows also
 // lack a key if their tail gives none, or if they are from 0.1.0, which does send empty vars.
 func (v *Evaluator) sharedWithOldVersion(row *trigger.Effect) bool {
-	return row.Key == "" && v.Tail != nil && v.Tail.keyed != nil && format1.UUID(row.SubscriptionID) == ""
+	return row.Key == "" && v.borrowed().keyed != nil && format1.UUID(row.SubscriptionID) == ""
 }

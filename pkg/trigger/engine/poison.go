@@ -80,24 +80,25 @@ func (t *Tail) countFailure(ctx context.Context, head *trigger.Head) (poisoned b
 // writeFailed handles a batch whose rows could not be written, and returns the cause.
 // It makes the tenant's next batches one event long, to find an event whose rows the
 // store never accepts. Such an event becomes poison after too many failures.
-func (t *Tail) writeFailed(ctx context.Context, head *trigger.Head, events []trigger.Event, single bool, cause error) error {
-	t.single.Put(head.TenantID, true, tenantsMax)
-	if !single || len(events) != 1 {
+func (t *Tail) writeFailed(ctx context.Context, b *tailBatch, cause error) error {
+	t.single.Put(b.head.TenantID, true, tenantsMax)
+	if !b.single || len(b.events) != 1 {
 		return cause
 	}
-	poisoned, err := t.countFailure(ctx, head)
+	poisoned, err := t.countFailure(ctx, b.head)
 	if err != nil || !poisoned {
 		return errors.Join(cause, err)
 	}
-	out := matchedBatch{n: 1}
-	t.poison(&out, &events[0], cause)
-	if err := t.write(ctx, head.TenantID, out.rows, nil, nil); err != nil {
+	// This batch replaces b. It counts no runs, and starts no writer's turn.
+	out := &tailBatch{head: b.head, metered: b.head, full: true, matchedBatch: matchedBatch{n: 1}}
+	t.poison(&out.matchedBatch, &b.events[0], cause)
+	if err := t.writeRows(ctx, b.head.TenantID, out.rows, nil); err != nil {
 		return errors.Join(cause, err)
 	}
-	if _, err := t.advance(ctx, head, events[0].Seq, 0); err != nil {
+	if err := t.advance(ctx, out); err != nil {
 		return errors.Join(cause, err)
 	}
-	t.countBatch(&out)
+	t.countBatch(&out.matchedBatch)
 	return cause
 }
 
@@ -209,7 +210,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	// it is (R3, no overwrite).
 	write := func(admitted []trigger.Effect) error {
 		out.rows = admitted
-		return t.write(ctx, row.TenantID, admitted, nil, nil)
+		return t.writeRows(ctx, row.TenantID, admitted, nil)
 	}
 	if err := t.runMeter.Rematch(ctx, row.TenantID, out.rows, write); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}

@@ -19,11 +19,17 @@ import (
 // review applies a batch's events to the rows of their cards, including the batch's own. It runs
 // before the cursor moves, so it is repeated after a crash. It reads no rows unless a card is
 // finished, or a subscription of the tenant needs it.
-func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Event, batch *matchedBatch) error {
-	if !t.needsReview(ctx, events, batch) {
+func (t *Tail) review(ctx context.Context, batch *tailBatch) error {
+	if t.waits == nil {
 		return nil
 	}
-	if err := t.leave(ctx, tenantID, leaveEvents(events, batch), batch.reviewed); err != nil {
+	tenantID := batch.head.TenantID
+	events := batch.events
+	finishes := func(e trigger.Event) bool { return e.Source == trigger.SourceBoard && t.mayFinish(ctx, &e) }
+	if len(batch.reviewed) == 0 && !slices.ContainsFunc(events, finishes) {
+		return nil
+	}
+	if err := t.leave(ctx, tenantID, leaveEvents(events, &batch.matchedBatch), batch.reviewed); err != nil {
 		return fmt.Errorf("apply on_leave: %w", err)
 	}
 	if err := t.closeQuestions(ctx, tenantID, events); err != nil {
@@ -48,15 +54,6 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 		return fmt.Errorf("end needless rounds: %w", err)
 	}
 	return t.waits.Review(ctx, tenantID, events, waiting)
-}
-
-// needsReview reports whether review may have anything to do.
-func (t *Tail) needsReview(ctx context.Context, events []trigger.Event, batch *matchedBatch) bool {
-	if t.waits == nil {
-		return false
-	}
-	finishes := func(e trigger.Event) bool { return e.Source == trigger.SourceBoard && t.mayFinish(ctx, &e) }
-	return len(batch.reviewed) > 0 || slices.ContainsFunc(events, finishes)
 }
 
 // leaveEvents returns the events to which on_leave must still be applied. If that was done for a comment, only

@@ -39,14 +39,14 @@ func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Mat
 
 // Match does what the tail does with some events, without the storm guard. hasRows says which subscriptions need a review.
 func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.Event, hasRows func(subscriptionID string) bool) error {
-	batch := &matchedBatch{subs: s.targets.subs.subs, reviewed: make(map[string]*activeSubscription), targets: s.targets}
+	batch := matchedBatch{subs: s.targets.subs.subs, reviewed: make(map[string]*activeSubscription), targets: s.targets}
 	for i := range events {
-		s.tail.addRows(batch, &events[i], s.targets)
+		s.tail.addRows(&batch, &events[i], s.targets)
 	}
-	if err := s.tail.restartTimers(ctx, events, batch); err != nil {
+	if err := s.tail.restartTimers(ctx, events, &batch); err != nil {
 		return err
 	}
-	if _, err := s.tail.Outbox.EffectMaterialize(ctx, tenantID, batch.rows); err != nil {
+	if _, _, err := s.tail.insert(ctx, tenantID, batch.rows, nil); err != nil {
 		return err
 	}
 	for id, m := range s.targets.subs.reviewed {
@@ -54,7 +54,7 @@ func (s *Stepper) Match(ctx context.Context, tenantID string, events []trigger.E
 			batch.reviewed[id] = m
 		}
 	}
-	return s.tail.review(ctx, tenantID, events, batch)
+	return s.tail.review(ctx, &tailBatch{head: &trigger.Head{TenantID: tenantID}, events: events, matchedBatch: batch})
 }
 
 // Decide does what the announcer does with waiting rows.

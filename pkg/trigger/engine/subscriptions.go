@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -145,6 +146,26 @@ func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuer
 	}
 	if err == nil && q.Hooks {
 		config.Hooks, err = store.Hooks().List(ctx, q.TenantID)
+	}
+	return config, err
+}
+
+// readConfigAndTenant is readConfig. If a launch or the meter would have to read the tenant, the same command
+// reads it into the worker's cache.
+func (t *Tail) readConfigAndTenant(ctx context.Context, q trigger.MatchConfigQuery) (trigger.MatchConfig, error) {
+	store := chain.Of(t.Config)
+	subs, _ := t.cache.tenants.Get(q.TenantID)
+	needsTenant := len(q.BotIDs) > 0 || (subs != nil && subs.hasMembers)
+	if store == nil || t.Worker == nil || !needsTenant {
+		return readConfig(ctx, t.Config, q)
+	}
+	tenants := &t.Worker.Evaluator.root().tenants
+	if tenants.lasts(q.TenantID, viewMaxAge.Min) {
+		return readConfig(ctx, t.Config, q)
+	}
+	config, tenant, err := store.BatchRead(ctx, q)
+	if tenant != nil {
+		tenants.put(q.TenantID, tenant, recentFor)
 	}
 	return config, err
 }

@@ -103,8 +103,8 @@ func (v *Evaluator) readSuccessor(ctx context.Context, next *trigger.Effect) (*t
 	prefetch(func() { _, _ = v.view.bots.Get(ctx, next.TenantID, next.BotID) })
 	prefetch(func() { _, _ = v.card(ctx, next) })
 	prefetch(func() { _, _ = v.tenant(ctx, next.TenantID) })
-	if v.Tail != nil {
-		prefetch(func() { v.view.head, _ = v.Tail.Heads.HeadGet(ctx, next.TenantID) })
+	if heads := v.borrowed().heads; heads != nil {
+		prefetch(func() { v.view.head, _ = heads.HeadGet(ctx, next.TenantID) })
 	}
 	return v.Outbox.EffectGet(context.WithoutCancel(ctx), next.TenantID, next.ID) // a stop has to hand it back
 }
@@ -114,5 +114,5 @@ func (v *Evaluator) head(ctx context.Context, tenantID string) (*trigger.Head, e
 	if v.view != nil && v.view.head != nil {
 		return v.view.head, nil
 	}
-	return v.Tail.Heads.HeadGet(ctx, tenantID)
+	return v.borrowed().heads.HeadGet(ctx, tenantID)
 }

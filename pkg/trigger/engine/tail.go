@@ -23,8 +23,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
@@ -58,12 +56,13 @@ const (
 	leaveToWriter = 25 * time.Millisecond
 )
 
-// Tail turns each tenant's log into rows. It repeats four steps:
+// Tail turns each tenant's log into rows. It repeats five steps:
 //
 //  1. read the events after the tenant's cursor, up to the first missing seq;
 //  2. match them against the tenant's subscriptions and projections;
 //  3. write the rows that are absent, and mark their lanes;
-//  4. advance the cursor.
+//  4. review the existing rows that the events concern;
+//  5. advance the cursor.
 //
 // The cursor moves last, so a crash anywhere only repeats work: a row's id is derived
 // from its event and subscription, and inserting it again changes nothing (T1, no lost
@@ -96,17 +95,14 @@ type Tail struct {
 	// Runs, if set, gets the comments on the cards of runs.
 	Runs *Runs
 
-	// keyed, if set, reports whether new rows get a key.
-	keyed   func(ctx context.Context) (bool, error)
+	shared
 	alone   func() bool // no other replica runs; set if the relay reserves seqs
 	waits   *waiting.Waits
-	finder  links.Finder
 	service startstop.Service
 	wakeups wakeups.Set
 	mu      sync.Mutex
-	single  cache.Map[string, bool] // tenants to drain one event at a time (writeFailed)
-	skipped map[string]time.Time    // tenants left to other replicas, and until when
-	cache   subscriptionCache
+	single  cache.Map[string, bool]            // tenants to drain one event at a time (writeFailed)
+	skipped map[string]time.Time               // tenants left to other replicas, and until when
 	warned  cache.Seen                         // warnings that are logged once
 	closed  cache.Map[string, int64]           // the highest hole that was closed, by tenant
 	boards  recent[trigger.Key, tracker.Board] // see mayFinish
@@ -116,7 +112,6 @@ type Tail struct {
 	handover  handover
 	busyUntil time.Time
 	turnWaits turnwait.Waits
-	runMeter  *meter.Meter
 	pace      actions.Pace
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64

@@ -159,11 +159,11 @@ func (v *visit) next(due, retryAt, now time.Time) time.Time {
 
 // prefers reports whether this replica serves a lane first. If polls are rare, every replica does.
 func (w *EffectWorker) prefers(lane rows.Lane) bool {
-	tail := w.Evaluator.Tail
-	if tail == nil || tail.Prefers == nil || w.Poll > PollDefault {
+	prefers := w.Evaluator.borrowed().prefers
+	if prefers == nil || w.Poll > PollDefault {
 		return true
 	}
-	return tail.Prefers(lane.TenantID + "/" + lane.Name)
+	return prefers(lane.TenantID + "/" + lane.Name)
 }
 
 // nextDue returns when the next row of the lane is due, or zero if it has none.
