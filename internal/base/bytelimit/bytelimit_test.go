@@ -27,7 +27,7 @@ func TestSizeCountsEveryStoredText(t *testing.T) {
 func TestPool(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		pool := NewPool(100)
+		pool := NewPool(100, 50)
 		take := func(ctx context.Context, tenantID string, bytes int) chan *Hold {
 			got := make(chan *Hold, 1)
 			go func() { got <- pool.Take(ctx, tenantID, bytes) }()
@@ -54,5 +54,60 @@ func TestPool(t *testing.T) {
 		other.Release()
 		require.Zero(t, pool.held)
 		require.Empty(t, pool.tenants)
+	})
+}
+
+// ask requests bytes in the background. The channel has the hold once it is granted.
+func ask(b *Pool, tenantID string, bytes int) chan *Hold {
+	granted := make(chan *Hold, 1)
+	go func() { granted <- b.Await(context.Background(), tenantID, bytes) }()
+	synctest.Wait()
+	return granted
+}
+
+func release(granted chan *Hold) {
+	(<-granted).Release()
+	synctest.Wait()
+}
+
+func TestPool_LimitsEachTenantAndAllTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewPool(10, 4)
+		first := ask(b, "a", 3)
+		oversized := ask(b, "a", 100)
+		behind := ask(b, "a", 1)
+		require.Empty(t, oversized)
+		require.Empty(t, behind, "a small request does not pass a large one")
+
+		other := ask(b, "b", 4)
+		require.Len(t, other, 1, "a tenant at its limit delays no other")
+		third := ask(b, "c", 4)
+		require.Empty(t, third, "the total is reached")
+		shrunk := <-other
+		shrunk.Keep(3)
+		release(third)
+		shrunk.Release()
+
+		release(first)
+		require.Empty(t, behind)
+		release(oversized)
+		release(behind)
+		require.Zero(t, b.held)
+		require.Empty(t, b.tenants)
+	})
+}
+
+func TestPool_TenantsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewPool(4, 4)
+		holder := ask(b, "a", 4)
+		first := ask(b, "b", 4)
+		second := ask(b, "b", 4)
+		late := ask(b, "c", 4)
+		release(holder)
+		release(first)
+		require.Empty(t, second)
+		release(late)
+		release(second)
 	})
 }

@@ -4,11 +4,14 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"github.com/triggerd/triggerd/internal/base/batch"
 )
 
-// Pool shares a number of bytes among tenants, in the order of their calls. One tenant holds at most half.
+// Pool shares a number of bytes among tenants. Tenants take turns, and each tenant's calls are served in order, so
+// small requests never starve a large one.
 type Pool struct {
-	size int
+	size, share int
 
 	mu      sync.Mutex
 	held    int
@@ -16,8 +19,10 @@ type Pool struct {
 	waiting []*Hold
 }
 
-// NewPool returns a pool of size bytes.
-func NewPool(size int) *Pool { return &Pool{size: size, tenants: make(map[string]int)} }
+// NewPool returns a pool of size bytes, of which one tenant holds at most share.
+func NewPool(size, share int) *Pool {
+	return &Pool{size: size, share: share, tenants: make(map[string]int)}
+}
 
 // Hold is a part of a pool. A nil hold has nothing.
 type Hold struct {
@@ -27,13 +32,9 @@ type Hold struct {
 	granted  chan struct{}
 }
 
-// Take waits for some bytes, or for half of the pool if that is less. It returns nil if ctx ends first.
+// Take waits for some bytes, or for a whole share if that is less. It returns nil if ctx ends first.
 func (p *Pool) Take(ctx context.Context, tenantID string, bytes int) *Hold {
-	h := &Hold{pool: p, tenantID: tenantID, bytes: min(bytes, p.size/2), granted: make(chan struct{})}
-	p.mu.Lock()
-	p.waiting = append(p.waiting, h)
-	p.grantLocked()
-	p.mu.Unlock()
+	h := p.request(tenantID, bytes)
 	select {
 	case <-h.granted:
 		return h
@@ -50,25 +51,51 @@ func (p *Pool) Take(ctx context.Context, tenantID string, bytes int) *Hold {
 	return nil
 }
 
-// grantLocked serves the waiting calls that fit. A call passes only those of tenants that have used their half.
+// Await is Take for tasks that all end with one context, so its wait outlasts ctx. The task's cohort continues meanwhile.
+func (p *Pool) Await(ctx context.Context, tenantID string, bytes int) *Hold {
+	h := p.request(tenantID, bytes)
+	batch.Await(ctx, h.granted)
+	return h
+}
+
+func (p *Pool) request(tenantID string, bytes int) *Hold {
+	h := &Hold{pool: p, tenantID: tenantID, bytes: min(bytes, p.share), granted: make(chan struct{})}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting = append(p.waiting, h)
+	p.grantLocked()
+	return h
+}
+
+// grantLocked serves the waiting calls that fit. The other calls of a tenant that is served go to the end of the line.
 func (p *Pool) grantLocked() {
-	full := false
-	atLimit := make(map[string]bool)
-	p.waiting = slices.DeleteFunc(p.waiting, func(h *Hold) bool {
-		switch {
-		case full, atLimit[h.tenantID]:
-		case p.tenants[h.tenantID]+h.bytes > p.size/2:
-			atLimit[h.tenantID] = true
-		case p.held+h.bytes > p.size:
-			full = true
-		default:
-			p.held += h.bytes
-			p.tenants[h.tenantID] += h.bytes
-			close(h.granted)
-			return true
+	for h := p.nextLocked(); h != nil && p.held+h.bytes <= p.size; h = p.nextLocked() {
+		p.held += h.bytes
+		p.tenants[h.tenantID] += h.bytes
+		close(h.granted)
+		var others, own []*Hold
+		for _, w := range p.waiting {
+			switch {
+			case w.tenantID != h.tenantID:
+				others = append(others, w)
+			case w != h:
+				own = append(own, w)
+			}
 		}
-		return false
-	})
+		p.waiting = slices.Concat(others, own)
+	}
+}
+
+// nextLocked returns the first call that its tenant's share allows, or nil.
+func (p *Pool) nextLocked() *Hold {
+	atLimit := make(map[string]bool)
+	for _, h := range p.waiting {
+		if !atLimit[h.tenantID] && p.tenants[h.tenantID]+h.bytes <= p.share {
+			return h
+		}
+		atLimit[h.tenantID] = true
+	}
+	return nil
 }
 
 // Keep returns all but some bytes to the pool.

@@ -46,8 +46,8 @@ type bodyRoom struct {
 // open returns the room of a call. The caller must call its release.
 func (p *bodyPools) open(call huma.Context) *bodyRoom {
 	p.once.Do(func() {
-		p.text = bytelimit.NewPool(largeBodiesBytes)
-		p.decoded = bytelimit.NewPool(decodedBytes)
+		p.text = bytelimit.NewPool(largeBodiesBytes, largeBodiesBytes/2)
+		p.decoded = bytelimit.NewPool(decodedBytes, decodedBytes/2)
 	})
 	return &bodyRoom{pools: p, call: call}
 }

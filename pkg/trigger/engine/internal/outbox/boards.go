@@ -48,8 +48,8 @@ func (r *Reader) applyBoardChanges(ctx context.Context, tenant tenantState) erro
 // applyBoardPage asks for all of the tenant's budget, so that its cards don't apply the same page side by side. It keeps
 // only the page's bytes, because other tenants' card changes need the rest to look for their own board changes.
 func (r *Reader) applyBoardPage(ctx context.Context, tenant tenantState) (more bool, err error) {
-	held := r.boardReads.take(ctx, tenant.id, changeReadLimit.tenant)
-	defer held.release()
+	held := r.boardReads.Await(ctx, tenant.id, changeReadLimit.tenant)
+	defer held.Release()
 	page, more, err := r.changes.BoardOutboxOfTenant(ctx, tenant.id)
 	if err != nil {
 		return false, err
@@ -58,7 +58,7 @@ func (r *Reader) applyBoardPage(ctx context.Context, tenant tenantState) (more b
 	for i := range page {
 		size += len(page[i].Stored)
 	}
-	held.shrink(size)
+	held.Keep(size)
 	return more, (&boardPage{Reader: r, tenant: tenant}).send(ctx, page)
 }
 
@@ -106,7 +106,7 @@ func (p *boardPage) take(ctx context.Context, e cardoutbox.BoardEntry) error {
 
 // takeLarge loads the document of a summary, takes it, and saves the result before it releases the document's bytes.
 func (p *boardPage) takeLarge(ctx context.Context, summary cardoutbox.BoardEntry) error {
-	defer p.largeChanges.take(ctx, p.tenant.id, summary.Size).release()
+	defer p.largeChanges.Await(ctx, p.tenant.id, summary.Size).Release()
 	e, err := p.changes.BoardOutboxLoad(ctx, &summary)
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):

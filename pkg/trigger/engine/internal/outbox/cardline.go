@@ -70,8 +70,8 @@ func (l *cardLine) run(ctx context.Context) error {
 
 // takeChunk handles the card's next documents, and reports whether the line continues with further ones.
 func (l *cardLine) takeChunk(ctx context.Context) (continues bool, err error) {
-	held := l.page.chunks.take(ctx, l.page.tenantID, chunkBytes)
-	defer held.release()
+	held := l.page.chunks.Await(ctx, l.page.tenantID, chunkBytes)
+	defer held.Release()
 	chunk, more, err := l.readChunk(ctx)
 	if err != nil {
 		return false, err
@@ -80,7 +80,7 @@ func (l *cardLine) takeChunk(ctx context.Context) (continues bool, err error) {
 	for i := range chunk {
 		size += len(chunk[i].Stored)
 	}
-	held.shrink(size)
+	held.Keep(size)
 	if l.applier, err = l.page.applierFor(ctx, chunk); err != nil {
 		return false, err
 	}
@@ -195,7 +195,7 @@ func (l *cardLine) take(ctx context.Context, e cardoutbox.Entry) {
 
 // takeLarge loads the document of a summary, takes it, and saves the result before it releases the document's bytes.
 func (l *cardLine) takeLarge(ctx context.Context, summary cardoutbox.Entry) {
-	defer l.page.largeChanges.take(ctx, l.page.tenantID, summary.Size).release()
+	defer l.page.largeChanges.Await(ctx, l.page.tenantID, summary.Size).Release()
 	switch e, err := l.page.changes.CardOutboxLoad(ctx, &summary); {
 	case errors.Is(err, tracker.ErrNotFound):
 		l.overtaken = true
@@ -214,7 +214,7 @@ func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
 	if isOfBacklog(e) {
 		arrival.At, arrival.Bulk = dateInBacklog(e.CreatedAt, e.Wait.RetryAt)
 	}
-	defer l.page.cards.take(ctx, l.page.tenantID, tracker.BodyMaxBytes).release()
+	defer l.page.cards.Await(ctx, l.page.tenantID, tracker.BodyMaxBytes).Release()
 	if _, err := l.applier.Apply(ctx, e.Change, arrival); err != nil {
 		return err
 	}

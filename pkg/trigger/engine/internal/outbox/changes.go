@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
@@ -55,7 +56,7 @@ type changePage struct {
 	// isNew is set in the queue of the new changes, which loads no large change.
 	isNew bool
 	// chunks limits the bytes that the queue has read for single cards.
-	chunks *budget
+	chunks *bytelimit.Pool
 	tenant tenantState
 	// applier is for the documents of the page itself.
 	applier *keyed.Applier
@@ -154,7 +155,7 @@ func (p *changePage) setAside(to *results, e cardoutbox.Entry) {
 
 // countAll returns how many documents each card has in the outbox. If it returns nil, each card's are read.
 func (p *changePage) countAll(ctx context.Context, keys []string) map[string]int {
-	defer p.chunks.take(ctx, p.tenantID, min(len(keys)*cardoutbox.UnitBytes, chunkBytes)).release() // for the response
+	defer p.chunks.Await(ctx, p.tenantID, min(len(keys)*cardoutbox.UnitBytes, chunkBytes)).Release() // for the response
 	counts, err := p.changes.CardOutboxCounts(ctx, p.tenantID, keys)
 	if err != nil && ctx.Err() == nil {
 		p.logger.Warn().Err(err).Str("tenant", p.tenantID).Msg("outbox: changes could not be counted; reading those of each card")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
@@ -50,7 +51,7 @@ type Reader struct {
 	senders                    sync.WaitGroup
 
 	// These are shared by the queues of changes. boardReads is for the board changes that precede card changes.
-	boardReads, largeChanges, cards *budget
+	boardReads, largeChanges, cards *bytelimit.Pool
 	// waitingDue and boardsDue pass the latest poll's results to pollAside.
 	waitingDue, boardsDue chan bool
 	indexMissing          loop.Nudge

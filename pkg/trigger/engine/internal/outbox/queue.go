@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 )
@@ -25,7 +26,7 @@ type source[E any] struct {
 	// together is set if the tenants of a read share their commands, and if replicas divide a backlog by tenant.
 	together bool
 	// pages limits the bytes of the pages that are being sent.
-	pages *budget
+	pages *bytelimit.Pool
 	// count is nil if no backlog is measured.
 	count counter
 	// send handles a tenant's page.
@@ -186,7 +187,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 		size += len(q.storedOf(&page.entries[i]))
 	}
 	q.slots <- struct{}{}
-	held := q.pages.take(ctx, tenantID, size)
+	held := q.pages.Await(ctx, tenantID, size)
 	q.mu.Lock()
 	q.busy[tenantID] = true
 	q.mu.Unlock()
@@ -202,7 +203,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 			defer func() {
 				leave()
 				clear(page.entries) // the pause below must not keep the documents
-				held.release()
+				held.Release()
 				<-q.slots
 			}()
 			result, err = q.serve(ctx, page, waited, readAt)
