@@ -350,6 +350,9 @@ func (s *simulation) left() (string, error) {
 		if len(rows[i].Cues()) > 0 && !rows[i].AnnounceAt.IsZero() {
 			return rows[i].ID + " has actions that may not be queued yet", err
 		}
+		if rows[i].OwesStop() {
+			return rows[i].ID + " owes its run a stop", err
+		}
 	}
 	return "", err
 }
