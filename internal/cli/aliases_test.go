@@ -32,7 +32,7 @@ func TestAliases_SelectTheSameCommand(t *testing.T) {
 // TestCompat_CommandLine checks the model of all commands, but a call builds that of its own command alone.
 func TestAliases_ReleasedCommandsAreFound(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../internal/testing/compat/testdata/c73e7325/command-line.txt")
+	text, err := os.ReadFile("../../internal/testing/compat/testdata/eeafbd33/command-line.txt")
 	require.NoError(t, err)
 	facts := regexp.MustCompile(`(?m)^([a-z -]+): (?:exists|(--[a-z-]+) (?:takes a value|is a switch))$`).FindAllStringSubmatch(string(text), -1)
 	require.Greater(t, len(facts), 1000)

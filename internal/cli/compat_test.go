@@ -95,7 +95,7 @@ var changedOnPurpose = map[string]string{
 func TestCompat_CommandLine(t *testing.T) {
 	t.Parallel()
 	current := commandLine(t)
-	for _, release := range []string{"d13e297", "9640295", "ca4acbf0", "a9df64bb", "86d41fb7", "1b0bd069", "9661c3f9", "a062bd36", "c73e7325"} {
+	for _, release := range []string{"d13e297", "9640295", "ca4acbf0", "a9df64bb", "86d41fb7", "1b0bd069", "9661c3f9", "a062bd36", "c73e7325", "eeafbd33"} {
 		assert.Empty(t, strings.Join(commandLineBreaks(t, release, current), "\n"), "scripts written for %s would break", release)
 	}
 }

@@ -82,7 +82,7 @@ func TestSoakOldestMongoDB(t *testing.T) {
 }
 
 // releases are the commits of the releases that can run beside this version, the previous one first.
-var releases = []string{"c73e7325", "a062bd36", "9661c3f9", "1b0bd069", "86d41fb7", "a9df64bb", "ca4acbf0", "9640295", "d13e297"}
+var releases = []string{"eeafbd33", "c73e7325", "a062bd36", "9661c3f9", "1b0bd069", "86d41fb7", "a9df64bb", "ca4acbf0", "9640295", "d13e297"}
 
 // A rolling upgrade under load. The bot rejects some first attempts, so each version retries launches of the other.
 func TestSoakBesideThePreviousRelease(t *testing.T) {
