@@ -16,6 +16,8 @@ export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 # Recipes share compiled packages through these settings. A line that starts a server must not use them: they set GOGC.
 FAST := source scripts/fast-builds.sh &&
 
+BUILD_RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/tools/runtests
+
 # The timeout only ends a package that hangs, so it is far longer than a slow or busy machine needs.
 GO_TEST := go test -vet=off -timeout 60m
 
@@ -52,11 +54,13 @@ NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/.*|githubtest|manyca
 EXTRA_PACKAGES := 2
 
 # The pattern of -skip matches no test. It puts the seed into the key of the test cache.
+# The tests share their linked binaries with `make test-all`, because most take longer to link than to run.
 .PHONY: quick
 quick: export RAPID_SEED := $(or $(RAPID_SEED),1)
+quick: export RUNTESTS_LINKED := $(CURDIR)/bin/test/linked/suites
 quick: ## The fast tests that need only Go and git
-	$(FAST) cores=$$(getconf _NPROCESSORS_ONLN) && \
-		$(GO_TEST) -short -skip seed-$(RAPID_SEED) -p $$((cores + $(EXTRA_PACKAGES))) -parallel $$((4 * cores)) $$(go list ./... | grep -Ev '$(NEVER_QUICK)')
+	$(BUILD_RUNTESTS) && cores=$$(getconf _NPROCESSORS_ONLN) && \
+		$(GO_TEST) -buildvcs=false -toolexec '"$(CURDIR)/bin/test/runtests" tool' -short -skip seed-$(RAPID_SEED) -p $$((cores + $(EXTRA_PACKAGES))) -parallel $$((4 * cores)) $$(go list ./... | grep -Ev '$(NEVER_QUICK)')
 
 # docs/dev/testing.md describes these. The names are common, so other programs' variables must not narrow or break a run.
 STEP :=
@@ -66,7 +70,7 @@ VARIANTS :=
 JITTER ?=
 CACHE := $(filter off,$(CACHE))
 
-RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/tools/runtests && exec bin/test/runtests
+RUNTESTS := $(BUILD_RUNTESTS) && exec bin/test/runtests
 
 TEST_OPTIONS = -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -variants '$(VARIANTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
 
