@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/launch"
 )
 
@@ -98,6 +99,7 @@ func TestTheKanbanExampleOffersActions(t *testing.T) {
 
 func TestTheKanbanExampleShowsACustomersProblems(t *testing.T) {
 	t.Parallel()
+	wait.OneMonth(t)
 	runKanbanTests(t, readFile(t, kanbanTests, "problems.js"))
 }
 

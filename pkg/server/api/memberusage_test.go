@@ -28,6 +28,7 @@ func (s *customerScene) usage() TenantUsage {
 
 func TestT14_UsageAndTheLimitInTheAPI(t *testing.T) {
 	t.Parallel()
+	wait.OneMonth(t)
 	s := newCustomerScene(t, launch.Loopback...)
 	now := s.Mem.Now().UTC()
 	aYearAgo := time.Date(now.Year()-1, now.Month(), 1, 0, 0, 0, 0, time.UTC)
@@ -74,6 +75,7 @@ func TestT14_UsageAndTheLimitInTheAPI(t *testing.T) {
 // A rerun launches anew, and is exempt from launches_per_day. If it were free, nothing would limit a member's launches.
 func TestT14_AMembersRerunCounts(t *testing.T) {
 	t.Parallel()
+	wait.OneMonth(t)
 	s := newCustomerScene(t, launch.Loopback...)
 	used := func() int { return s.usage().Items[0].MemberRuns }
 	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))

@@ -14,6 +14,7 @@ import (
 
 func TestT14_TriggersShowsTheUsage(t *testing.T) {
 	t.Parallel()
+	wait.OneMonth(t)
 	s := customerSite(t)
 	customer := s.as(t, trigger.RoleMember)
 	shown := func(path string) string { return html.UnescapeString(customer.get(t, path).Body) }
