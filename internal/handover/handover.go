@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -122,13 +123,9 @@ func eachPage(ctx context.Context, store trigger.Store, s *trigger.Subscription,
 
 func readPages(ctx context.Context, store trigger.Store, q trigger.EffectQuery, visit func([]trigger.Effect) error) error {
 	q.Limit = pageSize
-	for more := true; more; {
-		rows, err := store.EffectList(ctx, q)
+	for rows, err := range rowscan.Pages(ctx, store, q, nil) {
 		if err != nil {
 			return err
-		}
-		if more = len(rows) == pageSize; more {
-			q.AfterID = rows[pageSize-1].ID
 		}
 		if err := visit(rows); err != nil {
 			return err

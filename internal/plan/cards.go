@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -161,22 +162,18 @@ func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
 		TenantID: t.TenantID, CardIDs: slices.Sorted(maps.Keys(seeds)), Limit: rowsPerRead,
 		States: []trigger.State{trigger.StatePending, trigger.StateClaimed, trigger.StateWaiting, trigger.StateHeld},
 	}.Select(trigger.ViewWhole)
-	for {
-		page, err := t.Store.EffectList(ctx, q)
-		for i := range page {
-			row := &page[i]
-			isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
-			hasTrigger := t.hasTrigger(row) || t.baseline.hasTrigger(row)
-			if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
-				seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
-			}
-			if row.Job() == trigger.JobWriteBack && row.State.Live() && row.Event.Moved() {
-				seeds[row.CardID].unwritten = new(editplan.ChangeOf(&row.Event.BoardEvent))
-			}
-			q.AfterID = row.ID
-		}
-		if err != nil || len(page) < q.Limit {
+	for row, err := range rowscan.Each(ctx, t.Store, q, nil) {
+		if err != nil {
 			return err
 		}
+		isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
+		hasTrigger := t.hasTrigger(row) || t.baseline.hasTrigger(row)
+		if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
+			seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
+		}
+		if row.Job() == trigger.JobWriteBack && row.State.Live() && row.Event.Moved() {
+			seeds[row.CardID].unwritten = new(editplan.ChangeOf(&row.Event.BoardEvent))
+		}
 	}
+	return nil
 }

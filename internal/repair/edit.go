@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -267,13 +268,9 @@ func eachPage(ctx context.Context, store trigger.Store, s *trigger.Subscription,
 	for _, filter := range selected {
 		filter.SubscriptionID = s.ID
 		q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: filter, Limit: pageSize}.Select(trigger.ViewRepair)
-		for full := true; full; {
-			page, err := store.EffectList(ctx, q)
+		for page, err := range rowscan.Pages(ctx, store, q, nil) {
 			if err != nil {
 				return err
-			}
-			if full = len(page) == pageSize; full {
-				q.AfterID = page[pageSize-1].ID
 			}
 			page = slices.DeleteFunc(page, func(row trigger.Effect) bool { return !passesChecks(&row) })
 			if len(page) == 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -147,18 +148,12 @@ func (u *Undo) rowsOf(ctx context.Context, cardIDs []string) (map[string][]trigg
 // visitRows calls visit for the rows of a query, until it returns false.
 func (u *Undo) visitRows(ctx context.Context, q trigger.EffectQuery, visit func(*trigger.Effect) bool) error {
 	q.Limit = rowsPerRead
-	for {
-		rows, err := u.Store.EffectList(ctx, q)
-		for i := range rows {
-			if !visit(&rows[i]) {
-				return nil
-			}
-		}
-		if err != nil || len(rows) < q.Limit {
+	for row, err := range rowscan.Each(ctx, u.Store, q, nil) {
+		if err != nil || !visit(row) {
 			return err
 		}
-		q.AfterID = rows[q.Limit-1].ID
 	}
+	return nil
 }
 
 // matcher returns the matcher of a trigger, or nil if the trigger is deleted.

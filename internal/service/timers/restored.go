@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -45,21 +46,15 @@ func FiredBeforeDrop(ctx context.Context, store trigger.Store, m *match.Matcher,
 // latestRow returns the row of the trigger's latest timer for a card, or nil.
 func latestRow(ctx context.Context, store trigger.Store, sub *trigger.Subscription, card *tracker.Card) (latest *trigger.Effect, _ error) {
 	q := trigger.EffectQuery{TenantID: sub.TenantID, CardIDs: []string{card.ID}, Limit: 200}.Select(trigger.ViewSummary)
-	for {
-		rows, err := store.EffectList(ctx, q)
+	for row, err := range rowscan.Each(ctx, store, q, nil) {
 		if err != nil {
 			return nil, fmt.Errorf("read the timers of card %s: %w", card.ID, err)
 		}
-		for i := range rows {
-			if row := &rows[i]; row.SubscriptionID == sub.ID && row.Timer != "" && !isDuplicate(row, latest) {
-				latest = row
-			}
+		if row.SubscriptionID == sub.ID && row.Timer != "" && !isDuplicate(row, latest) {
+			latest = row
 		}
-		if len(rows) < q.Limit {
-			return latest, nil
-		}
-		q.AfterID = rows[len(rows)-1].ID
 	}
+	return latest, nil
 }
 
 // isDuplicate reports whether a backfill's row has ended because its card already had the previous one, which may be nil.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -83,8 +84,7 @@ func LatestSuccess(ctx context.Context, store trigger.Store, failing []trigger.E
 		oldest = min(oldest, failing[i].ID)
 	}
 	q := trigger.EffectQuery{TenantID: failing[0].TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateDone}, Newest: true, Limit: pageRows}
-	for range endedPages {
-		rows, err := store.EffectList(ctx, q.Select(trigger.ViewStatus))
+	for rows, err := range rowscan.Pages(ctx, store, q.Select(trigger.ViewStatus), &rowscan.Limit{Pages: endedPages}) {
 		if err != nil {
 			return at, err
 		}
@@ -98,7 +98,6 @@ func LatestSuccess(ctx context.Context, store trigger.Store, failing []trigger.E
 		if !at.IsZero() || len(rows) < pageRows || rows[pageRows-1].ID < oldest {
 			break
 		}
-		q.AfterID = rows[pageRows-1].ID
 	}
 	return at, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -91,21 +92,17 @@ func (t *tenantPlan) nameUndo(ctx context.Context, c *Change, was *trigger.Subsc
 	}
 	filter := trigger.EffectFilter{State: trigger.StateDone, SubscriptionID: was.ID, UpdatedFrom: t.now.Add(-24 * time.Hour)}
 	q := trigger.EffectQuery{TenantID: was.TenantID, EffectFilter: filter, Newest: true, Limit: 200}.Select(trigger.ViewSummary)
-	changedCard := func(row trigger.Effect) bool { return row.Outcome.Applied() && row.Outcome != trigger.OutcomeUnchanged }
-	for {
-		rows, err := store.EffectList(ctx, q)
-		switch {
-		case err != nil:
+	for row, err := range rowscan.Each(ctx, store, q, nil) {
+		if err != nil {
 			return fmt.Errorf("read the recent actions of %s: %w", was.Name(), err)
-		case slices.ContainsFunc(rows, changedCard):
+		}
+		if row.Outcome.Applied() && row.Outcome != trigger.OutcomeUnchanged {
 			t.policy.acted[was.ID] = true
 			t.noteUndo(c)
-			return nil
-		case len(rows) < q.Limit:
-			return nil
+			break
 		}
-		q.AfterID = rows[len(rows)-1].ID
 	}
+	return nil
 }
 
 func (t *tenantPlan) noteUndo(c *Change) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -97,12 +98,10 @@ func (w *EffectWorker) reroute(ctx context.Context, bot *trigger.Bot) error {
 	q := trigger.EffectQuery{
 		TenantID: bot.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending, BotID: bot.ID}, Limit: rows.PageSize,
 	}.Select(trigger.ViewWhole)
-	for {
-		page, err := w.Outbox.EffectList(ctx, q)
+	for page, err := range rowscan.Pages(ctx, w.Outbox, q, nil) {
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		q.AfterID = page[len(page)-1].ID
 		page = slices.DeleteFunc(page, func(row trigger.Effect) bool { return !row.Job().ForBot() || row.Damaged != "" })
 		v := w.Evaluator.forClaim(page)
 		var changed rows.Groups[string]
@@ -121,6 +120,7 @@ func (w *EffectWorker) reroute(ctx context.Context, bot *trigger.Bot) error {
 			}
 		}
 	}
+	return nil
 }
 
 // repositoryOfListed returns the repository of a row from a list. It returns "" if the card or the

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/editplan"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/service/timers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -116,17 +117,15 @@ func (dl *DeadLetters) discardable(ctx context.Context, tenantID, id string) (wa
 
 // rowsIn returns a subscription's rows in a state, with the fields that decide about a discard.
 func (dl *DeadLetters) rowsIn(ctx context.Context, tenantID, id string, state trigger.State) (found []trigger.Effect, _ error) {
-	const page = 1000
 	filter := trigger.EffectFilter{State: state, SubscriptionID: id}
-	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Limit: page}.Select(trigger.ViewTile)
-	for {
-		rows, err := dl.Outbox.EffectList(ctx, q)
-		found = append(found, rows...)
-		if err != nil || len(rows) < page {
+	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Limit: 1000}.Select(trigger.ViewTile)
+	for rows, err := range rowscan.Pages(ctx, dl.Outbox, q, nil) {
+		if err != nil {
 			return found, err
 		}
-		q.AfterID = rows[page-1].ID
+		found = append(found, rows...)
 	}
+	return found, nil
 }
 
 // stormEnd returns the end of the first minute after the storm's beginning in which no more timers started than the

@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -328,17 +329,13 @@ func readHead(ctx context.Context, store trigger.Store, tenantID string) (trigge
 // returns false. complete is false if the pages ran out first.
 func visitNewest(ctx context.Context, store trigger.Store, q trigger.EffectQuery, pages int, visit func(*trigger.Effect) bool) (complete bool, err error) {
 	q.Newest = true
-	for range pages {
-		rows, err := store.EffectList(ctx, q)
-		if err != nil {
-			return false, err
+	limit := &rowscan.Limit{Pages: pages}
+	for row, err := range rowscan.Each(ctx, store, q, limit) {
+		if err != nil || !visit(row) {
+			return err == nil, err
 		}
-		if slices.ContainsFunc(rows, func(row trigger.Effect) bool { return !visit(&row) }) || len(rows) < q.Limit {
-			return true, nil
-		}
-		q.AfterID = rows[len(rows)-1].ID
 	}
-	return false, nil
+	return !limit.Reached, nil
 }
 
 // normalize completes events as the tail does. If one can't be evaluated, it sets

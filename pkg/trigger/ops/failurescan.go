@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -145,21 +146,18 @@ func (s *failureScan) countPage(ctx context.Context, counter failures.Counter, a
 func (s *failureScan) tenant(ctx context.Context, id string) error {
 	q := trigger.EffectQuery{TenantID: id, EffectFilter: s.filter, Newest: true, Limit: failuresPerList}.Select(trigger.ViewSummary)
 	var batch failures.Batch
-	for range failuresPerTenant / failuresPerList {
-		rows, err := s.outbox.EffectList(ctx, q)
+	limit := &rowscan.Limit{Pages: failuresPerTenant / failuresPerList}
+	for row, err := range rowscan.Each(ctx, s.outbox, q, limit) {
 		if err != nil {
 			return err
 		}
-		for i := range rows {
-			batch = failures.Of(&rows[i])
-			if err := s.add(ctx, &batch); err != nil {
-				return err
-			}
+		batch = failures.Of(row)
+		if err := s.add(ctx, &batch); err != nil {
+			return err
 		}
-		if len(rows) < q.Limit {
-			return ctx.Err()
-		}
-		q.AfterID = rows[len(rows)-1].ID
+	}
+	if !limit.Reached {
+		return ctx.Err()
 	}
 	s.cutTenants = append(s.cutTenants, id)
 	return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -20,8 +21,7 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 		}
 	}
 	q := trigger.EffectQuery{TenantID: head.TenantID, Limit: fsckPage}.Select(trigger.ViewSummary)
-	for {
-		rows, err := l.EffectList(ctx, q)
+	for rows, err := range rowscan.Pages(ctx, l, q, nil) {
 		if err != nil {
 			return err
 		}
@@ -51,11 +51,8 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 		if err := l.spent(ctx, head.TenantID, ended); err != nil {
 			return err
 		}
-		if len(rows) < fsckPage {
-			return nil
-		}
-		q.AfterID = rows[len(rows)-1].ID
 	}
+	return nil
 }
 
 // usesLabel reports whether a done row may have consumed its label.

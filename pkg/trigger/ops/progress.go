@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -174,8 +175,8 @@ func (j *bulkJob) count(ctx context.Context, store trigger.Store, limit int) err
 
 // scan counts the rows in one direction, and reports whether there may be more. Backwards, it ends at a page without any.
 func (j *bulkJob) scan(ctx context.Context, store trigger.Store, q trigger.EffectQuery) (more bool, _ error) {
-	for range progressPages {
-		page, err := store.EffectList(ctx, q)
+	limit := &rowscan.Limit{Pages: progressPages}
+	for page, err := range rowscan.Pages(ctx, store, q, limit) {
 		beforeJob := q.Newest
 		for i := range page {
 			if row := &page[i]; j.includes(row) && row.Job() != trigger.JobThen {
@@ -183,12 +184,11 @@ func (j *bulkJob) scan(ctx context.Context, store trigger.Store, q trigger.Effec
 				j.add(row)
 			}
 		}
-		if err != nil || len(page) < q.Limit || beforeJob {
+		if err != nil || beforeJob {
 			return false, err
 		}
-		q.AfterID = page[len(page)-1].ID
 	}
-	return true, nil
+	return limit.Reached, nil
 }
 
 // add counts one of the job's rows.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -176,18 +177,18 @@ const pageSize = 1000
 // filter returns up to limit rows of a query that keep accepts.
 func (m Methods) filter(ctx context.Context, q trigger.EffectQuery, limit int, keep func(*trigger.Effect) bool) (rows []trigger.Effect, err error) {
 	q.Limit = pageSize
-	for {
-		page, err := m.store.EffectList(ctx, q)
-		for i := range page {
-			q.AfterID = page[i].ID
-			if len(rows) < limit && keep(&page[i]) {
-				rows = append(rows, page[i])
-			}
-		}
-		if err != nil || len(page) < pageSize || len(rows) == limit {
+	for row, err := range rowscan.Each(ctx, m.store, q, nil) {
+		if err != nil {
 			return rows, err
 		}
+		if len(rows) < limit && keep(row) {
+			rows = append(rows, *row)
+		}
+		if len(rows) == limit {
+			break
+		}
 	}
+	return rows, nil
 }
 
 // idsWhere returns those of the ids whose rows keep accepts.

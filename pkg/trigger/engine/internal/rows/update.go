@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -110,26 +111,10 @@ func UpdateEach(ctx context.Context, outbox trigger.EffectOutbox, q trigger.Effe
 	return fmt.Errorf("rows keep changing: %w", tracker.ErrConflict)
 }
 
-// Each yields the rows of a query, which it reads in pages as far as they are needed. It ends after an error.
+// Each is rowscan.Each with the engine's page size.
 func Each(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery) iter.Seq2[*trigger.Effect, error] {
-	return func(yield func(*trigger.Effect, error) bool) {
-		for q.Limit = PageSize; ; {
-			page, err := outbox.EffectList(ctx, q)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			for i := range page {
-				if !yield(&page[i], nil) {
-					return
-				}
-			}
-			if len(page) < PageSize {
-				return
-			}
-			q.AfterID = page[PageSize-1].ID
-		}
-	}
+	q.Limit = PageSize
+	return rowscan.Each(ctx, outbox, q, nil)
 }
 
 // ByCard reads all rows of a query, oldest first.
