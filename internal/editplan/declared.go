@@ -35,7 +35,8 @@ func DependsOnDeclaration(card *tracker.Card, action *trigger.CardAction) bool {
 }
 
 // Allow returns what remains of an evaluated action. saved is the action with its expressions, and actor that of its
-// event. The result also removes the other labels of each group to which it adds one.
+// event. The result also removes the other labels of each group to which it adds one, and an assignee that it
+// replaces.
 func (d Declared) Allow(card *tracker.Card, saved, action *trigger.CardAction, actor tracker.Actor) Allowed {
 	if d.Board == nil {
 		return Allowed{CardAction: action}
@@ -61,6 +62,9 @@ func (d Declared) Allow(card *tracker.Card, saved, action *trigger.CardAction, a
 		out.Undeclared = &undeclared
 	}
 	out.CardAction = WithGroups(d.Board, out.CardAction)
+	people := d.Board.WithOneAssignee(tracker.Edit{Assign: out.Assign, Unassign: out.Unassign}, card)
+	out.Assign = people.Assign
+	out.Unassign = people.Unassign
 	return out
 }
 
@@ -80,7 +84,7 @@ func (d Declared) isRetired(text string, computed bool) bool {
 	if slices.ContainsFunc(d.Board.Columns, isNamed) { // the name is ambiguous, which fails the action
 		return false
 	}
-	return tracker.ValidName(text) || slices.ContainsFunc(d.Board.Declared.FormerColumns, isNamed)
+	return tracker.ValidID(text) || slices.ContainsFunc(d.Board.Declared.FormerColumns, isNamed)
 }
 
 // SkipRetired describes a move into a retired column.
@@ -127,7 +131,7 @@ func WithGroups(board *tracker.Board, action *trigger.CardAction) *trigger.CardA
 }
 
 // WithoutSplitGroups returns the rest of an action without each group of which it has lost a label. A group is one
-// value (A3, people win).
+// value, and so is the assignee of a board that allows only one (A3, people win).
 func (d Declared) WithoutSplitGroups(whole, rest *trigger.CardAction) *trigger.CardAction {
 	if d.Board == nil {
 		return rest
@@ -142,5 +146,10 @@ func (d Declared) WithoutSplitGroups(whole, rest *trigger.CardAction) *trigger.C
 	rest = rest.Clone()
 	rest.AddLabels = slices.DeleteFunc(rest.AddLabels, tracker.InFold(split))
 	rest.RemoveLabels = slices.DeleteFunc(rest.RemoveLabels, tracker.InFold(split))
+	losesPerson := len(rest.Assign)+len(rest.Unassign) < len(whole.Assign)+len(whole.Unassign)
+	if losesPerson && d.Board.HasOneAssignee() {
+		rest.Assign = nil
+		rest.Unassign = nil
+	}
 	return rest
 }

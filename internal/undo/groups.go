@@ -1,12 +1,16 @@
 package undo
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The labels of a group are one value. So a change of any of them covers the earlier changes of all (A5, undo).
+// The same holds for the assignees on a board that allows only one.
 
 // split is splitLatest for a value of a card on a board. coveredBy is the origin of the latest change that is not
 // selected; it may be nil.
@@ -30,8 +34,11 @@ func (l ledger) split(k key, on *tracker.Board, selected selection) (rest, own [
 	return changes[:n], changes[n:], latest.origin
 }
 
-// groupOf returns the changed labels of a value's group.
+// groupOf returns the changed labels or assignees of a value's group.
 func (l ledger) groupOf(k key, on *tracker.Board) (keys []key) {
+	if k.Field == history.Assignee && on.HasOneAssignee() {
+		return slices.DeleteFunc(slices.Collect(maps.Keys(l)), func(other key) bool { return other.Field != history.Assignee })
+	}
 	if k.Field != history.Label {
 		return nil
 	}

@@ -30,8 +30,8 @@ func outboxTenant(doc bson.Raw) string {
 func hasObjectIDTenant(doc bson.Raw) bool { return doc.Lookup("tenant_id").Type == bson.TypeObjectID }
 
 func checkOutboxTenant(tenantID string) error {
-	if !tracker.ValidName(tenantID) {
-		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches [a-z0-9][a-z0-9-]{0,62}")
+	if !tracker.ValidID(tenantID) {
+		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches %s", tracker.IDForm)
 	}
 	return nil
 }

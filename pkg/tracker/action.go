@@ -8,7 +8,7 @@ import (
 
 // ActionRef identifies the action of a trigger that made an event.
 type ActionRef struct {
-	// Effect is the id of the action's row.
+	// Effect is the id of the action's row. For a CardChange with a Cause, it is that of the launch.
 	Effect string `json:"effect"`
 	// Launch is the id of the launch whose `then` the action is, and Then its key there, such as
 	// "succeeded". Both are empty for a `do`.
@@ -107,8 +107,9 @@ func (e *BoardEvent) Also() (others []BoardEvent) {
 		return nil
 	}
 	// Actions of earlier versions have no Contains, so for an action it counts what the event shows.
+	mayLackKinds := e.Action != nil && !e.FromApplication()
 	add := func(kind Kind, shown bool, was, is []string) {
-		happened := slices.Contains(e.Contains, kind) || (shown && e.Action != nil)
+		happened := slices.Contains(e.Contains, kind) || (shown && mayLackKinds)
 		if happened && kind != e.Kind {
 			other := *e
 			other.Kind = kind

@@ -18,7 +18,7 @@ const (
 
 // BoardChange is a snapshot of one of an application's boards (docs/reference/board-changes.md).
 type BoardChange struct {
-	Board   string `json:"board" doc:"the application's id of the board: up to 63 lower-case letters, digits and hyphens"`
+	Board   string `json:"board" doc:"the application's id of the board: up to 64 letters, digits, underscores and hyphens"`
 	Version int64  `json:"version" doc:"the highest version wins; gaps are fine"`
 	Delete  bool   `json:"delete,omitempty" doc:"retires the board, until a higher version brings it back"`
 
@@ -27,6 +27,9 @@ type BoardChange struct {
 	People  []BoardPerson `json:"people,omitempty" maxItems:"5000" doc:"the people whom rules may use. Without any, rules may use anybody"`
 	Labels  []BoardLabel  `json:"labels,omitempty" maxItems:"1000" doc:"the labels that rules may use. Without any, rules may use any label"`
 	CardURL string        `json:"card_url,omitempty" doc:"the http or https address of a card in the application, with ${card.key}"`
+
+	OneAssignee bool   `json:"one_assignee,omitempty" doc:"a card has at most one assignee, so assigning a person replaces the former one"`
+	TimeZone    string `json:"time_zone,omitempty" doc:"the IANA zone of the board's dates, such as Asia/Tokyo. A new trigger without a zone takes it. An unknown zone is ignored, with a warning"`
 }
 
 // BoardPerson is a person of a declared board.
@@ -45,15 +48,15 @@ type BoardLabel struct {
 // Validate returns a *FieldError if the change could apply to no board. No display name is invalid.
 func (c *BoardChange) Validate() error {
 	switch {
-	case !ValidName(c.Board):
-		return Fieldf("board", "must match %s", namePattern)
+	case !ValidID(c.Board):
+		return checkPlaceID("board", c.Board)
 	case c.Version < 1 || c.Version > versionMax:
 		return Fieldf("version", "must be an integer from 1 to %d", int64(versionMax))
 	case c.Delete:
 		return c.checkDeletion()
 	}
 	return cmp.Or(
-		checkEntries("columns", c.Columns, ColumnsMax, func(c Column) string { return c.ID }, checkColumnID, Fold),
+		checkEntries("columns", c.Columns, ColumnsMax, func(c Column) string { return c.ID }, checkPlaceID, exactly),
 		checkEntries("people", c.People, BoardPeopleMax, func(p BoardPerson) string { return p.ID }, checkNameID, foldPerson),
 		checkEntries("labels", c.Labels, BoardLabelsMax, func(l BoardLabel) string { return l.ID }, checkNameID, Fold),
 		checkCardURL(c.CardURL),
@@ -74,6 +77,10 @@ func (c *BoardChange) checkDeletion() error {
 		field = "labels"
 	case c.CardURL != "":
 		field = "card_url"
+	case c.OneAssignee:
+		field = "one_assignee"
+	case c.TimeZone != "":
+		field = "time_zone"
 	default:
 		return nil
 	}
@@ -92,7 +99,10 @@ func checkEntries[T any](field string, entries []T, most int, idOf func(T) strin
 			return err
 		}
 		folded := fold(idOf(entry))
-		if first, found := seen[folded]; found {
+		switch first, found := seen[folded]; {
+		case found && idOf(entries[first]) == idOf(entry):
+			return Fieldf(at, "is also the id of %s[%d]", field, first)
+		case found:
 			return Fieldf(at, "is also the id of %s[%d]; case is ignored", field, first)
 		}
 		seen[folded] = i
@@ -100,12 +110,8 @@ func checkEntries[T any](field string, entries []T, most int, idOf func(T) strin
 	return nil
 }
 
-func checkColumnID(field, id string) error {
-	if !ValidName(id) {
-		return Fieldf(field, "must match %s", namePattern)
-	}
-	return nil
-}
+// exactly is the fold of texts that are compared as they are.
+func exactly(text string) string { return text }
 
 func checkNameID(field, id string) error { return checkID(field, id, LabelMaxBytes) }
 

@@ -21,7 +21,7 @@ func TestE10_ABadBoardChangeNamesItsField(t *testing.T) {
 		field string
 		edit  func(*tracker.BoardChange)
 	}{
-		{"board", func(c *tracker.BoardChange) { c.Board = "Work" }},
+		{"board", func(c *tracker.BoardChange) { c.Board = "My work" }},
 		{"version", func(c *tracker.BoardChange) { c.Version = 0 }},
 		{"columns[1].id", func(c *tracker.BoardChange) { c.Columns = []tracker.Column{{ID: "a"}, {ID: "To do"}} }},
 		{"columns[1].id", func(c *tracker.BoardChange) { c.Columns = []tracker.Column{{ID: "a"}, {ID: "a"}} }},
@@ -33,6 +33,11 @@ func TestE10_ABadBoardChangeNamesItsField(t *testing.T) {
 		{"title", func(c *tracker.BoardChange) {
 			c.Delete = true
 			c.Title = "Website"
+		}},
+		{"board", func(c *tracker.BoardChange) { c.Board = strings.Repeat("B", 65) }},
+		{"time_zone", func(c *tracker.BoardChange) {
+			c.Delete = true
+			c.TimeZone = "Asia/Tokyo"
 		}},
 	} {
 		change := tracker.BoardChange{Board: "work", Version: 1}
@@ -88,4 +93,22 @@ func TestAddingALabelRemovesTheOthersOfItsGroup(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, c.want, card.Labels, c.add)
 	}
+}
+
+func TestAnApplicationsIDsAreComparedExactly(t *testing.T) {
+	t.Parallel()
+	long := "_" + strings.Repeat("B", 63)
+	change := tracker.BoardChange{Board: long, Version: 1, Columns: []tracker.Column{{ID: "in_progress"}, {ID: "In_Progress"}, {ID: "-"}}}
+	require.NoError(t, change.Validate())
+	board := &tracker.Board{ID: long, BoardSpec: tracker.BoardSpec{Columns: change.Columns}}
+	require.Error(t, board.Validate(), "only an application's board has such ids")
+	board.Declared = &tracker.Declaration{}
+	require.NoError(t, board.Validate())
+	for _, column := range change.Columns {
+		found, err := board.FindColumn("move", column.ID)
+		require.NoError(t, err)
+		assert.Equal(t, column.ID, found.ID)
+	}
+	_, name, _ := tracker.ParseCard(long + "-7")
+	assert.EqualValues(t, 7, name.Number)
 }

@@ -46,6 +46,8 @@ type Card struct {
 	DisplayName string `json:"display_name,omitempty"`
 	// OnDeclaredBoard is set once a CardChange has found the card's board declared.
 	OnDeclaredBoard bool `json:"on_declared_board,omitempty"`
+	// Origin has the ids of the subscriptions in the chain of the CardChange.Cause that has created the card.
+	Origin []string `json:"origin,omitempty"`
 
 	BoardID  string `json:"board_id"`
 	ColumnID string `json:"column_id"`
@@ -320,6 +322,7 @@ func (c *Card) Clone() *Card {
 	out.Pending = slices.Clone(c.Pending)
 	out.ActionMarks = slices.Clone(c.ActionMarks)
 	out.FormerBoards = slices.Clone(c.FormerBoards)
+	out.Origin = slices.Clone(c.Origin)
 	out.Moves = slices.Clone(c.Moves)
 	out.Approvals = slices.Clone(c.Approvals)
 	out.Setters = slices.Clone(c.Setters)

@@ -36,7 +36,7 @@ type CardChange struct {
 	Unassign     []string `json:"unassign,omitempty" doc:"people to unassign"`
 	Title        *string  `json:"title,omitempty" doc:"a long title is cut, and an empty one becomes the key"`
 	Body         *string  `json:"body,omitempty" doc:"a long body is cut"`
-	Due          *string  `json:"due,omitempty" doc:"the due date, such as 2027-03-31; none or an empty string removes it"`
+	Due          *string  `json:"due,omitempty" doc:"the due date, such as 2027-03-31; none, an empty string or remove_due removes it, but null keeps it"`
 	Comment      string   `json:"comment,omitempty" doc:"a comment to add; a long one is cut"`
 
 	DisplayName *string `json:"display_name,omitempty" doc:"what people call the card, such as NW-103. It finds no card"`
@@ -45,6 +45,10 @@ type CardChange struct {
 
 	Bulk  string     `json:"bulk,omitempty" doc:"changes with the same id count as one for the storm guard, and are bulk work"`
 	State *CardState `json:"state,omitempty" doc:"the application's card after the change. If the copy equals it, the feed doesn't launch for the change"`
+
+	At      time.Time `json:"at,omitempty,omitzero" doc:"when the application made the change. The storm guard counts the change in that minute. A repeat may have another time"`
+	Cause   string    `json:"cause,omitempty" doc:"the key of the launch that the change carries out. It overrides actor, and triggers react as to that launch's then. An unknown key is ignored"`
+	Refusal bool      `json:"refusal,omitempty" doc:"the change takes back a result that the application didn't store. It overrides actor and cause"`
 }
 
 // CardState has the values of an application's card that the feed returns.
@@ -96,8 +100,11 @@ func (c *CardChange) Validate() error {
 			return err
 		}
 	}
-	if c.Board != "" && !ValidName(c.Board) {
-		return Fieldf("board", "must match %s", namePattern)
+	if c.Board != "" && !ValidID(c.Board) {
+		return checkPlaceID("board", c.Board)
+	}
+	if c.Refusal && c.Create != nil {
+		return Fieldf("refusal", "can't be combined with create")
 	}
 	if field := c.Create.historyField(); field != "" {
 		return Fieldf("create."+field, "is allowed only in import")
@@ -140,6 +147,7 @@ func (c *CardChange) checkCombination() error {
 		{"display_name", c.DisplayName != nil},
 		{"remove_due", c.RemoveDue},
 		{"locked", c.Locked != nil},
+		{"refusal", c.Refusal},
 	} {
 		switch {
 		case field.set && first != "":
@@ -156,8 +164,8 @@ func (c *CardContent) validate(field string, labels, people nameSet) error {
 	switch {
 	case c == nil:
 		return nil
-	case !ValidName(c.Board):
-		return Fieldf(field+".board", "must match %s", namePattern)
+	case !ValidID(c.Board):
+		return checkPlaceID(field+".board", c.Board)
 	case strings.TrimSpace(c.Column) == "":
 		return Fieldf(field+".column", "must not be empty")
 	case len(c.BlockedBy) > BlockersMax:
@@ -195,7 +203,6 @@ func (s *CardState) validate() error {
 	if strings.TrimSpace(s.Column) == "" {
 		return Fieldf("state.column", "must not be empty")
 	}
-	exactly := func(name string) string { return name }
 	return cmp.Or(
 		newNameSet(exactly).add("state.labels", s.Labels), newNameSet(exactly).add("state.assignees", s.Assignees), checkDue("state.due", &s.Due),
 	)

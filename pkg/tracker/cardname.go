@@ -57,7 +57,7 @@ func (n CardName) IsShort() bool { return strings.HasPrefix(n.Address, "#") }
 
 var (
 	cardIDForm  = lazyregexp.MustCompile(`^[A-Za-z0-9@~-]+$`)
-	numberForm  = lazyregexp.MustCompile(`^(?i)[a-z0-9][a-z0-9_-]{0,62}-([1-9][0-9]{0,14})$`)
+	numberForm  = lazyregexp.MustCompile(`^` + IDForm + `-([1-9][0-9]{0,14})$`)
 	shortForm   = lazyregexp.MustCompile(`^[A-Za-z0-9._-]*(#[1-9][0-9]{0,14})$`)
 	repoForm    = lazyregexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+$`)
 	addressForm = lazyregexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+#[1-9][0-9]{0,14}$`)
@@ -153,9 +153,16 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 	})
 	found, hosts := make(map[CardName]string, 2*len(cards)), make(map[string][]string)
 	local := make(map[string]bool) // the names of the cards that have a number
+	localFolded := make(map[string]bool)
 	for i := range cards {
 		c := &cards[i]
 		local[c.Name()] = c.External == nil
+		localFolded[strings.ToLower(c.Name())] = c.External == nil
+		for _, former := range c.FormerBoards {
+			if !ValidName(former) { // its capitals would make the name look like an issue's key
+				local[former+"-"+strconv.FormatInt(c.Number, 10)] = true
+			}
+		}
 		name := CardName{Number: c.Number, Address: c.Address()}
 		found[name] = c.ID
 		if name.Address != "" {
@@ -185,7 +192,7 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 			}
 			ids[i] = cmp.Or(id, text)
 			if name.Address == "" && !local[text] {
-				unsure[i] = local[strings.ToLower(text)]
+				unsure[i] = localFolded[strings.ToLower(text)]
 			}
 		}
 	}

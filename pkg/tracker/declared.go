@@ -36,6 +36,11 @@ type Declaration struct {
 	FormerColumns []Column `json:"former_columns,omitempty"`
 	// LabelGroups has the ids of each group's labels.
 	LabelGroups [][]string `json:"label_groups,omitempty"`
+	// OneAssignee is set if the board's people are one group, so that assigning a person replaces the former one.
+	OneAssignee bool `json:"one_assignee,omitempty"`
+	// TimeZone is the exact IANA name of BoardChange.TimeZone. If that names no zone, UnknownTimeZone has its text instead.
+	TimeZone        string `json:"time_zone,omitempty"`
+	UnknownTimeZone string `json:"unknown_time_zone,omitempty"`
 	// People and Labels are stored beside the board, because a change of a card doesn't need them.
 	People ListRef `json:"people,omitempty,omitzero"`
 	Labels ListRef `json:"labels,omitempty,omitzero"`
@@ -111,6 +116,22 @@ func (b *Board) WithGroups(edit Edit) Edit {
 		edit.AddLabels = slices.DeleteFunc(slices.Clone(edit.AddLabels), InFold(others))
 		edit.RemoveLabels = UniqueFold(slices.Concat(edit.RemoveLabels, others))
 	}
+	return edit
+}
+
+// HasOneAssignee reports whether the board's application allows only one assignee for each card.
+func (b *Board) HasOneAssignee() bool { return b.IsDeclared() && b.Declared.OneAssignee }
+
+// WithOneAssignee returns an edit whose assignment also unassigns the card's other assignees, if the board has one
+// assignee for each card. If the edit assigns several people, the last one stays.
+func (b *Board) WithOneAssignee(edit Edit, card *Card) Edit {
+	if !b.HasOneAssignee() || len(edit.Assign) == 0 {
+		return edit
+	}
+	last := edit.Assign[len(edit.Assign)-1]
+	others := slices.DeleteFunc(slices.Clone(card.Assignees), func(have string) bool { return foldPerson(have) == foldPerson(last) })
+	edit.Assign = []string{last}
+	edit.Unassign = addVerbatim(slices.Clone(edit.Unassign), others, foldPerson)
 	return edit
 }
 

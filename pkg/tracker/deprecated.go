@@ -12,5 +12,5 @@ const (
 
 // ValidTenantID reports whether a text can be the id of a tenant.
 //
-// Deprecated: Use ValidName.
-func ValidTenantID(id string) bool { return ValidName(id) }
+// Deprecated: Use ValidID.
+func ValidTenantID(id string) bool { return ValidID(id) }

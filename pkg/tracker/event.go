@@ -174,6 +174,8 @@ type BoardEvent struct {
 
 	// Change is set if the event is that of a CardChange.
 	Change AppliedChange `json:"-" bson:"change,omitempty"`
+	// Refused is set if that change has Refusal. It has the fields of CardState that the change has taken back.
+	Refused []string `json:"refused,omitempty" doc:"the fields of a result that the application didn't store, and has taken back: column, labels, assignees, due or locked"`
 
 	// Contains lists the kinds of changes that one edit has made, if there are several (Also).
 	Contains []Kind `json:"contains,omitempty" doc:"the kinds of changes that the edit has made, if there are several"`

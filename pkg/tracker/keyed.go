@@ -50,6 +50,21 @@ func (e *BoardEvent) OfKeyedCard() bool {
 // FromApplication reports whether the event, with its comment, is that of a CardChange.
 func (e *BoardEvent) FromApplication() bool { return e.Actor.Via == ViaApplication }
 
+// OriginCause returns the cause of a sweep's or a new timer's event for the card. Those events follow no change, so
+// they continue the chain that has created the card. That ends once a person has moved the card.
+func (c *Card) OriginCause() (cause Cause) {
+	if slices.ContainsFunc(c.Moves, func(m Move) bool { return m.ByPerson }) {
+		return cause
+	}
+	for _, subscriptionID := range c.Origin {
+		cause.Chain = append(cause.Chain, CauseLink{SubscriptionID: subscriptionID, CardID: c.ID})
+	}
+	if len(cause.Chain) > 1 {
+		cause.Depth = 1
+	}
+	return cause
+}
+
 // foldPerson returns the form in which assignees are compared.
 func foldPerson(name string) string { return Fold(ParsePerson(name)) }
 

@@ -8,10 +8,28 @@ import (
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
-var namePattern = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var (
+	namePattern = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+	idPattern   = lazyregexp.MustCompile(`^` + IDForm + `$`)
+)
 
-// ValidName reports whether a tenant, a board, a column, a bot or the like can have this name.
+// IDForm is the regular expression of ValidID, for messages.
+const IDForm = `[A-Za-z0-9_-]{1,64}`
+
+// ValidName reports whether a board, a column, a bot or the like can have this name. ValidID accepts every such name.
 func ValidName(name string) bool { return namePattern.MatchString(name) }
+
+// ValidID reports whether a tenant, a declared board or one of its columns can have this id. An application chooses
+// those ids, so they are compared exactly.
+func ValidID(id string) bool { return idPattern.MatchString(id) }
+
+// checkPlaceID checks the id of a declared board or of one of its columns.
+func checkPlaceID(field, id string) error {
+	if !ValidID(id) {
+		return Fieldf(field, "must match %s", IDForm)
+	}
+	return nil
+}
 
 // Validate returns an error if the card exceeds a limit (E6, size limits).
 func (c *Card) Validate() error {
@@ -74,9 +92,13 @@ func validateNames(field string, names []string) error {
 // Validate returns an error if a name, title or id of the board is not allowed. The
 // rules are those of triggers.yaml.
 func (b *Board) Validate() error {
+	form := namePattern
+	if b.IsDeclared() {
+		form = idPattern
+	}
 	switch {
-	case !ValidName(b.Name()):
-		return Fieldf("name", "must match %s", namePattern)
+	case !form.MatchString(b.Name()):
+		return Fieldf("name", "must match %s", form)
 	case len(b.Columns) == 0 || len(b.Columns) > ColumnsMax:
 		return Fieldf("columns", "1 to %d columns", ColumnsMax)
 	}
@@ -84,8 +106,8 @@ func (b *Board) Validate() error {
 	for i, c := range b.Columns {
 		at := fmt.Sprintf("columns[%d]", i)
 		switch {
-		case !ValidName(c.ID):
-			return Fieldf(at+".id", "must match %s", namePattern)
+		case !form.MatchString(c.ID):
+			return Fieldf(at+".id", "must match %s", form)
 		case seen[c.ID]:
 			return Fieldf(at+".id", "is used by another column")
 		case utf8.RuneCountInString(c.Name) > columnNameMax || !utf8.ValidString(c.Name):

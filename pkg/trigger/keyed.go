@@ -41,6 +41,14 @@ type VersionError struct {
 	Version, Expected int64
 }
 
+// Code classifies the error for programs: version_used, or version_gap if an earlier change is missing.
+func (e *VersionError) Code() string {
+	if e.Version < e.Expected {
+		return "version_used"
+	}
+	return "version_gap"
+}
+
 func (e *VersionError) Error() string {
 	if e.Version < e.Expected {
 		return fmt.Sprintf("version: another change has already used this version; expected version %d", e.Expected)

@@ -54,6 +54,9 @@ type Subscription struct {
 	// Restricted is set if a members' subscription was last saved under runs_per_month. Its expressions then have a
 	// smaller budget, and its actions leave room on keyed cards. An older replica ignores that.
 	Restricted bool `json:"restricted,omitempty"`
+	// ZoneFromBoard is set if On.Zone is the time zone that the subscription took from its declared board. An edit
+	// without a zone keeps that one.
+	ZoneFromBoard bool `json:"zone_from_board,omitempty"`
 	// Policy names the policy whose file owns the subscription. Other edits keep it.
 	Policy string `json:"policy,omitempty"`
 	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.

@@ -88,6 +88,9 @@ func (w *Sweep) Event(s *Subscription, card *tracker.Card) Event {
 		e.After = card.Snapshot()
 		e.RequireDormant()
 	}
+	if card != nil && s.Sweeps() {
+		e.Cause = card.OriginCause()
+	}
 	return e
 }
 

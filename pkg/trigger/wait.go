@@ -174,6 +174,7 @@ func TimerEvent(s *Subscription, card *tracker.Card) Event {
 			EID: timer + ":" + card.Incarnation + ":" + card.ID, Kind: KindTimerStarted, At: s.Timer.Since, Bulk: timer,
 			Actor:   tracker.Actor{Kind: tracker.ActorSystem, ID: "timer"},
 			BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: card.Rev, After: card.Snapshot(),
+			Cause: card.OriginCause(),
 		},
 	}
 }

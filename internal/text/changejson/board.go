@@ -12,7 +12,7 @@ import (
 func ReadBoard(fields Object) (c tracker.BoardChange, err error) {
 	err = readObject("", fields, map[string]reader{
 		"board": id(&c.Board), "version": version(&c.Version), "delete": typed(&c.Delete, "true or false"),
-		"title": name(&c.Title), "card_url": text(&c.CardURL),
+		"title": name(&c.Title), "card_url": text(&c.CardURL), "one_assignee": flag(&c.OneAssignee), "time_zone": text(&c.TimeZone),
 		"columns": entries(&c.Columns, tracker.ColumnsMax, func(c *tracker.Column) map[string]reader {
 			return map[string]reader{"id": id(&c.ID), "name": name(&c.Name), "terminal": typed(&c.Terminal, "true or false")}
 		}),

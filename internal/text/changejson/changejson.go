@@ -35,6 +35,7 @@ func Read(fields Object) (c tracker.CardChange, err error) {
 		"title": text(&c.Title), "body": text(&c.Body), "due": text(&c.Due), "comment": text(&c.Comment),
 		"display_name": optionalID(&c.DisplayName), "remove_due": flag(&c.RemoveDue), "locked": flag(&c.Locked),
 		"bulk": id(&c.Bulk), "state": state(&c.State),
+		"at": instant(&c.At), "cause": id(&c.Cause), "refusal": flag(&c.Refusal),
 	})
 	return c, cmp.Or(err, c.Validate())
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"reflect"
 	"time"
 
@@ -24,7 +23,7 @@ type boardChangeBody map[string]json.RawMessage
 
 // declaredColumn is the schema of a snapshot's column. Unlike that of tracker.Column, it accepts any name.
 type declaredColumn struct {
-	ID       string `json:"id" doc:"the application's id of the column: up to 63 lower-case letters, digits and hyphens"`
+	ID       string `json:"id" doc:"the application's id of the column: up to 64 letters, digits, underscores and hyphens"`
 	Name     string `json:"name,omitempty" doc:"the display name"`
 	Terminal bool   `json:"terminal,omitempty" doc:"cards in this column are finished"`
 }
@@ -79,9 +78,7 @@ func (a *API) applyBoardChange(ctx context.Context, in *boardChangeInput) (*one[
 		noteChange(ctx, "board", changed.Board.ID, nil, newBoard(changed.Board))
 	}
 	if version, ok := errors.AsType[*trigger.VersionError](err); ok {
-		problem := newProblem(http.StatusConflict, version.Error())
-		problem.ExpectedVersion = version.Expected
-		return nil, problem
+		return nil, versionProblem(version)
 	}
 	if err != nil {
 		return nil, a.fail(inBody(err))

@@ -25,7 +25,9 @@ func (cardChangeBody) Schema(r huma.Registry) *huma.Schema {
 	content := resolve(r, change["create"]).Properties
 	state := resolve(r, change["state"]).Properties
 	acceptAnyText(change["title"], change["body"], change["comment"], content["title"], content["body"])
-	acceptIntegers(change["key"], change["actor"], change["bulk"], content["author"])
+	acceptIntegers(change["key"], change["actor"], change["bulk"], change["cause"], content["author"])
+	acceptIntegers(change["board"], change["move"], content["board"], content["column"], state["column"])
+	acceptIntegers(content["blocked_by"].Items, content["links"].Items)
 	acceptIntegers(change["add_labels"].Items, change["remove_labels"].Items, change["assign"].Items, change["unassign"].Items)
 	acceptIntegers(content["labels"].Items, content["assignees"].Items, state["labels"].Items, state["assignees"].Items)
 	for _, name := range []*huma.Schema{change["display_name"], content["display_name"]} {
@@ -87,9 +89,7 @@ func (a *API) applyCardChange(ctx context.Context, in *cardChangeInput) (*one[ca
 		noteChange(ctx, "card", changed.Card.ID, nil, auditedChange{change.Key, change.Version, change.Actor, changed.Event.Kind})
 	}
 	if version, ok := errors.AsType[*trigger.VersionError](err); ok {
-		problem := newProblem(http.StatusConflict, version.Error())
-		problem.ExpectedVersion = version.Expected
-		return nil, problem
+		return nil, versionProblem(version)
 	}
 	if err != nil {
 		return nil, a.fail(inBody(err))
@@ -99,6 +99,14 @@ func (a *API) applyCardChange(ctx context.Context, in *cardChangeInput) (*one[ca
 		result.Card = new(newCard(changed.Card))
 	}
 	return &one[cardChangeResult]{result}, nil
+}
+
+// versionProblem is the response to a card's or a board's change with a wrong version.
+func versionProblem(version *trigger.VersionError) *Problem {
+	problem := newProblem(http.StatusConflict, version.Error())
+	problem.Code = version.Code()
+	problem.ExpectedVersion = version.Expected
+	return problem
 }
 
 // auditedChange is what the audit log keeps of a change. Its event has the rest.

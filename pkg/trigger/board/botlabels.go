@@ -28,7 +28,7 @@ func trackBotLabels(was, next *tracker.Card, event *tracker.BoardEvent) {
 
 // changedAt returns the tracker's time of a change, or now if that is unknown. event may be nil.
 func changedAt(event *tracker.BoardEvent, now time.Time) time.Time {
-	if event == nil {
+	if event == nil || event.FromApplication() { // an application's time is only for the storm guard
 		return now
 	}
 	if at := cmp.Or(event.Entry.At, event.OccurredAt, now); at.Before(now) {

@@ -24,7 +24,9 @@ func (f *faults) checkLeave(s *trigger.Subscription) {
 func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	b, a := e.Before, e.After
 	switch {
-	case b == nil || a == nil, e.Action != nil && e.Action.Launch != "" && !e.IsUndo():
+	case b == nil || a == nil:
+		return false
+	case e.Action != nil && e.Action.Launch != "" && !e.IsUndo() && e.Kind != tracker.KindDeleted:
 		return false
 	case m.sub.On.BoardID != "" && m.sub.On.BoardID != b.BoardID:
 		return false

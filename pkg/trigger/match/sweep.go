@@ -42,7 +42,7 @@ func (m *Matcher) MayHold(card *tracker.Card) bool {
 
 // Selects reports whether a sweep's event fires the subscription for the card as it is now.
 func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
-	if retired.Is(card) {
+	if retired.Is(card) || m.ledTo(card) {
 		return false, nil
 	}
 	if !m.MayHold(card) || !m.inImpliedState(card) || !m.isQuiet(card, e.At) {
@@ -50,6 +50,12 @@ func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
 	}
 	holds, _, err := m.StillHolds(&trigger.Effect{Event: *e}, card)
 	return holds, err
+}
+
+// ledTo reports whether a sweep skips a card because the sweep's own launch has led to the card's creation. Otherwise
+// each sweep could double the cards.
+func (m *Matcher) ledTo(card *tracker.Card) bool {
+	return m.sub.Type() == ruletype.Sweep && card.OriginCause().Has(m.sub.ID, card.ID)
 }
 
 // SweepVerdict explains Selects for a SweepEvent of the card, condition by condition.
@@ -69,6 +75,9 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	}
 	if retired.Is(card) {
 		v.add("repository", false, "an active repository", "an archived or deleted one", "its repository is archived or deleted")
+	}
+	if m.ledTo(card) {
+		v.add("cause", false, "a card that this trigger has not led to", "one that it has", "this trigger has led to its creation, and no person has moved it since")
 	}
 	f := NewFacts(e)
 	m.describeDormant(&v, e)

@@ -52,27 +52,31 @@ func (x *Executor) boardOf(ctx context.Context, card *tracker.Card) (*tracker.Bo
 	return board, rows.Lookup(err)
 }
 
-// mayOpposeByGroup reports whether two actions may add different labels of one group to a card. Either may be nil.
+// mayOpposeByGroup reports whether two actions may give a card different labels of one group, or different sole
+// assignees. Either may be nil.
 func mayOpposeByGroup(card *tracker.Card, a, b *trigger.CardAction) bool {
 	if card.AppKey == "" || a == nil || b == nil {
 		return false
 	}
-	if len(a.AddLabels) == 0 || len(b.AddLabels) == 0 {
-		return false
-	}
-	return !slices.Equal(a.AddLabels, b.AddLabels) || addsComputedLabel(a)
+	return mayAddOthers(a.AddLabels, b.AddLabels) || mayAddOthers(a.Assign, b.Assign)
 }
 
-func addsComputedLabel(a *trigger.CardAction) bool {
-	return slices.ContainsFunc(a.AddLabels, match.HasExpression)
+// mayAddOthers reports whether two lists of actions both add something, and may not add the same.
+func mayAddOthers(a, b []string) bool {
+	return len(a) > 0 && len(b) > 0 && (!slices.Equal(a, b) || isComputed(a))
 }
+
+func isComputed(list []string) bool { return slices.ContainsFunc(list, match.HasExpression) }
 
 // opposeByGroup is oppose for the groups of a card's board (A2, in order).
 func (x *Executor) opposeByGroup(ctx context.Context, card *tracker.Card, a, b *trigger.CardAction) (bool, error) {
 	board, err := x.boardOf(ctx, card)
+	if board.HasOneAssignee() && mayAddOthers(a.Assign, b.Assign) {
+		return true, nil
+	}
 	if err != nil || !board.IsDeclared() || len(board.Declared.LabelGroups) == 0 {
 		return false, err
 	}
-	bothComputed := addsComputedLabel(a) && addsComputedLabel(b)
+	bothComputed := isComputed(a.AddLabels) && isComputed(b.AddLabels)
 	return bothComputed || oppose(editplan.WithGroups(board, a), editplan.WithGroups(board, b)), nil
 }

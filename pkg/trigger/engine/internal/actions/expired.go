@@ -20,9 +20,9 @@ const deepHistoryMax = 2000
 
 // withoutUnexplained returns an evaluated `do` without the values that a person may have changed in events which are
 // missing, and the changes that are known.
-func (x *Executor) withoutUnexplained(ctx context.Context, row *trigger.Effect, action *trigger.CardAction, card *tracker.Card, recent history.Recent) (_ *trigger.CardAction, _ history.Changes, err error) {
-	action, _ = withoutValues(action, lostOvertaking(row, recent.Changes))
-	rest, differs := withoutValues(action, unexplained(row, card, recent.Changes))
+func (x *Executor) withoutUnexplained(ctx context.Context, row *trigger.Effect, action *trigger.CardAction, card *tracker.Card, values cardValues, recent history.Recent) (_ *trigger.CardAction, _ history.Changes, err error) {
+	action, _ = values.without(action, lostOvertaking(row, recent.Changes))
+	rest, differs := values.without(action, unexplained(row, card, recent.Changes))
 	if !differs {
 		return action, recent.Changes, nil
 	}
@@ -31,7 +31,7 @@ func (x *Executor) withoutUnexplained(ctx context.Context, row *trigger.Effect, 
 			return nil, nil, rows.Lookup(err)
 		}
 		x.Queues.keepChanges(row, recent)
-		rest, differs = withoutValues(action, unexplained(row, card, recent.Changes))
+		rest, differs = values.without(action, unexplained(row, card, recent.Changes))
 		if !differs || recent.UnreadUpTo > row.CardRev {
 			return rest, recent.Changes, nil
 		}

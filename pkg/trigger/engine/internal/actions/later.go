@@ -60,7 +60,11 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 	if err != nil {
 		return nil, err
 	}
-	action, changes, err := x.withoutUnexplained(ctx, row, action, card, recent)
+	values, err := x.valuesFor(ctx, action, card)
+	if err != nil {
+		return nil, err
+	}
+	action, changes, err := x.withoutUnexplained(ctx, row, action, card, values, recent)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +79,7 @@ func (x *Executor) withoutDecided(ctx context.Context, row *trigger.Effect, sub 
 		if !later || !e.ByPerson() || e.Actor.ID == "" {
 			continue
 		}
-		rest, differs := withoutValues(action, history.Differences(e.Before, e.After))
+		rest, differs := values.without(action, history.Differences(e.Before, e.After))
 		if !differs {
 			continue
 		}
@@ -109,7 +113,8 @@ func mayBeDecided(row *trigger.Effect, action *trigger.CardAction, card *tracker
 	if event.After == nil || !slices.ContainsFunc(actionfield.Of(action), isSkippable) {
 		return false
 	}
-	_, changed := withoutValues(action, history.Differences(event.After, card.Snapshot()))
+	widest := cardValues{oneAssignee: assignsKeyed(action, card)} // so that the board need not be read yet
+	_, changed := widest.without(action, history.Differences(event.After, card.Snapshot()))
 	mayBeChangedBack := card.LastActive().After(event.At)
 	arrivedLate := !event.Entry.At.IsZero() && card.Upstream.Seen.Unix() > event.Entry.At.Unix()
 	if len(action.RemoveLabels) > 0 && card.Rev > row.CardRev && card.External != nil {
@@ -122,8 +127,27 @@ func isSkippable(f actionfield.Field) bool {
 	return f.Sets != "" && f.Sets != history.Column && len(f.Values()) > 0
 }
 
-// withoutValues returns a copy of an action that leaves some values of its card alone, and whether the copy differs.
-func withoutValues(action *trigger.CardAction, values []history.Difference) (rest *trigger.CardAction, differs bool) {
+// cardValues says what counts as one value of a card.
+type cardValues struct {
+	// oneAssignee is set if a change of any assignee concerns them all.
+	oneAssignee bool
+}
+
+// valuesFor returns the values of a card, as far as they concern an action.
+func (x *Executor) valuesFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card) (cardValues, error) {
+	if !assignsKeyed(action, card) {
+		return cardValues{}, nil
+	}
+	board, err := x.boardOf(ctx, card)
+	return cardValues{oneAssignee: board.HasOneAssignee()}, err
+}
+
+func assignsKeyed(action *trigger.CardAction, card *tracker.Card) bool {
+	return card.AppKey != "" && len(action.Assign) > 0
+}
+
+// without returns a copy of an action that leaves some values of its card alone, and whether the copy differs.
+func (v cardValues) without(action *trigger.CardAction, values []history.Difference) (rest *trigger.CardAction, differs bool) {
 	rest = action.Clone()
 	for _, f := range actionfield.Of(rest) {
 		had := len(f.Values())
@@ -132,6 +156,8 @@ func withoutValues(action *trigger.CardAction, values []history.Difference) (res
 			case f.Sets != d.Field || !isSkippable(f):
 			case f.List == nil:
 				f.Set("")
+			case d.Field == history.Assignee && v.oneAssignee:
+				*f.List = nil
 			case d.Field == history.Assignee:
 				*f.List = history.With(tracker.ParsePeople(*f.List), d.Name, false)
 			default:

@@ -30,6 +30,10 @@ func (x *Executor) withoutOvertaken(ctx context.Context, row *trigger.Effect, su
 	if err != nil || len(later) == 0 {
 		return action, err
 	}
+	values, err := x.valuesFor(ctx, action, card)
+	if err != nil {
+		return nil, err
+	}
 	var n editplan.Connection
 	if x.Tables != nil {
 		if n, err = writestate.NewReader(x.Tables, row.TenantID).LabelConnection(ctx, card); err != nil {
@@ -42,7 +46,7 @@ func (x *Executor) withoutOvertaken(ctx context.Context, row *trigger.Effect, su
 			continue // the trigger or the card has changed since, so its values are unknown
 		}
 		applied = n.Rewrite(applied).CardAction
-		action, _ = withoutValues(action, valuesOf(applied))
+		action, _ = values.without(action, valuesOf(applied))
 		if applied.Move != "" && other.row.Skipped == nil {
 			action = n.Rewrite(action).CardAction
 			if action.Move != "" && action.Move != applied.Move { // the comment and the lock belong to the move

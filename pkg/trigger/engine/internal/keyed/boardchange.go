@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/unblock"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -149,7 +150,12 @@ func (x *boardApplication) nextBoard(was *tracker.Board, now time.Time) *tracker
 	}
 	declared := &tracker.Declaration{
 		Version: c.Version, Digest: x.digest, Title: c.Title, CardURL: c.CardURL, Retired: c.Delete, LabelGroups: groupsOf(c.Labels),
-		SwitchedAt: before.SwitchedAt, TimersPending: before.TimersPending,
+		SwitchedAt: before.SwitchedAt, TimersPending: before.TimersPending, OneAssignee: c.OneAssignee,
+	}
+	if zone, err := cron.Zone(c.TimeZone); err == nil {
+		declared.TimeZone = zone.String()
+	} else {
+		declared.UnknownTimeZone = tracker.DisplayName(c.TimeZone)
 	}
 	if c.Delete { // the history of its cards still names the board
 		declared.Title = before.Title

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 )
@@ -20,6 +21,10 @@ import (
 var itself = tracker.Actor{Kind: tracker.ActorSystem, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
 
 func (x *application) actor() tracker.Actor {
+	if x.launch != nil {
+		id := x.launch.SubscriptionID
+		return tracker.Actor{Kind: tracker.ActorSystem, ID: id, Name: tracker.NameOf(id), Via: tracker.ViaApplication}
+	}
 	if x.change.Actor == "" {
 		return tracker.Actor{Kind: tracker.ActorBot, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
 	}
@@ -27,7 +32,11 @@ func (x *application) actor() tracker.Actor {
 }
 
 func (x *application) newCard() *tracker.Card {
-	return &tracker.Card{TenantID: x.tenantID, ID: x.cardID, AppKey: x.change.Key, Title: x.change.Key, OpenedBy: x.change.Actor}
+	card := &tracker.Card{TenantID: x.tenantID, ID: x.cardID, AppKey: x.change.Key, Title: x.change.Key}
+	if x.launch == nil {
+		card.OpenedBy = x.change.Actor
+	}
+	return card
 }
 
 // deleted deletes the card. An unknown key gets a tombstone too, so that a late creation counts as a repeat. Its
@@ -106,6 +115,7 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	if c.RemoveDue {
 		edit.Due = new("")
 	}
+	edit = board.WithOneAssignee(edit, card)
 	_, err = board.WithGroups(edit).Apply(card)
 	switch {
 	case len(card.Labels) > tracker.LabelsMax:
@@ -146,6 +156,9 @@ func (x *application) eventOfEdit(before, card *tracker.Card) *tracker.BoardEven
 	event.Actor = x.actor()
 	event.Comment = commented.Comment
 	event.NewComment = commented.NewComment
+	if c.Refusal {
+		event.Refused = history.StateFields(history.Differences(before.Snapshot(), card.Snapshot()))
+	}
 	noteBoardMove(event, before, card)
 	return event
 }

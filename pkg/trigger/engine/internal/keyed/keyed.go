@@ -2,6 +2,7 @@
 package keyed
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -44,7 +45,7 @@ func NewApplier(store trigger.Store, b *board.Board, tenantID string) *Applier {
 
 // Arrival says how a change has arrived.
 type Arrival struct {
-	// At and Bulk say how the storm guard counts it, as in tracker.BoardEvent.
+	// At and Bulk say how the storm guard counts it, as in tracker.BoardEvent, unless the change has its own time.
 	At   time.Time
 	Bulk string
 	// Provisional says that the caller retries after a gap. A missing card then counts as a gap, without a query for
@@ -59,6 +60,10 @@ type application struct {
 	arrival Arrival
 	cardID  string
 	digest  string
+	// madeAt is the change's At, which is no part of its digest.
+	madeAt time.Time
+	// launch is the row that the change's cause names; nil if the change has no cause that counts.
+	launch *trigger.Effect
 }
 
 // Apply applies a change with one write, which also stores its version. A repeat writes nothing. A rejected change
@@ -68,6 +73,12 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 		return changed, err
 	}
 	x := &application{Applier: a, change: change, arrival: arrival, cardID: tracker.KeyedCardID(change.Key)}
+	x.madeAt = change.At
+	x.change.At = time.Time{}
+	if change.Refusal {
+		x.change.Actor = ""
+		x.change.Cause = ""
+	}
 	if change.Import != nil { // as precise as in the outbox
 		x.change.Import = new(*change.Import)
 		x.change.Import.ActiveAt = change.Import.ActiveAt.UTC().Truncate(time.Millisecond)
@@ -111,6 +122,10 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	if applies, err := x.checkVersion(ctx, card); !applies {
 		return nil, nil, err
 	}
+	if x.launch, err = x.findLaunch(ctx); err != nil {
+		return nil, nil, fmt.Errorf("find the cause of version %d: %w", c.Version, err)
+	}
+	isNew := card == nil
 	switch {
 	case c.Delete:
 		card, event = x.deleted(card)
@@ -131,8 +146,11 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	event.Change.Version = c.Version
 	event.Change.Digest = x.digest
 	event.Change.NoEcho = equalsState(card, c.State)
-	event.OccurredAt = x.arrival.At
-	event.Bulk = x.bulk()
+	if err := x.attribute(ctx, event, card, isNew); err != nil {
+		return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
+	}
+	event.OccurredAt = cmp.Or(x.ownTime(now), event.OccurredAt, x.arrival.At)
+	event.Bulk = x.bulk(event.Bulk)
 	if event.Actor.Kind == tracker.ActorBot && c.Create == nil { // it may be the reaction to a launch
 		if event.Cause, err = rows.InheritedCause(ctx, x.store, x.tenantID, card.BoardID, x.cardID, now); err != nil {
 			return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
@@ -141,13 +159,26 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	return card, event, nil
 }
 
-// bulk returns the tracker.BoardEvent.Bulk of the change.
-func (x *application) bulk() string {
+// ownTime returns the change's At, between 1970 and now; zero if the change has none.
+func (x *application) ownTime(now time.Time) time.Time {
+	switch {
+	case x.madeAt.IsZero():
+		return time.Time{}
+	case x.madeAt.After(now):
+		return now
+	}
+	return time.UnixMilli(max(x.madeAt.UnixMilli(), 0)).UTC()
+}
+
+// bulk returns the tracker.BoardEvent.Bulk of the change. inherited is that of the change's cause.
+func (x *application) bulk(inherited string) string {
 	switch {
 	case x.change.Bulk != "":
 		return bulkwork.Change + x.change.Bulk
 	case x.change.Import != nil:
 		return bulkwork.Import
+	case inherited != "", !x.madeAt.IsZero():
+		return inherited
 	}
 	return x.arrival.Bulk
 }

@@ -25,6 +25,9 @@ type world struct {
 
 	mu       sync.Mutex
 	launches []string
+	// keys has the idempotency keys of the launches, and created counts the cards that were created for those.
+	keys    []string
+	created int
 }
 
 func run(t *testing.T, triggers map[string]trigger.SubscriptionSpec, scenario func(t *testing.T, w *world)) {
@@ -60,6 +63,7 @@ func (w *world) launch(_ context.Context, r trigger.LaunchRequest) (trigger.Laun
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.launches = append(w.launches, body.Subscription.Name+" "+body.Card.Key)
+	w.keys = append(w.keys, r.Key)
 	return trigger.Launched{}, err
 }
 

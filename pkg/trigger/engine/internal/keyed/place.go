@@ -63,8 +63,8 @@ func (x *application) checkUnconnected(ctx context.Context, board *tracker.Board
 // may be retired. On another board, the change can wait for a missing column.
 func findColumn(board *tracker.Board, field, text string) (string, error) {
 	if board.IsDeclared() {
-		if !tracker.ValidName(text) {
-			return "", tracker.Fieldf(field, "must be a column's id on a declared board: up to 63 lower-case letters, digits and hyphens")
+		if !tracker.ValidID(text) {
+			return "", tracker.Fieldf(field, "must be a column's id on a declared board: up to 64 letters, digits, underscores and hyphens")
 		}
 		return text, nil
 	}

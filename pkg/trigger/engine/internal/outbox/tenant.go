@@ -25,7 +25,7 @@ type tenantState struct {
 
 func (r *Reader) checkTenant(ctx context.Context, tenantID string) (tenantState, error) {
 	state := tenantState{id: tenantID}
-	if !tracker.ValidName(tenantID) { // its documents are invalid
+	if !tracker.ValidID(tenantID) { // its documents are invalid
 		return state, nil
 	}
 	tenant, err := r.events.Store.Tenants().Get(ctx, "", tenantID)

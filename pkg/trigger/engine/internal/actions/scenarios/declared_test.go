@@ -71,6 +71,19 @@ func (w *appWorld) moveToTodo(key string) {
 	w.send(key, tracker.CardChange{Actor: "mona", Move: "todo"})
 }
 
+// undo reverts the changes of the trigger rule since a time.
+func (w *appWorld) undo(since time.Time) {
+	w.t.Helper()
+	u := &undo.Undo{
+		Store: w.Store, Dead: w.Dead, TenantID: tenant, Trigger: "rule",
+		By: tracker.Actor{Kind: tracker.ActorHuman, ID: "lisa"}, Place: undo.Place{ID: uuid.NewString(), Since: since},
+	}
+	for !u.Finished() {
+		_, err := u.Step(w.t.Context(), time.Minute)
+		require.NoError(w.t, err)
+	}
+}
+
 const onTodo = "name: rule, on: {board: work, to: todo}, "
 
 func TestA3_AnActionSkipsARetiredColumn(t *testing.T) {
@@ -302,14 +315,7 @@ func TestA5_UndoOnADeclaredBoard(t *testing.T) {
 			w.settle()
 			meanwhile(w)
 			w.settle()
-			u := &undo.Undo{
-				Store: w.Store, Dead: w.Dead, TenantID: tenant, Trigger: "rule",
-				By: tracker.Actor{Kind: tracker.ActorHuman, ID: "lisa"}, Place: undo.Place{ID: uuid.NewString(), Since: since},
-			}
-			for !u.Finished() {
-				_, err := u.Step(t.Context(), time.Minute)
-				require.NoError(t, err)
-			}
+			w.undo(since)
 			assert.Equal(t, want, w.card("T-1").Labels)
 			assert.Equal(t, place, w.place("T-1"))
 		}
