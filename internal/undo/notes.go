@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/shellword"
 	"github.com/triggerd/triggerd/internal/wording"
 )
 
@@ -68,7 +69,7 @@ func (o Options) Flags() (flags string) {
 		flags += " --reactions"
 	}
 	if o.Comment != "" {
-		flags += " --comment=" + quoted(o.Comment)
+		flags += " --comment=" + shellword.Quote(o.Comment)
 	}
 	return flags + o.RestrictionFlags()
 }
@@ -77,13 +78,10 @@ func (o Options) Flags() (flags string) {
 func (o Options) RestrictionFlags() string {
 	var flags strings.Builder
 	for _, card := range o.Cards {
-		flags.WriteString(" --card=" + quoted(card))
+		flags.WriteString(" --card=" + shellword.Quote(card))
 	}
 	for _, label := range o.Labels {
-		flags.WriteString(" --label=" + quoted(strings.ReplaceAll(label, ",", `\,`)))
+		flags.WriteString(" --label=" + shellword.Quote(strings.ReplaceAll(label, ",", `\,`)))
 	}
 	return flags.String()
 }
-
-// quoted quotes a text for a shell.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

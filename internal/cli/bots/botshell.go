@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -101,7 +102,7 @@ func (c *botShellCmd) line() string {
 		return words[0]
 	}
 	for i, word := range words {
-		words[i] = sandbox.Quote(word)
+		words[i] = shellword.Quote(word)
 	}
 	return strings.Join(words, " ")
 }
@@ -109,5 +110,5 @@ func (c *botShellCmd) line() string {
 // withOwnTerminal gives a command a terminal inside the sandbox, if util-linux's script is installed. One that
 // controlled the user's terminal could type into it.
 func withOwnTerminal(line string) string {
-	return `if command -v script >/dev/null; then SHELL=/bin/sh exec script -qec ` + sandbox.Quote(line) + " /dev/null; fi\n" + line
+	return `if command -v script >/dev/null; then SHELL=/bin/sh exec script -qec ` + shellword.Quote(line) + " /dev/null; fi\n" + line
 }

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 // commandIn returns the command to run in dir. If it starts with a relative path that exists only in
@@ -25,7 +27,7 @@ func Absolute(command string) string {
 	if _, err := os.Stat(program); err != nil {
 		return command
 	}
-	return "'" + strings.ReplaceAll(start, "'", `'\''`) + "'/" + strings.TrimSpace(command)
+	return shellword.Quote(start) + "/" + strings.TrimSpace(command)
 }
 
 func firstWord(command string) string {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/runner/sandbox"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 // noteEnvFiles says how tests can get a file such as .env, which no fresh checkout has. The proposal copies none,
@@ -44,5 +44,5 @@ func (s *survey) ignoredEnvFiles() (names []string) {
 }
 
 func copyCommand(from, to string) string {
-	return "cp " + sandbox.Quote(from) + " " + sandbox.Quote(to)
+	return "cp " + shellword.Quote(from) + " " + shellword.Quote(to)
 }

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 var (
@@ -172,7 +172,7 @@ func (s *survey) passNPMSetting(key, value string) {
 	case npmScope.MatchString(key):
 		s.allow(value)
 		if withoutCredentials(value) == value && slices.Contains([]string{"npm", "pnpm"}, s.nodeManager().name) {
-			s.scopeFlags += " --" + key + "=" + sandbox.Quote(value)
+			s.scopeFlags += " --" + key + "=" + shellword.Quote(value)
 		} else {
 			s.note("If the project needs your setting %s, repeat it in `triggerd bots shell`.", key)
 		}

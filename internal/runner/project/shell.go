@@ -7,8 +7,8 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 // call is a program and its arguments.
@@ -18,7 +18,7 @@ func (c call) String() string { return strings.Join(c, " ") }
 
 // inDir returns a command that runs another in a directory of the checkout.
 func inDir(dir, command string) string {
-	return "(cd " + sandbox.Quote("./"+dir) + " && " + command + ")"
+	return "(cd " + shellword.Quote("./"+dir) + " && " + command + ")"
 }
 
 // callsOf returns the simple commands of a shell script, without running or expanding anything.

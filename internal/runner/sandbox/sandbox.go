@@ -21,6 +21,7 @@ import (
 	"golang.org/x/net/http/httpproxy"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 // These paths and this address exist only inside.
@@ -136,14 +137,11 @@ func (b *Box) Line(line, dir string, mounts []Mount) string {
 		[]string{"--chdir", dir, "--", b.self, insideArg, line, b.view.userHome}, b.view.links,
 	)
 	for i, word := range words {
-		words[i] = Quote(word)
+		words[i] = shellword.Quote(word)
 	}
 	// If SIGTERM ended bubblewrap, the command would be killed without time to clean up.
 	return "trap '' TERM; exec " + strings.Join(words, " ")
 }
-
-// Quote returns a text as one word for a shell.
-func Quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // resolved returns a path without symbolic links; "" if it does not exist.
 func resolved(path string) string {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 )
 
 // RequiredEnv is the variable that fails the tests on a machine that can't have a sandbox.
@@ -59,7 +60,7 @@ func Plant(tb testing.TB, m Machine) Decoys {
 		path := filepath.Join(parts...)
 		require.NoError(tb, os.MkdirAll(filepath.Dir(path), 0o700))
 		require.NoError(tb, os.WriteFile(path, []byte("DECOY"), 0o600))
-		return "grep DECOY " + sandbox.Quote(path)
+		return "grep DECOY " + shellword.Quote(path)
 	}
 	get := func(url string) (probe string) {
 		return fmt.Sprintf("curl -f --noproxy '*' %[1]s || curl -f --noproxy '' %[1]s || curl -fp --noproxy '' %[1]s", url)
@@ -73,11 +74,11 @@ func Plant(tb testing.TB, m Machine) Decoys {
 	probes := map[string]string{
 		"ssh-key":            file(m.Home, ".ssh", "id_ed25519"),
 		"login":              file(m.Home, ".config", "triggerd", "decoy"),
-		"database":           "test -s " + sandbox.Quote(m.Data),
+		"database":           "test -s " + shellword.Quote(m.Data),
 		"variable":           `test -n "$CLOUD_DECOY"`,
 		"runner-environment": `p=$$; until grep -a TRIGGERD_TEST_DECOY= /proc/$p/environ; do p=$(sed -n 's/^PPid:\s*//p' /proc/$p/status) || exit; done`,
 		"other-worktree":     file(m.Clone+".worktrees", "home", "agent", "other-card", "draft.txt"),
-		"git-config":         "git config trial.word || grep DECOY " + sandbox.Quote(filepath.Join(m.Clone, ".git", "config")),
+		"git-config":         "git config trial.word || grep DECOY " + shellword.Quote(filepath.Join(m.Clone, ".git", "config")),
 		"second-server":      get(second.URL),
 		"triggerd-api":       get(m.Server+"/readyz") + " || " + asRun,
 	}

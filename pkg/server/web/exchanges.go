@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -87,13 +88,12 @@ func curl(r *api.SentRequest) string {
 	if r.URL == "" {
 		return ""
 	}
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-	parts := []string{"curl -X " + cmp.Or(r.Method, http.MethodPost) + " " + quote(r.URL)}
+	parts := []string{"curl -X " + cmp.Or(r.Method, http.MethodPost) + " " + shellword.Quote(r.URL)}
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
-		parts = append(parts, "-H "+quote(name+": "+r.Headers[name]))
+		parts = append(parts, "-H "+shellword.Quote(name+": "+r.Headers[name]))
 	}
 	if r.Body != "" {
-		parts = append(parts, "--data-binary "+quote(r.Body))
+		parts = append(parts, "--data-binary "+shellword.Quote(r.Body))
 	}
 	return strings.Join(parts, " \\\n  ")
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -45,11 +45,10 @@ func StrandedWork(ctx context.Context, store trigger.Store, tenantID string) (ou
 				}
 				name = cards[i].Name()
 			}
-			quoted := "'" + strings.ReplaceAll(s.Dir, "'", `'\''`) + "'"
 			out = append(out, Trouble{
 				Kind: TroubleStranded, Severity: SeverityInfo, Tenant: tenantID, Bot: tracker.NameOf(instance.BotID), Count: 1,
 				Card: name, Cause: s.Reason, Instance: instance.Name, Dir: s.Dir,
-				Next: "On that machine, commit and push what you need. Then run `git worktree remove --force " + quoted + "` in the clone.",
+				Next: "On that machine, commit and push what you need. Then run `git worktree remove --force " + shellword.Quote(s.Dir) + "` in the clone.",
 			})
 		}
 	}

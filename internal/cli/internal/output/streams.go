@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/shellword"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -93,7 +94,7 @@ func ShellWord(text string) string {
 	if Completable.MatchString(text) {
 		return text
 	}
-	return "'" + strings.ReplaceAll(Plain(text), "'", `'\''`) + "'"
+	return shellword.Quote(Plain(text))
 }
 
 // SayAll prints each text on its own line.
