@@ -26,18 +26,13 @@ type trustKey struct {
 	account  tracker.Account
 }
 
-type cachedTrust struct {
-	trust tracker.Trust
-	until time.Time
-}
-
 // TrustCache looks up people's access with a hook's token, and remembers it for a minute.
 type TrustCache struct {
 	Store  trigger.Store
 	Logger zerolog.Logger
 	LookUp func(context.Context, *trigger.Hook, tracker.Account) (tracker.Trust, error)
 
-	trust cache.Map[trustKey, cachedTrust]
+	trust cache.Expiring[trustKey, tracker.Trust]
 }
 
 // Trust implements trigger.TrustChecker.
@@ -79,8 +74,8 @@ func (c *TrustCache) trustBy(ctx context.Context, tenantID string, account track
 		return "", err
 	}
 	key := trustKey{tenantID, hook.Revision, account}
-	if cached, _ := c.trust.Get(key); c.Store.Now().Before(cached.until) {
-		return cached.trust, nil
+	if cached, valid := c.trust.Get(key, c.Store.Now()); valid {
+		return cached, nil
 	}
 	trust, err := lookUp(ctx, hook, account)
 	if denied, ok := errors.AsType[*trigger.LaunchError](err); ok && denied.Permanent {
@@ -90,6 +85,6 @@ func (c *TrustCache) trustBy(ctx context.Context, tenantID string, account track
 	} else if err != nil {
 		return "", err
 	}
-	c.trust.Put(key, cachedTrust{trust, c.Store.Now().Add(trustFor)}, trustMax)
+	c.trust.Put(key, trust, c.Store.Now().Add(trustFor), trustMax)
 	return trust, nil
 }

@@ -45,7 +45,7 @@ type call struct {
 	// owners is filled by bots and triggers.
 	owners owners
 	// problems and feeds are shared by all calls.
-	problems *cache.Map[string, recentProblems]
+	problems *recentProblems
 	feeds    *cache.Map[string, feedState]
 	// directories is likewise shared. directoryErr is the first error of reading one.
 	directories  *directoryCache

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -81,16 +82,13 @@ const (
 	problemsKeptTenants = 1000
 )
 
-// recentProblems are those of a tenant's inbox. They are the same for every role but members, who see none.
-type recentProblems struct {
-	list   []trigger.ProblemReport
-	readAt time.Time
-}
+// recentProblems are those of each tenant's inbox. They are the same for every role but members, who see none.
+type recentProblems = cache.Expiring[string, []trigger.ProblemReport]
 
 // inbox reads the tenant's inbox. Without texts, its problems may be as old as problemsKeptFor.
 func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
-	recent, _ := c.problems.Get(c.Tenant)
-	reuse := !texts && time.Since(recent.readAt) < problemsKeptFor
+	recent, valid := c.problems.Get(c.Tenant, time.Now())
+	reuse := !texts && valid
 	query := url.Values{"texts": {strconv.FormatBool(texts)}, "items_only": {strconv.FormatBool(reuse)}}
 	if _, err := c.api.Get(c.Context(), c.path("inbox"), query, &inbox); err != nil {
 		return inbox, err
@@ -99,9 +97,9 @@ func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
 		return inbox, nil
 	}
 	if reuse {
-		inbox.Problems = recent.list
+		inbox.Problems = recent
 	} else {
-		c.problems.Put(c.Tenant, recentProblems{list: inbox.Problems, readAt: time.Now()}, problemsKeptTenants)
+		c.problems.Put(c.Tenant, inbox.Problems, time.Now().Add(problemsKeptFor), problemsKeptTenants)
 	}
 	return inbox, nil
 }

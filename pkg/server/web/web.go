@@ -55,7 +55,7 @@ type Pages struct {
 	// links adds the public prefix to the addresses in HTML.
 	links *strings.Replacer
 	// problems has those of each tenant, for the badge.
-	problems cache.Map[string, recentProblems]
+	problems recentProblems
 	// feeds has the state of each tenant's feed, for members.
 	feeds cache.Map[string, feedState]
 	// directories has the people and labels of declared boards, for the editor.

@@ -21,8 +21,8 @@ import (
 type claimView struct {
 	EvaluatorConfig
 	board *Board
-	subs  *readOnce[trigger.Subscription]
-	bots  *readOnce[trigger.Bot]
+	subs  *cachedTable[trigger.Subscription]
+	bots  *cachedTable[trigger.Bot]
 
 	cardIDs   []string // of the claim's rows
 	cardsOnce sync.Once
@@ -115,7 +115,7 @@ func (v *Evaluator) unrivaled(row *trigger.Effect) bool {
 func newClaimView(config EvaluatorConfig, board *Board, rows []trigger.Effect) *claimView {
 	c := &claimView{
 		EvaluatorConfig: config, board: board,
-		subs: &readOnce[trigger.Subscription]{Table: config.Subscriptions()}, bots: &readOnce[trigger.Bot]{Table: config.Bots()},
+		subs: &cachedTable[trigger.Subscription]{Table: config.Subscriptions()}, bots: &cachedTable[trigger.Bot]{Table: config.Bots()},
 	}
 	c.lines.init(rows)
 	for i := range rows {
@@ -168,8 +168,8 @@ func (v *Evaluator) boards(ctx context.Context, tenantID string, ids ...string) 
 func (c *claimView) Subscriptions() trigger.Table[trigger.Subscription] { return c.subs }
 func (c *claimView) Bots() trigger.Table[trigger.Bot]                   { return c.bots }
 
-// readOnce caches the results of Get, for a table of one tenant.
-type readOnce[T any] struct {
+// cachedTable caches the results of Get, for a table of one tenant.
+type cachedTable[T any] struct {
 	trigger.Table[T]
 	read cache.Map[string, *cached[T]]
 }
@@ -180,13 +180,13 @@ type cached[T any] struct {
 	value *T
 }
 
-func (r *readOnce[T]) entry(id string) *cached[T] {
+func (r *cachedTable[T]) entry(id string) *cached[T] {
 	return r.read.GetOrCreate(id, recentMax, func() *cached[T] { return &cached[T]{} })
 }
 
 // Get returns the cached value, or reads it. Errors are not cached. Callers must not change
 // the value.
-func (r *readOnce[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
+func (r *cachedTable[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
 	one := r.entry(id)
 	one.mu.Lock()
 	defer one.mu.Unlock()
@@ -207,39 +207,8 @@ const (
 	recentMax = 10_000
 )
 
-// recent remembers for a short time what was read: a hint, which somebody else has to check. The
-// zero value is ready.
-type recent[K comparable, T any] struct {
-	all cache.Map[K, remembered[T]]
-}
-
-type remembered[T any] struct {
-	value *T
-	until time.Time
-}
-
-// get returns the value of a key, and reads it if it is not remembered.
-func (r *recent[K, T]) get(key K, maxAge time.Duration, read func() (*T, error)) (*T, error) {
-	if have, _ := r.all.Get(key); time.Now().Before(have.until) {
-		return have.value, nil
-	}
-	value, err := read()
-	if err != nil {
-		return nil, err
-	}
-	r.put(key, value, maxAge)
-	return value, nil
-}
-
-func (r *recent[K, T]) put(key K, value *T, maxAge time.Duration) {
-	r.all.Put(key, remembered[T]{value, time.Now().Add(maxAge)}, recentMax)
-}
-
-// lasts reports whether the value of a key is remembered for longer than d.
-func (r *recent[K, T]) lasts(key K, d time.Duration) bool {
-	have, _ := r.all.Get(key)
-	return time.Until(have.until) > d
-}
+// recent remembers for a short time what was read: a hint, which somebody else has to check.
+type recent[K comparable, T any] = cache.Expiring[K, *T]
 
 // botWatch remembers the bots whose rows a worker claims. It is a hint for the claim: the
 // evaluator reads the bot again, and launches nothing that needs a slot and has none (W13,
@@ -253,6 +222,6 @@ func (w *botWatch) of(ctx context.Context, v *Evaluator, lane rows.Lane) *trigge
 	if !ok {
 		return nil
 	}
-	bot, _ := w.get(lane, recentFor, func() (*trigger.Bot, error) { return v.Config.Bots().Get(ctx, lane.TenantID, id) })
+	bot, _ := w.Read(lane, recentFor, recentMax, func() (*trigger.Bot, error) { return v.Config.Bots().Get(ctx, lane.TenantID, id) })
 	return bot
 }

@@ -51,7 +51,7 @@ func (t *Tail) mayFinish(ctx context.Context, e *trigger.Event) bool {
 		return e.Kind == tracker.KindDeleted
 	}
 	key := trigger.Key{TenantID: e.TenantID, ID: e.After.BoardID}
-	board, err := t.boards.get(key, boardsFor, func() (*tracker.Board, error) { return t.waits.Store.Boards().Get(ctx, key.TenantID, key.ID) })
+	board, err := t.boards.Read(key, boardsFor, recentMax, func() (*tracker.Board, error) { return t.waits.Store.Boards().Get(ctx, key.TenantID, key.ID) })
 	if err != nil {
 		return true
 	}

@@ -17,7 +17,7 @@ const cardLimitWait = time.Second
 
 // tenant returns a briefly cached tenant; an empty one if it does not exist.
 func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, error) {
-	return v.root().tenants.get(id, recentFor, func() (*trigger.Tenant, error) {
+	return v.root().tenants.Read(id, recentFor, recentMax, func() (*trigger.Tenant, error) {
 		t, err := v.Config.Tenants().Get(ctx, "", id)
 		if errors.Is(err, tracker.ErrNotFound) {
 			return &trigger.Tenant{}, nil

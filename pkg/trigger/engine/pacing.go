@@ -16,7 +16,7 @@ func (l *lender) awaitToken(ctx context.Context, bot *trigger.Bot) (gate.Token, 
 	w := l.worker
 	run := w.running.Load()
 	return run.gate.AwaitToken(ctx, l.lane, bot, l.probe, func() func() {
-		w.bots.put(l.lane, bot, recentFor) // the lane's next claim has to know of a new rate
+		w.bots.Put(l.lane, bot, time.Now().Add(recentFor), recentMax) // the lane's next claim has to know of a new rate
 		return l.pool.Yield(l.lane, run.visits.SlotFreed)
 	})
 }

@@ -30,7 +30,7 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 		}
 		loop, stop := context.WithCancel(t.Context())
 		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, Evaluator: &Evaluator{Config: boardmem.New()}, pool: pool}
-		_, err := w.bots.get(lane, recentFor, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
+		_, err := w.bots.Read(lane, recentFor, recentMax, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
 		require.NoError(t, err)
 		run := &workerRun{loop: loop, attempts: t.Context(), gate: w.newGate(t.Context())}
 		run.gate.SetPauses(nil, time.Now())

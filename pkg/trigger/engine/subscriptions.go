@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/editplan"
@@ -160,12 +161,12 @@ func (t *Tail) readConfigAndTenant(ctx context.Context, q trigger.MatchConfigQue
 		return readConfig(ctx, t.Config, q)
 	}
 	tenants := &t.Worker.Evaluator.root().tenants
-	if tenants.lasts(q.TenantID, viewMaxAge.Min) {
+	if _, lasts := tenants.Get(q.TenantID, time.Now().Add(viewMaxAge.Min)); lasts {
 		return readConfig(ctx, t.Config, q)
 	}
 	config, tenant, err := store.BatchRead(ctx, q)
 	if tenant != nil {
-		tenants.put(q.TenantID, tenant, recentFor)
+		tenants.Put(q.TenantID, tenant, time.Now().Add(recentFor), recentMax)
 	}
 	return config, err
 }
