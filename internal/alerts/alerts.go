@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -76,7 +77,7 @@ func (w *Watcher) round(ctx context.Context) error {
 	checks.SetLimit(tenantsAtOnce)
 	for _, id := range suspects {
 		checks.Go(func() error {
-			err := loop.Safely(func() error { return w.check(ctx, id) })
+			err := task.Run(nil, func() error { return w.check(ctx, id) })
 			if err == nil || errors.Is(err, tracker.ErrConflict) { // another replica was faster
 				return nil
 			}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -114,7 +114,7 @@ func (w *Watcher) screenConfigurations(ctx context.Context, tenants []string, ch
 		}
 		screens.Go(func() error {
 			var wrong bool
-			err := loop.Safely(func() (err error) {
+			err := task.Run(nil, func() (err error) {
 				wrong, err = w.p.Health.Misconfigured(ctx, id)
 				return err
 			})

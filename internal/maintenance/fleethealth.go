@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -63,7 +63,7 @@ func (w *FleetWatch) checkInBackground(ctx context.Context) error {
 		c.ended = ended
 		c.running.Go(func() {
 			began := time.Now()
-			err := loop.Safely(func() error { return w.check(ctx) })
+			err := task.Run(nil, func() error { return w.check(ctx) })
 			ended <- checkEnd{time.Now(), time.Since(began), err}
 		})
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -404,7 +405,7 @@ func liftSome(ctx context.Context, heads trigger.Heads, log zerolog.Logger, tena
 	var begun atomic.Int64
 	batch.Fork(ctx, len(tenantIDs), func(ctx context.Context) {
 		i := begun.Add(1) - 1
-		errs[i] = loop.Safely(func() error { return board.LiftHead(ctx, heads, log, tenantIDs[i]) })
+		errs[i] = task.Run(nil, func() error { return board.LiftHead(ctx, heads, log, tenantIDs[i]) })
 	})
 	return errs
 }

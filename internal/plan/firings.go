@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retired"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -90,7 +90,7 @@ func (f *Firing) Play(ctx context.Context) (*FirstStep, error) {
 		f.row = new(engine.NewRow(sub, p.box.emit(f.Event), p.box))
 		p.box.insert(f.row)
 	}
-	if err := loop.Safely(func() error { return p.advance(ctx, f.row) }); err != nil {
+	if err := task.Run(nil, func() error { return p.advance(ctx, f.row) }); err != nil {
 		return nil, err
 	}
 	p.recordHold(f.row)

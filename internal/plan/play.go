@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/closing"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -44,7 +44,7 @@ type play struct {
 // playCard plays a card until a time.
 func (t *tenant) playCard(ctx context.Context, s *seed, until time.Time) (*play, error) {
 	p := t.newPlay(s, until)
-	err := loop.Safely(func() error { return p.run(ctx) })
+	err := task.Run(nil, func() error { return p.run(ctx) })
 	if p.cut == "" && p.loopEnd != "" {
 		p.cut = "the loop guard stops " + p.loopEnd
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -191,7 +192,7 @@ func (h *hub) run(ctx context.Context) {
 			continue
 		}
 		var again time.Duration
-		err := loop.Safely(func() (err error) { again, err = next.read(ctx); return err })
+		err := task.Run(nil, func() (err error) { again, err = next.read(ctx); return err })
 		if err != nil && ctx.Err() == nil {
 			h.logger.Warn().Err(err).Str("tenant", h.tenantID).Msg("streams: a read failed; will retry")
 			again = readAgain

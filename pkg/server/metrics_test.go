@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,7 +77,7 @@ func (b *bundle) scraped(t *testing.T) scrape {
 func TestMetrics_APanicIsCountedAndLogged(t *testing.T) {
 	b := start(t)
 	before := b.scraped(t).samples["triggerd_panics_total"]
-	require.Error(t, loop.Safely(func() error { panic("injected") }))
+	require.Error(t, task.Run(nil, func() error { panic("injected") }))
 	require.InDelta(t, before+1, b.scraped(t).samples["triggerd_panics_total"], 0)
 	require.Contains(t, b.Logs.String(), `"panic":"injected"`)
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,7 +26,7 @@ func (h *Handler) readAhead(ctx context.Context, t *Turn) (stop func()) {
 	reader.Go(func() {
 		for retry.Sleep(waiting, t.Interval) == nil {
 			for i := 0; i < len(cursors) && waiting.Err() == nil; i++ {
-				err := loop.Safely(func() error { return h.readPageAhead(ctx, ahead, &cursors[i]) })
+				err := task.Run(nil, func() error { return h.readPageAhead(ctx, ahead, &cursors[i]) })
 				if endsPoll(ctx, err) {
 					return
 				}

@@ -86,7 +86,7 @@ type Progress struct {
 type pass struct {
 	id       string // the Bulk of its events
 	revision int64  // of the hook
-	tasks    []*task
+	tasks    []*passTask
 	// stored is set once the result is stored. Only tasks that have failed or seek a second proof are left then.
 	stored bool
 	hidden []string
@@ -98,8 +98,8 @@ type pass struct {
 	missing map[string][]string
 }
 
-// task is a part of a pass that fails independently of the others.
-type task struct {
+// passTask is a part of a pass that fails independently of the others.
+type passTask struct {
 	name, repo string
 	// step sends a few requests. After an error, it is called again.
 	step     func(context.Context, *Comparison) (done bool, _ error)
@@ -215,7 +215,7 @@ func (c *Comparison) planRepair(ctx context.Context, p *pass, repo string, cardI
 		}
 	}
 	r := &repair{pass: p, repo: repo, missing: cardIDs}
-	p.tasks = append(p.tasks, &task{name: "the open issues of " + repo, repo: repo, step: r.step})
+	p.tasks = append(p.tasks, &passTask{name: "the open issues of " + repo, repo: repo, step: r.step})
 	return nil
 }
 
@@ -228,7 +228,7 @@ func (c *Comparison) isJustImported(card *tracker.Card) bool {
 func (c *Comparison) advance(ctx context.Context, p *pass) (again time.Duration, _ error) {
 	until := c.Store.Now().Add(min(compareShare, c.Interval/2))
 	for steps := 0; ; steps++ {
-		at := slices.IndexFunc(p.tasks, func(t *task) bool { return !t.retryAt.After(c.Began) })
+		at := slices.IndexFunc(p.tasks, func(t *passTask) bool { return !t.retryAt.After(c.Began) })
 		switch {
 		case at < 0 && steps == 0 && p.stored:
 			return p.untilProof(c.Store.Now()), nil

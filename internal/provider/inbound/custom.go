@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -104,7 +104,7 @@ func (h *Handler) sendAll(ctx context.Context, hook *trigger.Hook, c *provider.C
 			continue
 		}
 		senders.Go(func() error {
-			err := loop.Safely(func() error { return h.sendForCard(ctx, hook, c, events, ofCard, results) })
+			err := task.Run(nil, func() error { return h.sendForCard(ctx, hook, c, events, ofCard, results) })
 			for _, j := range ofCard {
 				if err != nil {
 					results[j] = sendResult{err: err}

@@ -40,13 +40,13 @@ func (s labelSet) add(names ...string) {
 }
 
 // begin returns the tasks that list the labels.
-func (l *labelCensus) begin(repos []string) (tasks []*task) {
+func (l *labelCensus) begin(repos []string) (tasks []*passTask) {
 	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: max(1, len(repos)), byGroup: make(map[string]map[string][]string)}
 	if len(repos) > censusRepositoriesMax {
 		return nil
 	}
 	for _, repo := range repos {
-		tasks = append(tasks, &task{name: "the labels of " + repo, repo: repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
+		tasks = append(tasks, &passTask{name: "the labels of " + repo, repo: repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
 			byGroup, err := c.listLabels(ctx, repo)
 			if err != nil {
 				return false, err

@@ -12,7 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -122,7 +122,7 @@ func (l *latest) Flush(ctx context.Context) {
 	l.waiting = make(map[hookKey][]trigger.HookDelivery)
 	l.mu.Unlock()
 	for key, list := range waiting {
-		if err := loop.Safely(func() error { return l.save(ctx, key, list) }); err != nil {
+		if err := task.Run(nil, func() error { return l.save(ctx, key, list) }); err != nil {
 			l.logger.Warn().Err(err).Str("tenant", key.tenantID).Str("hook", tracker.NameOf(key.hookID)).Msg("hook: the latest deliveries could not be recorded; will retry")
 			l.add(key, nil, list)
 		}

@@ -19,7 +19,7 @@ func (c *Comparison) planLockChecks(p *pass) {
 	}
 	for _, repo := range c.Source.Repositories() {
 		step := func(ctx context.Context, c *Comparison) (bool, error) { return true, c.checkLocks(ctx, p, repo) }
-		p.tasks = append(p.tasks, &task{name: "the permissions in " + repo, repo: repo, step: step})
+		p.tasks = append(p.tasks, &passTask{name: "the permissions in " + repo, repo: repo, step: step})
 	}
 }
 

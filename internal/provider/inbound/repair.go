@@ -82,7 +82,7 @@ func (r *repair) planRestores(ctx context.Context, c *Comparison) error {
 		if gone {
 			card := &tracker.Card{TenantID: c.Hook.TenantID, ID: s.CardID, External: &s.Change.Issue.External}
 			step := func(ctx context.Context, c *Comparison) (bool, error) { return true, c.restore(ctx, card) }
-			r.pass.tasks = append(r.pass.tasks, &task{name: card.Name(), repo: r.repo, step: step})
+			r.pass.tasks = append(r.pass.tasks, &passTask{name: card.Name(), repo: r.repo, step: step})
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func (r *repair) remove(ctx context.Context, c *Comparison, card *tracker.Card) 
 	wait, err := RemoveIfProven(ctx, &c.Cards, c.Hook, card, r.pass.id)
 	if err == nil && wait > 0 {
 		again := &repair{pass: r.pass, repo: r.repo, listed: true, missing: []string{card.ID}}
-		r.pass.tasks = append(r.pass.tasks, &task{name: card.Name(), repo: r.repo, step: again.step, retryAt: c.Store.Now().Add(wait)})
+		r.pass.tasks = append(r.pass.tasks, &passTask{name: card.Name(), repo: r.repo, step: again.step, retryAt: c.Store.Now().Add(wait)})
 	}
 	return err
 }

@@ -61,7 +61,7 @@ func (p *pass) recheck(repo string) {
 	}
 }
 
-func (r *retirement) task() *task { return &task{name: r.repo, repo: r.repo, step: r.step} }
+func (r *retirement) task() *passTask { return &passTask{name: r.repo, repo: r.repo, step: r.step} }
 
 func (r *retirement) step(ctx context.Context, c *Comparison) (done bool, _ error) {
 	if !r.known {

@@ -57,7 +57,7 @@ func (l *link) run(ctx context.Context) {
 	var wait time.Duration
 	for retry.Sleep(ctx, loop.Jitter(wait)) == nil {
 		began := time.Now()
-		err := loop.Safely(func() error { return l.connect(ctx, &open) })
+		err := task.Run(nil, func() error { return l.connect(ctx, &open) })
 		if err == nil && time.Since(began) > patience {
 			wait = 0
 			continue
@@ -90,7 +90,7 @@ func (l *link) connect(ctx context.Context, open *sync.WaitGroup) error {
 	open.Go(func() {
 		defer cancel()
 		defer func() { _ = ws.CloseNow() }()
-		c.end(loop.Safely(func() error { return c.read(ctx) }))
+		c.end(task.Run(nil, func() error { return c.read(ctx) }))
 	})
 	if warning != "" { // only another attempt shows whether it still applies
 		defer time.AfterFunc(waitMaxTicks*l.Tick, task.Guard(nil, func() { c.end(nil) })).Stop()

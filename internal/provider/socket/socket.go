@@ -101,7 +101,7 @@ type keeper struct {
 func (k *keeper) run(ctx context.Context) {
 	defer k.disconnect()
 	for ctx.Err() == nil {
-		err := loop.Safely(func() error { return k.round(ctx) })
+		err := task.Run(nil, func() error { return k.round(ctx) })
 		if errors.Is(err, tracker.ErrNotFound) {
 			return
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -43,7 +43,7 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 		if op.Metadata["chained"] == true && chain.Of(a.Store) != nil {
 			move = &chain.Move{Audit: a.Store.Audit(), Entry: new(e)}
 			ctx = huma.WithValue(ctx, chain.MoveKey{}, move)
-		} else if err := loop.Safely(func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {
+		} else if err := task.Run(nil, func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {
 			a.Logger.Warn().Err(err).Msg("audit: a call could not be recorded and was rejected")
 			ctx.SetHeader("Retry-After", retryAfter)
 			_ = huma.WriteErr(api, ctx, http.StatusServiceUnavailable, unavailable)

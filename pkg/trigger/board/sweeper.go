@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -104,7 +105,7 @@ func (s *Sweeper) each(n int, f func(i int) error) error {
 	for i := range n {
 		slots <- struct{}{}
 		calls.Go(func() {
-			errs[i] = loop.Safely(func() error { return f(i) })
+			errs[i] = task.Run(nil, func() error { return f(i) })
 			<-slots
 		})
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -211,7 +211,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		t.evals.Add(1)
 		whens := f.Whens
 		fires := false
-		err := loop.Safely(func() (err error) {
+		err := task.Run(nil, func() (err error) {
 			fires, err = m.WithBoards(targets.boards).Fires(f)
 			return err
 		})

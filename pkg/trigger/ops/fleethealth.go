@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -59,7 +59,7 @@ func (h *health) worstTenants(ctx context.Context) error {
 		part.out = &HealthReport{}
 		checks.Go(func() {
 			defer func() { <-slots }()
-			if err := loop.Safely(func() error { return part.tenant(ctx, id) }); err != nil { // it must not hide the others
+			if err := task.Run(nil, func() error { return part.tenant(ctx, id) }); err != nil { // it must not hide the others
 				part.out.Troubles = append(part.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
 			}
 		})

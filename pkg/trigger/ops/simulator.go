@@ -3,7 +3,7 @@ package ops
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -110,7 +110,7 @@ func (sim simulator) holds(e *trigger.Event) bool {
 
 // recovered turns a panic into an error, as the tail does.
 func recovered[T any](f func() (T, error)) (v T, err error) {
-	err = loop.Safely(func() error {
+	err = task.Run(nil, func() error {
 		v, err = f()
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/keyed"
 )
 
@@ -175,7 +175,7 @@ func (p *changePage) applyAll(ctx context.Context, byKey map[string][]cardoutbox
 	close(lines)
 	batch.Fork(ctx, min(len(byKey), cardsAtOnce), func(ctx context.Context) {
 		for line := range lines {
-			p.fail(loop.Safely(func() error { return line.run(ctx) }))
+			p.fail(task.Run(nil, func() error { return line.run(ctx) }))
 		}
 	})
 }

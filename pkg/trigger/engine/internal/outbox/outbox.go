@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -128,7 +129,7 @@ func replace(latest chan bool, value bool) {
 func (r *Reader) untilStopped(step func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for ctx.Err() == nil {
-			if err := loop.Safely(func() error { return step(ctx) }); err != nil && ctx.Err() == nil {
+			if err := task.Run(nil, func() error { return step(ctx) }); err != nil && ctx.Err() == nil {
 				r.noticeMissingIndex(err)
 				r.logger.Warn().Err(err).Msg(roundFailed)
 				new(loop.Nudge).Wait(ctx, loop.Jitter(r.Interval))

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 )
 
@@ -199,7 +200,7 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 		var result outcome
 		hasMore := func() bool { return page.cut || result.continues }
 		defer func() { q.end(tenantID, hasMore()) }()
-		err := loop.Safely(func() (err error) {
+		err := task.Run(nil, func() (err error) {
 			defer func() {
 				leave()
 				clear(page.entries) // the pause below must not keep the documents

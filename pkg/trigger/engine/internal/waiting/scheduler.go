@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/fair"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
@@ -83,7 +84,7 @@ func (s *Scheduler) round(ctx context.Context) error {
 	}
 	for _, key := range keys {
 		round.Go(key.TenantID, key.TenantID+"/"+key.SubscriptionID, func() error {
-			err := loop.Safely(func() error { return s.serve(ctx, key, now) })
+			err := task.Run(nil, func() error { return s.serve(ctx, key, now) })
 			if err != nil && ctx.Err() == nil && s.warned.First(key.SubscriptionID+err.Error()) {
 				s.Logger.Warn().Err(err).Str("tenant", key.TenantID).Str("subscription", key.SubscriptionID).Msg("scheduler: a schedule could not be processed; will retry")
 			}
