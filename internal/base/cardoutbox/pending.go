@@ -5,11 +5,16 @@ import (
 	"time"
 )
 
-// PendingReader finds the changes that cards have in the outbox, including rejected ones. A change is deleted only
+// VersionReader finds the changes that cards have in an outbox, including rejected ones. A change is deleted only
 // after it was applied, so a caller that reads the card afterwards misses none.
-type PendingReader interface {
+type VersionReader interface {
 	// PendingVersions returns the versions of some cards' documents, by key. It reads no content of a change.
 	PendingVersions(ctx context.Context, tenantID string, keys []string) (map[string]Pending, error)
+}
+
+// PendingReader is the VersionReader of card_outbox.
+type PendingReader interface {
+	VersionReader
 	// PendingDocument describes a card's document with a version. 0 stands for a version that can't be read.
 	PendingDocument(ctx context.Context, tenantID, key string, version int64) (doc PendingDocument, found bool, err error)
 }
@@ -22,6 +27,9 @@ type Pending struct {
 	Unversioned bool
 	// Truncated is set if the card may have further documents.
 	Truncated bool
+	// FirstNote and LastNote are the lowest and the highest number of the notes that may concern the card; 0 if there
+	// are none. A note is a change that has yet to get its version. Later notes have higher numbers.
+	FirstNote, LastNote int64
 }
 
 // Next returns the lowest version above a card's own; 0 if there is none.

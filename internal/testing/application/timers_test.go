@@ -17,6 +17,9 @@ import (
 )
 
 const (
+	// catchUp is how long a new replica leaves overdue timers alone.
+	catchUp = 30 * time.Second
+
 	closeIdle = "  - {name: close, on: {board: work, to: todo}, idle: 30s, do: {move: done, comment: Closed.}}\n"
 	pager     = "  - {name: page, on: {board: work, to: ready}, for: 30s, bot: agent}\n"
 )
@@ -71,7 +74,7 @@ func TestW17_TimersWaitForTheChangesOfAnOutage(t *testing.T) {
 		w.enqueue(committed{change: change{Key: "repeated", Version: 1}, rejected: true})
 		time.Sleep(40 * time.Second)
 		w.start()
-		time.Sleep(2 * moment)
+		time.Sleep(catchUp + 2*moment)
 		assert.ElementsMatch(t, []string{"active", "left", "returned", "elsewhere", "labeled"}, w.awaitingChanges())
 		assert.Equal(t, []string{"repeated"}, w.paged())
 		assert.Equal(t, "done", w.column("quiet"))
@@ -147,7 +150,7 @@ func TestW17_APostponedIdleTimerLooksAtTheOutboxAgain(t *testing.T) {
 		w.stop() // so that no replica postpones the row
 		time.Sleep(time.Minute)
 		w.start()
-		time.Sleep(2 * moment)
+		time.Sleep(catchUp + 2*moment)
 		assert.Equal(t, []string{"T-1"}, w.awaitingChanges())
 	})
 }
@@ -201,7 +204,7 @@ func TestDueTimersShareOneReadOfTheOutbox(t *testing.T) {
 		w.stop()
 		time.Sleep(time.Minute)
 		w.start()
-		time.Sleep(2 * moment)
+		time.Sleep(catchUp + 2*moment)
 		require.Len(t, w.agentLaunches(), 21)
 		assert.Equal(t, 1, w.outbox.readCount())
 	})

@@ -45,6 +45,10 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
+	// For an action that creates a card: the candidate learns whether an earlier attempt has done so.
+	forDo((*actions.Checks).ReadCreated),
+	// For a keyed card's timer or sweep: the application has had time to catch up since this replica's start.
+	{run: (*candidate).checkCatchUp},
 	// For a sweep or a delayed timer: the keyed card's changes in the outbox are applied and matched.
 	{run: (*candidate).checkChanges},
 	// For a timer or a sweep: the card's tracker has a connection, and a `do` was claimed in that connection's lane.
@@ -141,7 +145,7 @@ func (c *candidate) checkOnLeave(ctx context.Context) (*rows.Obstacle, error) {
 	}
 	row.MayBeStopped = sub.LeavePolicy() == trigger.LeaveStop
 	// A pull bot begins only after its first report. Actions and promotions are recorded on the card.
-	if !row.Unsent() && c.Bot.Kind != trigger.BotPull && sub.Launches() {
+	if sub.Launches() && c.Bot.Kind != trigger.BotPull && mayBeSent(row, false) {
 		return nil, nil
 	}
 	departure, err := rows.ReadDeparture(ctx, c.v.Board, c.v.Config.Boards(), c.v.matcher(sub), row)

@@ -74,7 +74,8 @@ type Engine struct {
 	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
 	EventOutbox *OutboxReader
 
-	panics *task.PanicLog
+	panics  *task.PanicLog
+	senders *waiting.Senders
 }
 
 // New wires an engine on a store. Nothing runs before Start.
@@ -111,7 +112,10 @@ func New(p Params) *Engine {
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
 	runMeter := &meter.Meter{Store: s, Tenant: evaluator.tenant, Defaults: p.MemberLimits, Logger: log, UsedUp: p.RunLimitReached}
-	waits := &waiting.Waits{Store: s, Meter: runMeter, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
+	senders := &waiting.Senders{}
+	waits := &waiting.Waits{
+		Store: s, Meter: runMeter, Senders: senders, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer,
+	}
 	botRuns := runs.New(runs.Params{
 		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, Trust: p.Trust, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,
 		Worker: workerPort{worker}, Signals: &worker.pulls, Matchers: &evaluator.matchers,
@@ -124,7 +128,7 @@ func New(p Params) *Engine {
 		shared: shared{finder: links.Finder{Store: s, Board: cards}, runMeter: runMeter, keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All},
 	}
 	*evaluator = Evaluator{
-		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,
+		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log, senders: senders,
 		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, pages: p.PagesURL,
 	}
 	settled := func(row trigger.Effect, settle trigger.Settle) {
@@ -142,6 +146,7 @@ func New(p Params) *Engine {
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
 		panics:    &task.PanicLog{Logger: log},
+		senders:   senders,
 		Events:    Events{Store: s, Board: cards},
 		Sweeper:   board.NewSweeper(cards),
 		Lanes:     waiting.NewLaneSweeper(s, members, releaser),
@@ -172,6 +177,7 @@ func (e *Engine) parts() []part {
 
 // Start starts all parts. They run until Stop, not until ctx ends.
 func (e *Engine) Start(ctx context.Context) error {
+	e.senders.Started(e.Board.Clock.Now())
 	var errs []error
 	for _, p := range e.parts() {
 		errs = append(errs, p.Start(context.WithoutCancel(ctx)))

@@ -102,6 +102,8 @@ type Evaluator struct {
 
 	// pages is Params.PagesURL.
 	pages func() string
+	// senders is nil unless the evaluator is an engine's.
+	senders *waiting.Senders
 	// handOut gets the launches of bots that fetch them. In a worker it is nil.
 	handOut func(trigger.LaunchRequest)
 	// routing is that of the instance that fetches.

@@ -228,7 +228,8 @@ func mayHaveBegun(row *trigger.Effect, ev Evaluation, s *trigger.Settle) bool {
 		return false
 	}
 	var le *trigger.LaunchError
-	return s.To == trigger.StateReconcile || row.Lost > 0 || ev.Err != nil && !ev.Uncounted && (!errors.As(ev.Err, &le) || !le.Definite)
+	unclear := ev.Err != nil && !ev.Uncounted && (!errors.As(ev.Err, &le) || !le.Definite)
+	return s.To == trigger.StateReconcile || lostAfterSending(row) || unclear
 }
 
 // settleFailure completes the settle of a failed attempt: retry the row, fail it, or have

@@ -7,7 +7,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
@@ -54,19 +53,13 @@ func (t *Tail) restartTimers(ctx context.Context, events []trigger.Event, batch 
 	return nil
 }
 
-// yetToBegin reports whether nothing has been done for the row yet, and no person has decided that it launches.
-func yetToBegin(row *trigger.Effect) bool {
-	begun := !row.Unsent() || row.ConsumeMarked || row.Generation > 0
-	return !begun && !row.LaunchAnyway && !rows.ByPerson(row)
-}
-
 // checkTimer lets a due timer wait again if an edit has replaced it since, as during a pause. The announcer then
 // computes its time again. A timer also waits if its card's repository was archived or deleted since.
 func (c *candidate) checkTimer(context.Context) (*rows.Obstacle, error) {
 	replaced := c.Sub != nil && c.Sub.Timed() && c.Row.Timer != "" && c.Row.Timer != c.Sub.Timer.ID
 	skipped := c.Row.Timer != "" && c.Card != nil && retired.Is(c.Card)
 	waitsAgain := replaced || skipped
-	if !waitsAgain || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
+	if !waitsAgain || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	return rows.Suspend(trigger.ReasonNotDue), nil
@@ -74,7 +67,7 @@ func (c *candidate) checkTimer(context.Context) (*rows.Obstacle, error) {
 
 // checkSwitch applies a retirement or a return of the card's board that the announcer has not seen, as during a pause.
 func (c *candidate) checkSwitch(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Row.Timer == "" || c.Card == nil || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
+	if c.Row.Timer == "" || c.Card == nil || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.Row.TenantID, c.Card.BoardID)
@@ -93,8 +86,7 @@ func (c *candidate) checkConnection(ctx context.Context) (*rows.Obstacle, error)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
-	unwritten := yetToBegin(c.Row) && actions.WrittenBy(c.Row, c.Card) == ""
-	if unwritten && waiting.NeedsConnection(c.Row) && editplan.LostConnection(hooks, c.Card) {
+	if !c.skipsTimeChecks() && waiting.NeedsConnection(c.Row) && editplan.LostConnection(hooks, c.Card) {
 		return rows.Suspend(trigger.ReasonUnconnected), nil
 	}
 	if lane := rows.PacedLane(c.Row, c.Card, hooks); lane != "" && lane != c.Row.Lane {
@@ -108,7 +100,7 @@ func (c *candidate) checkConnection(ctx context.Context) (*rows.Obstacle, error)
 // checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It
 // ends the timer of a card that was finished meanwhile.
 func (c *candidate) checkIdle(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Row.Idle == "" || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
+	if c.Row.Idle == "" || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.Row.TenantID, c.Card.BoardID)

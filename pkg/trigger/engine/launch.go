@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -44,12 +45,12 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	case !allowed:
 		return v.awaitDailyLimit(row, bot)
 	}
-	if bot.Kind == trigger.BotPull {
-		if rendered != "" && row.Rendered == "" {
-			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithDigests(row)); err != nil {
-				return Evaluation{Err: rows.Lookup(err)}
-			}
+	if storesBodyFirst(row, bot) && rendered != "" && row.Rendered == "" {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithDigests(row)); err != nil {
+			return Evaluation{Err: rows.Lookup(err)}
 		}
+	}
+	if bot.Kind == trigger.BotPull {
 		v.handOut(request)
 		return Evaluation{HandedOut: true}
 	}
@@ -100,6 +101,13 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	return ev
 }
 
+// storesBodyFirst reports whether a launch needs a write of its own to store its body before it is sent. An unsafe bot's
+// launch stores its body with its start. For timers and sweeps, see lostAfterSending.
+func storesBodyFirst(row *trigger.Effect, bot *trigger.Bot) bool {
+	unsafe := row.Replay == trigger.ReplayUnsafe || bot.Unsafe()
+	return bot.Kind == trigger.BotPull || (waiting.FiredByTime(row) && !unsafe)
+}
+
 // recordArgs stores the digest of a launch's args before the launch is sent (W14, runs). A report can precede the
 // settle, which then changes nothing. Launches without args cost no write.
 func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, plan trigger.LaunchPlan) error {
@@ -107,7 +115,7 @@ func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *tr
 	if !hasArgs || plan.Body == "" || !bot.KnowsRuns() {
 		return nil
 	}
-	if storedWithBody := row.Rendered != "" || bot.Kind == trigger.BotPull || bot.Unsafe(); storedWithBody {
+	if storedWithBody := row.Rendered != "" || storesBodyFirst(row, bot) || bot.Unsafe(); storedWithBody {
 		return nil
 	}
 	return rows.Lookup(v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithDigests(row)))

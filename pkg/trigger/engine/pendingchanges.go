@@ -4,48 +4,63 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
-// releaseLasts is how long after a timer's release the announcer's look at the outbox still counts.
-const releaseLasts = 15 * time.Second
+// awaitsSenders reports whether the row is a keyed card's timer or sweep that the application's changes may still stop.
+func (c *candidate) awaitsSenders() bool {
+	return waiting.OutboxKey(c.Row) != "" && !c.Foreseen && !c.skipsTimeChecks()
+}
 
-// checkChanges postpones the row of a sweep until its keyed card's changes are applied and matched. So it does with a
-// timer that an outage or a pause has delayed since its release. The checks that follow judge the card as it is then.
-func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
-	row := c.Row
-	key := waiting.OutboxKey(row)
-	if key == "" || c.Foreseen || !yetToBegin(row) || actions.WrittenBy(row, c.Card) != "" {
+// checkCatchUp postpones an overdue timer or sweep of a keyed card while this replica has only just started.
+func (c *candidate) checkCatchUp(context.Context) (*rows.Obstacle, error) {
+	if !c.awaitsSenders() {
 		return nil, nil
 	}
-	store := c.v.capabilities().store
-	outbox := capability.Of(store).PendingChanges
+	if wait := c.v.root().senders.CatchUpLeft(waiting.CameDueAt(c.Row), c.v.Board.Clock.Now()); wait > 0 {
+		return rows.Postpone(waitcause.CardChanges, wait), nil
+	}
+	return nil, nil
+}
+
+// checkChanges postpones the row of a sweep until its keyed card's changes are applied and matched. So it does with a
+// timer whose look at the outbox is no longer recent. The checks that follow judge the card as it is then.
+func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
+	if !c.awaitsSenders() {
+		return nil, nil
+	}
+	row := c.Row
+	outbox := c.v.root().senders.Versions(c.v.capabilities().store)
 	now := c.v.Board.Clock.Now()
-	justReleased := row.Timer != "" && now.Sub(row.DueAt) < releaseLasts && !waiting.AwaitsChanges(row)
-	if outbox == nil || justReleased {
+	if outbox == nil || waiting.LookedRecently(row, now) {
 		return nil, nil
 	}
 	changes := c.v.changes
-	if changes == nil {
+	if changes == nil || changes.IsStale(now) {
 		changes = waiting.NewClaimChanges([]trigger.Effect{*row})
 	}
-	if err := changes.Read(ctx, outbox, c.v.Board.Cards, row.TenantID); err != nil {
+	if err := changes.Read(ctx, outbox, c.v.Board.Cards, row.TenantID, now); err != nil {
 		return nil, rows.Lookup(err)
 	}
 	if obstacle, err := c.ReloadCard(ctx, changes.CardGet); obstacle != nil || err != nil {
 		return obstacle, err
 	}
-	awaited, resumed := waiting.AwaitedBy(row, c.Card, changes.Pending(key), now)
-	if awaited.Applied(c.Card, changes.Pending(key)) {
+	return c.awaitChanges(ctx, changes.Pending(waiting.OutboxKey(row)), now)
+}
+
+// awaitChanges postpones the row unless the changes of its latest look at the outbox are applied and matched.
+func (c *candidate) awaitChanges(ctx context.Context, pending cardoutbox.Pending, now time.Time) (*rows.Obstacle, error) {
+	awaited, resumed := waiting.AwaitedByClaimed(c.Row, c.Card, pending, now)
+	if awaited.Applied(c.Card, pending) {
 		if !resumed {
 			return nil, nil
 		}
-		head, err := store.HeadGet(ctx, row.TenantID)
+		store := c.v.capabilities().store
+		head, err := store.HeadGet(ctx, c.Row.TenantID)
 		if err != nil {
 			return nil, rows.Lookup(err)
 		}
@@ -53,6 +68,6 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 			return nil, rows.Lookup(err)
 		}
 	}
-	c.awaited = awaited.Postponement(row.ClaimID)
+	c.awaited = awaited.Postponement(c.Row.ClaimID)
 	return rows.Postpone(waitcause.CardChanges, awaited.Pause(now)), nil
 }

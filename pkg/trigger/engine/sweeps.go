@@ -8,7 +8,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/digests"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -35,7 +34,7 @@ func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, swe
 
 // checkSwept ends the row of a sweep if its card no longer meets the conditions.
 func (c *candidate) checkSwept(ctx context.Context) (*rows.Obstacle, error) {
-	if !c.Row.Event.Swept() || !yetToBegin(c.Row) || actions.WrittenBy(c.Row, c.Card) != "" {
+	if !c.Row.Event.Swept() || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.Row.TenantID, rows.BoardIDs(c.Row, c.Card)...)
@@ -58,7 +57,7 @@ const overlapWaitMax = time.Minute
 func (c *candidate) checkOverlap(ctx context.Context) (*rows.Obstacle, error) {
 	row := c.Row
 	queues := c.Sub != nil && c.Sub.Overlap == trigger.OverlapQueue
-	if !queues || !row.Event.Swept() || !yetToBegin(row) {
+	if !queues || !row.Event.Swept() || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	q := trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, States: rows.Unfinished}
@@ -82,7 +81,7 @@ func isDigest(row *trigger.Effect) bool {
 
 // checkDigest ends a digest whose cards have all been deleted or no longer match, unless its bot may have received it.
 func (c *candidate) checkDigest(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Foreseen || !isDigest(c.Row) || !yetToBegin(c.Row) {
+	if c.Foreseen || !isDigest(c.Row) || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	outcome, err := c.v.digests(c.Sub).Outcome(ctx, c.Row)

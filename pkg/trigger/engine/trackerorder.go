@@ -22,7 +22,7 @@ func (c *candidate) checkClosed(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || !byChange || !row.Job().ForBot() {
 		return nil, nil
 	}
-	if !yetToBegin(row) || !movedOnTrackerSince(row, c.Card) {
+	if c.skipsTimeChecks() || !movedOnTrackerSince(row, c.Card) {
 		return nil, nil
 	}
 	holds, _, failed := c.Matcher.StillHolds(row, c.Card)
@@ -47,7 +47,7 @@ func movedOnTrackerSince(row *trigger.Effect, card *tracker.Card) bool {
 func (c *candidate) checkActivity(ctx context.Context) (*rows.Obstacle, error) {
 	event := c.Row.Event
 	mayBePiece := event.Kind == tracker.KindActivity && !event.Entry.At.IsZero() && event.Before != nil
-	if c.Foreseen || !mayBePiece || !yetToBegin(c.Row) {
+	if c.Foreseen || !mayBePiece || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	all, err := history.Read(bytelimit.Bare(ctx), c.v.Board.Log, c.Card)

@@ -227,14 +227,8 @@ func (x *Executor) planMove(ctx context.Context, row *trigger.Effect, sub *trigg
 func (x *Executor) planCreate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) (cardWrite, error) {
 	w := cardWrite{outcome: trigger.OutcomeApplied}
 	id := rows.DerivedID(row)
-	if row.Plan != nil {
-		// A deleted card stays until its events are in the log, so the order of these reads matters.
-		if cards, err := x.Board.Cards.CardsGet(ctx, row.TenantID, []string{id}); len(cards) > 0 || err != nil {
-			return w, err
-		}
-		if events, err := x.Board.Log.EventListByCard(ctx, row.TenantID, id, rows.LaterSeq, 1); len(events) > 0 || err != nil {
-			return w, err
-		}
+	if created, err := x.createdBefore(ctx, row); created || err != nil {
+		return w, err
 	}
 	source, err := rows.ReadCard(ctx, x.Board.CardGet, row) // as it is now, and not as the claim has read it
 	if errors.Is(err, tracker.ErrNotFound) && row.Event.After != nil {

@@ -114,11 +114,10 @@ func (c *closer) checkConditions(ctx context.Context) (*rows.Obstacle, error) {
 	if c.isApproved() {
 		return nil, nil
 	}
-	// The action has written nothing, so neither a lost lease nor a person's retry exempts the row from a check.
+	// The action has not closed the issue, so neither its new card nor a person's retry exempts the row from a check.
 	current := *c.Candidate
 	current.Row = new(*c.Row)
-	current.Row.Lost = 0
-	current.Row.MaybeSent = false
+	current.Created = false
 	current.Row.LaunchAnyway = false
 	current.Row.History = nil
 	if obstacle, err := c.Evaluator.Recheck(ctx, current); obstacle != nil || err != nil {

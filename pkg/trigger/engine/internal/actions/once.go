@@ -86,6 +86,31 @@ func WrittenBy(row *trigger.Effect, card *tracker.Card) trigger.Outcome {
 	return ""
 }
 
+// ReadCreated sets Candidate.Created. The row's own card does not record a creation.
+func (c *Checks) ReadCreated(ctx context.Context) (_ *rows.Obstacle, err error) {
+	if c.Sub.Do == nil || c.Sub.Do.Create == nil {
+		return nil, nil
+	}
+	if c.Created = beganIssue(c.Row); !c.Created {
+		c.Created, err = c.createdBefore(ctx, c.Row)
+	}
+	return nil, rows.Lookup(err)
+}
+
+// createdBefore reports whether an earlier attempt has created the action's card, which may have been deleted since.
+func (x *Executor) createdBefore(ctx context.Context, row *trigger.Effect) (bool, error) {
+	if row.Plan == nil {
+		return false, nil
+	}
+	id := rows.DerivedID(row)
+	// A deleted card stays until its events are in the log, so the order of these reads matters.
+	if cards, err := x.Board.Cards.CardsGet(ctx, row.TenantID, []string{id}); len(cards) > 0 || err != nil {
+		return len(cards) > 0, err
+	}
+	events, err := x.Board.Log.EventListByCard(ctx, row.TenantID, id, rows.LaterSeq, 1)
+	return len(events) > 0, err
+}
+
 // AppliedBeforeDeletion is WrittenBy for a row whose card was deleted, and its marks with it. It looks for
 // the event of the row's action instead (A1, exactly once).
 func (x *Executor) AppliedBeforeDeletion(ctx context.Context, row *trigger.Effect) (trigger.Outcome, error) {

@@ -21,6 +21,8 @@ type Candidate struct {
 	Bot     *trigger.Bot
 	// Card is nil if the event has none. A check may replace it with a newer one.
 	Card *tracker.Card
+	// Created is set if an earlier attempt has created the card or the issue of the row's action.
+	Created bool
 	// Foreseen is set in a preview. The row is not stored, Card is given, and waits of a moment are ignored.
 	Foreseen bool
 }

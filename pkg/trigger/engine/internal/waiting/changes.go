@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -10,7 +11,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -31,12 +31,17 @@ const (
 // Awaited says which of its card's changes a row waits for. It is stored as the row's Postponement, so that later
 // changes don't prolong the wait.
 type Awaited struct {
-	// since is when the row was first found due.
+	// since is when the row has looked at the outbox. Its first look is when it was first found due.
 	since time.Time
 	// upTo is the highest version that the card or its changes had then.
 	upTo int64
 	// open is set while not all versions of those changes are known. upTo then still grows.
 	open bool
+	// lastNote is the highest number that the card's notes had then.
+	lastNote int64
+	// repeats counts the earlier looks, and checkAt is when the row should be claimed again. Only workers set them.
+	repeats int
+	checkAt time.Time
 }
 
 // FiredByTime reports whether the row is that of a timer or a sweep, and no action of its `then`.
@@ -58,17 +63,29 @@ func AwaitedBy(row *trigger.Effect, card *tracker.Card, pending cardoutbox.Pendi
 	a = storedAwaited(row)
 	resumed = AwaitsChanges(row) && !a.since.Before(trigger.IdleAt(card, row.Idle))
 	if !resumed {
-		a = Awaited{since: now, open: true}
+		return look(card, pending, now), false
 	}
+	return a.updated(card, pending), true
+}
+
+// look returns all changes that the card has now.
+func look(card *tracker.Card, pending cardoutbox.Pending, now time.Time) Awaited {
+	return Awaited{since: now, open: true}.updated(card, pending)
+}
+
+// updated adds what has become known about the versions of the awaited changes.
+func (a Awaited) updated(card *tracker.Card, pending cardoutbox.Pending) Awaited {
 	highest := slices.Max(append([]int64{card.Version}, pending.Versions...))
 	switch {
 	case a.open:
 		a.upTo = highest
-		a.open = pending.Unversioned || pending.Truncated
+		a.lastNote = cmp.Or(a.lastNote, pending.LastNote) // the source may have been unreachable at the look
+		hasNotes := pending.FirstNote != 0 && pending.FirstNote <= a.lastNote
+		a.open = pending.Unversioned || pending.Truncated || hasNotes
 	case !pending.Truncated: // a person may have removed a change whose version was far too high
 		a.upTo = min(a.upTo, highest)
 	}
-	return a, resumed
+	return a
 }
 
 // AwaitsChanges reports whether a row has begun to wait for changes since it was due, or since its timer's release.
@@ -110,9 +127,17 @@ func (a Awaited) Pause(now time.Time) time.Duration {
 
 // Postponement returns the stored form.
 func (a Awaited) Postponement(claimID string) *trigger.Postponement {
-	return &trigger.Postponement{Cause: string(waitcause.CardChanges), ClaimID: claimID, Args: map[string]string{
+	args := map[string]string{
 		"since": a.since.UTC().Format(time.RFC3339Nano), "up_to": strconv.FormatInt(a.upTo, 10), "open": strconv.FormatBool(a.open),
-	}}
+	}
+	if a.lastNote != 0 {
+		args["last_note"] = strconv.FormatInt(a.lastNote, 10)
+	}
+	if !a.checkAt.IsZero() {
+		args["repeats"] = strconv.Itoa(a.repeats)
+		args["check_at"] = a.checkAt.UTC().Format(time.RFC3339Nano)
+	}
+	return &trigger.Postponement{Cause: string(waitcause.CardChanges), ClaimID: claimID, Args: args}
 }
 
 // storedAwaited reverses Postponement. It returns the zero value if the row has none that can be read.
@@ -126,7 +151,12 @@ func storedAwaited(row *trigger.Effect) Awaited {
 	if sinceErr != nil || upToErr != nil {
 		return Awaited{}
 	}
-	return Awaited{since: since, upTo: upTo, open: p.Args["open"] == "true"}
+	a := Awaited{since: since, upTo: upTo, open: p.Args["open"] == "true"}
+	// These may be absent, and are then zero.
+	a.lastNote, _ = strconv.ParseInt(p.Args["last_note"], 10, 64)
+	a.repeats, _ = strconv.Atoi(p.Args["repeats"])
+	a.checkAt, _ = time.Parse(time.RFC3339Nano, p.Args["check_at"])
+	return a
 }
 
 // outboxView has the changes of the keyed cards whose timers are due.
@@ -142,14 +172,15 @@ func (w *Waits) readOutbox(ctx context.Context, due []trigger.Effect, now time.T
 	var keys []string
 	for i := range due {
 		row := &due[i]
-		if key := OutboxKey(row); key != "" && row.Timer != "" && !row.DueAt.After(now) && !row.AwaitsTurn() {
+		isDue := row.Timer != "" && !row.DueAt.After(now) && !row.AwaitsTurn()
+		if key := OutboxKey(row); key != "" && isDue && w.Senders.CatchUpLeft(row.DueAt, now) == 0 {
 			keys = append(keys, key)
 		}
 	}
 	if len(keys) == 0 {
 		return view
 	}
-	outbox := capability.Of(w.Store).PendingChanges
+	outbox := w.Senders.Versions(w.Store)
 	if outbox == nil {
 		return view
 	}
@@ -163,12 +194,18 @@ func (w *Waits) readOutbox(ctx context.Context, due []trigger.Effect, now time.T
 	return view
 }
 
-// checkChanges keeps a due timer waiting until its card's changes are applied, and the tail has handled the card's events.
+// checkChanges keeps a due timer waiting until the senders have had time to catch up, its card's changes are applied,
+// and the tail has handled the card's events.
 func (w *Waits) checkChanges(ctx context.Context, row *trigger.Effect, card *tracker.Card, view *waitView) (_ trigger.WaitResult, waits bool, _ error) {
+	isIdle := !trigger.IdleAt(card, row.Idle).After(view.now)
+	if left := w.Senders.CatchUpLeft(row.DueAt, view.now); left > 0 && isIdle && OutboxKey(row) != "" {
+		fate := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.Reason(waitcause.CardChanges)}
+		return trigger.WaitResult{Fate: fate, CheckAt: view.now.Add(left)}, true, nil
+	}
 	var awaited Awaited
 	pending, keyed := view.outbox.byKey[OutboxKey(row)]
 	result := trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}
-	if keyed && !trigger.IdleAt(card, row.Idle).After(view.now) {
+	if keyed && isIdle {
 		if view.outbox.err != nil {
 			return result, true, view.outbox.err
 		}

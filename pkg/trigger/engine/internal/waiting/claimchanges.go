@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
@@ -19,6 +21,7 @@ type ClaimChanges struct {
 	keys, cardIDs []string
 
 	once    sync.Once
+	readAt  atomic.Pointer[time.Time]
 	pending map[string]cardoutbox.Pending // by key
 	cards   []*tracker.Card
 	unread  []string // ids of cards
@@ -44,9 +47,16 @@ func NewClaimChanges(claimed []trigger.Effect) *ClaimChanges {
 // Pending returns the changes of a card that Read has found.
 func (c *ClaimChanges) Pending(key string) cardoutbox.Pending { return c.pending[key] }
 
+// IsStale reports whether Read has looked at the outbox too long ago for a further row of the claim.
+func (c *ClaimChanges) IsStale(now time.Time) bool {
+	readAt := c.readAt.Load()
+	return readAt != nil && now.Sub(*readAt) > lookLasts
+}
+
 // Read reads the outbox and the cards, unless an earlier call has.
-func (c *ClaimChanges) Read(ctx context.Context, outbox cardoutbox.PendingReader, cards tracker.CardReader, tenantID string) error {
+func (c *ClaimChanges) Read(ctx context.Context, outbox cardoutbox.VersionReader, cards tracker.CardReader, tenantID string, now time.Time) error {
 	c.once.Do(func() {
+		c.readAt.Store(&now)
 		// After a panic, the claim's other rows must not take their cards for deleted.
 		c.err = task.Run(nil, func() (err error) {
 			if c.pending, err = outbox.PendingVersions(ctx, tenantID, c.keys); err != nil {

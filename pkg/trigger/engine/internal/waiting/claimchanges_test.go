@@ -3,6 +3,7 @@ package waiting
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -31,7 +32,7 @@ func TestT6_AClaimKeepsOnePageOfKeyedCards(t *testing.T) {
 	t.Parallel()
 	ids := []string{"a", "-b", "c", "-d", "e"}
 	changes := &ClaimChanges{keys: ids, cardIDs: ids}
-	require.NoError(t, changes.Read(t.Context(), halfPageCards{}, halfPageCards{}, "acme"))
+	require.NoError(t, changes.Read(t.Context(), halfPageCards{}, halfPageCards{}, "acme", time.Time{}))
 	for _, id := range ids {
 		card, err := changes.CardGet(t.Context(), "acme", id)
 		if id[0] == '-' {

@@ -33,7 +33,7 @@ var notDue = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNot
 // tailWait is how long a due row is postponed until the tail has seen all events of its card.
 const tailWait = time.Second
 
-// Waits decides about waiting rows. All fields but Meter are required.
+// Waits decides about waiting rows. All fields but Meter and Senders are required.
 type Waits struct {
 	Store         trigger.Store
 	Relay         *board.Relay
@@ -41,6 +41,7 @@ type Waits struct {
 	Matchers      *rows.Matchers
 	WakeAnnouncer func()
 	Meter         *meter.Meter
+	Senders       *Senders
 
 	memberPages duty.Budget
 }
