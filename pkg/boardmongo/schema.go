@@ -11,7 +11,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The collections (see the package comment).
+// The collections (see docs/dev/replica.md).
 const (
 	collTenants       = "tenants"
 	collBoards        = "boards"

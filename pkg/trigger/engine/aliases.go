@@ -27,57 +27,69 @@ import (
 
 // These types are defined in the packages that implement them.
 type (
-	// Board changes cards.
+	// Board changes cards. Package board documents its methods. The main ones are:
+	//
+	//	CardGet(ctx, tenantID, cardID) (*tracker.Card, error)
+	//	Edit(ctx, tenantID, cardID, tracker.Changer) (tracker.Changed, error)
+	//	Delete(ctx, tenantID, cardID, tracker.Actor) (tracker.Changed, error)
+	//
+	// Comment adds a comment, and ChangeMany changes several cards.
 	Board = board.Board
-	// Relay moves the events of cards into the log.
+	// Relay moves the events of cards into the log. Package board documents its methods.
 	Relay = board.Relay
-	// Sweeper relays events that a crash left on cards.
+	// Sweeper is a Loop that relays events that a crash left on cards. Sweep does that once.
 	Sweeper = board.Sweeper
 	// Place is a place in a column.
 	Place = board.Place
 	// CardChanged is the result of a bulk change for one card.
 	CardChanged = board.CardChanged
-	// Loop repeats the rounds of one part of the engine.
+	// Loop repeats the rounds of one part of the engine. Its methods are Start, Stop and Wake.
 	Loop = loop.Loop
-	// Streams sends the changes of a tenant to readers.
+	// Streams sends the changes of a tenant to readers. Open(ctx, tenantID, tokenID, after) returns a Stream.
 	Streams = stream.Streams
-	// Stream is one reader's view of a tenant.
+	// Stream is one reader's view of a tenant. Next(ctx) returns its next changes, and Close ends it.
 	Stream = stream.Stream
 	// Change is an item of a Stream.
 	Change = stream.Change
-	// Janitor removes old events and rows.
+	// Janitor is a Loop that removes old events and rows. Clean does that once.
 	Janitor = maintenance.Janitor
-	// Reaper removes the data of deleted tenants.
+	// Reaper is a Loop that removes the data of deleted tenants. Reap does that once.
 	Reaper = maintenance.Reaper
-	// FleetWatch counts rows and pauses for all replicas.
+	// FleetWatch is a Loop that counts rows and pauses for all replicas. Look counts once, and Latest returns the result.
 	FleetWatch = maintenance.FleetWatch
-	// Membership knows the live replicas.
+	// Membership is a Loop that knows the live replicas. Its further methods are Beat, Alone and Prefers.
 	Membership = maintenance.Membership
-	// ClockWatch measures the store's clock.
+	// ClockWatch is a Loop that measures the store's clock. Look does that once.
 	ClockWatch = maintenance.ClockWatch
-	// Runs applies what bots report about their runs, and tells bots to stop.
+	// Runs applies what bots report about their runs, and tells bots to stop. Its main methods are:
+	//
+	//	Report(ctx, tenantID, effectID, generation, *trigger.Report) (*trigger.Effect, error)
+	//	Answer(ctx, tenantID, effectID, trigger.Reply) (*trigger.Effect, error)
+	//	Stop(ctx, tenantID, effectID, by) (row *trigger.Effect, told bool, err error)
 	Runs = runs.Runs
-	// Credential is a run in progress, as its report URL identifies it.
+	// Credential is a run in progress, as its report URL identifies it. Its methods are Owns and Attribute.
 	Credential = runs.Credential
-	// Announcer appends events about rows, and ends waits and silent runs.
+	// Announcer is a Loop that appends events about rows, and ends waits and silent runs. Announce does that once.
 	Announcer = runs.Announcer
-	// Releaser releases held rows after the pause of their subscription.
+	// Releaser releases held rows after the pause of their subscription. Its main methods are Release and Withdraw.
 	Releaser = waiting.Releaser
-	// Scheduler appends the events of schedules.
+	// Scheduler is a Loop that appends the events of schedules.
 	Scheduler = waiting.Scheduler
-	// LaneSweeper repairs lane marks from the rows.
+	// LaneSweeper is a Loop that repairs lane marks from the rows. Sweep does that once.
 	LaneSweeper = waiting.LaneSweeper
-	// Links keeps the pull requests on cards up to date.
+	// Links keeps the pull requests on cards up to date. Its main methods are TrackPull and TrackFeedback.
 	Links = links.Links
-	// Events appends custom events to a tenant's log.
+	// Events appends custom events to a tenant's log. Its method is:
+	//
+	//	Send(ctx, SendParams) (*trigger.SentEvent, error)
 	Events = links.Events
-	// SendParams are the parameters of Events.Send.
+	// SendParams are the parameters of Events.Send. Set TenantID, Event (a trigger.CustomEvent) and Actor.
 	SendParams = links.SendParams
-	// OutboxReader turns the documents of a trigger.EventOutbox into custom events.
+	// OutboxReader is a Loop that turns the documents of a trigger.EventOutbox into custom events.
 	OutboxReader = outbox.Reader
-	// LaneMarks are the earliest due times of some lanes.
+	// LaneMarks are the earliest due times of some lanes. Its methods are Add, Due and List.
 	LaneMarks = rows.LaneMarks
-	// Matchers caches compiled subscriptions.
+	// Matchers caches compiled subscriptions. Of returns the matcher of one.
 	Matchers = rows.Matchers
 	// Ending says how an attempt or a run ended, or a row without an attempt.
 	Ending = rows.Ending

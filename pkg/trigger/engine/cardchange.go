@@ -16,7 +16,8 @@ func ApplyCardChange(ctx context.Context, store trigger.Store, b *board.Board, t
 	return keyed.ApplyOne(ctx, store, b, tenantID, change)
 }
 
-// BoardChanged is the result of ApplyBoardChange.
+// BoardChanged is the result of ApplyBoardChange. It has the Board after the change, and the one Before. Written is
+// false if the board already had the change's version, or a higher one.
 type BoardChanged = keyed.BoardChanged
 
 // ApplyBoardChange applies a snapshot of an application's board (E10, board changes). Its errors are those of ApplyCardChange.
