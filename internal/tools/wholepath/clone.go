@@ -39,7 +39,19 @@ func (s *site) cloneTenant(ctx context.Context) error {
 			return fmt.Errorf("copy %s: %w", name, err)
 		}
 	}
+	if *halfTimers {
+		return s.removeOddTimers(ctx)
+	}
 	return nil
+}
+
+// removeOddTimers takes waitingTimer from every second tenant.
+func (s *site) removeOddTimers(ctx context.Context) error {
+	removed, err := s.db().Collection("trigger_subscriptions").DeleteMany(ctx, m{"_id": m{"$regex": `^t\d+[13579]/waiting(~|$)`}})
+	if err == nil && removed.DeletedCount != int64(s.size/2) {
+		return fmt.Errorf("-half-timers: removed the timers of %d of %d tenants", removed.DeletedCount, s.size)
+	}
+	return err
 }
 
 func (s *site) cloneDocuments(ctx context.Context, collection string) error {

@@ -44,6 +44,7 @@ var (
 	runs       = flag.Int("runs", 1, "how often the highest rates are searched, or the trials of -moves or the scenes run; the result is the median")
 	source     = flag.String("source", "api", "how changes arrive: api, or github for signed webhooks (triggerd only)")
 	oneShot    = flag.Bool("one-shot", false, "each change sets a label that the launch consumes (triggerd only)")
+	halfTimers = flag.Bool("half-timers", false, "every second tenant has a timer that no card starts. Otherwise only the tenants of an outbox have one, and all of them")
 	perMinute  = flag.Int("max-per-minute", 10000, "limit of the storm guard; set 0 for more than 160 changes a second in a tenant")
 	cooldown   = flag.Duration("river-cooldown", 10*time.Millisecond, "River's FetchCooldown; it polls at five times that")
 	mongoURI   = flag.String("mongo", "", "URI of a MongoDB on this machine that nothing else uses")

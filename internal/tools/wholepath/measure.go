@@ -30,7 +30,7 @@ type figure []float64
 
 func measure(ctx context.Context) (err error) {
 	c := &comparison{end: time.Now().Add(*budget), Flags: map[string]string{}}
-	for _, name := range []string{"moves", "in-flight", "backlog", "bulk", "fleet", "starve", "starve-after", "wire", "for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
+	for _, name := range []string{"moves", "in-flight", "backlog", "bulk", "fleet", "starve", "starve-after", "wire", "for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "half-timers", "max-per-minute", "river-cooldown"} {
 		c.Flags[name] = flag.Lookup(name).Value.String()
 	}
 	if err := checkBulkFlags(); err != nil {

@@ -26,8 +26,11 @@ const (
 "columns": [{"id": "c0"}, {"id": "c1"}, {"id": "review"}, {"id": "done", "terminal": true}],
 "labels": [{"id": "bug", "name": "Bug"}, {"id": "late", "name": "Late"}, {"id": "new", "name": "New"}]}`
 	oneLaunch = `    bots: [{name: bot, url: "http://%s/", secret: {env: SECRET}}]
-    triggers: [{name: rule, bot: bot, max_per_minute: 10000, max_per_card: 0, on: {board: work, kinds: [card.moved]}}]
+    triggers:
+      - {name: rule, bot: bot, max_per_minute: 10000, max_per_card: 0, on: {board: work, kinds: [card.moved]}}
 `
+	// waitingTimer continues a list of triggers. No card starts it, but the tail reviews each batch of its tenant.
+	waitingTimer = "      - {name: waiting, on: {board: work, to: review}, for: 3d, do: {add_labels: [late]}}\n"
 	// feedAndRules has five rules. Only the first one fires.
 	feedAndRules = `tenants:
   - id: %s
@@ -38,8 +41,7 @@ const (
       - {name: triage, on: {board: work}, if: {labels_any: [bug]}, do: {assign: [u1]}}
       - {name: urgent, on: {board: work, kinds: [card.moved]}, when: 'card.title.contains("urgent")', do: {due: 1d}}
       - {name: assigned, on: {board: work, kinds: [card.assigned]}, do: {remove_labels: [new]}}
-      - {name: waiting, on: {board: work, to: review}, for: 3d, do: {add_labels: [late]}}
-`
+` + waitingTimer
 )
 
 // siteSpec says which system a site runs, and how changes reach it.
@@ -79,6 +81,9 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 	config := fmt.Appendf(nil, boardOfTenant, tenantID(0))
 	if !spec.viaOutbox {
 		config = fmt.Appendf(config, oneLaunch, address(0))
+		if *halfTimers {
+			config = append(config, waitingTimer...)
+		}
 	}
 	sys, err := newSystem(ctx, spec.system, n, config)
 	if err != nil {

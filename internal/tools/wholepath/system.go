@@ -105,11 +105,15 @@ func triggers() []byte {
 	out := []byte("tenants:\n")
 	for t := range *tenants {
 		out = fmt.Appendf(out, `  - id: t%d
-    boards: [{name: work, columns: [{id: c0}, {id: c1}]}]
+    boards: [{name: work, columns: [{id: c0}, {id: c1}, {id: review}]}]
     bots: [{name: bot, url: "http://%s/", secret: {env: SECRET}}]
     hooks: [{name: github, provider: github, board: work, columns: {open: c0, closed: c1}, secret: {env: SECRET}}]
-    subscriptions: [{name: rule, bot: bot, max_per_minute: %d, max_per_card: 0, %s}]
+    subscriptions:
+      - {name: rule, bot: bot, max_per_minute: %d, max_per_card: 0, %s}
 `, t, address(0), *perMinute, rule)
+		if *halfTimers && t%2 == 0 {
+			out = append(out, waitingTimer...)
+		}
 	}
 	return out
 }
