@@ -193,7 +193,7 @@ func TestALaunchDoesNotWaitForTheCursor(t *testing.T) {
 	request.Go(func() {
 		b.send(t, token, "POST", "/v1/tenants/counted/cards/"+card.ID+"/move", "", `{"column":"ready"}`)
 	})
-	servertest.Recv(t, b.Launched)
+	require.Equal(t, 1, servertest.Recv(t, b.Launched).Attempt, "not after the end of a lease")
 	require.Eventually(t, held.Load, servertest.Wait, servertest.Tick)
 	head, err := store.HeadGet(t.Context(), "counted")
 	require.NoError(t, err)

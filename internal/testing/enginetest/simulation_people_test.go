@@ -35,7 +35,7 @@ func (s *simulation) configure(ctx context.Context) error {
 		if id == "unsafe" {
 			bot.Replay = trigger.ReplayUnsafe
 		}
-		sub := &trigger.Subscription{TenantID: Tenant, ID: id, SubscriptionSpec: s.subs[id]}
+		sub := &trigger.Subscription{TenantID: Tenant, ID: id, SubscriptionSpec: simSubs[id]}
 		sub.BotID, sub.MaxPerCard = id, &none
 		if bot.Reports = id == "flow"; sub.Do != nil {
 			sub.BotID = ""

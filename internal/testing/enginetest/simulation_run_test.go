@@ -35,7 +35,6 @@ type simulation struct {
 	store    *stepped
 	replicas [simReplicas]*simReplica
 	bots     simBots
-	subs     map[string]trigger.SubscriptionSpec
 	people   int // who have begun something
 	acting   sync.WaitGroup
 	ended    sync.WaitGroup // of processes
@@ -60,7 +59,6 @@ type simReplica struct {
 
 func newSimulation(ctx context.Context, h simHistory) *simulation {
 	s := &simulation{gate: &gate{saved: make(map[string]time.Time)}, simHistory: h, disabled: make(map[string]bool), discarded: make(map[string]bool)}
-	s.subs = simSubs
 	s.store = &stepped{Store: boardmem.New(), schedule: &schedule{ctx: ctx}, tenant: Tenant, ledger: newLedger()}
 	s.bots = simBots{s: s, mode: make(map[string]string), sent: make(map[string]*simLaunch), inDoubt: make(map[string]bool)}
 	return s

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -49,7 +50,7 @@ func (r *Relay) insert(ctx context.Context, tenantID string, in insertion) ([]nu
 	go func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), insertTimeout)
 		defer cancel()
-		done <- loop.Safely(func() (err error) {
+		done <- task.Run(nil, func() (err error) {
 			got, err = r.insertShared(ctx, tenantID, in)
 			return err
 		})
