@@ -15,6 +15,10 @@ import (
 // instead of any other server that tests would start.
 const EnvMongoVersion = "TRIGGERD_TEST_MONGO_VERSION"
 
+// EnvPostgresVersion is the environment variable that selects a version of conda-forge's PostgreSQL, such as 14,
+// instead of the machine's own.
+const EnvPostgresVersion = "TRIGGERD_TEST_POSTGRES_VERSION"
+
 // ErrNoInstaller means that a program is missing, and nothing can install it.
 var ErrNoInstaller = errors.New("there is no micromamba, mamba or conda to install it")
 
@@ -60,12 +64,48 @@ func Node(ctx context.Context) (Program, error) {
 	return find("node", "nodejs-22", "nodejs=22")
 }
 
+// Postgres returns the machine's PostgreSQL server if that is recent enough, or else conda-forge's. The server's
+// directory also has initdb and the clients.
+func Postgres(ctx context.Context) (Program, error) {
+	const oldest = 14
+	if version := os.Getenv(EnvPostgresVersion); version != "" {
+		return findForAnyUser("postgres", "postgresql-"+version, "postgresql="+version)
+	}
+	inPath, _ := exec.LookPath("postgres")                             // "" without one
+	ofDebian, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is valid
+	for _, candidate := range append([]string{inPath}, ofDebian...) {
+		path, err := filepath.EvalSymlinks(candidate)
+		if err != nil || !exists(filepath.Join(filepath.Dir(path), "initdb")) {
+			continue
+		}
+		version, _ := exec.CommandContext(ctx, path, "--version").Output() //nolint:gosec // the machine's own program
+		var major int
+		_, _ = fmt.Sscanf(string(version), "postgres (PostgreSQL) %d", &major) // 0 if it doesn't run
+		if major >= oldest {
+			return Program{Path: path}, nil
+		}
+	}
+	return findForAnyUser("postgres", "postgresql", "postgresql>=14")
+}
+
+// findForAnyUser is find for a program that refuses to run as root. Other users can't enter root's own cache.
+func findForAnyUser(command, name, spec string) (Program, error) {
+	if os.Getuid() == 0 {
+		return findIn("/var/cache", command, name, spec)
+	}
+	return find(command, name, spec)
+}
+
 // find returns a command of the environment with the given name, which has the package that spec selects.
 func find(command, name, spec string) (Program, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return Program{}, fmt.Errorf("find %s: %w", command, err)
 	}
+	return findIn(cache, command, name, spec)
+}
+
+func findIn(cache, command, name, spec string) (Program, error) {
 	dir := filepath.Join(cache, "triggerd-"+name)
 	path := filepath.Join(dir, "bin", command)
 	if exists(path) && !exists(unfinished(dir)) {

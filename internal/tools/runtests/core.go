@@ -6,10 +6,11 @@ import (
 )
 
 // corePackages are those of `make test`: the engine, both stores, the API and an application's path. Their tests run
-// no program but Go, git, MongoDB and Node.js. All other packages belong to the rest, so a new one needs no entry.
+// no program but Go, git, MongoDB, PostgreSQL and Node.js. All other packages belong to the rest, so a new one needs no entry.
 var corePackages = []string{
 	"./docs/examples/ownboard",
 	"./internal/plan",
+	"./internal/postgres/...",
 	"./internal/testing/application",
 	"./internal/testing/customevents",
 	"./internal/testing/enginetest",

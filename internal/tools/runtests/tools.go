@@ -42,7 +42,8 @@ func mongoImage() string { return cmp.Or(os.Getenv("TRIGGERD_TEST_MONGO_IMAGE"),
 // toolsID returns a hash of the tests' inputs that Go's test cache does not see: the programs that tests run, and
 // the variables that are read before the first test or by another process.
 func toolsID(ctx context.Context) string {
-	server, _ := conda.Mongod() // prepare has found it
+	server, _ := conda.Mongod()        // prepare has found it
+	database, _ := conda.Postgres(ctx) // likewise
 	commands := [][]string{
 		{"uname", "-srm"},
 		{"id", "-u"},
@@ -52,7 +53,7 @@ func toolsID(ctx context.Context) string {
 		{"docker", "image", "inspect", "--format", "{{.Id}}", mongoImage()},
 	}
 	for _, program := range []string{
-		server.Path, "mongosh", "bash", "zsh", "fish", "make", "git", "curl", "python3", "node", "bwrap",
+		server.Path, database.Path, "mongosh", "bash", "zsh", "fish", "make", "git", "curl", "python3", "node", "bwrap",
 		os.Getenv(envBrowser), "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable",
 		"/Applications/Chromium.app/Contents/MacOS/Chromium", "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
 	} {
