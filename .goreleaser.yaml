@@ -50,6 +50,8 @@ nfpms:
 
 checksum:
   name_template: SHA256SUMS
+  extra_files:
+    - glob: bin/release/*.tgz # the npm package
 
 changelog:
   disable: true

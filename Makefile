@@ -149,7 +149,7 @@ screenshots: tools ## Take the pictures in docs/ again
 	$(FAST) TRIGGERD_TEST_PICTURES=$(CURDIR)/docs/pictures go test -count 1 -run TestPictures ./internal/testing/e2e/pages
 
 .PHONY: release
-release: ## Archives, deb and rpm packages, and checksums in dist/ (PLATFORMS="linux/amd64 …")
+release: ## Archives, deb, rpm and npm packages, and checksums in dist/ (PLATFORMS="linux/amd64 …")
 	@$(FAST) scripts/release $(VERSION) $(PLATFORMS)
 
 .PHONY: ablate
@@ -174,6 +174,11 @@ lint: export GOLANGCI_LINT_CACHE = $(CURDIR)/bin/lint-cache
 lint: conditions $(LINTER) ## Lint, and hold the import direction
 	$(FAST) $(LINTER) run --allow-parallel-runners --build-tags soak ./...
 	$(FAST) cd internal/tools/wholepath && $(CURDIR)/$(LINTER) run --allow-parallel-runners
+
+.PHONY: lint-client
+lint-client: ## Lint the npm package in clients/node, and check its types
+	@scripts/install-client-packages
+	cd clients/node && npm run --silent lint
 
 .PHONY: conditions
 conditions: ## The part of lint that rejects && mixed with || without parentheses, in lines added after 0.4.0
