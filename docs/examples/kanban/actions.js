@@ -1,26 +1,56 @@
-const { isObjectIdOrHexString, Types: { ObjectId } } = require("mongoose");
+// The actions that the application offers to its customers' rules.
+const mongoose = require("mongoose");
 const { Launch } = require("./models.js");
 const { check, createCard, archiveCard } = require("./cards.js");
 const triggers = require("./automation.js");
 
-const place = [{ name: "board", title: "Board", type: "board" }, { name: "list", title: "List", type: "column" }];
+const { ObjectId } = mongoose.Types;
+
 const bots = [
-  { name: "create-card", title: "Create a card", inputs: [{ name: "title", title: "Title" }, ...place] },
+  {
+    name: "create-card",
+    title: "Create a card",
+    inputs: [
+      { name: "title", title: "Title" },
+      { name: "board", title: "Board", type: "board" },
+      { name: "list", title: "List", type: "column" },
+    ],
+  },
   { name: "archive-card", title: "Archive the card" },
 ];
-exports.botsOf = (tenant) => bots.map((bot) => ({ ...bot, url: `${process.env.APP_URL}/actions/${tenant}`, for_members: true }));
 
-exports.perform = async (tenant, headers, body) => {
-  const { type, bot, card, args: { title, board, list } = {} } = triggers.verify(tenant, headers, body);
-  if (type === "test") return;
-  const creates = bot.name === "create-card";
-  check(creates || bot.name === "archive-card", 404, "there is no such action");
-  check(creates || isObjectIdOrHexString(card?.key), 422, "there is no card to archive");
-  const own = { team: new ObjectId(tenant), _id: creates ? new ObjectId() : new ObjectId(card.key) };
-  await triggers.save(tenant, { cards: own }, async (session) => {
-    const launch = { team: own.team, key: headers["webhook-id"] };
+function botsOf(tenant) {
+  return bots.map((bot) => ({ ...bot, url: `${process.env.APP_URL}/actions/${tenant}`, for_members: true }));
+}
+
+// saveOnce writes a card for a launch, which can arrive twice. With cause, other rules react, and triggerd cuts loops.
+function saveOnce(key, own, write) {
+  return triggers.save(own.team, { cards: own, cause: key }, async (session) => {
+    const launch = { team: own.team, key };
     const isRepeat = await Launch.findOneAndUpdate(launch, launch, { session, upsert: true });
-    if (isRepeat) return;
-    await (creates ? createCard(own, { title, board, list }, session) : archiveCard(own, session));
+    if (!isRepeat) await write(session);
   });
-};
+}
+
+async function perform(tenant, headers, body) {
+  const { type, bot, card, args = {} } = triggers.verify(tenant, headers, body);
+  if (type === "test") return;
+  const key = headers["webhook-id"];
+  const team = new ObjectId(tenant);
+  switch (bot.name) {
+    case "create-card": {
+      const own = { team, _id: new ObjectId() };
+      const { title, board, list } = args;
+      return saveOnce(key, own, (session) => createCard(own, { title, board, list }, session));
+    }
+    case "archive-card": {
+      check(mongoose.isObjectIdOrHexString(card?.key), 422, "there is no card to archive");
+      const own = { team, _id: new ObjectId(card.key) };
+      return saveOnce(key, own, (session) => archiveCard(own, session));
+    }
+    default: // no member can cause or fix this
+      throw Object.assign(new Error("there is no such action"), { status: 404 });
+  }
+}
+
+module.exports = { botsOf, perform };

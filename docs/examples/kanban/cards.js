@@ -1,7 +1,8 @@
 const { Team, Board, Card } = require("./models.js");
 
+// check rejects a user's input, with a message that the user may read.
 function check(condition, status, message) {
-  if (!condition) throw Object.assign(new Error(message), { status });
+  if (!condition) throw Object.assign(new Error(message), { status, userMessage: message });
 }
 
 async function find(Model, team, _id, session) {
@@ -14,6 +15,7 @@ async function find(Model, team, _id, session) {
 async function editCard(card, fields, session) {
   const board = await find(Board, card.team, fields.board, session);
   card.set(fields);
+  check(card.title?.trim(), 422, "the card needs a title");
   check(board.lists.id(card.list), 422, "the board has no such list");
   return card.save({ session });
 }

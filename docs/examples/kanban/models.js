@@ -7,7 +7,7 @@ const priorities = ["low", "medium", "high"];
 const isTimeZone = (timeZone) => Boolean(new Intl.DateTimeFormat("en", { timeZone })); // it throws for an unknown zone
 
 const Team = mongoose.model("Team", new mongoose.Schema({
-  name: { ...name, maxlength: 63 }, // the limit of a tenant's name
+  name,
   timeZone: { ...name, validate: isTimeZone },
   members: [{ name }],
   cardCount: { type: Number, default: 0 },

@@ -127,7 +127,8 @@ const statuses = { ValidationError: 422, CastError: 422, WebhookVerificationErro
 app.use((error, req, res, next) => {
   const status = error.status ?? statuses[error.name] ?? 500;
   if (status === 500) console.error(error);
-  res.status(status).json({ error: error.message });
+  // If an offered action fails, triggerd shows member_message to the rule's author.
+  res.status(status).json({ error: error.message, member_message: error.userMessage });
 });
 
 module.exports = app;

@@ -1,56 +1,24 @@
 package application
 
 import (
-	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/npm"
-	"github.com/triggerd/triggerd/internal/testing/testdb"
-	"github.com/triggerd/triggerd/internal/testing/wait"
-	"github.com/triggerd/triggerd/pkg/launch"
 )
 
 const (
-	guidePage   = "docs/your-application.md"
-	kanbanDir   = "docs/examples/kanban"
-	kanbanTests = "internal/testing/application/testdata/kanban"
+	guidePage        = "docs/your-application.md"
+	mongoDBGuidePage = "docs/your-application-mongodb.md"
 )
-
-func readFile(t *testing.T, path ...string) string {
-	t.Helper()
-	content, err := os.ReadFile(filepath.Join(inputs.Root, filepath.Join(path...)))
-	require.NoError(t, err)
-	return string(content)
-}
-
-// runNode runs a script in a directory, beside a new server on MongoDB, and returns the script's output.
-func runNode(t *testing.T, modules, dir, script string) string {
-	t.Helper()
-	store := testdb.Store(t)
-	s := newSite(t, store)
-	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-	address := s.serve(t.Context(), launch.NewHTTP(launch.HTTPParams{Networks: loopback, MemberNetworks: loopback}))
-	node := exec.CommandContext(t.Context(), npm.Node(t), "-")
-	node.Dir = dir
-	node.Stdin = strings.NewReader(script)
-	node.Env = []string{
-		"NODE_PATH=" + modules, "MONGO_URI=" + testdb.URI(t), "APP_DATABASE=" + testdb.Name(t), "TRIGGERD_DATABASE=" + store.Database().Name(),
-		"TRIGGERD_URL=http://" + address, "TRIGGERD_TOKEN=" + s.admin, "MASTER_SECRET=" + secret,
-		"KANBAN=" + filepath.Join(inputs.Root, kanbanDir),
-	}
-	out, err := node.CombinedOutput()
-	require.NoError(t, err, string(out))
-	return string(out)
-}
 
 // withExamples replaces each line of a script such as "// guide: link" with the page's block of that title. It returns
 // the blocks that show files separately.
@@ -60,7 +28,7 @@ func withExamples(t *testing.T, script, page string) (filled string, files map[s
 	for _, block := range manual.Read(t, page).Blocks {
 		switch {
 		case block.Title == "":
-		case strings.HasSuffix(block.Title, ".js"):
+		case slices.Contains([]string{".js", ".ts"}, filepath.Ext(block.Title)):
 			files[block.Title] = block.Text
 		default:
 			require.Contains(t, script, "// guide: "+block.Title)
@@ -71,56 +39,59 @@ func withExamples(t *testing.T, script, page string) (filled string, files map[s
 	return script, files
 }
 
-// The directory has the released page and its steps. Don't edit them.
-func TestTheModuleOfRelease0100StillWorks(t *testing.T) {
+func TestTheGuidesRequestsWork(t *testing.T) {
 	t.Parallel()
-	const released = "internal/testing/application/testdata/0.10.0"
-	script, files := withExamples(t, readFile(t, released, "guide.js"), released+"/your-application.md")
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "triggers.js"), []byte(files["triggers.js"]), 0o600))
-	require.Contains(t, runNode(t, npm.Modules(t), dir, script), "the copies agree")
+	script, _ := withExamples(t, readFile(t, packageTests, "http.js"), guidePage)
+	runScenarios(t, packageTests, script)
 }
 
-func TestTheGuideWorksInNode(t *testing.T) {
+// TestSoakTarball does the same with the packed package, and with further versions of Mongoose and the driver.
+func TestTheGuideCompilesAndWorks(t *testing.T) {
 	t.Parallel()
-	script, _ := withExamples(t, readFile(t, kanbanTests, "guide.js"), guidePage)
-	runKanbanTests(t, script)
-}
-
-func TestTheKanbanExample(t *testing.T) {
-	t.Parallel()
-	runKanbanTests(t, readFile(t, kanbanTests, "example.js"))
-}
-
-func TestTheKanbanExampleOffersActions(t *testing.T) {
-	t.Parallel()
-	runKanbanTests(t, readFile(t, kanbanTests, "actions.js"))
-}
-
-func TestTheKanbanExampleShowsACustomersProblems(t *testing.T) {
-	t.Parallel()
-	wait.OneMonth(t)
-	runKanbanTests(t, readFile(t, kanbanTests, "problems.js"))
-}
-
-func TestTheModuleKeepsEachAcceptedType(t *testing.T) {
-	t.Parallel()
-	runKanbanTests(t, readFile(t, kanbanTests, "types.js"))
-}
-
-func runKanbanTests(t *testing.T, script string) {
-	t.Helper()
-	inputs.Files(t, kanbanDir, kanbanTests)
-	out := runNode(t, npm.KanbanModules(t), filepath.Join(inputs.Root, kanbanTests), script)
-	require.Contains(t, out, "all scenarios passed")
-	t.Log(out)
-}
-
-func TestTheGuidePrintsWhatTheExampleRuns(t *testing.T) {
-	t.Parallel()
-	_, files := withExamples(t, readFile(t, kanbanTests, "guide.js"), guidePage)
-	require.Len(t, files, 3)
-	for _, name := range []string{"triggers.js", "automation.js", "actions.js"} {
-		assert.Equal(t, readFile(t, kanbanDir, name), files[name], name)
+	project := t.TempDir()
+	client := npm.Client(t)
+	modules := filepath.Join(project, "node_modules")
+	require.NoError(t, os.Mkdir(modules, 0o700))
+	require.NoError(t, os.Symlink(client, filepath.Join(modules, "triggerd-mongodb")))
+	for _, name := range []string{"@types", "express", "mongodb", "mongoose", "typescript"} {
+		require.NoError(t, os.Symlink(filepath.Join(client, "node_modules", name), filepath.Join(modules, name)))
 	}
+	require.NoError(t, os.WriteFile(filepath.Join(project, "package.json"), []byte(`{"type": "module"}`), 0o600))
+	runGuide(t, project, "mongoose", "plain")
+}
+
+// runGuide compiles programs of testdata/guide with the guide's code in strict mode, and runs each beside a server.
+func runGuide(t *testing.T, project string, programs ...string) {
+	t.Helper()
+	const dir = "internal/testing/application/testdata/guide"
+	script, files := withExamples(t, readFile(t, dir, "mongoose.ts"), mongoDBGuidePage)
+	files["mongoose.ts"] = script
+	files["plain.ts"] = readFile(t, dir, "plain.ts")
+	files["harness.ts"] = readFile(t, dir, "harness.ts")
+	for name, text := range files {
+		require.NoError(t, os.WriteFile(filepath.Join(project, name), []byte(text), 0o600))
+	}
+	args := []string{"node_modules/typescript/bin/tsc", "--strict", "--module", "node16", "--target", "es2023", "--types", "node", "--skipLibCheck"}
+	for _, program := range programs {
+		args = append(args, program+".ts")
+	}
+	runIn(t, project, npm.Node(t), args...)
+	for _, program := range programs {
+		require.Contains(t, runNode(t, "", project, `import("./`+program+`.js")`), "the rule's result has arrived")
+	}
+}
+
+func runIn(t *testing.T, dir, program string, args ...string) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), program, args...)
+	command.Dir = dir
+	out, err := command.CombinedOutput()
+	require.NoError(t, err, string(out))
+}
+
+func readFile(t *testing.T, path ...string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(inputs.Root, filepath.Join(path...)))
+	require.NoError(t, err)
+	return string(content)
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
+const clientDir = "clients/node"
+
 var dir = filepath.Join(inputs.Root, "bin", "npm")
 
 func notInstalled(err error) error {
@@ -44,7 +46,22 @@ func Modules(t testing.TB) string {
 // KanbanModules is Modules for the packages of docs/examples/kanban, which has its own package.json.
 func KanbanModules(t testing.TB) string {
 	t.Helper()
-	return modulesIn(t, "bin/kanban")
+	inputs.Files(t, clientDir+"/index.js", clientDir+"/lib") // one of the packages is a link to it
+	return modulesIn(t, "bin/examples/kanban")
+}
+
+// Client returns the directory of the package triggerd-mongodb. Its node_modules has the devDependencies.
+func Client(t testing.TB) string {
+	t.Helper()
+	tier.Needs(t, "npm packages")
+	client := filepath.Join(inputs.Root, clientDir)
+	if _, err := os.Stat(filepath.Join(client, "node_modules")); err != nil {
+		t.Fatal(notInstalled(err))
+	}
+	for _, name := range []string{"index.js", "index.d.ts", "lib", "test", "package.json", "node_modules/.checksum"} {
+		inputs.Files(t, clientDir+"/"+name)
+	}
+	return client
 }
 
 func modulesIn(t testing.TB, installation string) string {

@@ -126,7 +126,7 @@ func survey(ctx context.Context, n needs) (machine, error) {
 		npm = append(npm, "--core")
 	}
 	if !succeeds(ctx, append(slices.Clone(npm), "--check")...) {
-		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm and bin/kanban", mb: 10, install: inTurn(npm)})
+		m.downloads = append(m.downloads, download{what: "npm packages, in bin and clients/node", mb: 50, install: inTurn(npm)})
 	}
 	if uri := os.Getenv(envMongoURI); uri != "" {
 		m.obstacles = append(m.obstacles, unreachable(ctx, uri)...)

@@ -1,6 +1,6 @@
 // The actions that docs/examples/kanban offers to its customers.
 const assert = require("node:assert/strict");
-const { run, listen, request, signedPost, eventually } = require("./harness.js");
+const { run, listen, request, signedFetch, signedPost, eventually } = require("./harness.js");
 
 const env = process.env;
 
@@ -28,18 +28,20 @@ run(async () => {
   const archiving = (card) => ({ type: "launch", bot: { name: "archive-card" }, card: { key: card.id } });
 
   return {
-    async "a member's rule creates a card, which fires no rule"() {
+    async "a member's rule creates a card, which fires the other rules but not that one"() {
       const { board, card, doing, done, own, admin, edit, saveRule, agree } = await customerWithActions();
       const args = { title: "Follow up on ${card.display_name}", board: "Website", list: "Doing" };
       await saveRule({ name: "follow-up", on: { board: board.id, to: "Doing" }, bot: "create-card", args });
+      await saveRule({ name: "triage", on: { board: board.id, kinds: ["card.created"] }, do: { add_labels: ["medium"] } });
       await saveRule({ name: "finished", on: { board: board.id, to: "Done" }, do: { add_labels: ["Completed"] } });
       await edit(card, { list: doing.id, description: "<p>&</p>".repeat(40_000) });
-      await eventually(async () => assert.ok(await Card.exists({ ...own, title: "Follow up on #1", list: doing._id })));
+      await eventually(async () => assert.ok(await Card.exists({ ...own, title: "Follow up on #1", list: doing._id, priority: "medium" })));
       await agree();
 
       await edit(card, { list: done.id }); // events are matched in order
       await eventually(async () => assert.ok(await Card.exists({ _id: card._id, completed: true })));
-      assert.equal((await admin("GET", "effects?subscription=follow-up")).items.length, 1);
+      const launches = (await admin("GET", "effects?subscription=follow-up")).items;
+      assert.equal(launches.filter((launch) => launch.accepted_at).length, 1);
       assert.equal(await Card.countDocuments(own), 3);
     },
 
@@ -55,6 +57,15 @@ run(async () => {
       await edit(card, { archived: false, list: todo.id });
       await agree();
       assert.equal((await copy(card)).column, todo.id);
+    },
+
+    async "only the member's own mistake has a message for the member"() {
+      const { team, card, creation } = await customerWithActions();
+      const messageFor = async (launch) => (await (await signedFetch(`actions/${team.id}`, launch, { signer: team.id })).json()).member_message;
+      assert.equal(await messageFor(creation({ title: "" })), "the card needs a title");
+      assert.equal(await messageFor(creation({ board: card.id })), "there is no such board");
+      assert.equal(await messageFor({ ...archiving(card), card: undefined }), "there is no card to archive");
+      assert.equal(await messageFor({ ...archiving(card), bot: { name: "app" } }), undefined);
     },
 
     async "a repeated launch acts once"() {

@@ -55,17 +55,25 @@ run(async () => {
       const { card, mona, ravi, bug, design, doing, done, own, admin, edit, rule, agree, echo, stored } = await importedCustomer();
       await rule(doing, { move: done.id, assign: ["Mona"], add_labels: ["Bug", "high", "Completed"], due: "2027-01-15", comment: "Done." });
       const [first, second] = await bytesOf(Card.collection, own);
-      const updatedAt = new Date((await edit(card, { list: doing.id })).updatedAt);
+      const edited = await edit(card, { list: doing.id });
+      const mongoosesFields = async () => {
+        const { updatedAt, __v } = await stored(card);
+        assert.ok(updatedAt > new Date(edited.updatedAt) && __v > edited.__v);
+        return { updatedAt, __v };
+      };
       await eventually(async () => assert.equal((await stored(card)).completed, true));
       await eventually(async () => assert.equal(await Comment.countDocuments({ card, text: "Done." }), 1));
       await echo();
       assertSameBytes(await bytesOf(Card.collection, own), [withFields(first, {
         list: done._id, assignees: [ravi._id, mona._id], labels: [design._id, bug._id], priority: "high", completed: true,
-        dueAt: new Date("2027-01-15T18:30:00-08:00"), updatedAt,
+        dueAt: new Date("2027-01-15T18:30:00-08:00"), ...(await mongoosesFields()),
       }), second]);
 
       await admin("POST", "subscriptions/rule/undo", {});
-      await eventually(async () => assertSameBytes(await bytesOf(Card.collection, own), [withFields(first, { list: doing._id, updatedAt }), second]));
+      await eventually(async () => {
+        const undone = withFields(first, { list: doing._id, ...(await mongoosesFields()) });
+        assertSameBytes(await bytesOf(Card.collection, own), [undone, second]);
+      });
       await agree();
     },
 
@@ -103,17 +111,15 @@ run(async () => {
       assert.equal(await Comment.countDocuments({ card }), 1);
     },
 
-    async "a result can't slip into a list during its deletion"() {
-      const customer = await importedCustomer();
-      const { team, board, card, todo, doing, stored } = customer;
-      let launch = await resultFor(customer, { column: doing.id });
-      await triggers.save(team.id, { boards: { _id: board._id }, cards: { list: doing._id } }, async (session) => {
-        await Board.updateOne({ _id: board._id }, { $pull: { lists: { _id: doing._id } } }, { session });
-        await Card.updateMany({ list: doing._id }, { list: todo._id }, { session });
-        if (launch) assert.equal(await post(team.id, launch), 200);
-        launch = null;
-      });
-      assert.deepEqual((await stored(card)).list, todo._id);
+    async "a write that bypasses save survives the next edit"() {
+      const { card, mona, done, edit, agree, echo, stored } = await importedCustomer();
+      const missed = { list: done._id, assignees: [mona._id], priority: "high", dueAt: new Date("2027-05-05T12:00:00Z") };
+      await Card.updateOne({ _id: card._id }, missed);
+      await edit(card, { title: "Corrected" });
+      await echo();
+      await agree();
+      const doc = await stored(card);
+      assert.deepEqual(doc, { ...doc, ...missed });
     },
 
     async "a deleted list blocks nothing"() {

@@ -38,8 +38,8 @@ async function request(url, method, headers, body) {
   return JSON.parse(text || "null");
 }
 
-// signedPost sends a launch to the application with the signature of the tenant signer, and returns the response's status.
-async function signedPost(path, launch, { signer, id = "1", tail = "" }) {
+// signedFetch sends a launch to the application with the signature of the tenant signer.
+function signedFetch(path, launch, { signer, id = "1", tail = "" }) {
   const secret = createHmac("sha256", env.MASTER_SECRET).update(signer).digest("base64");
   const body = JSON.stringify(launch);
   const now = new Date();
@@ -47,8 +47,10 @@ async function signedPost(path, launch, { signer, id = "1", tail = "" }) {
     "content-type": "application/json", "webhook-id": id, "webhook-timestamp": Math.floor(now / 1000),
     "webhook-signature": new Webhook(secret).sign(id, now, body),
   };
-  return (await fetch(`${env.APP_URL}/${path}`, { method: "POST", headers, body: body + tail })).status;
+  return fetch(`${env.APP_URL}/${path}`, { method: "POST", headers, body: body + tail });
 }
+
+const signedPost = async (...args) => (await signedFetch(...args)).status;
 
 async function call(tenant, method, path, body) {
   return request(`${env.TRIGGERD_URL}/v1/tenants/${tenant}/${path}`, method, { authorization: `Bearer ${env.TRIGGERD_TOKEN}` }, body);
@@ -87,15 +89,18 @@ async function echo(tenant, cards, filter) {
   await call(tenant, "POST", "subscriptions/sync/run", { all: true });
   await eventually(async () => {
     const docs = await cards.find(filter, { promoteLongs: false }).toArray();
-    const own = docs.map(({ _id, version, rev }) => `${_id} ${version} ${rev}`);
+    const ids = docs.map(({ _id }) => `${tenant}/cards/${_id}`);
+    const records = await mongoose.connection.collection("versions").find({ _id: { $in: ids } }).toArray();
+    assert.equal(records.length, docs.length);
+    const own = records.map(({ _id, version, rev }) => `${_id.split("/cards/")[1]} ${version} ${rev}`);
     const copies = Object.values(await copiesOf(tenant)).map(({ key, version, rev }) => `${key} ${version} ${rev}`);
     assert.deepEqual(own.sort(), copies.sort());
   });
 }
 
-// bytesOf returns the stored documents, without version and rev.
+// bytesOf returns the stored documents.
 async function bytesOf(collection, filter, session) {
-  const docs = await collection.find(filter, { session, raw: true, sort: { _id: 1 }, projection: { version: 0, rev: 0 } }).toArray();
+  const docs = await collection.find(filter, { session, raw: true, sort: { _id: 1 } }).toArray();
   return docs.map((bytes) => Buffer.from(bytes));
 }
 
@@ -108,4 +113,4 @@ function assertSameBytes(actual, expected) {
   assert.deepEqual(actual, expected);
 }
 
-module.exports = { run, listen, request, signedPost, call, eventually, copiesOf, drained, echo, bytesOf, withFields, assertSameBytes };
+module.exports = { run, listen, request, signedFetch, signedPost, call, eventually, copiesOf, drained, echo, bytesOf, withFields, assertSameBytes };

@@ -3,11 +3,12 @@ const assert = require("node:assert/strict");
 const { run, listen, request, signedPost, eventually } = require("./harness.js");
 
 const env = process.env;
+const server = require(`${env.KANBAN}/server.js`); // before Mongoose connects, as in main.js
 
 run(async () => {
   const triggers = require(`${env.KANBAN}/automation.js`);
   const { importedCustomer } = require("./customer.js");
-  await listen(require(`${env.KANBAN}/server.js`));
+  await listen(server);
 
   async function customerWithMember() {
     const customer = await importedCustomer();

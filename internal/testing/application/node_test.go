@@ -1,0 +1,127 @@
+package application
+
+import (
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/inputs"
+	"github.com/triggerd/triggerd/internal/testing/npm"
+	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/launch"
+)
+
+const (
+	kanbanDir    = "docs/examples/kanban"
+	kanbanTests  = "internal/testing/application/testdata/kanban"
+	packageTests = "internal/testing/application/testdata/package"
+	release0110  = "internal/testing/application/testdata/0.11.0"
+)
+
+// runNode runs a script in a directory, beside a new server on MongoDB, and returns the script's output.
+func runNode(t *testing.T, modules, dir, script string, env ...string) string {
+	t.Helper()
+	store := testdb.Store(t)
+	s := newSite(t, store)
+	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+	address := s.serve(t.Context(), launch.NewHTTP(launch.HTTPParams{Networks: loopback, MemberNetworks: loopback}))
+	node := exec.CommandContext(t.Context(), npm.Node(t), "-")
+	node.Dir = dir
+	node.Stdin = strings.NewReader(script)
+	node.Env = append([]string{
+		"NODE_PATH=" + modules, "MONGO_URI=" + testdb.URI(t), "APP_DATABASE=" + testdb.Name(t), "TRIGGERD_DATABASE=" + store.Database().Name(),
+		"TRIGGERD_URL=http://" + address, "TRIGGERD_TOKEN=" + s.admin, "MASTER_SECRET=" + secret,
+	}, env...)
+	out, err := node.CombinedOutput()
+	require.NoError(t, err, string(out))
+	return string(out)
+}
+
+// runScenarios runs a script that uses a harness.js. It can load the example's packages, and then those of clients/node.
+func runScenarios(t *testing.T, dir, script string, env ...string) {
+	t.Helper()
+	inputs.Files(t, kanbanDir, kanbanTests, packageTests, release0110)
+	modules := npm.KanbanModules(t) + string(os.PathListSeparator) + filepath.Join(npm.Client(t), "node_modules")
+	out := runNode(t, modules, filepath.Join(inputs.Root, dir), script, env...)
+	require.Contains(t, out, "all scenarios passed")
+	t.Log(out)
+}
+
+func runKanbanTests(t *testing.T, file string) {
+	t.Helper()
+	runScenarios(t, kanbanTests, readFile(t, kanbanTests, file), "KANBAN="+filepath.Join(inputs.Root, kanbanDir))
+}
+
+func runPackageTests(t *testing.T, file string, env ...string) {
+	t.Helper()
+	runScenarios(t, packageTests, readFile(t, packageTests, file), env...)
+}
+
+// The directory has the released page and its steps. Don't edit them.
+func TestTheModuleOfRelease0100StillWorks(t *testing.T) {
+	t.Parallel()
+	const released = "internal/testing/application/testdata/0.10.0"
+	script, files := withExamples(t, readFile(t, released, "guide.js"), released+"/your-application.md")
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "triggers.js"), []byte(files["triggers.js"]), 0o600))
+	require.Contains(t, runNode(t, npm.Modules(t), dir, script), "the copies agree")
+}
+
+// The directory has the released example and its tests. Don't edit them.
+func TestTheModuleOfRelease0110StillWorks(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"example.js", "actions.js", "problems.js", "types.js"} {
+		t.Run(file, func(t *testing.T) {
+			tier.SoakUnless(t, file == "example.js")
+			t.Parallel()
+			const tests = release0110 + "/tests"
+			runScenarios(t, tests, readFile(t, tests, file), "KANBAN="+filepath.Join(inputs.Root, release0110, "kanban"))
+		})
+	}
+}
+
+func TestTheKanbanExample(t *testing.T) {
+	t.Parallel()
+	runKanbanTests(t, "example.js")
+}
+
+func TestTheKanbanExampleOffersActions(t *testing.T) {
+	t.Parallel()
+	runKanbanTests(t, "actions.js")
+}
+
+func TestTheKanbanExampleShowsACustomersProblems(t *testing.T) {
+	t.Parallel()
+	runKanbanTests(t, "problems.js")
+}
+
+func TestThePackagePassesItsOwnTests(t *testing.T) {
+	t.Parallel()
+	node := exec.CommandContext(t.Context(), npm.Node(t), "--test-reporter=tap", "test/all.js")
+	node.Dir = npm.Client(t)
+	node.Env = []string{"TRIGGERD_TEST_MONGO_URI=" + testdb.URI(t)}
+	out, err := node.CombinedOutput()
+	require.NoError(t, err, string(out))
+	require.Regexp(t, `(?m)^# pass [1-9]`, string(out))
+}
+
+func TestThePackageWorksWithAServer(t *testing.T) {
+	t.Parallel()
+	runPackageTests(t, "scenarios.js")
+}
+
+func TestThePackageKeepsEachAcceptedType(t *testing.T) {
+	t.Parallel()
+	runPackageTests(t, "types.js")
+}
+
+func TestThePackageRotatesItsSecret(t *testing.T) {
+	t.Parallel()
+	runPackageTests(t, "rotation.js")
+}
