@@ -1,6 +1,7 @@
 package application
 
 import (
+	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/npm"
+	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -124,4 +126,9 @@ func TestThePackageKeepsEachAcceptedType(t *testing.T) {
 func TestThePackageRotatesItsSecret(t *testing.T) {
 	t.Parallel()
 	runPackageTests(t, "rotation.js")
+}
+
+func TestW39_ThePackagesCopiesAgree(t *testing.T) {
+	t.Parallel()
+	runPackageTests(t, "property.js", fmt.Sprint("SEED=", random.Seed(t)), fmt.Sprint("HISTORIES=", random.Longer(2)))
 }

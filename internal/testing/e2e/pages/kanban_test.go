@@ -36,7 +36,8 @@ type kanban struct {
 // kanbanData is what the application's own page shows.
 type kanbanData struct {
 	Cards []struct {
-		ID string `json:"_id"`
+		ID    string `json:"_id"`
+		Title string
 	}
 	Comments []struct{ Text string }
 }
@@ -157,4 +158,25 @@ func TestPicturesOfTheKanbanExample(t *testing.T) {
 	p.See(".list:first-child .card", "Announce Draw the new icons")
 	move("Write the pricing page", "Review")
 	p.See(".archive .card", "Write the pricing page")
+}
+
+func TestTheKanbanDialogKeepsAResultThatArrivesMeanwhile(t *testing.T) {
+	t.Parallel()
+	k := startKanban(t)
+	p := browser.Open(t, k.appURL)
+	p.Allow("favicon")
+	const title = "Write the pricing page"
+	p.Click(".card", title)
+	p.Fill("Title", "Write the price list")
+
+	for _, card := range k.data(t).Cards {
+		if card.Title == title {
+			labels := "/v1/tenants/" + k.team + "/cards/key:" + card.ID + "/labels"
+			require.NoError(t, k.api(t).Post(t.Context(), labels, map[string][]string{"add": {"completed"}}, nil))
+		}
+	}
+	p.See(".card", "low priority · completed")
+	p.Click("button", "Save")
+	p.See(".card", "Write the price list")
+	p.See(".card", "low priority · completed")
 }

@@ -57,6 +57,22 @@ run(async () => {
       await eventually(async () => assert.deepEqual((await stored(key)).labels, ["started"]));
     },
 
+    async "a refused move is shown, and an undo brings back the one assignee"() {
+      const customer = await newCustomer([{ owner: "ravi" }]);
+      const { tenant, keys: [key], rule, edit, stored, agree } = customer;
+      await customer.import();
+      await rule("start", { to: "doing" }, { do: { move: "full", assign: ["robot"] } });
+      await edit(key, { $set: { list: "doing" } });
+      await eventually(async () => assert.equal((await stored(key)).owner, "robot"));
+      await agree();
+      await eventually(async () => {
+        const { items } = await call(tenant, "GET", "events");
+        assert.deepEqual(items.flatMap((event) => event.refused ?? []), ["column"]);
+      });
+      await call(tenant, "POST", "subscriptions/start/undo", {});
+      await eventually(async () => assert.equal((await stored(key)).owner, "ravi"));
+    },
+
     async "200 results take at most 220 transactions, and don't block a rename of their board"() {
       const customer = await newCustomer(Array(200).fill({}));
       const { tenant, board, rule } = customer;
