@@ -177,7 +177,7 @@ lint: conditions $(LINTER) ## Lint, and hold the import direction
 
 .PHONY: lint-client
 lint-client: ## Lint the npm package in clients/node, and check its types
-	@scripts/install-client-packages
+	@scripts/install-tools npm && scripts/install-client-packages
 	cd clients/node && npm run --silent lint
 
 .PHONY: conditions

@@ -21,6 +21,8 @@ declare namespace connect {
   /** A filter for the driver. Mongoose doesn't cast it, so pass an ObjectId, not its text. */
   export type Filter = object;
 
+  export type Optional<T> = T | null | undefined;
+
   export type Awaitable<T> = T | PromiseLike<T>;
 
   /** The driver's `MongoClient`. */
@@ -59,31 +61,31 @@ declare namespace connect {
   }
 
   export interface BoardSnapshot {
-    title?: string | null;
-    columns?: readonly { id: Id; name?: string | null; terminal?: boolean | null }[];
-    people?: readonly { id: Id; name?: string | null }[];
-    labels?: readonly { id: Id; name?: string | null; group?: string | null }[];
+    title?: Optional<string>;
+    columns?: readonly { id: Id; name?: Optional<string>; terminal?: Optional<boolean> }[];
+    people?: readonly { id: Id; name?: Optional<string> }[];
+    labels?: readonly { id: Id; name?: Optional<string>; group?: Optional<string> }[];
     /** The address of a card in your application. triggerd replaces `${card.key}`. */
-    card_url?: string;
+    card_url?: Optional<string>;
     /** Assigning a person replaces the card's assignee. */
-    one_assignee?: boolean;
+    one_assignee?: Optional<boolean>;
     /** The default is the `timeZone` of the customer's settings. */
-    time_zone?: string;
+    time_zone?: Optional<string>;
   }
 
   export interface CardFields {
     board: Id;
     column: Id;
-    title?: string | null;
-    body?: string | null;
-    display_name?: Id | null;
-    labels?: readonly Id[] | null;
-    assignees?: readonly Id[] | null;
+    title?: Optional<string>;
+    body?: Optional<string>;
+    display_name?: Optional<Id>;
+    labels?: Optional<readonly Id[]>;
+    assignees?: Optional<readonly Id[]>;
     /** A date, or a day such as "2027-03-31". */
-    due?: Date | string | null;
-    locked?: boolean | null;
+    due?: Optional<Date | string>;
+    locked?: Optional<boolean>;
     /** Only imports send it. */
-    history?: { author?: Id | null; created_at?: Date | null; active_at?: Date | null };
+    history?: { author?: Optional<Id>; created_at?: Optional<Date>; active_at?: Optional<Date> };
   }
 
   /** The fields that a result has changed. The entries that stay in a list have your types, and new ones are strings. */
@@ -113,7 +115,7 @@ declare namespace connect {
 
   /** A tenant as in triggers.yaml, without `id` and `triggers`. */
   export interface Tenant {
-    name?: string;
+    name?: string | undefined;
     /** The actions that you offer, as bots of triggers.yaml without `secret`. */
     bots?: readonly { name: string; url: string; [field: string]: unknown }[];
     [field: string]: unknown;
@@ -121,15 +123,15 @@ declare namespace connect {
 
   export interface Scope {
     /** Selects the boards that the write may change. */
-    boards?: Filter;
+    boards?: Filter | undefined;
     /** Selects the cards that the write may change. */
-    cards?: Filter;
+    cards?: Filter | undefined;
     /** The user who makes the change. Without it, ordinary rules ignore the change. */
-    actor?: Id | null;
+    actor?: Optional<Id>;
     /** The header `webhook-id` of the launch that the write carries out. */
-    cause?: string | null;
+    cause?: Optional<string>;
     /** The text of a comment that the write adds. */
-    comment?: string | null;
+    comment?: Optional<string>;
   }
 
   /** A request's headers, as Node.js or `fetch` has them. */

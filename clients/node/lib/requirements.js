@@ -75,15 +75,14 @@ function tenantOf(tenant) {
  * Throws if there are documents, but none has a field by which ofTenant selects a customer. Call it after a read has
  * found nothing, which would otherwise go unnoticed.
  * @param {Collection} collection
- * @param {Document} ofTenant the result of ofTenant
+ * @param {string[]} fields
  * @param {Document} among selects the documents to look at
  * @param {ClientSession} session
  */
-async function checkTenantField(collection, ofTenant, among, session) {
+async function checkTenantFields(collection, fields, among, session) {
   /** @param {Document} filter */
   const exists = (filter) => collection.findOne({ ...among, ...filter }, { session, projection: { _id: 1 } });
-  for (const [field, value] of Object.entries(ofTenant)) {
-    if (field.startsWith("$") || !isId(value)) continue;
+  for (const field of fields) {
     if (await exists({ [field]: { $exists: true } })) continue;
     if (await exists({})) {
       throw failure(
@@ -95,6 +94,17 @@ async function checkTenantField(collection, ofTenant, among, session) {
 }
 
 /**
+ * Returns the fields by which a filter selects a customer: those that have the tenant's id, or else any id.
+ * @param {Document} ofTenant the result of ofTenant
+ * @param {string} tenant
+ */
+function tenantFieldsOf(ofTenant, tenant) {
+  const withId = Object.keys(ofTenant).filter((field) => !field.startsWith("$") && isId(ofTenant[field]));
+  const withTenant = withId.filter((field) => String(ofTenant[field]) === tenant);
+  return withTenant.length > 0 ? withTenant : withId;
+}
+
+/**
  * Reports whether a value of a filter is an id, rather than a flag or an operator.
  * @param {unknown} value
  */
@@ -103,4 +113,4 @@ function isId(value) {
   return isBsonValue || ["string", "number", "bigint"].includes(typeof value);
 }
 
-module.exports = { failure, checkOptions, clientOf, variable, tenantOf, checkTenantField };
+module.exports = { failure, checkOptions, clientOf, variable, tenantOf, checkTenantFields, tenantFieldsOf };

@@ -2,7 +2,7 @@ const { randomUUID } = require("node:crypto");
 const { cardOf, summaryOf } = require("./cards.js");
 const { Copy } = require("./copy.js");
 const { checkZone } = require("./dates.js");
-const { checkTenantField, clientOf, failure, variable } = require("./requirements.js");
+const { checkTenantFields, clientOf, failure, tenantFieldsOf, variable } = require("./requirements.js");
 
 /** @import { ClientSession, Collection, Document, FindOptions } from "mongodb" */
 /** @import { App, Id, Settings, Stored } from "./types.js" */
@@ -67,7 +67,8 @@ class Transaction {
    * @param {Document} among
    */
   checkTenantField(collection, among) {
-    return checkTenantField(collection, this.app.ofTenant(this.tenant), among, this.session);
+    const fields = tenantFieldsOf(this.app.ofTenant(this.tenant), this.tenant);
+    return checkTenantFields(collection, fields, among, this.session);
   }
 
   /**
@@ -140,7 +141,10 @@ class Transaction {
   /** @param {Stored} doc */
   async #snapshotOf(doc) {
     const settings = await this.settings();
-    return { time_zone: settings.timeZone, ...(await this.app.toBoard(doc, settings, this.session)) };
+    const snapshot = await this.app.toBoard(doc, settings, this.session);
+    const zone = snapshot.time_zone ?? settings.timeZone;
+    checkZone(zone);
+    return { ...snapshot, time_zone: zone };
   }
 
   /** @param {"card_outbox" | "board_outbox"} name */

@@ -1,7 +1,7 @@
 const assert = require("node:assert/strict");
 const { test } = require("node:test");
 const connect = require("../index.js");
-const { client, cards, options, newCustomer, customerWithCard } = require("./fixture.js");
+const { client, cards, boards, options, newCustomer, customerWithCard } = require("./fixture.js");
 
 test("the package is the function connect, and also has it by name", async () => {
   assert.equal(connect.connect, connect);
@@ -40,6 +40,19 @@ test("save rejects a card without the tenant's field", async () => {
     /lack the tenant's field "team"/,
   );
   assert.equal(await stored(), null);
+});
+
+test("save accepts a card that lacks another field of ofTenant", async () => {
+  const { doc, save, take } = newCustomer({ ofTenant: (team) => ({ team, kind: "task" }) });
+  await save((session) => cards.insertOne(doc, { session }));
+  assert.deepEqual(await take(), []);
+});
+
+test("save rejects a board's unknown time zone", async () => {
+  const { tenant, triggers } = newCustomer({ toBoard: () => ({ time_zone: "Tokyo" }) });
+  const board = { _id: `${tenant}-board`, team: tenant };
+  const create = (session) => boards.insertOne(board, { session });
+  await assert.rejects(triggers.save(tenant, { boards: board }, create), /"Tokyo" is unknown/);
 });
 
 test("save rejects an unknown time zone, missing settings and a missing tenant", async () => {

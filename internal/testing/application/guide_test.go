@@ -71,7 +71,10 @@ func runGuide(t *testing.T, project string, programs ...string) {
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(project, name), []byte(text), 0o600))
 	}
-	args := []string{"node_modules/typescript/bin/tsc", "--strict", "--module", "node16", "--target", "es2023", "--types", "node", "--skipLibCheck"}
+	args := []string{
+		"node_modules/typescript/bin/tsc", "--strict", "--exactOptionalPropertyTypes", "--verbatimModuleSyntax", "--skipLibCheck",
+		"--module", "node16", "--target", "es2023", "--types", "node",
+	}
 	for _, program := range programs {
 		args = append(args, program+".ts")
 	}
