@@ -8,7 +8,7 @@ import { addRule, eventually, listen } from "./harness.js";
 import { Board, Card, Comment, Team } from "./models.js";
 import { routes } from "./routes.js";
 
-await mongoose.connect(process.env.MONGO_URI ?? "", { dbName: process.env.APP_DATABASE });
+await mongoose.connect(process.env.MONGO_URI ?? "", { dbName: process.env.APP_DATABASE ?? "" });
 await listen(express().use(routes));
 
 const team = await Team.create({ name: "Northwind", timeZone: "Asia/Tokyo", members: [{ name: "Mona" }] });
