@@ -3,6 +3,7 @@ package listed
 import (
 	"context"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -123,7 +124,7 @@ func (l *Lists) Find(boardID string, names []Name, restrictions ...Restriction) 
 	return found
 }
 
-// search adds the names that are new to l.matches. It reads each list once, and stops when all names are ids.
+// search adds the names that are new to l.matches. It reads each list at most once, and stops when all names are ids.
 func (l *Lists) search(boardID string, kind Kind, names []Name) {
 	pending := make(map[string][]query) // by the folded text
 	for _, name := range names {
@@ -137,31 +138,31 @@ func (l *Lists) search(boardID string, kind Kind, names []Name) {
 	if len(pending) == 0 {
 		return
 	}
-	for list := range l.listsOf(boardID, kind) {
-		for folded, queries := range pending {
-			if entry, found := list.Find(folded); found { // an id wins over the names in earlier lists
-				for _, q := range queries {
-					l.matches[q] = Match{ID: entry.ID}
+	for board := range l.distinctBoards(boardID, kind) {
+		var matches map[string]Match
+		if matches, l.err = l.matchesIn(board, kind, slices.Collect(maps.Keys(pending))); l.err != nil {
+			return
+		}
+		for folded, m := range matches {
+			for _, q := range pending[folded] {
+				if m.ID == "" {
+					l.matches[q] = l.matches[q].withNamed(m.Named...)
+				} else { // an id wins over the names in earlier lists
+					l.matches[q] = m
+					delete(pending, folded)
 				}
-				delete(pending, folded)
 			}
 		}
 		if len(pending) == 0 {
 			return
 		}
-		for _, entry := range list.Entries() {
-			for _, q := range pending[tracker.Fold(entry.Name)] {
-				if named := l.matches[q].Named; entry.Name != "" && len(named) < namedMax && !tracker.ContainsFold(named, entry.ID) {
-					l.matches[q] = Match{Named: append(named, entry.ID)}
-				}
-			}
-		}
 	}
 }
 
-// listsOf yields the distinct lists of a trigger's boards, in the order of the boards' ids. The caller holds l.mu.
-func (l *Lists) listsOf(boardID string, kind Kind) iter.Seq[*declared.List] {
-	return func(yield func(*declared.List) bool) {
+// distinctBoards yields one of a trigger's boards for each of their distinct lists, in the order of the boards' ids. It
+// ends after a read has failed. The caller holds l.mu.
+func (l *Lists) distinctBoards(boardID string, kind Kind) iter.Seq[*tracker.Board] {
+	return func(yield func(*tracker.Board) bool) {
 		seen := map[string]bool{"": true}
 		byID := func(a, b *tracker.Board) int { return strings.Compare(a.ID, b.ID) }
 		for _, board := range slices.SortedFunc(l.boardsOf(boardID), byID) {
@@ -170,8 +171,7 @@ func (l *Lists) listsOf(boardID string, kind Kind) iter.Seq[*declared.List] {
 				continue
 			}
 			seen[digest] = true
-			var list *declared.List
-			if list, l.err = l.read(kind, board); l.err != nil || !yield(list) {
+			if !yield(board) {
 				return
 			}
 		}

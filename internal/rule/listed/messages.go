@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -53,7 +54,11 @@ func (l *Lists) nearest(boardID string, name Name) (names []string) {
 	}
 	typed := comparedPart(name.Text)
 	var best []suggestion
-	for list := range l.listsOf(boardID, name.Kind) {
+	for board := range l.distinctBoards(boardID, name.Kind) {
+		var list *declared.List
+		if list, l.err = l.read(name.Kind, board); l.err != nil {
+			break
+		}
 		for _, entry := range list.Entries() {
 			shown := cmp.Or(entry.Name, entry.ID)
 			if next := (suggestion{shown, distance(typed, comparedPart(shown))}); !slices.Contains(best, next) {

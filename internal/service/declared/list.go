@@ -49,6 +49,7 @@ type List struct {
 	kind    Kind
 	entries []Entry
 	byID    map[string]int // by folded id
+	digest  string
 }
 
 // NewList returns the list of some entries; nil if there are none.
@@ -61,6 +62,14 @@ func NewList(kind Kind, entries []Entry) *List {
 		l.byID[kind.fold(entries[i].ID)] = i
 	}
 	return l
+}
+
+// Digest returns the digest of a list that Read has returned, and otherwise "".
+func (l *List) Digest() string {
+	if l == nil {
+		return ""
+	}
+	return l.digest
 }
 
 // Entries returns all entries, in the application's order. The caller must not change them.
@@ -158,6 +167,9 @@ func readRef(ctx context.Context, store trigger.Tables, tenantID string, kind Ki
 		return nil, err
 	}
 	list := NewList(kind, stored.Entries)
+	if list != nil {
+		list.digest = ref.Digest
+	}
 	lists.put(key, list)
 	return list, nil
 }

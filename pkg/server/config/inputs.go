@@ -160,6 +160,8 @@ func (r *References) listedID(board *tracker.Board, name listed.Name) (id, want 
 		return m.Named[0], ""
 	case len(m.Named) == 0 && r.lists.Restriction(boardID, name.Kind) == listed.Somewhere:
 		return name.Text, ""
+	case r.onlyMarks: // the suggestions would read the lists
+		return "", "is not listed"
 	default:
 		return "", r.lists.Explain(boardID, name, m)
 	}
@@ -173,7 +175,9 @@ func (r *References) inputMarks(v any) (fields []string) {
 		return nil
 	}
 	resolved := *stored
-	for _, fault := range r.resolveInputs(&resolved) {
+	marking := *r
+	marking.onlyMarks = true
+	for _, fault := range marking.resolveInputs(&resolved) {
 		fields = append(fields, fault.Field)
 	}
 	for _, name := range slices.Sorted(maps.Keys(stored.Args)) {

@@ -43,6 +43,8 @@ type References struct {
 	hookState func(id string) (*trigger.HookState, error)
 	// lists has the people and labels of the declared boards.
 	lists *listed.Lists
+	// onlyMarks is set if the caller needs only the fields of faults, and not their texts.
+	onlyMarks bool
 	// mayHaveKeyedCards reads the first cards of a board.
 	mayHaveKeyedCards func(boardID string) bool
 	// chains bounds and remembers the warnings' searches for triggers that fire each other.
