@@ -18743,7 +18743,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Delete the trigger. Its queued launches end with the outcome subscription_gone.
+      summary: Delete the trigger. Its queued launches end with the outcome subscription_gone. A members' trigger's failed launches and events are discarded.
       tags:
         - subscriptions
       x-roles:

@@ -56,7 +56,9 @@ func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscr
 		}
 		after, err := r.fates(ctx, next, page)
 		for i := range after {
-			if row := &page[i]; !before[i].State.Over() && row.MadeGoodBy == "" {
+			row := &page[i]
+			abandoned := next == nil && was.ByMember && row.State.Parked()
+			if !before[i].State.Over() && row.MadeGoodBy == "" && !abandoned {
 				n.add(row, before[i], after[i], next, bots[row.BotID])
 			}
 		}
@@ -66,7 +68,14 @@ func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscr
 	if err != nil {
 		return []string{uncounted}
 	}
-	return n.clauses(was, next)
+	if next != nil {
+		return n.clauses(was, next)
+	}
+	discarded, _, err := foreseeDiscard(AbandonedWithTrigger(ctx, store, was), workOf(was))
+	if err != nil {
+		return []string{uncounted}
+	}
+	return append(n.clauses(was, nil), discarded...)
 }
 
 // stops reports whether an edit deletes or disables a trigger.
@@ -151,10 +160,7 @@ func (n *impact) clauses(was, next *trigger.Subscription) (lines []string) {
 		}
 		lines = append(lines, "this change "+verb+" "+wording.Plural(count, noun)+rest)
 	}
-	work := "launch"
-	if was.Do != nil {
-		work = "action"
-	}
+	work := workOf(was)
 	add(n.ends, "ends", "queued "+work, "")
 	add(n.timers, "ends", "timer", "")
 	add(n.holds, "holds", "queued "+work, " for you to release or discard")
@@ -169,6 +175,14 @@ func (n *impact) clauses(was, next *trigger.Subscription) (lines []string) {
 		add(n.stays, "leaves", "launch", " with the former bot, which may have received the request; a rerun goes to "+heir)
 	}
 	return lines
+}
+
+// workOf returns what a trigger's rows are called.
+func workOf(s *trigger.Subscription) string {
+	if s.Do != nil {
+		return "action"
+	}
+	return "launch"
 }
 
 // ForeseeWithoutBot says what the deletion of a bot does to its unfinished launches.
@@ -187,11 +201,15 @@ func ForeseeWithoutBot(ctx context.Context, store trigger.Store, bot *trigger.Bo
 			atLeast = "at least "
 		}
 	}
-	if count == 0 {
-		return nil
+	lines, discarded, err := foreseeDiscard(AbandonedWithBot(ctx, store, bot), "launch")
+	if err != nil {
+		return []string{uncounted}
 	}
-	return []string{"the bot had " + atLeast + wording.Plural(count, "unfinished launch") +
-		". A launch goes to its trigger's present bot, or is held if the deleted bot may have received the request"}
+	if count -= discarded; count <= 0 {
+		return lines
+	}
+	return append(lines, "the bot had "+atLeast+wording.Plural(count, "unfinished launch")+
+		". A launch goes to its trigger's present bot, or is held if the deleted bot may have received the request")
 }
 
 // Redirect moves a trigger's unsent launches to its present bot. Call it after an edit is saved. A worker would do

@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -71,6 +72,9 @@ func (a *API) botDelete(ctx context.Context, bot *trigger.Bot) ([]Dangling, erro
 	if err := a.Store.Bots().Delete(ctx, bot.TenantID, bot.ID, bot.Revision); err != nil {
 		return nil, err
 	}
+	a.discardAbandoned(ctx, bot.TenantID, "the trigger and the bot were deleted", func(ctx context.Context) repair.Abandoned {
+		return repair.AbandonedWithBot(ctx, a.Store, bot)
+	})
 	// Under a pause the bot's remaining rows would never end.
 	if _, err := a.Dead.Resume(ctx, bot.TenantID, bot.ID); err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		a.Logger.Warn().Err(err).Str("tenant", bot.TenantID).Str("bot", bot.ID).Msg("API: the pause of a deleted bot could not be removed")

@@ -163,7 +163,7 @@ func TestT13_ForMembersIsCheckedBeforeEachAttempt(t *testing.T) {
 	s.byEditor("PUT bots/shared", s.providerBot("shared", false))
 	s.ok("POST "+row+"/replay", "")
 	assert.Contains(t, s.byEditor("GET "+s.await("ask", trigger.StateFailed), ""), "not open to members")
-	s.ok("DELETE subscriptions/ask", "")
+	s.deleteKeepingFailures("ask")
 	s.ok("POST "+row+"/replay", "")
 	s.ok("POST "+s.await("ask", trigger.StateHeld)+"/release", "")
 	s.await("ask", trigger.StateFailed)

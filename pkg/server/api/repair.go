@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/repair"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -31,6 +34,33 @@ func (a *API) foreseeBotEdit(ctx context.Context, was, next *trigger.Bot) []stri
 		return nil
 	}
 	return repair.ForeseeWithoutBot(ctx, a.Store, was)
+}
+
+// discardsAtOnce is how many rows discardAbandoned decides concurrently, so that they share their commands.
+const discardsAtOnce = 32
+
+// discardAbandoned discards the rows of a members' trigger or bot that has just been deleted, also if the caller is
+// gone. The deletion stands whatever happens here, and a person can discard a row that remains.
+func (a *API) discardAbandoned(ctx context.Context, tenantID, note string, abandoned func(context.Context) repair.Abandoned) {
+	ctx = context.WithoutCancel(ctx)
+	var discards errgroup.Group
+	discards.SetLimit(discardsAtOnce)
+	var readErr error
+	for row, err := range abandoned(ctx) {
+		if readErr = err; err != nil {
+			break
+		}
+		d := trigger.Decision{TenantID: tenantID, EffectID: row.ID, Action: trigger.ActionDiscard, By: caller(ctx).Name, Note: note}
+		discards.Go(func() error {
+			return task.Run(&a.Logger, func() error {
+				_, err := a.Dead.Decide(ctx, d)
+				return err
+			})
+		})
+	}
+	if err := errors.Join(readErr, discards.Wait()); err != nil {
+		a.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("API: some failed launches of a deleted trigger or bot were not discarded")
+	}
 }
 
 // foreseeDraft adds to a dry run what saving the draft does to the launches of the stored trigger of its name.

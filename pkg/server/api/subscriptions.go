@@ -117,7 +117,7 @@ func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] 
 			return out
 		},
 		create: "Create a trigger.", replace: "Replace the trigger's fields. A pause remains; the error in the field failing is cleared.",
-		delete: "Delete the trigger. Its queued launches end with the outcome subscription_gone.",
+		delete: "Delete the trigger. Its queued launches end with the outcome subscription_gone. A members' trigger's failed launches and events are discarded.",
 		parts:  func(s *Subscription) (string, any, *string) { return s.Name, &s.SubscriptionSpec, nil },
 	}
 }
@@ -149,6 +149,9 @@ func (a *API) subscriptionDelete(ctx context.Context, s *trigger.Subscription) (
 		return []Dangling{}, err
 	}
 	repair.Withdraw(ctx, a.storeOfLaunches(s), a.Logger, s, nil)
+	a.discardAbandoned(ctx, s.TenantID, "the trigger was deleted", func(ctx context.Context) repair.Abandoned {
+		return repair.AbandonedWithTrigger(ctx, a.storeOfLaunches(s), s)
+	})
 	if s.Waits() || s.Schedule.Refresh {
 		_ = engine.LookAtWaiting(ctx, a.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)
 	}
