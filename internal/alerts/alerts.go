@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -50,7 +51,10 @@ type Watcher struct {
 	*loop.Loop
 	p      Params
 	store  *capability.Store
-	screen screenState
+	search suspects.Search
+	// unchecked has the tenants of the latest search. It is true for those that have changed, until this watcher has
+	// checked them.
+	unchecked map[string]bool
 	// suspected has the time of each tenant's latest Suspect.
 	suspected cache.Map[string, time.Time]
 }
@@ -69,26 +73,34 @@ func (w *Watcher) round(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("list the tenants with alerts: %w", err)
 	}
-	suspects, suspectsErr := w.suspects(ctx, tenants)
+	ids, suspectsErr := w.suspects(ctx, tenants)
 	if suspectsErr != nil {
-		suspects = tenants // a query that keeps failing must not silence the alerts
+		ids = tenants // a query that keeps failing must not silence the alerts
 	}
+	checked := make([]bool, len(ids))
 	var checks errgroup.Group
 	checks.SetLimit(tenantsAtOnce)
-	for _, id := range suspects {
+	for i, id := range ids {
 		checks.Go(func() error {
 			err := task.Run(nil, func() error { return w.check(ctx, id) })
+			checked[i] = err == nil
 			if err == nil || errors.Is(err, tracker.ErrConflict) { // another replica was faster
 				return nil
 			}
 			return fmt.Errorf("announce the problems of %s: %w", id, err)
 		})
 	}
-	return cmp.Or(suspectsErr, checks.Wait())
+	err = checks.Wait()
+	for i, id := range ids {
+		if checked[i] && w.unchecked[id] {
+			w.unchecked[id] = false
+		}
+	}
+	return cmp.Or(suspectsErr, err)
 }
 
 // check announces what has changed in a tenant. It reads the ledger before the problems, so that an older view
-// of them never replaces a newer one.
+// of them never replaces a newer one. It returns tracker.ErrConflict if another replica has just checked the tenant.
 func (w *Watcher) check(ctx context.Context, tenantID string) error {
 	read := loop.WallTime()
 	receipt, err := w.p.Store.Receipts().Get(ctx, tenantID, ledgerID)
@@ -99,7 +111,7 @@ func (w *Watcher) check(ctx context.Context, tenantID string) error {
 	}
 	now := w.p.Store.Now()
 	if now.Sub(receipt.At).Abs() < freshFor {
-		return nil
+		return tracker.ErrConflict
 	}
 	triggers, err := w.triggers(ctx, tenantID)
 	if err != nil || len(triggers) == 0 {
@@ -111,12 +123,16 @@ func (w *Watcher) check(ctx context.Context, tenantID string) error {
 		ledger = &trigger.ProblemLedger{Openings: ledger.Openings, OwnerOpenings: ledger.OwnerOpenings, MemberOpenings: ledger.MemberOpenings}
 	}
 	ledger.Triggers = triggers
-	incidents, err := w.p.Health.Incidents(ctx, tenantID, slices.DeleteFunc(slices.Clone(ledger.Problems), isCleared))
+	incidents, steadyUntil, err := w.p.Health.IncidentsUntil(ctx, tenantID, slices.DeleteFunc(slices.Clone(ledger.Problems), isCleared))
 	if err != nil {
 		return err
 	}
-	u := update{ProblemLedger: ledger, tenantID: tenantID, page: w.p.PagesURL() + "/w/" + tenantID + "/attention", now: now}
+	u := update{ProblemLedger: ledger, tenantID: tenantID, page: w.p.PagesURL() + "/w/" + tenantID + "/attention", now: now, nextCheck: steadyUntil}
 	u.apply(incidents)
+	ledger.CheckAt = u.nextCheck
+	if len(ledger.Pending) > 0 { // after a crash, another replica logs them
+		ledger.CheckAt = now
+	}
 	receipt.Problems = ledger
 	receipt.At = now
 	if err := w.save(ctx, receipt); err != nil || len(ledger.Pending) == 0 {
@@ -126,6 +142,7 @@ func (w *Watcher) check(ctx context.Context, tenantID string) error {
 		return err
 	}
 	ledger.Pending = nil
+	ledger.CheckAt = u.nextCheck
 	return w.save(ctx, receipt)
 }
 

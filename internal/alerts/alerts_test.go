@@ -53,8 +53,15 @@ type world struct {
 // unwatched runs a scenario with one replica, and no watcher.
 func unwatched(t *testing.T, scenario func(t *testing.T, w *world)) {
 	t.Helper()
+	unwatchedFrom(t, time.Time{}, scenario)
+}
+
+// unwatchedFrom is unwatched that begins at a later time.
+func unwatchedFrom(t *testing.T, start time.Time, scenario func(t *testing.T, w *world)) {
+	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(start))
 		w := &world{t: t, store: boardmem.New(), responses: map[string]error{}}
 		w.Replica = enginetest.NewReplica(w.store, "one", w.launch)
 		w.LimitPerDay(t, 0) // creates the tenant
@@ -462,7 +469,7 @@ func TestW30_CrashOrStallAtEveryStep(t *testing.T) {
 					interrupted("^opened")
 					w.retry()
 					require.NoError(t, other.round(t.Context()))
-					pass(clearAfter)
+					pass(interval)
 					interrupted("^cleared")
 				})
 			})

@@ -18,8 +18,8 @@ const (
 	// openingsReserved is how many of them, the last ones, are reserved for owners that have had fewer than that.
 	openingsReserved = 5
 	// clearAfter is how long a problem must be absent before it is cleared, and flappingMin the least
-	// such time for a problem that has returned.
-	clearAfter  = 20 * time.Second
+	// such time for a problem that has returned. Two rounds in a row must miss a problem, and take at most 25 seconds.
+	clearAfter  = 5 * time.Second
 	flappingMin = 5 * time.Minute
 	// incidentGap separates two incidents with the same cause.
 	incidentGap = time.Hour
@@ -36,6 +36,15 @@ type update struct {
 	// page is the URL of the tenant's inbox.
 	page string
 	now  time.Time
+	// nextCheck is when the events may differ although nothing is written; zero if there is no such time.
+	nextCheck time.Time
+}
+
+// checkBy makes nextCheck at most t.
+func (u *update) checkBy(t time.Time) {
+	if u.nextCheck.IsZero() || t.Before(u.nextCheck) {
+		u.nextCheck = t
+	}
 }
 
 // apply compares the incidents with what has been announced.
@@ -68,6 +77,7 @@ func (u *update) apply(incidents []ops.Incident) {
 			more := moreProblems(withheld[byMember], byMember)
 			present[more.ID] = true
 			u.sayMore(more)
+			u.checkWhenThereIsRoom()
 		}
 	}
 	for i := range u.Problems {
@@ -114,6 +124,16 @@ func (u *update) countOpening(in *ops.Incident) bool {
 		return false
 	}
 	return true
+}
+
+// checkWhenThereIsRoom schedules a check for when the oldest opening stops counting towards the hourly limit.
+func (u *update) checkWhenThereIsRoom() {
+	for _, at := range u.Openings {
+		u.checkBy(at.Add(time.Hour))
+	}
+	for _, o := range u.MemberOpenings {
+		u.checkBy(o.At.Add(time.Hour))
+	}
 }
 
 // limitFor returns the number of openings from which an owner gets no further one.
@@ -221,10 +241,14 @@ func (u *update) sayMore(more trigger.ProblemReport) {
 // noteAbsence clears an open problem once it has been absent for long enough.
 func (u *update) noteAbsence(p *trigger.AnnouncedProblem) {
 	p.GoneAt = cmp.Or(p.GoneAt, u.now)
-	if u.now.Sub(p.GoneAt) >= p.ClearAfter {
-		p.ClearedAt = u.now
-		u.emit(trigger.KindProblemCleared, p.Problem)
+	// Many tenants leave the monthly limit at once, and it can't be absent by chance.
+	certain := p.Problem.Kind == string(ops.TroubleRunLimit) && p.ClearAfter < flappingMin
+	if clearAt := p.GoneAt.Add(p.ClearAfter); u.now.Before(clearAt) && !certain {
+		u.checkBy(clearAt)
+		return
 	}
+	p.ClearedAt = u.now
+	u.emit(trigger.KindProblemCleared, p.Problem)
 }
 
 func (u *update) emit(kind tracker.Kind, problem trigger.ProblemReport) {

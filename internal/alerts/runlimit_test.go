@@ -14,6 +14,7 @@ func (w *world) limitRuns(n int) {
 	require.NoError(w.t, err)
 	stored.MemberLimits.RunsPerMonth = trigger.LimitOf(n)
 	stored.Revision++
+	stored.UpdatedAt = w.store.Now()
 	require.NoError(w.t, w.store.Tenants().Save(w.t.Context(), stored))
 }
 
@@ -32,6 +33,6 @@ func TestW30_TheMonthlyLimitIsOneProblemOfTheMembers(t *testing.T) {
 		w.expect(5 * time.Minute)
 
 		w.limitRuns(10)
-		w.expect(10*time.Minute, "^cleared run_limit members")
+		w.expect(30*time.Second, "^cleared run_limit members")
 	})
 }

@@ -10,7 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -42,6 +44,17 @@ func (w *world) audit(tenantID string) {
 	require.NoError(w.t, w.store.Audit().Save(w.t.Context(), &trigger.AuditEntry{TenantID: tenantID, ID: trigger.AuditID(now), Revision: 1, At: now}))
 }
 
+// editBoard saves a board as the outbox does, without an audit entry.
+func (w *world) editBoard(at time.Time) {
+	board, err := w.store.Boards().Get(w.t.Context(), tenant, "edited")
+	if err != nil {
+		board = &tracker.Board{TenantID: tenant, ID: "edited"}
+	}
+	board.Revision++
+	board.UpdatedAt = at
+	require.NoError(w.t, w.store.Boards().Save(w.t.Context(), board))
+}
+
 func TestT6_HealthyTenantsWithAlertsAreNotPolled(t *testing.T) {
 	unwatched(t, func(t *testing.T, w *world) {
 		const others = 1000
@@ -58,8 +71,13 @@ func TestT6_HealthyTenantsWithAlertsAreNotPolled(t *testing.T) {
 			ledgerCalls.Add(1)
 			return do()
 		}}, &config)
+		pass(interval + time.Second)
+		require.EqualValues(t, others+1, config.reads.Swap(0), "once after the start")
+		w.audit("") // a token or an apply
 		pass(5 * time.Minute)
-		require.EqualValues(t, others+1, config.reads.Load(), "once after the start")
+		require.Less(t, config.reads.Load(), int64(others/8), "only those whose minute of the hour has come")
+		pass(55*time.Minute + 30*time.Second)
+		require.EqualValues(t, others+1, config.reads.Load(), "once an hour")
 		require.Zero(t, ledgerCalls.Load())
 
 		w.work(1, rejection("busy"))
@@ -89,11 +107,15 @@ func TestW30_AWrongConfigurationIsAnnounced(t *testing.T) {
 		w.audit(tenant)
 		w.expect(time.Minute, opened)
 		config.broken.Store(false)
-		w.expect(time.Minute, "^cleared reference_broken")
+		w.audit(tenant)
+		w.expect(30*time.Second, "^cleared reference_broken")
 	})
-	broken("after an API call for all tenants", func(w *world, _ *Watcher, _ *configuration) {
-		w.audit("")
-		w.expect(time.Minute, opened)
+	broken("after an edit without an API call", func(w *world, _ *Watcher, config *configuration) {
+		w.editBoard(w.store.Now())
+		w.expect(30*time.Second, opened)
+		config.broken.Store(false)
+		w.editBoard(w.store.Now().Add(-2 * time.Minute)) // as a long apply does
+		w.expect(30*time.Second, "^cleared reference_broken")
 	})
 	broken("after a restart", func(w *world, watcher *Watcher, config *configuration) {
 		watcher.Stop()
@@ -101,7 +123,7 @@ func TestW30_AWrongConfigurationIsAnnounced(t *testing.T) {
 		w.expect(time.Minute, opened)
 	})
 	broken("within an hour", func(w *world, _ *Watcher, _ *configuration) {
-		w.expect(screenAllEvery, opened)
+		w.expect(suspects.Every, opened)
 	})
 	broken("although other replicas had just checked", func(w *world, _ *Watcher, _ *configuration) {
 		w.audit(tenant)

@@ -88,7 +88,7 @@ func newEffectDocs(s *store) effectDocs {
 		counted: d.index(countedTerms),
 		runs:    d.index(runTerms),
 
-		troubled:   d.index(func(e *row) []string { return termIf(isTroubled(e)) }),
+		troubled:   d.index(func(e *row) []string { return termIf(isTroubled(e)) }).counting(),
 		ofOperator: d.index(func(e *row) []string { return termIf(isOperatorFailure(e), string(e.State)) }),
 		doneRuns: d.index(func(e *row) []string {
 			return termIf(e.State == trigger.StateDone && e.Run != nil, instant(e.UpdatedAt))

@@ -18,6 +18,14 @@ type index[T any] struct {
 	// the first fields of another.
 	terms   func(*T) []string
 	entries sortedSet
+	// writes, unless it is nil, counts the writes of each tenant's documents that are or were in the index.
+	writes map[string]int64
+}
+
+// counting makes the index count writes.
+func (ix *index[T]) counting() *index[T] {
+	ix.writes = make(map[string]int64)
+	return ix
 }
 
 // entry returns what an index has for a document under a term: the term, with the key as two more fields.
@@ -136,6 +144,9 @@ func (ix *index[T]) update(k key, was, is *T) {
 	}
 	if is != nil {
 		next = ix.terms(is)
+	}
+	if ix.writes != nil && len(old)+len(next) > 0 {
+		ix.writes[k.tenant]++
 	}
 	for _, t := range old {
 		if !slices.Contains(next, t) {

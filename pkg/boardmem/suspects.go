@@ -2,12 +2,14 @@ package boardmem
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -22,11 +24,15 @@ type suspectIndexes struct {
 	polls *index[trigger.HookState]
 	// hookFaults has the states with a vanished label or a bad delivery, by their last write.
 	hookFaults *index[trigger.HookState]
+	// due has the ledgers by the time of their next check.
+	due *index[trigger.Receipt]
+	// edits has a function for each table of the configuration.
+	edits []addEdits
 }
 
 func newSuspectIndexes(t *tables) suspectIndexes {
 	return suspectIndexes{
-		subscriptions: t.subscriptions.index(func(s *trigger.Subscription) []string { return termIf(isBroken(s)) }),
+		subscriptions: t.subscriptions.index(func(s *trigger.Subscription) []string { return termIf(isBroken(s)) }).counting(),
 		ofOperator: t.subscriptions.index(func(s *trigger.Subscription) []string {
 			return termIf(isBroken(s) && !s.ByMember, strconv.FormatBool(s.Paused && s.PausedBy == trigger.StormGuard))
 		}),
@@ -41,6 +47,20 @@ func newSuspectIndexes(t *tables) suspectIndexes {
 			}
 			return termIf(!s.Follow.NextAt.IsZero(), instant(s.Follow.NextAt))
 		}),
+		due: t.receipts.index(func(r *trigger.Receipt) []string {
+			if r.Problems == nil {
+				return nil
+			}
+			return termIf(!r.Problems.CheckAt.IsZero(), instant(r.Problems.CheckAt))
+		}),
+		edits: []addEdits{
+			indexEdits(t.tenants, func(v *trigger.Tenant) (string, time.Time) { return v.ID, v.UpdatedAt }),
+			indexEdits(t.boards, func(v *tracker.Board) (string, time.Time) { return v.TenantID, v.UpdatedAt }),
+			indexEdits(t.bots, func(v *trigger.Bot) (string, time.Time) { return v.TenantID, v.UpdatedAt }),
+			indexEdits(t.subscriptions, func(v *trigger.Subscription) (string, time.Time) { return v.TenantID, v.UpdatedAt }),
+			indexEdits(t.projections, func(v *trigger.Projection) (string, time.Time) { return v.TenantID, v.UpdatedAt }),
+			indexEdits(t.hooks, func(v *trigger.Hook) (string, time.Time) { return v.TenantID, v.UpdatedAt }),
+		},
 		hookFaults: t.hookStates.index(func(s *trigger.HookState) []string {
 			isBad := func(d trigger.HookDelivery) bool { return d.Status == trigger.DeliveryRefused || d.PayloadOmitted }
 			hasVanished := s.Comparison != nil && len(s.Comparison.Vanished) > 0
@@ -48,6 +68,26 @@ func newSuspectIndexes(t *tables) suspectIndexes {
 		}),
 	}
 }
+
+// addEdits adds the documents of a table that were saved since a time to trigger.Suspects.Edits.
+type addEdits func(edits map[string][]string, from time.Time)
+
+// indexEdits indexes a table by the time of its documents' latest edit.
+func indexEdits[T any](t *table[T], editOf func(*T) (tenantID string, at time.Time)) addEdits {
+	ix := t.index(func(v *T) []string {
+		_, at := editOf(v)
+		return termIf(true, instant(at))
+	})
+	return func(edits map[string][]string, from time.Time) {
+		for v := range ix.scan(since(from), false) {
+			tenantID, at := editOf(v)
+			edits[tenantID] = append(edits[tenantID], fmt.Sprintf("%T %s %d", v, trigger.KeyOf(v).ID, at.UnixMilli()))
+		}
+	}
+}
+
+// since returns the span of the terms that are a time from at.
+func since(at time.Time) span { return span{term(instant(at)), everything.to} }
 
 // isBroken reports whether a subscription makes its tenant one of trigger.Survey.Triggers.
 func isBroken(s *trigger.Subscription) bool {
@@ -66,11 +106,10 @@ func isTroubled(e *trigger.Effect) bool {
 	return e.NeedsRetry()
 }
 
-// TenantsSuspect implements trigger.SuspectIndex. It reads no documents.
+// TenantsSuspect implements trigger.SuspectIndex. It reads no documents but the edited ones.
 func (s *store) TenantsSuspect(_ context.Context, q trigger.SuspectQuery) (trigger.Suspects, error) {
 	defer s.lock()()
-	since := func(at time.Time) span { return span{term(instant(at)), everything.to} }
-	return trigger.Suspects{
+	out := trigger.Suspects{
 		Troubled: tenantsOf(
 			firstKeys(s.effects.troubled),
 			firstKeys(s.suspects.subscriptions),
@@ -82,7 +121,22 @@ func (s *store) TenantsSuspect(_ context.Context, q trigger.SuspectQuery) (trigg
 			s.suspects.polls.keys(upTo(q.OverdueBefore), false),
 			s.suspects.hookFaults.keys(since(q.Since), false),
 		),
-	}, nil
+		Due:      tenantsOf(s.suspects.due.keys(upTo(q.DueBy), false)),
+		Versions: make(map[string]string),
+		Edits:    make(map[string][]string),
+	}
+	for k := range firstKeys(s.effects.troubled) {
+		out.Versions[k.tenant] += fmt.Sprintln("rows", s.effects.troubled.writes[k.tenant])
+	}
+	for k := range firstKeys(s.suspects.subscriptions) {
+		out.Versions[k.tenant] += fmt.Sprintln("triggers", s.suspects.subscriptions.writes[k.tenant])
+	}
+	if !q.EditedSince.IsZero() {
+		for _, add := range s.suspects.edits {
+			add(out.Edits, q.EditedSince)
+		}
+	}
+	return out, nil
 }
 
 // firstKeys returns the first key of each tenant that has exactly the term with these fields.

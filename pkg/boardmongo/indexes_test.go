@@ -537,7 +537,7 @@ func TestIndexesAreUsed(t *testing.T) {
 func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *commands) {
 	t.Helper()
 	mon.reset()
-	found, err := store.TenantsSuspect(t.Context(), trigger.SuspectQuery{Since: store.Now(), OverdueBefore: store.Now()})
+	found, err := store.TenantsSuspect(t.Context(), trigger.SuspectQuery{Since: store.Now(), OverdueBefore: store.Now(), EditedSince: store.Now(), DueBy: store.Now()})
 	require.NoError(t, err)
 	require.Len(t, found.Troubled, 10)
 	finds := mon.finds()
@@ -550,7 +550,7 @@ func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *comma
 		used = append(used, p.Indexes...)
 	}
 	require.LessOrEqual(t, len(used), 2*11, "at most a page for each tenant, and an empty one")
-	require.Equal(t, []string{"live_tenant_lane", "troubled"}, slices.Compact(used))
+	require.Equal(t, []string{"live_tenant_lane", "troubled_at"}, slices.Compact(used))
 	used = nil
 	for coll, stages := range branches(union.coll, union.body) {
 		p := planOf(t, store, bson.D{{Key: "aggregate", Value: coll}, {Key: "pipeline", Value: stages}, {Key: "cursor", Value: bson.D{}}})
@@ -558,7 +558,7 @@ func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *comma
 		require.Zero(t, p.Read, coll)
 		used = append(used, slices.Compact(p.Indexes)...) // each alternative of an $or names its index
 	}
-	require.ElementsMatch(t, []string{"failing", "paused", "with_problems", "at_tenant", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"}, used)
+	require.ElementsMatch(t, append(slices.Repeat([]string{"edited"}, 6), "failing", "paused", "with_problems", "check_at", "at_tenant", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"), used)
 }
 
 // branches returns the collection and the stages of each branch of an aggregate with $unionWith.

@@ -41,7 +41,7 @@ var (
 
 // suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey, Delays and failures.OperatorIndex use.
 func suspectIndexes() []index {
-	return []index{
+	return append(versionIndexes(), []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
 		{coll: collEffects, name: indexDelayed, keys: asc("tenant_id"), partial: delayedRows},
 		{coll: collEffects, name: indexOperator, keys: asc("state", "tenant_id"), partial: operatorRows},
@@ -54,7 +54,7 @@ func suspectIndexes() []index {
 		{coll: collHookStates, name: "failed_poll", keys: asc("tenant_id"), partial: failedPolls},
 		{coll: collHookStates, name: "next_poll", keys: asc("follow.next_at"), partial: bson.D{{Key: "follow.next_at", Value: exists}}},
 		{coll: collHookStates, name: "faults_at", keys: asc("at"), partial: hookFaults},
-	}
+	}...)
 }
 
 // suspectBranch finds the documents of a collection that add their tenant to a list. A nested pipeline takes no
@@ -91,72 +91,58 @@ func recentHookFaults(q trigger.SuspectQuery) bson.D {
 // narrowed returns a copy of a filter with further conditions.
 func narrowed(filter bson.D, more ...bson.E) bson.D { return slices.Concat(filter, more) }
 
-// byTenantID leaves one document for each tenant, with its id as the _id.
-var byTenantID = bson.D{{Key: "$group", Value: bson.D{{Key: "_id", Value: "$tenant_id"}}}}
-
 // TenantsSuspect implements trigger.SuspectIndex. In an idle fleet it sends three commands.
-func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (out trigger.Suspects, err error) {
-	live, err := s.tenantsIn(ctx, indexLive, bson.E{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})})
-	if err != nil {
-		return out, fmt.Errorf("list the tenants with live rows: %w", err)
+func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (trigger.Suspects, error) {
+	out := trigger.Suspects{Versions: make(map[string]string), Edits: make(map[string][]string)}
+	if err := s.addRowVersions(ctx, &out); err != nil {
+		return out, err
 	}
-	troubled, err := s.tenantsIn(ctx, indexTroubled, troubledRows...)
-	if err != nil {
-		return out, fmt.Errorf("list the tenants with troubled rows: %w", err)
-	}
-	out.Troubled = slices.Concat(live, troubled)
 	recent := bson.D{{Key: "$gte", Value: q.Since}}
-	err = s.addTenants(ctx, []suspectBranch{
-		{collSubscriptions, anyFailingTrigger, &out.Troubled},
-		{collSubscriptions, anyGuardedTrigger, &out.Troubled},
+	err := s.addTenants(ctx, []suspectBranch{
 		{collReceipts, narrowed(ledgersWithProblems, anyTenant), &out.Troubled},
+		{collReceipts, bson.D{{Key: "problems.check_at", Value: upTo(q.DueBy)}}, &out.Due},
 		{collAudit, bson.D{{Key: "at", Value: recent}}, &out.Changed},
 		{collEffects, unwarnedRows, &out.Troubled},
 		{collEffects, narrowed(doneRuns, bson.E{Key: "updated_at", Value: recent}), &out.Changed},
 		{collHookStates, anyFailedPoll, &out.Changed},
 		{collHookStates, overduePolls(q), &out.Changed},
 		{collHookStates, recentHookFaults(q), &out.Changed},
-	})
+	}, append(editBranches(q, &out), countedBranch("failing", anyFailingTrigger, &out), countedBranch("guarded", anyGuardedTrigger, &out))...)
 	return out, err
 }
 
-// addTenants fills the lists of the branches with one command, and leaves each sorted and without repeats.
-func (s *Store) addTenants(ctx context.Context, branches []suspectBranch) error {
-	var union mongo.Pipeline
-	for i, b := range branches {
-		union = append(union, branch(i, b.coll, mongo.Pipeline{{{Key: "$match", Value: b.filter}}, byTenantID})...)
+// unionBranch groups the documents of a collection that match a filter, and passes each group to add.
+type unionBranch struct {
+	coll          string
+	filter, group bson.D
+	add           func(bson.Raw)
+}
+
+// addTenants fills the lists of the branches with one command, and leaves each sorted and without repeats. The same
+// command serves the further branches.
+func (s *Store) addTenants(ctx context.Context, branches []suspectBranch, further ...unionBranch) error {
+	var all []unionBranch
+	for _, b := range branches {
+		add := func(raw bson.Raw) { *b.list = append(*b.list, textOf(raw, "_id")) }
+		all = append(all, unionBranch{b.coll, b.filter, bson.D{{Key: "_id", Value: "$tenant_id"}}, add})
 	}
-	docs, err := readEach(ctx, s, branches[0].coll, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+	all = append(all, further...)
+	var union mongo.Pipeline
+	for i, b := range all {
+		union = append(union, branch(i, b.coll, mongo.Pipeline{{{Key: "$match", Value: b.filter}}, {{Key: "$group", Value: b.group}}})...)
+	}
+	docs, err := readEach(ctx, s, all[0].coll, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
 		return c.Aggregate(ctx, union, options.Aggregate().SetBatchSize(findBatch))
 	})
 	if err != nil {
 		return fmt.Errorf("list the suspect tenants: %w", err)
 	}
 	for _, raw := range docs {
-		list := branches[branchOf(raw, len(branches))].list
-		*list = append(*list, textOf(raw, "_id"))
+		all[branchOf(raw, len(all))].add(raw)
 	}
 	for _, b := range branches {
 		slices.Sort(*b.list)
 		*b.list = slices.Compact(*b.list)
 	}
 	return nil
-}
-
-// tenantsPage is how many index keys tenantsIn reads with one command.
-const tenantsPage = 100
-
-// tenantsIn returns the tenants with a row in a partial index that begins with tenant_id, some of them repeatedly.
-// Each page skips the rest of the previous page's last tenant, however long its backlog is.
-func (s *Store) tenantsIn(ctx context.Context, index string, partial ...bson.E) (ids []string, err error) {
-	page := options.Find().SetHint(index).SetSort(asc("tenant_id")).SetProjection(onlyTenant).SetLimit(tenantsPage)
-	tenantOf := func(cur *mongo.Cursor) (string, error) { return textOf(cur.Current, "tenant_id"), nil }
-	for after := ""; ; after = ids[len(ids)-1] {
-		filter := append(bson.D{{Key: "tenant_id", Value: bson.D{{Key: "$gt", Value: after}}}}, partial...)
-		found, err := findEach(ctx, s, collEffects, filter, tenantOf, page)
-		ids = append(ids, found...)
-		if err != nil || len(found) < tenantsPage {
-			return ids, err
-		}
-	}
 }

@@ -57,6 +57,8 @@ type ProblemLedger struct {
 	MemberOpenings []OwnerOpening `json:"member_openings,omitempty"`
 	// Pending has the events that may not be in the log yet.
 	Pending []Event `json:"pending,omitempty"`
+	// CheckAt is when the tenant needs its next check, even if nothing is written before.
+	CheckAt time.Time `json:"check_at,omitempty,omitzero"`
 }
 
 // OwnerOpening records that a problem of a bot, trigger, projection or connection was opened.
@@ -103,6 +105,8 @@ type SuspectQuery struct {
 	Since time.Time
 	// OverdueBefore is the time before which a hook's next poll is overdue.
 	OverdueBefore time.Time
+	// EditedSince is the time from which Suspects has Edits, and DueBy the time up to which it has Due. Each may be zero.
+	EditedSince, DueBy time.Time
 }
 
 // Suspects has the ids of tenants that may have a problem. Each list has a tenant once, in any order.
@@ -113,9 +117,19 @@ type Suspects struct {
 	//   - a problem in their ProblemLedger
 	Troubled []string
 	// Changed has the tenants whose configuration may have become wrong, by any of these:
-	//   - a recent audit entry; "" stands for one without a tenant, which may have changed any
+	//   - a recent audit entry; "" stands for one without a tenant
 	//   - a done row with a run that was written recently, whose usage a budget may fail to count
 	//   - a hook whose latest poll had a problem, or whose next poll is overdue
 	//   - a recently written hook state with a vanished label, a rejected delivery or an omitted payload
+	//   - more rows than their version covers
 	Changed []string
+	// Versions has a text for the tenants with a row or a subscription that Troubled names. The text changes when such a
+	// row or subscription is added or removed, and when such a row is attempted. A store that leaves Versions nil needs
+	// no Edits and no Due. A server then checks each troubled tenant in every round, and takes "" in Changed for all.
+	Versions map[string]string
+	// Edits has texts for the tenants, boards, bots, subscriptions, projections and hooks whose UpdatedAt is at least
+	// EditedSince, by tenant. Saving such a document with another UpdatedAt gives its tenant a text that is new.
+	Edits map[string][]string
+	// Due has the tenants whose ProblemLedger has a CheckAt up to DueBy.
+	Due []string
 }

@@ -20,6 +20,8 @@ type Kind struct {
 	Section string
 	// NoAlert is set if an alert could only arrive after the problem's end. AlertPerCause gives each cause its own alert.
 	NoAlert, AlertPerCause bool
+	// Polled is set if the problem can end without a write that package suspects sees. Its tenant is checked in each round.
+	Polled bool
 }
 
 // Rank returns a kind's place in Table, or -1 for a kind of a later release.

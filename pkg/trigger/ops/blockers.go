@@ -79,6 +79,9 @@ func (h *health) cycles(ctx context.Context, tenantID string, subs []trigger.Sub
 	if err != nil {
 		return err
 	}
+	if len(rows) > 0 {
+		h.mayChangeAnyTime()
+	}
 	cycle, err := cycleOf(ctx, h.Store, tenantID, pointersTo(rows)...)
 	if cycle != "" {
 		h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleBlockerCycle, Tenant: tenantID, Cause: cycle})

@@ -43,36 +43,53 @@ func (h *health) worstTenants(ctx context.Context) error {
 	ids := slices.Concat(first, ofMembers)
 	slots := make(chan struct{}, healthAtOnce)
 	if h.forMetrics {
+		h.kept.forgetChanged(ctx, h.Store, ids)
 		slots = make(chan struct{}, 1)
 	}
-	parts := make([]health, len(ids))
+	parts := make([]*tenantCheck, len(ids))
 	var checks sync.WaitGroup
 	for i, id := range ids {
+		if parts[i] = h.keptWhole(id); parts[i] != nil {
+			continue
+		}
 		slots <- struct{}{}
 		if h.forMetrics && i >= len(first) && time.Since(began) > healthMembersFor {
 			h.out.MoreTenants = true
-			parts = parts[:i]
-			break
+			<-slots
+			continue
 		}
-		part := &parts[i]
-		*part = *h
-		part.out = &HealthReport{}
 		checks.Go(func() {
 			defer func() { <-slots }()
-			if err := task.Run(nil, func() error { return part.tenant(ctx, id) }); err != nil { // it must not hide the others
-				part.out.Troubles = append(part.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
-			}
+			parts[i] = h.checkOne(ctx, id)
 		})
 	}
 	checks.Wait()
-	h.checked = ids[:len(parts)]
-	for i := range parts {
-		h.out.Troubles = append(h.out.Troubles, parts[i].out.Troubles...)
-		h.withBulk = append(h.withBulk, parts[i].withBulk...)
-		h.withQueue = append(h.withQueue, parts[i].withQueue...)
-		h.fleet.Limited = append(h.fleet.Limited, parts[i].fleet.Limited...)
+	for i, part := range parts {
+		if part == nil {
+			continue
+		}
+		h.checked = append(h.checked, ids[i])
+		h.out.Troubles = append(h.out.Troubles, part.troubles...)
+		h.withBulk = append(h.withBulk, part.withBulk...)
+		h.withQueue = append(h.withQueue, part.withQueue...)
+		h.fleet.Limited = append(h.fleet.Limited, part.limited...)
 	}
 	return ctx.Err()
+}
+
+// checkOne checks a tenant of the fleet. An error becomes a trouble, because it must not hide the other tenants.
+func (h *health) checkOne(ctx context.Context, id string) *tenantCheck {
+	part := *h
+	part.out = &HealthReport{}
+	part.changesAt = time.Time{}
+	if err := task.Run(nil, func() error { return part.tenant(ctx, id) }); err != nil {
+		part.out.Troubles = append(part.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
+	}
+	result := &tenantCheck{part.out.Troubles, part.withBulk, part.withQueue, part.fleet.Limited, part.steadyUntil()}
+	if h.forMetrics {
+		h.kept.update(id, func(k *keptCheck) { k.whole = result })
+	}
+	return result
 }
 
 // fleetCandidates has the tenants that may have something to report. Each list has the most urgent first, and no
@@ -193,6 +210,9 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	c.busy = otherTenants(interleave(alwaysBusy, behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
 	c.members = otherTenants(interleave(h.troubledMembers, busyMembers), c.failing, c.busy)
 	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy, c.members)
+	if len(tenants) > healthTenants {
+		h.resting = otherTenants(slices.Concat(c.failing, c.members), behind, due, postponed)
+	}
 	c.partial = survey.Partial || max(len(lanes), len(heads)) == healthLanes
 	return c, nil
 }

@@ -148,6 +148,7 @@ type Health struct {
 	MemberLimits trigger.MemberLimits
 
 	backlogs keptBacklogs
+	kept     keptChecks
 }
 
 // Check looks at one tenant or, if tenantID is empty, at all.
@@ -247,6 +248,10 @@ type health struct {
 	backlogIndex BacklogIndex
 	// forMetrics is set for Totals, which continues where the previous check has stopped.
 	forMetrics bool
+	// resting has the tenants for which Totals may use its earlier result.
+	resting []string
+	// changesAt is the earliest time that mayChangeAt has recorded.
+	changesAt time.Time
 }
 
 func (h *health) look(ctx context.Context, tenantID string) error {
@@ -271,6 +276,7 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 		}
 		if !p.Until.IsZero() {
 			paused.Until = &p.Until
+			h.mayChangeAt(p.At.Add(healthPatience))
 		}
 		if p.By == trigger.PausedByTriggerd {
 			paused.Severity = SeverityWarning
@@ -351,7 +357,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	wrong, err := h.Config(ctx, id)
+	wrong, err := h.config(ctx, id)
 	if err != nil {
 		return err
 	}

@@ -43,10 +43,17 @@ type Incident struct {
 // Incidents returns the troubles of Check that need an operator, by incident and the worst first. open has the
 // incidents that were announced and not cleared, the oldest first.
 func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.AnnouncedProblem) ([]Incident, error) {
+	list, _, err := c.IncidentsUntil(ctx, tenantID, open)
+	return list, err
+}
+
+// IncidentsUntil is Incidents, and also returns the time from which the incidents may differ although a
+// trigger.SuspectIndex shows no change. That time is zero if there is none.
+func (c *Health) IncidentsUntil(ctx context.Context, tenantID string, open []trigger.AnnouncedProblem) ([]Incident, time.Time, error) {
 	h := c.newRepeatedHealth()
 	h.evidence = newEvidence()
 	if err := h.run(ctx, tenantID); err != nil {
-		return nil, err
+		return nil, time.Time{}, err
 	}
 	sortTroubles(h.out.Troubles)
 	var list []Incident
@@ -60,9 +67,9 @@ func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.
 	}
 	list, err := h.addHidden(ctx, tenantID, list, open)
 	if err != nil {
-		return nil, err
+		return nil, time.Time{}, err
 	}
-	return h.withoutFixed(list), nil
+	return h.withoutFixed(list), h.steadyUntil(), nil
 }
 
 // withoutFixed removes the incidents of members' failed conditions whose trigger was edited or deleted since. Only an
@@ -284,10 +291,11 @@ func (h *health) ownerHas(t *Trouble, meets func(*Trouble) bool) bool {
 
 // explainsDelay reports whether recent failed rows show why the other rows of their bot are delayed.
 func (h *health) explainsDelay(failed, delay *Trouble) bool {
-	recent := h.now.Sub(h.evidence.failures[failed.CauseID].At) < 2*failingFor
-	if !recent {
+	recentUntil := h.evidence.failures[failed.CauseID].At.Add(2 * failingFor)
+	if !h.now.Before(recentUntil) {
 		return false
 	}
+	h.mayChangeAt(recentUntil)
 	if failed.Reason == trigger.ReasonRunFailed && delay.Kind == TroublePaused {
 		return h.failedRuns(failed.owner()) >= breakerRuns
 	}

@@ -49,6 +49,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	}
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble
+	for i := range rows {
+		h.noteWaiting(&rows[i])
+	}
 	busy, rows, err := h.alwaysBusy(ctx, rows)
 	if err != nil {
 		return nil, err

@@ -57,6 +57,9 @@ func (h *health) behindRedBase(ctx context.Context, tenantID string) ([]trigger.
 	byID := make(map[string]trigger.Effect)
 	add := func(rows []trigger.Effect) {
 		for i := range rows {
+			if slices.ContainsFunc(bots, func(b trigger.Bot) bool { return b.ID == rows[i].BotID && b.KnowsRuns() }) {
+				h.mayChangeAnyTime()
+			}
 			if d := rows[i].LatestRun().Deferral; d != nil && !d.RedSince.IsZero() {
 				byID[rows[i].ID] = rows[i]
 			}

@@ -36,6 +36,8 @@ func (h *health) runLimit(ctx context.Context, subs []trigger.Subscription) ([]T
 	if err != nil || !allowance.UsedUp(h.now) {
 		return nil, err
 	}
+	year, month, _ := h.now.UTC().Date()
+	h.mayChangeAt(time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC))
 	return []Trouble{{Kind: TroubleRunLimit, Tenant: subs[0].TenantID, ByMember: true, Cause: runLimitText(allowance)}}, nil
 }
 

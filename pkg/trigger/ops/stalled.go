@@ -15,6 +15,9 @@ func (h *health) absent(ctx context.Context, tenantID string) (out []Trouble, er
 		return nil, nil
 	}
 	running, err := newestIn(ctx, h, tenantID, trigger.StateRunning, causeRows, trigger.ViewSummary)
+	if len(running) > 0 {
+		h.mayChangeAnyTime()
+	}
 	ofRunner := make(map[[2]string]int)
 	for i := range running {
 		row := &running[i]

@@ -102,6 +102,8 @@ func sortBySeverity(troubles []Trouble) {
 func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
 	h := c.newRepeatedHealth()
 	h.forMetrics = true
+	c.kept.checking.Lock()
+	defer c.kept.checking.Unlock()
 	if err := h.run(ctx, ""); err != nil {
 		return trigger.FleetHealth{}, err
 	}

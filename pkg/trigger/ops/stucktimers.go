@@ -38,6 +38,9 @@ func (h *health) notClosed(ctx context.Context, tenantID string, subs []trigger.
 		if err != nil {
 			return err
 		}
+		if len(rows) > 0 && kept.kind == TroubleUnwarned {
+			h.mayChangeAnyTime()
+		}
 		var cards []string
 		for i := range rows {
 			lasting := h.now.Sub(rows[i].ClaimedAt) >= kept.patience

@@ -1,6 +1,9 @@
 package storetest
 
 import (
+	"errors"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -114,11 +117,109 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	require.ElementsMatch(t, []string{"new-run", "new-call", "kept-briefly", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
 }
 
+// versionedSuspects returns the store's search, and skips a store that has no versions.
+func (b *suite) versionedSuspects(t *testing.T, q trigger.SuspectQuery) func() trigger.Suspects {
+	index, ok := b.store.(trigger.SuspectIndex)
+	if !ok {
+		t.Skip("the store does not implement trigger.SuspectIndex")
+	}
+	search := func() trigger.Suspects {
+		found, err := index.TenantsSuspect(t.Context(), q)
+		require.NoError(t, err)
+		return found
+	}
+	if search().Versions == nil {
+		t.Skip("the store leaves trigger.Suspects.Versions nil")
+	}
+	return search
+}
+
+func (b *suite) TestT6_ASuspectsVersionChangesWithItsRowsAndTriggers(t *testing.T) {
+	ctx := t.Context()
+	now := b.store.Now()
+	search := b.versionedSuspects(t, trigger.SuspectQuery{Since: now})
+	add := func(tenantID string, from, to int64, state trigger.State) {
+		var rows []trigger.Effect
+		for seq := from; seq <= to; seq++ {
+			at := now.Add(time.Duration(seq) * time.Millisecond)
+			rows = append(rows, trigger.Effect{
+				ID: trigger.EffectID(trigger.EventID(tenantID, seq), "s"), TenantID: tenantID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot("b"),
+				State: state, NotBefore: at, UpdatedAt: at,
+			})
+		}
+		for some := range slices.Chunk(rows, 250) {
+			_, err := b.store.EffectMaterialize(ctx, tenantID, some)
+			require.NoError(t, err)
+		}
+	}
+	changesOnly := func(tenantID string, write func()) {
+		t.Helper()
+		before := search().Versions
+		write()
+		after := search().Versions
+		require.NotEqual(t, before[tenantID], after[tenantID])
+		delete(before, tenantID)
+		delete(after, tenantID)
+		require.Equal(t, before, after)
+	}
+	decide := func(seq int64, action trigger.Action) func() {
+		return func() {
+			id := trigger.EffectID(trigger.EventID("a", seq), "s")
+			_, err := trigger.Decide(ctx, b.store, trigger.Decision{TenantID: "a", EffectID: id, ID: "d", Action: action, By: "mona", At: now})
+			require.NoError(t, err)
+		}
+	}
+	changesOnly("a", func() { add("a", 1, 3, trigger.StateFailed) })
+	changesOnly("m", func() { add("m", 1, 1100, trigger.StateFailed) })
+	changesOnly("m", func() { add("m", 1101, 1101, trigger.StateFailed) })
+	changesOnly("z", func() { add("z", 1, 2, trigger.StateFailed) })
+	changesOnly("z", func() { add("z", 3, 3, trigger.StatePending) })
+	changesOnly("a", decide(1, trigger.ActionDiscard))
+	changesOnly("a", decide(2, trigger.ActionReplay))
+	for _, s := range []trigger.Subscription{{ID: "s1", Failing: "no such key"}, {ID: "s2", Failing: "no such key"}, {ID: "s3", Paused: true, PausedBy: trigger.StormGuard}} {
+		s.TenantID = "a"
+		s.Revision = 1
+		changesOnly("a", func() { require.NoError(t, b.store.Subscriptions().Save(ctx, &s)) })
+	}
+	before := search().Versions
+	add("a", 4, 4, trigger.StateDone)
+	require.Equal(t, before, search().Versions)
+}
+
+func (b *suite) TestT6_SuspectsHaveEditsAndDueLedgers(t *testing.T) {
+	ctx := t.Context()
+	now := b.store.Now()
+	search := b.versionedSuspects(t, trigger.SuspectQuery{Since: now, EditedSince: now.Add(-time.Minute), DueBy: now})
+	bot := &trigger.Bot{TenantID: "bot", ID: "b", Revision: 1, UpdatedAt: now}
+	require.NoError(t, errors.Join(
+		b.store.Tenants().Save(ctx, &trigger.Tenant{ID: "tenant", Revision: 1, UpdatedAt: now}),
+		b.store.Tenants().Save(ctx, &trigger.Tenant{ID: "old", Revision: 1, UpdatedAt: now.Add(-time.Hour)}),
+		b.store.Boards().Save(ctx, &tracker.Board{TenantID: "board", ID: "b", Revision: 1, UpdatedAt: now}),
+		b.store.Bots().Save(ctx, bot),
+		b.store.Subscriptions().Save(ctx, &trigger.Subscription{TenantID: "trigger", ID: "s", Revision: 1, UpdatedAt: now}),
+		b.store.Projections().Save(ctx, &trigger.Projection{TenantID: "projection", ID: "p", Revision: 1, UpdatedAt: now}),
+		b.store.Hooks().Save(ctx, &trigger.Hook{TenantID: "hook", ID: "h", Revision: 1, UpdatedAt: now}),
+	))
+	for id, at := range map[string]time.Time{"due": now, "later": now.Add(time.Second), "never": {}} {
+		require.NoError(t, b.store.Receipts().Save(ctx, &trigger.Receipt{TenantID: id, ID: "r", Revision: 1, At: now, Problems: &trigger.ProblemLedger{CheckAt: at}}))
+	}
+	found := search()
+	require.Equal(t, []string{"due"}, found.Due)
+	require.ElementsMatch(t, []string{"tenant", "board", "bot", "trigger", "projection", "hook"}, slices.Collect(maps.Keys(found.Edits)))
+
+	second := *bot
+	second.ID = "second" // an apply gives all its documents one time
+	require.NoError(t, b.store.Bots().Save(ctx, &second))
+	later := search()
+	require.NotSubset(t, found.Edits["bot"], later.Edits["bot"])
+	require.Equal(t, found.Edits["hook"], later.Edits["hook"])
+}
+
 func (b *suite) TestW30_TheLedgerIsStoredWhole(t *testing.T) {
 	now := b.store.Now()
 	problem := trigger.ProblemReport{ID: "p1", Kind: "failed", Summary: "$2 launches failed", Count: 2}
 	full := trigger.ProblemLedger{
-		Triggers: []string{"a"}, Openings: []time.Time{now}, OwnerOpenings: []trigger.OwnerOpening{{Owner: "bot a", At: now}},
+		CheckAt: now, Triggers: []string{"a"}, Openings: []time.Time{now}, OwnerOpenings: []trigger.OwnerOpening{{Owner: "bot a", At: now}},
 		Problems: []trigger.AnnouncedProblem{{Problem: problem, OpenedAt: now, ClearAfter: time.Hour}},
 		Pending:  []trigger.Event{{TenantID: tenant, Problem: &problem, BoardEvent: tracker.BoardEvent{EID: "custom:1", At: now}}},
 	}

@@ -1,0 +1,133 @@
+package ops
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/suspects"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The periodic checks read a tenant again after a write that package suspects sees. This file records when a tenant's
+// problems can change without such a write, and keeps the results of the check for the metrics until then.
+
+// mayChangeAt records a time at which a problem may open or end by itself. It ignores a time that has passed.
+func (h *health) mayChangeAt(t time.Time) {
+	isEarliest := h.changesAt.IsZero() || t.Before(h.changesAt)
+	if isEarliest && !t.Before(h.now) {
+		h.changesAt = t
+	}
+}
+
+// mayChangeAnyTime records that the problems depend on runners, trackers or cards, whose changes no search sees.
+func (h *health) mayChangeAnyTime() { h.mayChangeAt(h.now) }
+
+// noteWaiting records when a queued row may become late, or stop to explain the delay of others.
+func (h *health) noteWaiting(row *trigger.Effect) {
+	if row.HookID != "" && !row.Job().ForBot() {
+		h.mayChangeAnyTime()
+	}
+	h.mayChangeAt(row.NotBefore.Add(healthPatience))
+	h.mayChangeAt(row.FailingSince.Add(healthPatience))
+	h.mayChangeAt(row.Busy.Since.Add(busyPatience))
+	h.mayChangeAt(wording.LastError(row.Errors).At.Add(failingFor))
+}
+
+// steadyUntil returns the time until which only a write changes the troubles that were found; zero if there is none.
+func (h *health) steadyUntil() time.Time {
+	if slices.ContainsFunc(h.out.Troubles, func(t Trouble) bool { return t.Kind.row().Polled }) {
+		return h.now
+	}
+	return h.changesAt
+}
+
+// keptChecks has what the check for the metrics has read of the tenants that have not changed since.
+type keptChecks struct {
+	// checking is held for a whole check.
+	checking sync.Mutex
+	search   suspects.Search
+
+	mu       sync.Mutex
+	byTenant map[string]keptCheck
+}
+
+// keptCheck has a tenant's results. Each may be nil.
+type keptCheck struct {
+	config *[]Trouble
+	whole  *tenantCheck
+}
+
+// tenantCheck is the result of the check of one tenant in a fleet.
+type tenantCheck struct {
+	troubles            []Trouble
+	withBulk, withQueue []string
+	limited             []trigger.Pause
+	steadyUntil         time.Time
+}
+
+func (k *keptChecks) get(tenantID string) keptCheck {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.byTenant[tenantID]
+}
+
+func (k *keptChecks) update(tenantID string, change func(*keptCheck)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	kept := k.byTenant[tenantID]
+	change(&kept)
+	k.byTenant[tenantID] = kept
+}
+
+// forgetChanged keeps only the results of those of the tenants that have not changed. If the search fails, it keeps
+// none, and the check reads them all.
+func (k *keptChecks) forgetChanged(ctx context.Context, store trigger.Store, tenants []string) {
+	unchanged := make(map[string]keptCheck)
+	if index := capability.Of(store).Suspects; index != nil && len(tenants) > 0 {
+		found, err := k.search.Next(ctx, index, store.Now(), nil)
+		for _, id := range tenants {
+			if err == nil && !found.Changed(id) {
+				unchanged[id] = k.get(id)
+			}
+		}
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.byTenant = unchanged
+}
+
+// config is Config. The check for the metrics keeps the result, so that it doesn't list an idle tenant's boards. A
+// tenant with connections is always read, because their problems come from trackers.
+func (h *health) config(ctx context.Context, tenantID string) ([]Trouble, error) {
+	if !h.forMetrics {
+		return h.Config(ctx, tenantID)
+	}
+	if kept := h.kept.get(tenantID).config; kept != nil {
+		return *kept, nil
+	}
+	troubles, err := h.Config(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	hooks, err := h.Hooks().List(ctx, tenantID)
+	if err == nil && len(hooks) == 0 {
+		h.kept.update(tenantID, func(k *keptCheck) { k.config = &troubles })
+	}
+	return troubles, err
+}
+
+// keptWhole returns the earlier result of a tenant that needs no check, or nil.
+func (h *health) keptWhole(tenantID string) *tenantCheck {
+	if !h.forMetrics || !slices.Contains(h.resting, tenantID) {
+		return nil
+	}
+	kept := h.kept.get(tenantID).whole
+	if kept == nil || (!kept.steadyUntil.IsZero() && !h.now.Before(kept.steadyUntil)) {
+		return nil
+	}
+	return kept
+}
