@@ -140,7 +140,7 @@ func TestT13_PagesOfferOnlyWhatAMemberCanUse(t *testing.T) {
 func TestT13_AMemberSharesNoCachedProblems(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	s.pages.problems.Put("acme", recentProblems{list: []trigger.ProblemReport{{ID: "private"}}, readAt: time.Now().Add(time.Hour)}, 1)
+	s.pages.problems.Put("acme", []trigger.ProblemReport{{ID: "private"}}, time.Now().Add(time.Hour), 1)
 	assert.Contains(t, s.as(t, trigger.RoleMember).get(t, "/w/acme/attention/count").Body, `"count":""`)
 	assert.Contains(t, s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention/count").Body, `"count":"1"`)
 }
