@@ -121,18 +121,27 @@ var envelopeFields = []string{"_id", "tenant_id", fieldRejected, fieldCause, fie
 // isSkipped reports whether a field is no part of the change. path is its name, after those of its parents.
 func isSkipped(name, path string, value bson.RawValue) bool {
 	if path == "import.created_at" { // a mapper may write it too, in a form of its own
-		return !isTime(value)
+		_, isTime := importedTime(value)
+		return !isTime
 	}
 	return slices.Contains(envelopeFields, name) || (isMapperField(name) && path != "version")
 }
 
-// isTime reports whether a value is a BSON date, or a string in RFC 3339.
-func isTime(value bson.RawValue) bool {
-	if text, ok := value.StringValueOK(); ok {
-		_, err := time.Parse(time.RFC3339, text)
-		return err == nil
+// isoLayouts are RFC 3339, and the forms of ISO 8601 that Java and Python write. A time without a zone is in UTC.
+var isoLayouts = []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05"}
+
+// importedTime reads a BSON date, or a string in one of isoLayouts.
+func importedTime(value bson.RawValue) (time.Time, bool) {
+	text, isString := value.StringValueOK()
+	if !isString {
+		return value.TimeOK()
 	}
-	return value.Type == bson.TypeDateTime
+	for _, layout := range isoLayouts {
+		if at, err := time.Parse(layout, text); err == nil {
+			return at, true
+		}
+	}
+	return time.Time{}, false
 }
 
 func isContent(path string, t bson.Type) bool {
@@ -186,6 +195,9 @@ func changeFields(prefix string, elements []bson.RawElement, long changejson.Lon
 			fields[name], err = appendText(nil, long.Shorten(text))
 		case name == "due" && value.Type == bson.TypeDateTime:
 			fields[name], err = appendText(nil, value.Time().UTC().Format(time.DateOnly))
+		case path == "import.created_at":
+			at, _ := importedTime(value)
+			fields[name], err = appendText(nil, at.UTC().Format(time.RFC3339Nano))
 		case isContent(path, value.Type):
 			fields[name], err = contentJSON(path, value.Document(), long)
 		default:

@@ -29,6 +29,9 @@ func TestCardOutboxReadsStateAndHistoryFromBSON(t *testing.T) {
 		content("import", "2026-03-31T00:00:00Z"),
 		content("import", "2026-03-31 00:00:00"), // as a mapper may write it
 		content("create", day),
+		content("import", "2026-03-31T00:00:00.000000"),
+		content("import", "2026-03-31T02:00:00.000+0200"),
+		{"at": day, "cause": "home/1|rule", "refusal": true},
 	} {
 		doc := bson.M{"_id": i, "tenant_id": "home", "key": "a", "version": 1}
 		maps.Copy(doc, fields)
@@ -47,6 +50,9 @@ func TestCardOutboxReadsStateAndHistoryFromBSON(t *testing.T) {
 	require.Equal(t, day, page[3].Change.Import.CreatedAt)
 	require.Zero(t, page[4].Change.Import.CreatedAt)
 	require.Zero(t, page[5].Change.Create.CreatedAt)
+	require.Equal(t, day, page[6].Change.Import.CreatedAt, "as Python writes it")
+	require.Equal(t, day, page[7].Change.Import.CreatedAt, "as Java writes it")
+	require.Equal(t, tracker.CardChange{Key: "a", Version: 1, At: day, Cause: "home/1|rule", Refusal: true}, page[8].Change)
 }
 
 func TestReadsOfCardChangesFindBoardChangesInTheSameCommand(t *testing.T) {
