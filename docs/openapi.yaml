@@ -407,13 +407,13 @@ components:
           deprecated: true
           description: "deprecated: use name"
           maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]{1,64}$
           readOnly: true
           type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]{1,64}$
           type: string
         revision:
           deprecated: true
@@ -560,7 +560,7 @@ components:
       additionalProperties: false
       properties:
         board:
-          description: "the application's id of the board: up to 63 lower-case letters, digits and hyphens"
+          description: "the application's id of the board: up to 64 letters, digits, underscores and hyphens"
           oneOf:
             - type: string
             - type: integer
@@ -583,17 +583,24 @@ components:
             $ref: "#/components/schemas/BoardLabel"
           maxItems: 1000
           type: array
+        one_assignee:
+          description: a card has at most one assignee, so assigning a person replaces the former one
+          type: boolean
         people:
           description: the people whom rules may use. Without any, rules may use anybody
           items:
             $ref: "#/components/schemas/BoardPerson"
           maxItems: 5000
           type: array
+        time_zone:
+          description: the IANA zone of the board's dates, such as Asia/Tokyo. A new trigger without a zone takes it. An unknown zone is ignored, with a warning
+          maxLength: 1000
+          type: string
         title:
           description: what people call the board
-          format: multiline
-          maxLength: 8388608
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
           x-replaces-invalid-characters: true
         version:
           description: the highest version wins; gaps are fine
@@ -615,6 +622,11 @@ components:
           description: the change's version
           format: int64
           type: integer
+        warnings:
+          description: what triggerd has ignored of the board's latest change
+          items:
+            $ref: "#/components/schemas/Warning"
+          type: array
       required:
         - board
         - version
@@ -662,9 +674,9 @@ components:
       properties:
         group:
           description: adding the label removes the other labels of this group, such as Priority
-          format: multiline
-          maxLength: 8388608
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
           x-replaces-invalid-characters: true
         id:
           description: the label's id in card changes, triggers and the feed
@@ -673,9 +685,9 @@ components:
             - type: integer
         name:
           description: the display name
-          format: multiline
-          maxLength: 8388608
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
           x-replaces-invalid-characters: true
       required:
         - id
@@ -690,9 +702,9 @@ components:
             - type: integer
         name:
           description: the display name
-          format: multiline
-          maxLength: 8388608
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
           x-replaces-invalid-characters: true
       required:
         - id
@@ -718,13 +730,13 @@ components:
           deprecated: true
           description: "deprecated: use name"
           maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]{1,64}$
           readOnly: true
           type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]{1,64}$
           type: string
         revision:
           deprecated: true
@@ -762,6 +774,9 @@ components:
         declared:
           description: an application owns the board, so only board changes edit or delete it
           type: boolean
+        one_assignee:
+          description: a card has at most one assignee
+          type: boolean
         retired:
           description: the application has deleted the board. Lists omit it
           type: boolean
@@ -774,6 +789,10 @@ components:
         revision:
           format: int64
           type: integer
+        time_zone:
+          description: the zone that a new trigger without a zone takes
+          maxLength: 1000
+          type: string
         title:
           description: what people call the declared board
           maxLength: 1000
@@ -786,6 +805,12 @@ components:
           description: the version of the latest board change
           format: int64
           type: integer
+        warnings:
+          description: what triggerd has ignored of the latest board change
+          items:
+            $ref: "#/components/schemas/Warning"
+          maxItems: 1000
+          type: array
       required:
         - revision
         - updated_at
@@ -1887,14 +1912,14 @@ components:
           type: string
         board:
           description: the board that all of the cards are on. Required, unless the deprecated board_id is given
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         board_id:
           deprecated: true
           description: "deprecated: use board"
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         cards:
           description: without duplicates
@@ -1907,13 +1932,13 @@ components:
           type: array
         column:
           description: the column's id or name. Required, unless the deprecated column_id is given
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
         column_id:
           deprecated: true
           description: "deprecated: use column"
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
       required:
@@ -2131,14 +2156,14 @@ components:
           type: array
         board:
           description: Required, unless the deprecated board_id is given
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         board_id:
           deprecated: true
           description: "deprecated: use board"
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         body:
           description: at most 256 KiB
@@ -2147,13 +2172,13 @@ components:
           type: string
         column:
           description: the column's id or name. Required, unless the deprecated column_id is given
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
         column_id:
           deprecated: true
           description: "deprecated: use column"
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
         due:
@@ -2206,10 +2231,16 @@ components:
               - type: integer
           maxItems: 1000
           type: array
-        board:
-          description: the board to move the card to
+        at:
+          description: when the application made the change. The storm guard counts the change in that minute. A repeat may have another time
+          format: date-time
           maxLength: 1000
           type: string
+        board:
+          description: the board to move the card to
+          oneOf:
+            - type: string
+            - type: integer
         body:
           description: a long body is cut
           format: multiline
@@ -2218,6 +2249,11 @@ components:
           x-replaces-invalid-characters: true
         bulk:
           description: changes with the same id count as one for the storm guard, and are bulk work
+          oneOf:
+            - type: string
+            - type: integer
+        cause:
+          description: the key of the launch that the change carries out. It overrides actor, and triggers react as to that launch's then. An unknown key is ignored
           oneOf:
             - type: string
             - type: integer
@@ -2240,7 +2276,7 @@ components:
             - type: integer
           x-replaces-invalid-characters: true
         due:
-          description: the due date, such as 2027-03-31; none or an empty string removes it
+          description: the due date, such as 2027-03-31; none, an empty string or remove_due removes it, but null keeps it
           maxLength: 1000
           type:
             - string
@@ -2258,8 +2294,12 @@ components:
           type: boolean
         move:
           description: the column to move the card to, by id or name
-          maxLength: 1000
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
+        refusal:
+          description: the change takes back a result that the application didn't store. It overrides actor and cause
+          type: boolean
         remove_due:
           description: removes the due date
           type: boolean
@@ -2340,14 +2380,16 @@ components:
         blocked_by:
           description: the cards that have to be finished first, such as key:T-16
           items:
-            maxLength: 1000
-            type: string
+            oneOf:
+              - type: string
+              - type: integer
           maxItems: 1000
           type: array
         board:
           description: the board's name
-          maxLength: 1000
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
         body:
           description: a long body is cut
           format: multiline
@@ -2356,8 +2398,9 @@ components:
           x-replaces-invalid-characters: true
         column:
           description: the column's id or name
-          maxLength: 1000
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
         created_at:
           description: "only for import: when the card was created"
           format: date-time
@@ -2386,8 +2429,9 @@ components:
         links:
           description: short strings that name something elsewhere, such as a pull request's URL
           items:
-            maxLength: 1000
-            type: string
+            oneOf:
+              - type: string
+              - type: integer
           maxItems: 1000
           type: array
         locked:
@@ -2663,8 +2707,9 @@ components:
           type: array
         column:
           description: the column's id
-          maxLength: 1000
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
         due:
           description: the due date, such as 2027-03-31
           maxLength: 1000
@@ -3010,7 +3055,7 @@ components:
         id:
           description: cards, triggers and hooks refer to it; it never changes
           maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]{1,64}$
           type: string
         name:
           description: the display name; by default the id
@@ -3328,15 +3373,15 @@ components:
       additionalProperties: false
       properties:
         id:
-          description: "the application's id of the column: up to 63 lower-case letters, digits and hyphens"
+          description: "the application's id of the column: up to 64 letters, digits, underscores and hyphens"
           oneOf:
             - type: string
             - type: integer
         name:
           description: the display name
-          format: multiline
-          maxLength: 8388608
-          type: string
+          oneOf:
+            - type: string
+            - type: integer
           x-replaces-invalid-characters: true
         terminal:
           description: cards in this column are finished
@@ -4254,6 +4299,11 @@ components:
         projected_seq:
           format: int64
           type: integer
+        refused:
+          description: "the fields of a result that the application didn't store, and has taken back: column, labels, assignees, due or locked"
+          items:
+            type: string
+          type: array
         removed:
           items:
             type: string
@@ -6151,6 +6201,11 @@ components:
         projected_seq:
           format: int64
           type: integer
+        refused:
+          description: "the fields of a result that the application didn't store, and has taken back: column, labels, assignees, due or locked"
+          items:
+            type: string
+          type: array
         removed:
           items:
             type: string
@@ -6566,6 +6621,11 @@ components:
           type: string
         reason:
           type: string
+        refused:
+          description: the fields of the change that the card's application didn't store. changed then ends by saying so
+          items:
+            type: string
+          type: array
         run_id:
           type: string
         sentence:
@@ -6911,13 +6971,13 @@ components:
           type: string
         column:
           description: a column of the card's board, by id or name. Required, unless the deprecated column_id is given
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
         column_id:
           deprecated: true
           description: "deprecated: use column"
-          maxLength: 63
+          maxLength: 64
           minLength: 1
           type: string
       type: object
@@ -6998,15 +7058,16 @@ components:
       additionalProperties: false
       properties:
         id:
-          maxLength: 63
+          maxLength: 64
           minLength: 1
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         member_limits:
           $ref: "#/components/schemas/MemberLimits"
           description: limits for the tenant's members; a missing field has the server's default
         name:
-          maxLength: 200
+          description: the display name, which is cut at 200 characters
+          maxLength: 4000
           minLength: 1
           type: string
       required:
@@ -7049,14 +7110,14 @@ components:
           type: string
         tenant:
           description: the token's tenant; required except for admins
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         tenant_id:
           deprecated: true
           description: "deprecated: use tenant"
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
         ttl:
           description: how long the token is valid, such as 30d; by default it does not expire
@@ -7730,8 +7791,8 @@ components:
           type: string
         tenant:
           description: only the tokens that give access to this tenant, including an admin's
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
+          maxLength: 64
+          pattern: ^[A-Za-z0-9_-]+$
           type: string
       required:
         - name
@@ -7949,7 +8010,7 @@ components:
           type: array
         column:
           description: a column of the card's board, by id or name; its current column means a reorder
-          maxLength: 63
+          maxLength: 64
           type: string
         remove:
           items:
@@ -7963,7 +8024,7 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks"
+          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time"
           type: string
         detail:
           type: string
@@ -10864,8 +10925,8 @@ components:
           $ref: "#/components/schemas/MemberLimits"
           description: replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept
         name:
-          description: required, unless the body has only member_limits
-          maxLength: 200
+          description: the display name, which is cut at 200 characters; required, unless the body has only member_limits
+          maxLength: 4000
           minLength: 1
           type: string
       type: object
@@ -10902,6 +10963,11 @@ components:
           type: string
         reason:
           type: string
+        refused:
+          description: the fields of the change that the card's application didn't store. changed then ends by saying so
+          items:
+            type: string
+          type: array
         run_id:
           type: string
         sentence:
@@ -11357,6 +11423,11 @@ components:
         ran:
           description: the trigger that a person ran manually
           type: string
+        refused:
+          description: the fields of a result that the application didn't store, and has taken back with this change
+          items:
+            type: string
+          type: array
         removed:
           description: labels or assignees
           items:
@@ -12121,7 +12192,7 @@ paths:
           name: first_tenant
           schema:
             description: the tenant that top-level lists create if there is none yet; home by default
-            maxLength: 63
+            maxLength: 64
             type: string
       requestBody:
         content:
@@ -12759,8 +12830,8 @@ paths:
           name: tenant
           schema:
             description: only the tokens that give access to this tenant, including an admin's
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only members. An editor has to give this and the tenant
           explode: false
@@ -12907,8 +12978,8 @@ paths:
           name: after
           schema:
             description: only tenants with ids after this
-            maxLength: 63
-            pattern: ^[a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]*$
             type: string
         - explode: false
           in: query
@@ -12989,8 +13060,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -13036,8 +13107,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -13072,8 +13143,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -13119,8 +13190,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -13155,8 +13226,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: read only this board's cards
           explode: false
@@ -13164,8 +13235,8 @@ paths:
           name: board
           schema:
             description: read only this board's cards
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -13214,8 +13285,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -13303,8 +13374,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -13339,8 +13410,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -13396,8 +13467,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -13441,15 +13512,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -13484,15 +13555,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -13527,15 +13598,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -13582,15 +13653,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only the entries with this text in their name or group, or with this id; case is ignored
           explode: false
@@ -13647,15 +13718,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only the entries with this text in their name or group, or with this id; case is ignored
           explode: false
@@ -13712,15 +13783,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: show only the cards with these ids; launches are then counted only with sums
           explode: false
@@ -13762,8 +13833,8 @@ paths:
           name: long
           schema:
             description: a column for which up to 1000 cards are shown instead of 100
-            maxLength: 63
-            pattern: ^[a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]*$
             type: string
       responses:
         "200":
@@ -13794,8 +13865,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -13826,8 +13897,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -13884,8 +13955,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -13930,15 +14001,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -13974,15 +14045,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -14018,15 +14089,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -14074,15 +14145,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14118,15 +14189,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -14158,15 +14229,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -14197,15 +14268,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "204":
@@ -14230,15 +14301,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14273,15 +14344,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -14328,15 +14399,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -14369,15 +14440,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -14410,15 +14481,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14461,8 +14532,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14506,8 +14577,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14543,8 +14614,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14579,8 +14650,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only cards of this board
           explode: false
@@ -14589,7 +14660,7 @@ paths:
           schema:
             description: only cards of this board
             maxLength: 120
-            pattern: ^[A-Za-z0-9~-]*$
+            pattern: ^[A-Za-z0-9_~-]*$
             type: string
         - description: only cards of this column, by id or name; requires board
           explode: false
@@ -14597,7 +14668,7 @@ paths:
           name: column
           schema:
             description: only cards of this column, by id or name; requires board
-            maxLength: 63
+            maxLength: 64
             type: string
         - description: only cards that a trigger promoted to this bot
           explode: false
@@ -14694,8 +14765,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -14748,8 +14819,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -14789,8 +14860,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -14842,8 +14913,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -14907,8 +14978,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -14964,8 +15035,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15013,8 +15084,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15085,8 +15156,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15142,8 +15213,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15189,8 +15260,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15246,8 +15317,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15302,8 +15373,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15368,8 +15439,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15433,8 +15504,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15490,8 +15561,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15536,8 +15607,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15576,8 +15647,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15633,8 +15704,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), an application's key (key:T-17), or the card's id; percent-encoded, and a comma may replace each slash
           in: path
@@ -15690,8 +15761,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -15726,8 +15797,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: whose people and labels are meant; by default, any board's
           explode: false
@@ -15735,8 +15806,8 @@ paths:
           name: board
           schema:
             description: whose people and labels are meant; by default, any board's
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: a person's id; may be repeated
           explode: true
@@ -15800,8 +15871,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only effects in this state
           explode: false
@@ -15959,8 +16030,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -16005,8 +16076,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -16043,8 +16114,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: bulk
@@ -16082,8 +16153,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: bulk
@@ -16126,8 +16197,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: bulk
@@ -16164,8 +16235,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only this cause
           explode: false
@@ -16248,8 +16319,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -16280,8 +16351,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: only effects of a trigger with this name
           explode: false
@@ -16360,8 +16431,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16410,8 +16481,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16456,8 +16527,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16501,8 +16572,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16555,8 +16626,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16600,8 +16671,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16645,8 +16716,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16691,8 +16762,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
           in: path
@@ -16736,8 +16807,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: desc starts with the newest
           explode: false
@@ -16797,8 +16868,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -16833,8 +16904,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: begin after this event (seq); without it, with the next one
           explode: false
@@ -16882,8 +16953,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: seq
@@ -16921,8 +16992,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -16956,8 +17027,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -16987,8 +17058,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17019,8 +17090,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17055,8 +17126,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -17111,8 +17182,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17156,15 +17227,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -17199,15 +17270,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17241,15 +17312,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -17296,15 +17367,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17344,15 +17415,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "send no requests to the tracker: report only what has arrived, and the progress of the import"
           explode: false
@@ -17389,15 +17460,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17427,15 +17498,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -17481,15 +17552,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -17521,15 +17592,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -17561,8 +17632,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: add whole questions, the texts that releases approve, and assignees to the first 300 items
           explode: false
@@ -17607,8 +17678,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17638,8 +17709,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "204":
@@ -17663,8 +17734,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17698,8 +17769,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17730,8 +17801,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the next of the previous response. Send the same body again
           explode: false
@@ -17783,15 +17854,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17825,15 +17896,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17867,8 +17938,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -17902,8 +17973,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -17934,8 +18005,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -17990,8 +18061,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -18035,15 +18106,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18078,15 +18149,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -18120,15 +18191,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18175,15 +18246,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18229,15 +18300,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18283,8 +18354,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the length of the period, which ends now
           explode: false
@@ -18323,8 +18394,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -18354,8 +18425,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -18413,8 +18484,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -18444,8 +18515,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -18500,8 +18571,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -18557,8 +18628,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -18603,8 +18674,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "only events of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"
           explode: false
@@ -18713,15 +18784,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18757,15 +18828,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -18800,15 +18871,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18856,15 +18927,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: list up to 10,000 cards
           explode: false
@@ -18902,15 +18973,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -18957,15 +19028,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: "only events of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"
           explode: false
@@ -19073,15 +19144,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -19128,15 +19199,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -19198,15 +19269,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -19241,15 +19312,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":
@@ -19280,15 +19351,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -19331,15 +19402,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       requestBody:
         content:
@@ -19374,15 +19445,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
           explode: false
@@ -19426,15 +19497,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the next of the previous response. The period stays that of the first call, and the other fields must be the same
           explode: false
@@ -19479,15 +19550,15 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - in: path
           name: name
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -19535,8 +19606,8 @@ paths:
           name: tenant
           required: true
           schema:
-            maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]*$
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
             type: string
       responses:
         "200":

@@ -184,7 +184,7 @@ func (s *Source) ExpectCards(texts ...string) {
 func (s *Source) mayBeDeclared(text string) bool {
 	if _, name, _ := tracker.ParseCard(text); name.Number != 0 {
 		board := text[:strings.LastIndexByte(text, '-')]
-		return tracker.ValidName(board) && s.Board(board).IsDeclared()
+		return tracker.ValidID(board) && s.Board(board).IsDeclared()
 	}
 	return (&tracker.BoardEvent{CardID: text}).OfKeyedCard()
 }

@@ -159,7 +159,7 @@ func (t *effectTenant) effectPath(id, verb string) (string, error) {
 		// As a bot gets it, with the tenant.
 		var rest string
 		tenantID, rest, _ = strings.Cut(id, "/")
-		if !tracker.ValidName(tenantID) || !strings.ContainsAny(rest, "|>!") {
+		if !tracker.ValidID(tenantID) || !strings.ContainsAny(rest, "|>!") {
 			return "", fmt.Errorf("%s: is not a launch id, such as 12/ship, or a card, such as work-7: `triggerd launches ls` lists them", id)
 		}
 	}

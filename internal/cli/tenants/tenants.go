@@ -66,8 +66,8 @@ func (c *oneTenant) with(ctx context.Context, std output.Streams, do func(*call.
 }
 
 func checkTenantID(id string) error {
-	if !tracker.ValidName(id) {
-		return tracker.Fieldf("the tenant's id", "must match [a-z0-9][a-z0-9-]{0,62}")
+	if !tracker.ValidID(id) {
+		return tracker.Fieldf("the tenant's id", "must match %s", tracker.IDForm)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (f memberLimitsFlag) limits() (*trigger.MemberLimits, error) {
 }
 
 type tenantsCreateCmd struct {
-	ID   string `arg:"" help:"Its id, which never changes: lower case letters, digits and hyphens."`
+	ID   string `arg:"" help:"Its id, which never changes: up to 64 letters, digits, underscores and hyphens."`
 	Name string `env:"-" help:"Its display name; by default its id." placeholder:"NAME"`
 	memberLimitsFlag
 	call.OutputFlag

@@ -198,7 +198,7 @@ func (h *Handler) hook(ctx context.Context, tenantID, name string) (*trigger.Hoo
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	tenantID, hookID := r.PathValue("tenant"), r.PathValue("hook")
 	d := &Request{Header: r.Header, MayCall: h.Wake == nil, Log: h.Logger.With().Str("tenant", tenantID).Str("hook", hookID).Logger()}
-	if !tracker.ValidName(tenantID) || !tracker.ValidName(hookID) {
+	if !tracker.ValidID(tenantID) || !tracker.ValidName(hookID) {
 		httpcall.WriteProblem(w, http.StatusNotFound, httpcall.NotFound)
 		return
 	}

@@ -38,6 +38,24 @@ func (r *Tenant) warnOfUnlisted(w *warnings, s *trigger.Subscription) {
 	}
 }
 
+// warnOfSeveralAssignees warns of an action that assigns several people, if one of the trigger's boards allows only one.
+func (r *Tenant) warnOfSeveralAssignees(w *warnings, s *trigger.Subscription) {
+	for path, a := range s.Actions() {
+		if len(a.Assign) > 1 && r.seesOneAssignee(s) {
+			w.add(path+".assign", "on a board whose cards have only one assignee, only the last of these people is assigned")
+		}
+	}
+}
+
+func (r *Tenant) seesOneAssignee(s *trigger.Subscription) bool {
+	for _, b := range r.Boards {
+		if b.HasOneAssignee() && (s.On.BoardID == "" || s.On.BoardID == b.ID) {
+			return true
+		}
+	}
+	return false
+}
+
 // listedFields are the fields of `when` that can have ids of people or labels.
 var listedFields = []string{"card.labels", "event.before.labels", "card.assignees", "event.before.assignees", "actor.id", "event.added", "event.removed"}
 

@@ -92,6 +92,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfPeople(&w, s)
 	r.warnOfUnlisted(&w, s)
 	r.warnOfUnlistedLiterals(&w, s)
+	r.warnOfSeveralAssignees(&w, s)
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
 	r.warnOfIdle(&w, s)

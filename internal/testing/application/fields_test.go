@@ -170,7 +170,7 @@ func TestOnADeclaredBoardAMoveMatchesOnlyIDs(t *testing.T) {
 		w.call("POST board-changes", `{"board": "work", "version": 1, "columns": [{"id": "todo"}, {"id": "doing", "name": "Review"}]}`)
 		w.sendFields(2, `"comment": "After the takeover"`)
 		assert.Equal(t, "review", w.sendFields(3, `"move": "review"`).Column)
-		w.rejects("POST card-changes", `{"key": "T-1", "version": 4, "move": "Review"}`, "move")
+		w.rejects("POST card-changes", `{"key": "T-1", "version": 4, "move": "In review"}`, "move")
 		w.sendFields(4, `"board": "side", "move": "Ready"`)
 		w.sendFields(5, `"comment": "On an ordinary board"`)
 		time.Sleep(moment)
@@ -222,6 +222,10 @@ func TestTheFieldsOfAChange(t *testing.T) {
 			`"import": ` + inTodo + `}, "locked": true`:     "locked",
 			`"delete": true, "display_name": "NW-1"`:        "display_name",
 			`"delete": true, "remove_due": true`:            "remove_due",
+			`"delete": true, "refusal": true`:               "refusal",
+			`"create": ` + inTodo + `}, "refusal": true`:    "refusal",
+			`"at": "2027-03-31 09:30"`:                      "at",
+			`"board": "my board"`:                           "board",
 		} {
 			w.rejects("POST card-changes", `{"key": "T-1", "version": 6, `+fields+`}`, field)
 		}

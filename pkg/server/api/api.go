@@ -149,7 +149,7 @@ func (a *API) routes() {
 // TenantInput is the tenant in a path. It is exported because huma ignores embedded
 // types that are not.
 type TenantInput struct {
-	Tenant string `path:"tenant" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"` // compiled for each operation, which is slow with {0,62}
+	Tenant string `path:"tenant" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$"` // compiled for each operation, which is slow with {1,64}
 }
 
 // one is a response that has only a body.

@@ -51,7 +51,7 @@ func (a *API) registerApply(api *routeTable) {
 	single.waiting = appliesWaitingMax
 	bounded := func(o *huma.Operation) { o.MaxBodyBytes = applyBodyMaxBytes; single.apply(o) }
 	onPost(api, "/v1/apply", func(ctx context.Context, in *struct {
-		FirstTenant string `query:"first_tenant" maxLength:"63" doc:"the tenant that top-level lists create if there is none yet; home by default"`
+		FirstTenant string `query:"first_tenant" maxLength:"64" doc:"the tenant that top-level lists create if there is none yet; home by default"`
 		Body        ApplyBody
 	},
 	) (*one[apply.Result], error) {

@@ -21,7 +21,7 @@ type Assignee struct {
 
 type assigneesInput struct {
 	TenantInput
-	Board string `query:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"read only this board's cards"`
+	Board string `query:"board" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"read only this board's cards"`
 	After string `query:"after" maxLength:"1500" pattern:"^[A-Za-z0-9_-]*$" doc:"the field next of the previous page"`
 	Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 }

@@ -233,11 +233,13 @@ func TestAuditStoresNoTokenFromAPath(t *testing.T) {
 		got := b.write(t, admin, call{method: http.MethodPost, path: "/v1/tokens/" + text + "/revoke"})
 		require.Equal(t, 422, got.Status)
 		require.Contains(t, got.Body, "not its secret value")
-		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodDelete, path: "/v1/tenants/" + text + "/cards/c1"}).Status)
+		require.Equal(t, 404, b.write(t, admin, call{method: http.MethodDelete, path: "/v1/tenants/" + text + "/cards/c1"}).Status, "it has the form of an id")
+		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodDelete, path: "/v1/tenants/" + text + "=/cards/c1"}).Status)
 	}
-	for tenant, path := range map[string]string{"": "/v1/tokens/***/revoke", "***": "/v1/tenants/***/cards/c1"} {
+	for tenant, path := range map[string]string{"": "/v1/tokens/***/revoke", "***=": "/v1/tenants/***=/cards/c1"} {
 		for _, e := range b.entries(t, tenant, 2) {
 			require.Equal(t, path, e.Path)
 		}
 	}
+	b.entries(t, admin, 0)
 }

@@ -20,7 +20,7 @@ import (
 // every call, so a revocation takes effect immediately on every replica.
 func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
-		refuse := func(status int, detail string) { _ = huma.WriteErr(api, ctx, status, detail) }
+		refuse := func(status int, detail string, errs ...error) { _ = huma.WriteErr(api, ctx, status, detail, errs...) }
 		storeFailed := func(err error) {
 			if callerLeft := errors.Is(ctx.Context().Err(), context.Canceled); !callerLeft {
 				a.Logger.Warn().Err(err).Msg("API: a token could not be looked up")
@@ -48,6 +48,10 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			} else if status != 0 {
 				a.refused.Info().Str("address", httpcall.Host(ctx.RemoteAddr())).Str("token", token.ID).Str("operation", ctx.Operation().OperationID).
 					Int("status", status).Msg("API: a call was denied for its token")
+				if status == http.StatusConflict { // authorize has no other conflict
+					refuse(status, why, codeTenantDeleting)
+					return
+				}
 				refuse(status, why)
 			} else {
 				if ctx.Operation().Metadata["long_lived"] == true {
@@ -177,7 +181,7 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 	switch tenant := ctx.Param("tenant"); {
 	case token.Role != trigger.RoleAdmin && token.TenantID != tenant:
 		return http.StatusNotFound, NotFound, nil
-	case token.Role == trigger.RoleAdmin && tracker.ValidName(tenant):
+	case token.Role == trigger.RoleAdmin && tracker.ValidID(tenant):
 		// An admin who misspells a tenant must get an error, not empty lists.
 		got, err := a.Store.Tenants().Get(ctx.Context(), "", tenant)
 		switch {

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // boardChangeWait is the timeout of a board change, which may have to end or start the timers of all its cards.
@@ -41,7 +42,7 @@ func (boardChangeBody) Schema(r huma.Registry) *huma.Schema {
 		names = append(names, entry["name"])
 	}
 	acceptIntegers(ids...)
-	acceptAnyText(names...)
+	acceptNames(names...)
 	return ref
 }
 
@@ -50,6 +51,8 @@ type boardChangeResult struct {
 	Board     string `json:"board"`
 	Version   int64  `json:"version" doc:"the change's version"`
 	Duplicate bool   `json:"duplicate" doc:"the board already had this version or a higher one, so nothing has changed"`
+
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"what triggerd has ignored of the board's latest change"`
 }
 
 type boardChangeInput struct {
@@ -83,5 +86,6 @@ func (a *API) applyBoardChange(ctx context.Context, in *boardChangeInput) (*one[
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
-	return &one[boardChangeResult]{boardChangeResult{Board: change.Board, Version: change.Version, Duplicate: !changed.Written}}, nil
+	result := boardChangeResult{Board: change.Board, Version: change.Version, Duplicate: !changed.Written, Warnings: boardWarnings(changed.Board)}
+	return &one[boardChangeResult]{result}, nil
 }

@@ -3,12 +3,16 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // Board is a board.
@@ -30,6 +34,20 @@ type BoardStatus struct {
 	CardURL        string           `json:"card_url,omitempty" doc:"the address of a card in the application"`
 	Retired        bool             `json:"retired,omitempty" doc:"the application has deleted the board. Lists omit it"`
 	RetiredColumns []tracker.Column `json:"retired_columns,omitempty" doc:"the columns that the application has removed, and that still have cards; omitted in lists"`
+
+	OneAssignee bool            `json:"one_assignee,omitempty" doc:"a card has at most one assignee"`
+	TimeZone    string          `json:"time_zone,omitempty" doc:"the zone that a new trigger without a zone takes"`
+	Warnings    []match.Warning `json:"warnings,omitempty" doc:"what triggerd has ignored of the latest board change"`
+}
+
+// TransformSchema implements huma.SchemaTransformer. A declared board and its columns have an application's ids.
+// Saving another board checks its names.
+func (Board) TransformSchema(r huma.Registry, s *huma.Schema) *huma.Schema {
+	for _, id := range []*huma.Schema{s.Properties["name"], resolve(r, s.Properties["columns"].Items).Properties["id"]} {
+		id.Pattern = "^" + tracker.IDForm + "$"
+		id.PrecomputeMessages()
+	}
+	return s
 }
 
 func newBoard(b *tracker.Board) Board {
@@ -41,8 +59,20 @@ func newBoard(b *tracker.Board) Board {
 		out.Title = d.Title
 		out.CardURL = d.CardURL
 		out.Retired = d.Retired
+		out.OneAssignee = d.OneAssignee
+		out.TimeZone = d.TimeZone
+		out.Warnings = boardWarnings(b)
 	}
 	return out
+}
+
+// boardWarnings returns what was ignored of a declared board's latest change.
+func boardWarnings(b *tracker.Board) []match.Warning {
+	if b.Declared.UnknownTimeZone == "" {
+		return nil
+	}
+	message := fmt.Sprintf("%q is no time zone, and is ignored: send a name from the IANA database, such as America/New_York", b.Declared.UnknownTimeZone)
+	return []match.Warning{{Field: "time_zone", Message: message}}
 }
 
 func (a *API) addRetiredColumns(ctx context.Context, b *tracker.Board, body *Board) (err error) {

@@ -54,7 +54,7 @@ func (a *API) registerBoardView(api *routeTable) {
 		Sums   bool     `query:"sums" doc:"with cards: count the board's launches too"`
 		Text   string   `query:"text" maxLength:"255" doc:"only cards with this text in the title, up to 200; case is ignored"`
 		Search string   `query:"search" maxLength:"255" doc:"only cards with each of these words in the title, the name, a label or an assignee, up to 200; case is ignored"`
-		Long   string   `query:"long" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"a column for which up to 1000 cards are shown instead of 100"`
+		Long   string   `query:"long" maxLength:"64" pattern:"^[A-Za-z0-9_-]*$" doc:"a column for which up to 1000 cards are shown instead of 100"`
 	},
 	) (*one[BoardView], error) {
 		v, err := a.explainer.BoardView(ctx, ops.BoardViewParams{TenantID: in.Tenant, BoardID: in.Name, Text: in.Text, Search: in.Search, Long: in.Long, CardIDs: in.Cards, Sums: in.Sums})

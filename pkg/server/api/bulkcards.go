@@ -26,8 +26,8 @@ type BulkCards struct {
 // BulkMoveBody describes a move of several cards to one column.
 type BulkMoveBody struct {
 	BulkCards
-	Board  string `json:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the board that all of the cards are on"`
-	Column string `json:"column" minLength:"1" maxLength:"63" doc:"the column's id or name"`
+	Board  string `json:"board" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"the board that all of the cards are on"`
+	Column string `json:"column" minLength:"1" maxLength:"64" doc:"the column's id or name"`
 	At     string `json:"at,omitempty" enum:"top,bottom" doc:"which end of the column the cards go to, in request order. By default cards that are already in the column keep their positions, and the others go to the bottom"`
 }
 

@@ -146,7 +146,7 @@ func (a *API) place(ctx context.Context, tenantID string, p *PlaceBody) (place b
 
 // MoveBody is the column and the place that a card moves to.
 type MoveBody struct {
-	Column string `json:"column" minLength:"1" maxLength:"63" doc:"a column of the card's board, by id or name"`
+	Column string `json:"column" minLength:"1" maxLength:"64" doc:"a column of the card's board, by id or name"`
 	PlaceBody
 }
 
@@ -291,7 +291,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 		if err := in.Body.check(); err != nil {
 			return nil, a.fail(inBody(err))
 		}
-		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, editing(tracker.Edit{Assign: texts[string](in.Body.Add), Unassign: texts[string](in.Body.Remove)}))
+		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.assigning(&in.Body))
 	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody, reportsBoardOnly)
 
 	onDelete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
@@ -346,6 +346,22 @@ func (a *API) labeling(b *NamesBody) edit {
 				return nil, err
 			}
 			change = boards[card.BoardID].WithGroups(change)
+		}
+		return change.Apply(card)
+	}
+}
+
+// assigning returns the edit that adds and removes the names as assignees. On a board with one assignee, an added
+// name replaces the former one.
+func (a *API) assigning(b *NamesBody) edit {
+	return func(ctx context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
+		change := tracker.Edit{Assign: texts[string](b.Add), Unassign: texts[string](b.Remove)}
+		if card.AppKey != "" && len(change.Assign) > 0 {
+			boards, err := declared.ReadBoards(ctx, a.Store.Boards(), card.TenantID, card.BoardID)
+			if err != nil {
+				return nil, err
+			}
+			change = boards[card.BoardID].WithOneAssignee(change, card)
 		}
 		return change.Apply(card)
 	}

@@ -109,8 +109,8 @@ type ListedCard struct {
 
 // CardBody is a card to create.
 type CardBody struct {
-	Board     string     `json:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"`
-	Column    string     `json:"column" minLength:"1" maxLength:"63" doc:"the column's id or name"`
+	Board     string     `json:"board" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$"`
+	Column    string     `json:"column" minLength:"1" maxLength:"64" doc:"the column's id or name"`
 	Title     string     `json:"title" minLength:"1" maxLength:"1024" doc:"at most 1024 bytes"`
 	Body      string     `json:"body,omitempty" maxLength:"262144" format:"multiline" doc:"at most 256 KiB"`
 	Labels    []NameText `json:"labels,omitempty" maxItems:"100"`
@@ -135,8 +135,8 @@ func cardBody(o *huma.Operation) { o.MaxBodyBytes = 2 << 20 }
 
 // CardFilterInput selects cards.
 type CardFilterInput struct {
-	Board  string `query:"board" maxLength:"120" pattern:"^[A-Za-z0-9~-]*$" doc:"only cards of this board"`
-	Column string `query:"column" maxLength:"63" doc:"only cards of this column, by id or name; requires board"`
+	Board  string `query:"board" maxLength:"120" pattern:"^[A-Za-z0-9_~-]*$" doc:"only cards of this board"`
+	Column string `query:"column" maxLength:"64" doc:"only cards of this column, by id or name; requires board"`
 	Bot    string `query:"bot" maxLength:"120" pattern:"^[A-Za-z0-9~-]*$" doc:"only cards that a trigger promoted to this bot"`
 	Label  string `query:"label" maxLength:"255" doc:"only cards with this label; case is ignored"`
 	Text   string `query:"text" maxLength:"255" doc:"only cards with this text in the title; case is ignored"`

@@ -27,7 +27,7 @@ type ShownCard struct {
 
 type displayNamesInput struct {
 	TenantInput
-	Board  string   `query:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"whose people and labels are meant; by default, any board's"`
+	Board  string   `query:"board" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"whose people and labels are meant; by default, any board's"`
 	People []string `query:"person,explode" maxItems:"100" doc:"a person's id; may be repeated"`
 	Labels []string `query:"label,explode" maxItems:"100" doc:"a label's id; may be repeated"`
 	Cards  []string `query:"card_name,explode" maxItems:"100" doc:"a card's name or id, on any board; may be repeated"`

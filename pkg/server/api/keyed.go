@@ -30,10 +30,7 @@ func (cardChangeBody) Schema(r huma.Registry) *huma.Schema {
 	acceptIntegers(content["blocked_by"].Items, content["links"].Items)
 	acceptIntegers(change["add_labels"].Items, change["remove_labels"].Items, change["assign"].Items, change["unassign"].Items)
 	acceptIntegers(content["labels"].Items, content["assignees"].Items, state["labels"].Items, state["assignees"].Items)
-	for _, name := range []*huma.Schema{change["display_name"], content["display_name"]} {
-		acceptIntegers(name)
-		name.Extensions = map[string]any{replacesInvalid: true}
-	}
+	acceptNames(change["display_name"], content["display_name"])
 	for _, due := range []*huma.Schema{change["due"], content["due"], state["due"]} {
 		due.Nullable = true
 	}
@@ -47,6 +44,15 @@ func acceptAnyText(texts ...*huma.Schema) {
 		text.MaxLength = new(changejson.MaxBytes)
 		text.Extensions = map[string]any{replacesInvalid: true}
 		text.PrecomputeMessages()
+	}
+}
+
+// acceptNames lets display names be integers, or strings of any length and with any characters.
+func acceptNames(names ...*huma.Schema) {
+	acceptIntegers(names...)
+	for _, name := range names {
+		name.MaxLength = new(changejson.MaxBytes)
+		name.Extensions = map[string]any{replacesInvalid: true}
 	}
 }
 
@@ -103,8 +109,7 @@ func (a *API) applyCardChange(ctx context.Context, in *cardChangeInput) (*one[ca
 
 // versionProblem is the response to a card's or a board's change with a wrong version.
 func versionProblem(version *trigger.VersionError) *Problem {
-	problem := newProblem(http.StatusConflict, version.Error())
-	problem.Code = version.Code()
+	problem := newProblem(http.StatusConflict, version.Error(), problemCode(version.Code()))
 	problem.ExpectedVersion = version.Expected
 	return problem
 }

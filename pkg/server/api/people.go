@@ -22,11 +22,11 @@ type Person struct {
 // PersonBody names whose access to revoke.
 type PersonBody struct {
 	Name   string `json:"name" minLength:"1" maxLength:"100"`
-	Tenant string `json:"tenant,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"only the tokens that give access to this tenant, including an admin's"`
+	Tenant string `json:"tenant,omitempty" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"only the tokens that give access to this tenant, including an admin's"`
 }
 
 type peopleInput struct {
-	Tenant string `query:"tenant" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"only the tokens that give access to this tenant, including an admin's"`
+	Tenant string `query:"tenant" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"only the tokens that give access to this tenant, including an admin's"`
 	Role   string `query:"role" enum:"member" doc:"only members. An editor has to give this and the tenant"`
 	After  string `query:"after" maxLength:"600" pattern:"^[A-Za-z0-9_-]*$" doc:"the field next of the previous page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"50"`

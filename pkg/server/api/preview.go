@@ -11,7 +11,7 @@ import (
 // PreviewBody is a change of a card: a column, or labels. Without both it stands for a move to each
 // column of the board.
 type PreviewBody struct {
-	Column string `json:"column,omitempty" maxLength:"63" doc:"a column of the card's board, by id or name; its current column means a reorder"`
+	Column string `json:"column,omitempty" maxLength:"64" doc:"a column of the card's board, by id or name; its current column means a reorder"`
 	NamesBody
 }
 

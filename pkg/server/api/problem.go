@@ -25,7 +25,7 @@ type Problem struct {
 	Status int            `json:"status"`
 	Detail string         `json:"detail,omitempty"`
 	Errors []ProblemField `json:"errors,omitempty"`
-	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks"`
+	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time"`
 
 	ExpectedVersion int64 `json:"expected_version,omitempty" doc:"the next version of a keyed card, if a change had another"`
 }
@@ -62,8 +62,21 @@ func (p *Problem) GetHeaders() http.Header {
 	return nil
 }
 
+// problemCode is a Problem's Code. It is an error, because huma passes nothing else to newProblem.
+type problemCode string
+
+func (c problemCode) Error() string { return string(c) }
+
+const (
+	codeTenantDeleting problemCode = "tenant_deleting"
+	codeConflict       problemCode = "conflict"
+)
+
 func newProblem(status int, detail string, errs ...error) *Problem {
 	p := &Problem{Title: http.StatusText(status), Status: status, Detail: detail}
+	if code, ok := errors.AsType[problemCode](errors.Join(errs...)); ok {
+		p.Code = string(code)
+	}
 	for _, f := range fieldErrors(errs) {
 		p.Errors = append(p.Errors, ProblemField{Field: f.Field, Message: f.Want, Code: f.Code})
 	}
@@ -166,7 +179,7 @@ func (a *API) fail(err error) error {
 	case errors.As(err, &refused):
 		return huma.Error409Conflict(refused.Why)
 	case errors.Is(err, tracker.ErrConflict):
-		return huma.Error409Conflict("it was changed concurrently: read it again and retry")
+		return huma.Error409Conflict("it was changed concurrently: read it again and retry", codeConflict)
 	case errors.As(err, &field):
 		return huma.Error422UnprocessableEntity(invalid, field)
 	}

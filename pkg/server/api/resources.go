@@ -26,14 +26,22 @@ type Status struct {
 // ResourceInput is a board, bot, hook, subscription or projection in a path.
 type ResourceInput struct {
 	TenantInput
-	Name string `path:"name" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"`
+	Name string `path:"name" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$"`
 }
 
 // idOf returns the id of the resource that a field names, by name or by id. The id also finds
 // what belongs to a resource that was deleted.
 func idOf[T any](ctx context.Context, table trigger.Table[T], tenantID, field, name string) (string, error) {
-	name = strings.ToLower(name) // no name has a capital letter
-	if tenantID == "" {          // a filter for all tenants keeps the name
+	if tenantID != "" && name != strings.ToLower(name) { // a declared board's id may have capitals, and an exact match wins
+		switch v, err := table.Get(ctx, tenantID, name); {
+		case err == nil:
+			return trigger.KeyOf(v).ID, nil
+		case !errors.Is(err, tracker.ErrNotFound):
+			return "", err
+		}
+	}
+	name = strings.ToLower(name)
+	if tenantID == "" { // a filter for all tenants keeps the name
 		return name, nil
 	}
 	if tracker.NameOf(name) != name || name == "" {

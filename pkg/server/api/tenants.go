@@ -12,6 +12,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -56,15 +57,15 @@ func whileDeleting(o *huma.Operation) { mark(o, "while_deleting", true) }
 
 // NewTenantBody is a tenant to create.
 type NewTenantBody struct {
-	ID   string `json:"id" minLength:"1" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
-	Name string `json:"name" minLength:"1" maxLength:"200"`
+	ID   string `json:"id" minLength:"1" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$"`
+	Name string `json:"name" minLength:"1" maxLength:"4000" doc:"the display name, which is cut at 200 characters"`
 
 	MemberLimits trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"limits for the tenant's members; a missing field has the server's default"`
 }
 
 // TenantBody has the fields of a tenant that can change.
 type TenantBody struct {
-	Name   string `json:"name,omitempty" minLength:"1" maxLength:"200" doc:"required, unless the body has only member_limits"`
+	Name   string `json:"name,omitempty" minLength:"1" maxLength:"4000" doc:"the display name, which is cut at 200 characters; required, unless the body has only member_limits"`
 	PerDay int    `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); by default there is no limit"`
 
 	MemberLimits *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
@@ -77,7 +78,7 @@ func (b *TenantBody) onlyMemberLimits() bool {
 
 func (a *API) registerTenants(api *routeTable) {
 	onGet(api, "/v1/tenants", func(ctx context.Context, in *struct {
-		After string `query:"after" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"only tenants with ids after this"`
+		After string `query:"after" maxLength:"64" pattern:"^[A-Za-z0-9_-]*$" doc:"only tenants with ids after this"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 	},
 	) (*one[Page[ops.TenantStatus]], error) {
@@ -112,7 +113,7 @@ func (a *API) registerTenants(api *routeTable) {
 
 	onPost(api, "/v1/tenants", func(ctx context.Context, in *struct{ Body NewTenantBody }) (*made[TenantView], error) {
 		_, again := newID(ctx)
-		t := &trigger.Tenant{ID: in.Body.ID, Name: in.Body.Name, MemberLimits: in.Body.MemberLimits, Revision: 1, UpdatedAt: a.Store.Now()}
+		t := &trigger.Tenant{ID: in.Body.ID, Name: display.TenantName(in.Body.Name), MemberLimits: in.Body.MemberLimits, Revision: 1, UpdatedAt: a.Store.Now()}
 		err := a.Store.Tenants().Save(ctx, t)
 		if errors.Is(err, tracker.ErrConflict) {
 			have, gerr := a.Store.Tenants().Get(ctx, "", in.Body.ID)
@@ -140,7 +141,8 @@ func (a *API) registerTenants(api *routeTable) {
 		}
 		t, err := a.tenantChange(ctx, in.Tenant, &in.MatchInput, true, func(t *trigger.Tenant) {
 			if !in.Body.onlyMemberLimits() {
-				t.Name, t.LaunchesPerDay = in.Body.Name, in.Body.PerDay
+				t.Name = display.TenantName(in.Body.Name)
+				t.LaunchesPerDay = in.Body.PerDay
 			}
 			if in.Body.MemberLimits != nil {
 				t.MemberLimits = *in.Body.MemberLimits

@@ -65,7 +65,7 @@ func NewToken(t *trigger.Token, now time.Time) Token {
 type NewTokenBody struct {
 	Name   string `json:"name" minLength:"1" maxLength:"100" doc:"what the token is for"`
 	Role   string `json:"role" enum:"admin,editor,member,viewer,bot"`
-	Tenant string `json:"tenant,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the token's tenant; required except for admins"`
+	Tenant string `json:"tenant,omitempty" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"the token's tenant; required except for admins"`
 	Bot    string `json:"bot,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the token's bot; required for the role bot"`
 	TTL    string `json:"ttl,omitempty" maxLength:"20" doc:"how long the token is valid, such as 30d; by default it does not expire"`
 

@@ -273,6 +273,10 @@ func leaves(r huma.Registry, s *huma.Schema, path []string) (out []leaf) {
 	switch s.Type {
 	case huma.TypeString:
 		out = append(out, leaf{path, s})
+	case "":
+		if s.Extensions[replacesInvalid] != nil { // a display name, which may also be an integer
+			out = append(out, leaf{path, s})
+		}
 	case huma.TypeArray:
 		out = leaves(r, s.Items, at("[0]"))
 	case huma.TypeObject:

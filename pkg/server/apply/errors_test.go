@@ -72,9 +72,9 @@ func TestParseErrors(t *testing.T) {
 		{"own tag", "rank: 10", "rank: !ten 10", []fault{{27, sub + ".rank", "whole number"}}},
 		{"no value", "rank: 10", "rank:", []fault{{27, sub + ".rank", "has no value"}}},
 		{"alias", "args: {model: large}", "args: &a {model: large}\n        when: *a", []fault{{29, sub + ".when", "an alias"}}},
-		{"tenant id", "id: acme", "id: Acme", []fault{{2, tenant + ".id", "must be a name of lower case"}}},
+		{"tenant id", "id: acme", "id: a.b", []fault{{2, tenant + ".id", "must have up to 64 letters"}}},
 		{"tenant id missing", "  - id: acme\n    name: Acme", "  - name: Acme", []fault{{2, tenant + ".id", "is required"}}},
-		{"name too long", "name: Acme", "name: " + strings.Repeat("x", 64), []fault{{3, tenant + ".name", "a length of at most 63"}}},
+		{"tenant id too long", "id: acme", "id: " + strings.Repeat("x", 65), []fault{{2, tenant + ".id", "must have up to 64 letters"}}},
 		{"name with a control character", "name: Acme", `name: "A\e[31m"`, []fault{{3, tenant + ".name", "control characters"}}},
 		{"slug too long", "name: celebrate", "name: " + strings.Repeat("x", 64), []fault{{30, "tenants[0].subscriptions[1].name", "must be a name"}}},
 		{"slug form", "name: implementer", "name: The_Bot", []fault{{10, bot + ".name", "must be a name"}}},
@@ -251,21 +251,21 @@ func TestAllErrorsAreCollectedByLine(t *testing.T) {
 	t.Parallel()
 	text := fullFile
 	for from, to := range map[string]string{
-		"rank: 10": "rank: ten", "id: acme": "id: ACME", "replay: safe": "replay: maybe", "kinds:": "kindz:", "terminal: true": "terminal: 1",
+		"rank: 10": "rank: ten", "id: acme": "id: a.b", "replay: safe": "replay: maybe", "kinds:": "kindz:", "terminal: true": "terminal: 1",
 	} {
 		text = edit(t, text, from, to)
 	}
 	_, err := Parse("triggers.yaml", []byte(text))
 	requireFaults(t, err,
-		fault{2, "tenants[0].id", "must be a name"},
+		fault{2, "tenants[0].id", "must have up to 64 letters"},
 		fault{8, "tenants[0].boards[0].columns[1].terminal", "true or false"},
 		fault{12, "tenants[0].bots[0].replay", "must be one of: safe, unsafe"},
 		fault{23, "tenants[0].subscriptions[0].on.kindz", "unknown"},
 		fault{27, "tenants[0].subscriptions[0].rank", "whole number"},
 	)
-	require.True(t, strings.HasPrefix(err.Error(), "triggers.yaml:2: tenants[0].id: must be a name of lower case letters, digits and hyphens, such as ready\n"), "%s", err)
+	require.True(t, strings.HasPrefix(err.Error(), "triggers.yaml:2: tenants[0].id: must have up to 64 letters, digits, underscores and hyphens\n"), "%s", err)
 
-	many := "tenants:\n" + strings.Repeat("  - {id: A, nam: a}\n", ErrorsShown/2) + "  - {id: A}\n"
+	many := "tenants:\n" + strings.Repeat("  - {id: a.b, nam: a}\n", ErrorsShown/2) + "  - {id: a.b}\n"
 	_, err = Parse("triggers.yaml", []byte(many))
 	require.Contains(t, err.Error(), "\n… and 1 more")
 }

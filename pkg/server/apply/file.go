@@ -39,6 +39,8 @@ type File struct {
 	topLevel *Tenant
 	// lines has the line of each field that was read, by path.
 	lines map[string]int
+	// oddLimits has the text of each limit that is no plain integer, by path.
+	oddLimits map[string]string
 	// hasGoBots is set by ParseWithGoBots.
 	hasGoBots bool
 	// skipsSecrets is set by Preview.
@@ -62,8 +64,8 @@ type (
 	}
 	// Tenant is a tenant with its resources.
 	Tenant struct {
-		ID            string                `json:"id" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
-		Name          string                `json:"name,omitempty" maxLength:"63" doc:"the display name; by default the id"`
+		ID            string                `json:"id" pattern:"^[A-Za-z0-9_-]{1,64}$"`
+		Name          string                `json:"name,omitempty" doc:"the display name, which is cut at 200 characters; by default the id"`
 		PerDay        int                   `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day"`
 		MemberLimits  *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
 		Boards        []Board               `json:"boards,omitempty" maxItems:"100"`
@@ -194,6 +196,7 @@ func Parse(name string, data []byte) (*File, error) {
 
 func parseInto(file *File, data []byte) (*File, error) {
 	file.lines = make(map[string]int)
+	file.oddLimits = make(map[string]string)
 	p := &parser{file: file, failed: make(map[string]bool)}
 	if root := p.document(data); root != nil {
 		p.read(root)

@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // takenOver is the detail of a resource that a file takes over, by its kind.
@@ -66,4 +67,18 @@ func (t *tenantPlan) planMemberLimits(tenant *trigger.Tenant) (details []string)
 	}
 	tenant.MemberLimits = *t.spec.MemberLimits
 	return details
+}
+
+// oddLimitWarnings says how each of the tenant's member_limits that is no plain integer was read.
+func (t *tenantPlan) oddLimitWarnings() (warnings []match.Warning) {
+	if t.spec.MemberLimits == nil {
+		return nil
+	}
+	for _, f := range member.LimitFields(t.spec.MemberLimits) {
+		field := "member_limits." + f.Name
+		if text, isOdd := t.file.oddLimits[t.path+"."+field]; isOdd {
+			warnings = append(warnings, match.Warning{Field: field, Message: fmt.Sprintf("YAML reads %s as %s: write a plain integer, such as 10000", text, *f.Limit)})
+		}
+	}
+	return warnings
 }

@@ -78,8 +78,8 @@ func (pl *plan) currentTenant(ctx context.Context) (string, error) {
 	if pl.Tenant != "" {
 		return pl.Tenant, nil
 	}
-	if pl.FirstTenant != "" && !tracker.ValidName(pl.FirstTenant) {
-		return "", tracker.Fieldf("first_tenant", "must match [a-z0-9][a-z0-9-]{0,62}")
+	if pl.FirstTenant != "" && !tracker.ValidID(pl.FirstTenant) {
+		return "", tracker.Fieldf("first_tenant", "must match %s", tracker.IDForm)
 	}
 	tenants, err := pl.Store.Tenants().Page(ctx, "", "", tenantsNamed+1)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -110,7 +111,7 @@ func (t *tenantPlan) planTenant(was *trigger.Tenant) {
 			t.errorf(t.path+".id", beingDeleted)
 		}
 	}
-	name := t.spec.Name
+	name := display.TenantName(t.spec.Name)
 	if name == "" {
 		name = t.spec.ID
 	}
@@ -134,6 +135,7 @@ func (t *tenantPlan) planTenant(was *trigger.Tenant) {
 	details = append(details, t.planMemberLimits(&next)...)
 	next.Name, next.LaunchesPerDay, next.Revision, next.UpdatedAt = name, perDay, next.Revision+1, t.now
 	c := t.change("tenant", t.spec.ID, t.spec.ID, was == nil, details)
+	c.Warnings = t.oddLimitWarnings()
 	note(c, was, &next)
 	t.save(c, func(ctx context.Context) error { return t.Store.Tenants().Save(ctx, &next) })
 }

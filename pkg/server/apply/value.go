@@ -8,6 +8,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"unicode"
@@ -114,6 +115,13 @@ var tags = map[string][2]string{
 	huma.TypeBoolean: {"!!bool", "true or false"}, huma.TypeInteger: {"!!int", "a whole number"}, huma.TypeNumber: {"!!float", "a number"},
 }
 
+// isPlainInteger reports whether YAML reads a number as people do. To YAML, 10.000 is 10, and 010000 is 4,096.
+func isPlainInteger(text string) bool {
+	text = strings.ReplaceAll(text, "_", "")
+	number, err := strconv.Atoi(text)
+	return err == nil && strconv.Itoa(number) == text
+}
+
 // ownSchema returns a schema for a node that may be any JSON value: the one of its own type.
 func ownSchema(n *yaml.Node) *huma.Schema {
 	for name, tag := range tags {
@@ -135,6 +143,10 @@ func (p *parser) value(n *yaml.Node, s *huma.Schema, path string) (any, bool) {
 	if s.Type == "" {
 		if n.ShortTag() == "!!null" && n.Value != "" {
 			return nil, true
+		}
+		isNumber := n.ShortTag() == "!!int" || n.ShortTag() == "!!float"
+		if isLimit := s.AnyOf != nil; isLimit && isNumber && !isPlainInteger(n.Value) {
+			p.file.oddLimits[path] = n.Value
 		}
 		s = ownSchema(n)
 	}

@@ -156,7 +156,7 @@ var (
 		Name: "board", Path: "boards", Max: tracker.BoardsMax, Table: trigger.Tables.Boards,
 		New:    func(tenantID, id string) *tracker.Board { return &tracker.Board{TenantID: tenantID, ID: id} },
 		Spec:   func(b *tracker.Board) any { return &b.BoardSpec },
-		Check:  func(_ *References, _, b *tracker.Board) []tracker.FieldError { return faults(b.Validate()) },
+		Check:  checkBoard,
 		Edited: func(b *tracker.Board, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
 		Room: func(b *tracker.Board) Room {
 			if b.IsDeclared() {
@@ -232,6 +232,7 @@ var (
 			found = append(found, refs.restrictTrigger(was, s)...)
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
+			found = append(found, refs.checkOneAssignee(was, s)...)
 			found = append(found, refs.checkNewIssues(s)...)
 			found = append(found, refs.checkMemberTrigger(s)...)
 			found = append(found, faults(refs.checkFeed(s))...)

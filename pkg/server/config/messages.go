@@ -52,6 +52,15 @@ func NewSchemas(prefix string) huma.Registry {
 	return schemas
 }
 
+// checkBoard returns what is wrong with a board, in the words of FieldError.
+func checkBoard(_ *References, _, b *tracker.Board) []tracker.FieldError {
+	found := faults(b.Validate())
+	for i, fault := range found {
+		found[i] = *FieldError(&huma.ErrorDetail{Location: fault.Field, Message: fault.Want})
+	}
+	return found
+}
+
 // FieldError returns an error of huma as one that names the field which is wrong.
 func FieldError(d *huma.ErrorDetail) *tracker.FieldError {
 	if name, ok := strings.CutSuffix(d.Message, required); ok && !strings.Contains(name, " ") {
@@ -59,6 +68,9 @@ func FieldError(d *huma.ErrorDetail) *tracker.FieldError {
 	}
 	if strings.HasPrefix(d.Message, "must match ^[a-z0-9][a-z0-9-]") {
 		return &tracker.FieldError{Field: d.Location, Want: "must be a name of lower case letters, digits and hyphens, such as ready"}
+	}
+	if characters, _, _ := strings.Cut(tracker.IDForm, "{"); d.Message == "must match ^"+characters+"+$" || d.Message == "must match ^"+tracker.IDForm+"$" {
+		return &tracker.FieldError{Field: d.Location, Want: "must have up to 64 letters, digits, underscores and hyphens"}
 	}
 	if d.Message == validation.MsgExpectedMatchAtLeastOneSchema && strings.Contains(d.Location, "member_limits.") {
 		return &tracker.FieldError{Field: d.Location, Want: member.LimitWant}

@@ -132,6 +132,8 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 	was, next := *v, reflect.ValueOf(k.Spec(v)).Elem()
 	next.Set(reflect.ValueOf(spec).Elem())
 	found = Normalize(k.Spec(v))
+	given, isTrigger := k.Spec(v).(*trigger.SubscriptionSpec)
+	namesZone := isTrigger && given.On.Zone != "" // UTC is a default, which is dropped next
 	dropDefaults(next)
 	if s, ok := any(v).(*trigger.Subscription); ok && !refs.keepsPerCard(any(&was).(*trigger.Subscription)) {
 		refs.dropDefaultLimit(&s.SubscriptionSpec)
@@ -144,6 +146,9 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 		}
 		return id
 	})
+	if s, ok := any(v).(*trigger.Subscription); ok {
+		refs.takeZone(any(&was).(*trigger.Subscription), s, namesZone)
+	}
 	return slices.Concat(found, refs.columnIDs(v), refs.checkDeclared(v), k.Check(refs, &was, v))
 }
 

@@ -50,7 +50,7 @@ func (a *Application) address(tenant string) string {
 	if !strings.Contains(a.URL, tenantMark) {
 		return a.URL
 	}
-	if tracker.ValidName(tenant) { // which needs no escaping
+	if tracker.ValidID(tenant) { // which needs no escaping
 		return strings.ReplaceAll(a.URL, tenantMark, tenant)
 	}
 	const standIn = "tenant-unknown"

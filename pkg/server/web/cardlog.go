@@ -227,6 +227,8 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return join(each(list, func(l string) label { return label{text: l} }), "and")
 	}
 	switch {
+	case len(e.Refused) > 0:
+		return phrase{wording.Refused(e.Refused) + ": ", acted(e, column)}
 	case e.Action != nil && e.Action.Undoes != "":
 		return undid(e, column)
 	case e.Action != nil, len(e.Also) > 0, e.Lock != "" && e.Kind == tracker.KindPlanningChanged:

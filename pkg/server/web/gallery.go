@@ -129,7 +129,7 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 		d.Questions = append(d.Questions, questions...)
 	}
 	if example.On.Zone != "" {
-		d.Zone = cmp.Or(d.ask(editor.Control{Name: "zone", Label: "Time zone", Hint: "UTC", List: "zones"}), "UTC")
+		d.Zone = cmp.Or(d.ask(editor.Control{Name: "zone", Label: "Time zone", Value: board.TimeZone, Hint: "UTC", List: "zones"}), "UTC")
 	}
 	d.Triggers = d.Fill(&d.Values)
 	d.chooseNames()

@@ -36,6 +36,9 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		if e.Changed != "" {
 			deed.Link = cmp.Or(c.cardLink(e.CardID), deed.Link)
 		}
+		if len(e.Refused) > 0 {
+			deed.state = state{wording.Skipped.Class, "Refused"}
+		}
 		if e.Undone != "" {
 			deed.state = state{wording.Skipped.Class, wording.Capital(e.Undone)}
 			deed.What = deedText(strings.TrimPrefix(e.Changed, e.Undone+": "), e.Write)

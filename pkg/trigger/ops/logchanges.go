@@ -105,6 +105,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 		if entry.Changed != "" && entry.Outcome == trigger.OutcomeMoveSkipped {
 			entry.Changed += ", but " + entry.Short
 		}
+		entry.markRefused(events)
 		entry.markUndone(events)
 	}
 	return x.addWrites(ctx, tenantID, ofIssues)

@@ -54,6 +54,7 @@ type TimelineEntry struct {
 	Action      *tracker.ActionRef `json:"action,omitempty" doc:"the action that made the change"`
 	Also        []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the edit or the action made"`
 	PullRequest bool               `json:"pull_request,omitempty" doc:"the change created the card of a pull request"`
+	Refused     []string           `json:"refused,omitempty" doc:"the fields of a result that the application didn't store, and has taken back with this change"`
 	// Title is the card's new title, if the change gave it one.
 	Title   string            `json:"title,omitempty"`
 	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
@@ -318,6 +319,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		out.Board = tracker.NameOf(e.BoardID)
 	}
 	out.Action = e.Action
+	out.Refused = e.Refused
 	out.Lock = wording.NewLock(&e.BoardEvent)
 	out.Write = t.writes[e]
 	for _, other := range e.Also() {

@@ -338,8 +338,8 @@ type TenantFlag struct {
 
 // CheckTenant checks the form of the id in --tenant.
 func CheckTenant(id string) error {
-	if !tracker.ValidName(id) {
-		return tracker.Fieldf("--tenant", "must match [a-z0-9][a-z0-9-]{0,62}")
+	if !tracker.ValidID(id) {
+		return tracker.Fieldf("--tenant", "must match %s", tracker.IDForm)
 	}
 	return nil
 }

@@ -34,7 +34,12 @@ var (
 	BoardResource = Resource{
 		"board", "boards", "boards",
 		view.BoardColumns,
-		[]output.Column{{Head: "RETIRED COLUMNS", Show: view.RetiredColumns}, {Head: "CARD URL", Path: "status.card_url"}},
+		[]output.Column{
+			{Head: "RETIRED COLUMNS", Show: view.RetiredColumns},
+			{Head: "CARD URL", Path: "status.card_url"},
+			{Head: "ONE ASSIGNEE", Path: "status.one_assignee"},
+			{Head: "TIME ZONE", Path: "status.time_zone"},
+		},
 		nil,
 	}
 	BotResource = Resource{

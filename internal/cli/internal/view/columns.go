@@ -154,6 +154,9 @@ func changeOf(i output.Item) string {
 			parts = append(parts, of[1]+output.Cell("", name))
 		}
 	}
+	if refused := output.ItemAs[tracker.BoardEvent](i).Refused; len(refused) > 0 {
+		parts = slices.Insert(parts, 0, wording.Refused(refused))
+	}
 	return strings.Join(parts, ", ")
 }
 

@@ -59,6 +59,8 @@ type Draft struct {
 	IdleAdded bool `json:"idle_added"`
 	// Zoned says that the time zone is decided, so that the visitor's own does not replace it.
 	Zoned bool `json:"zoned"`
+	// OwnZone says that the stored trigger or the visitor has chosen the zone, so that the board's does not replace it.
+	OwnZone bool `json:"own_zone,omitempty"`
 	// Reshaped says that another event or board was chosen, so columns may be of another board.
 	Reshaped bool `json:"reshaped"`
 	// OpenSuggested says that the editor has added the line "it is open", which the visitor may have removed since.
@@ -95,6 +97,7 @@ func DraftFrom(s trigger.SubscriptionSpec) Draft {
 	}
 	d.Idles = s.Idle != ""
 	d.Zoned = s.Type().Scheduled() || s.SetsDue()
+	d.OwnZone = d.Zoned
 	if d.Event != EventCustom {
 		d.Chosen.Kinds = nil
 	}
@@ -173,6 +176,7 @@ func (b *Builder) apply() {
 		*list = d.entries(*list)
 	}
 	d.resolve = b.resolve
+	b.offerZone()
 	b.resolveAll(conditionNames(s))
 	s.When = d.when()
 	b.applyEvent()

@@ -108,7 +108,7 @@ func (v *Vocabulary) namesOn(board string) display.Names {
 func storedForm(b *api.Board) *tracker.Board {
 	board := &tracker.Board{ID: b.Name, BoardSpec: b.BoardSpec}
 	if b.Declared {
-		board.Declared = &tracker.Declaration{Title: b.Title}
+		board.Declared = &tracker.Declaration{Title: b.Title, TimeZone: b.TimeZone}
 	}
 	return board
 }

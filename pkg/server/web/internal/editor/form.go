@@ -147,6 +147,7 @@ func (b *Builder) fill(edited url.Values) (wrong []client.Field) {
 			*text = edited.Get(name)
 		}
 	}
+	d.OwnZone = d.OwnZone || edited.Has("on.zone")
 	if edited.Has("digest") {
 		d.Digest = edited.Get("digest") != ""
 	}

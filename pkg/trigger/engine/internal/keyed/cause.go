@@ -45,7 +45,7 @@ func (x *application) attribute(ctx context.Context, event *tracker.BoardEvent, 
 		return nil
 	}
 	rows.Attribute(event, row, event.Actor)
-	if event.Actor != itself { // an action's event would fire triggers for an import's differences
+	if event.Actor != itself { // an import is no action
 		event.Action = &tracker.ActionRef{Effect: row.ID, Launch: row.ID}
 	}
 	if err := x.inheritAuthor(ctx, event); err != nil {

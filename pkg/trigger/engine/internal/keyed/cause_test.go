@@ -110,6 +110,7 @@ func TestCause_ASweepSkipsTheCardsThatItHasLedTo(t *testing.T) {
 		w.apply(tracker.CardChange{Key: "first", Version: 1, Actor: "u", Create: in("todo")})
 		keys := w.createCardsFor(3*time.Hour, createsInTodo)
 		require.Len(t, keys, 3, "one card for each sweep")
+		assert.Len(t, w.Rows(t, tenant), 3, "a skipped card gets no row")
 		w.launchedWithin(0)
 
 		w.apply(tracker.CardChange{Key: keys[0], Version: 2, Actor: "u", Move: "ready"})

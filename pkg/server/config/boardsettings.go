@@ -1,0 +1,56 @@
+package config
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// This file applies a declared board's time_zone and one_assignee to a trigger that is saved.
+
+// takeZone gives a trigger its board's time zone when the trigger first needs a zone, and names none. The trigger then
+// keeps that zone, so that applying its file again changes nothing.
+func (r *References) takeZone(was, s *trigger.Subscription, namesZone bool) {
+	switch {
+	case !usesZone(s):
+		s.ZoneFromBoard = false
+	case namesZone:
+		s.ZoneFromBoard = was.ZoneFromBoard && s.On.Zone == was.On.Zone
+	case was.ZoneFromBoard:
+		s.On.Zone = was.On.Zone
+	case !usesZone(was):
+		if zone := declared.Zone(r.boardsOf(s)); zone != "" && zone != "UTC" {
+			s.On.Zone = zone
+			s.ZoneFromBoard = true
+		}
+	}
+}
+
+func usesZone(s *trigger.Subscription) bool { return s.Type().Scheduled() || s.SetsDue() }
+
+// boardsOf returns a trigger's board, or all boards if the trigger names none. It leaves out the retired ones.
+func (r *References) boardsOf(s *trigger.Subscription) []*tracker.Board {
+	return slices.DeleteFunc(slices.Collect(maps.Values(r.Boards)), func(b *tracker.Board) bool {
+		return b.IsRetired() || (s.On.BoardID != "" && b.ID != s.On.BoardID)
+	})
+}
+
+// checkOneAssignee rejects an action that assigns several people, if each of the trigger's boards allows only one. A
+// list from before the board's change stays, so that it blocks no file and no other edit.
+func (r *References) checkOneAssignee(was, s *trigger.Subscription) (found []tracker.FieldError) {
+	stored := maps.Collect(was.Actions())
+	allowsSeveral := func(b *tracker.Board) bool { return !b.HasOneAssignee() }
+	for path, a := range s.Actions() {
+		isStored := stored[path] != nil && slices.Equal(stored[path].Assign, a.Assign) && was.On.BoardID == s.On.BoardID
+		if len(a.Assign) <= 1 || isStored {
+			continue
+		}
+		if boards := r.boardsOf(s); len(boards) > 0 && !slices.ContainsFunc(boards, allowsSeveral) {
+			found = append(found, tracker.FieldError{Field: path + ".assign", Want: "a card can have only one assignee: choose one person"})
+		}
+	}
+	return found
+}
