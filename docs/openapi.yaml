@@ -1815,6 +1815,7 @@ components:
             - answered
             - issue_open
             - card_changes
+            - restore_paused
             - exhausted
             - permanent
             - lease_exhausted
@@ -12354,6 +12355,7 @@ paths:
               - answered
               - issue_open
               - card_changes
+              - restore_paused
               - exhausted
               - permanent
               - lease_exhausted
@@ -15924,6 +15926,7 @@ paths:
               - answered
               - issue_open
               - card_changes
+              - restore_paused
               - exhausted
               - permanent
               - lease_exhausted

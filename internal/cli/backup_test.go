@@ -182,7 +182,7 @@ func followBackupAndUpgradePages(t *testing.T, p boardmongo.Params) {
 		require.NotContains(t, out.String(), "Warning")
 		return out.String()
 	}
-	blocks := manual.Read(t, "docs/ops/backup.md").Blocks
+	blocks := slices.DeleteFunc(manual.Read(t, "docs/ops/backup.md").Blocks, func(b manual.Block) bool { return b.Language != "sh" })
 	require.Len(t, blocks, 5)
 	backUp, tryOut, restore, review, move := blocks[0].Text, blocks[1].Text, blocks[2].Text, blocks[3].Text, blocks[4].Text
 

@@ -46,7 +46,7 @@ func WaitOf(row *trigger.Effect) (w Wait) {
 		w.More = named.Next
 	case row.State == trigger.StateWaiting:
 		w.Entry = Explain(row, &trigger.Subscription{})
-		if code := WaitCode(row.Reason); code == WaitOrder || code == WaitCardChanges {
+		if code := WaitCode(row.Reason); code == WaitOrder || code == WaitCardChanges || code == WaitCode(waitcause.RestorePaused) {
 			w.Code = code
 		}
 	}

@@ -27,6 +27,9 @@ type Pause struct {
 	Cause botpace.PauseCause `json:"cause,omitempty"`
 	// ProbesFrom may be set if the bot is busy. From then on, untried launches pass the pause.
 	ProbesFrom time.Time `json:"probes_from,omitempty,omitzero"`
+	// BackupAt marks the fleet's pause as that of a restore, which also holds the timers and sweeps of keyed cards.
+	// It is when the backup began.
+	BackupAt time.Time `json:"backup_at,omitempty,omitzero"`
 }
 
 // PausedByTriggerd is the By of pauses of bots that fail or are busy. Their At is when that began.

@@ -37,6 +37,9 @@ const (
 // CardChanges is the reason of a waiting timer, and the stored cause of a pending row.
 const CardChanges Code = "card_changes"
 
+// RestorePaused is the reason of a keyed card's timer or sweep that a restore's pause holds.
+const RestorePaused Code = "restore_paused"
+
 const (
 	decide        = "Release or discard the launch."
 	readFirst     = "Read the card, then release or discard the launch."
@@ -251,6 +254,14 @@ var table = []Cause{
 		More:   "The trigger checks the card again once they are applied.",
 		Tile:   "for the card's changes",
 		Manual: "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes). A sweep's launch, or a delayed one, stays `pending`",
+	},
+	{
+		Code: RestorePaused, State: Waiting, EndedBy: ByPerson, Remedy: AtOverview,
+		Text:      "timers are paused after a restore",
+		More:      "Have the application import its cards, then run `triggerd resume --fleet`. The trigger then checks the card again.",
+		PlainMore: "The trigger checks the card again when the pause ends.",
+		Tile:      "for the end of a restore",
+		Manual:    "A [restore's pause](../ops/backup.md#timers-after-a-restore) holds the timers and sweeps of keyed cards. Import the cards, and run `triggerd resume --fleet`",
 	},
 	{
 		Code: "order", State: Waiting, EndedBy: ByQueue, Remedy: AtEarlierLaunch,

@@ -22,7 +22,7 @@ import (
 // RestoreCmd is `triggerd restore`.
 type RestoreCmd struct {
 	File   string `arg:"" help:"The archive that triggerd backup wrote; - for standard input."`
-	Resume bool   `env:"-" help:"Don't pause launches, and don't list those that may repeat."`
+	Resume bool   `env:"-" help:"Don't pause launches and the timers of keyed cards, and don't list those that may repeat."`
 	Data   string `help:"Without --mongo-uri: the data file to create; triggerd.db in the working directory by default." placeholder:"FILE"`
 	storage.MongoFlags
 	storage.SealFlags
@@ -169,7 +169,31 @@ func printRepeats(std output.Streams, r *archive.Restore) error {
 	if err := printSchedules(std, r.Schedules); err != nil {
 		return err
 	}
+	if p := r.EarlierPause; p != nil && p.BackupAt.IsZero() {
+		std.Note("All launches were already paused in the backup, by %s. Resuming ends that pause too.", pauser(p))
+	}
+	if err := printTimers(std, r); err != nil {
+		return err
+	}
 	return std.Say("Launches are paused. Start a server, discard those that must not repeat, then run `triggerd resume --fleet`.")
+}
+
+// pauser returns who has set a pause, and why.
+func pauser(p *trigger.Pause) string {
+	if p.Note == "" {
+		return p.By
+	}
+	return fmt.Sprintf("%s (%q)", p.By, p.Note)
+}
+
+func printTimers(std output.Streams, r *archive.Restore) error {
+	if r.Timers == 0 {
+		return nil
+	}
+	if err := std.Say("Timers and sweeps of keyed cards that the pause holds: %d. Those that are due, and may have fired since the backup: %d", r.Timers, r.DueTimers); err != nil {
+		return err
+	}
+	return std.Say("Before you resume, have the application import all its cards. triggerd then checks the timers and sweeps against the imported cards.")
 }
 
 func printSchedules(std output.Streams, schedules []archive.Schedule) error {

@@ -45,7 +45,7 @@ type filterFlags struct {
 	State        string        `env:"-" help:"Only launches in this state: ${enum}." enum:"any,pending,claimed,running,done,failed,reconcile,held,waiting,discarded" default:"any"`
 	Subscription string        `name:"trigger" env:"-" help:"Only launches of this trigger." placeholder:"TRIGGER"`
 	Bot          string        `env:"-" help:"Only launches of this bot." placeholder:"BOT"`
-	Reason       string        `env:"-" help:"Only launches that failed, are held or are waiting for this reason: ${enum}." enum:"any,not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" default:"any"`
+	Reason       string        `env:"-" help:"Only launches that failed, are held or are waiting for this reason: ${enum}." enum:"any,not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,restore_paused,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" default:"any"`
 	OlderThan    time.Duration `env:"-" help:"Only launches that have not changed for this long: 90m, 7d."`
 	NewerThan    time.Duration `env:"-" help:"Only launches that changed within this time: 90m, 7d."`
 }

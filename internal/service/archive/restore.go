@@ -10,6 +10,8 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/service/bsondoc"
+	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -32,6 +34,11 @@ type Restore struct {
 	// since. RepeatCount counts all of them.
 	Repeats     []trigger.Effect
 	RepeatCount int
+	// Timers counts the unfinished timers of keyed cards, and their cards' unfinished rows of sweeps. DueTimers counts
+	// those of them that are due, and so may have fired since the backup.
+	Timers, DueTimers int
+	// EarlierPause is the archive's pause of the fleet, if the restore's pause has replaced one.
+	EarlierPause *trigger.Pause
 	// Schedules has the triggers whose latest scheduled times may repeat.
 	Schedules []Schedule
 	// Unmatched is about the number of changes whose launches may not exist yet.
@@ -97,6 +104,9 @@ func (r *Restore) row(doc bson.Raw) (bson.Raw, error) {
 			})
 		}
 	}
+	if unsent {
+		r.countTimer(doc)
+	}
 	// A slot is unique, but may have passed from one row to another while they were read.
 	slot := text(doc, "slot")
 	slotTaken := slot != "" && r.slots[slot]
@@ -117,13 +127,25 @@ func (r *Restore) row(doc bson.Raw) (bson.Raw, error) {
 	return bson.Marshal(fields)
 }
 
+// countTimer counts an unfinished row if the restore's pause holds it.
+func (r *Restore) countTimer(doc bson.Raw) {
+	var row trigger.Effect
+	if bsondoc.Unmarshal(doc, &row) != nil || !restored.Holds(&row) { // a damaged row is restored as it is, and never fires
+		return
+	}
+	r.Timers++
+	if !row.DueAt.After(time.Now()) {
+		r.DueTimers++
+	}
+}
+
 func text(doc bson.Raw, field string) string {
 	s, _ := doc.Lookup(field).StringValueOK()
 	return s
 }
 
 // Finish prepares a store that has all documents for being served.
-func (r *Restore) Finish(ctx context.Context, store trigger.Store) error {
+func (r *Restore) Finish(ctx context.Context, store trigger.Store) (err error) {
 	for i := 0; i < len(r.Tenants) && !r.Snapshot; i++ {
 		if err := repairLog(ctx, store, r.Tenants[i]); err != nil {
 			return fmt.Errorf("repair the log of %s: %w", r.Tenants[i], err)
@@ -137,12 +159,10 @@ func (r *Restore) Finish(ctx context.Context, store trigger.Store) error {
 	if err := r.fillReplay(ctx, store); err != nil {
 		return err
 	}
-	pauses, err := store.Pauses().List(ctx, "")
-	if err != nil || r.Resume || slices.ContainsFunc(pauses, func(p trigger.Pause) bool { return p.TenantID == "" }) {
-		return err
+	if !r.Resume {
+		r.EarlierPause, err = restored.Pause(ctx, store, r.BeganAt)
 	}
-	note := "restored from the backup of " + r.BeganAt.UTC().Format(time.RFC3339)
-	return store.Pauses().Save(ctx, &trigger.Pause{By: "restore", Note: note, At: store.Now(), Revision: 1})
+	return err
 }
 
 // fillReplay gives each repeat the replay class of its bot. A row has one only after an unsafe attempt.

@@ -3,9 +3,11 @@ package application
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 )
 
 // This file is the application. It knows triggerd only by the JSON of changes and launches.
@@ -24,6 +26,8 @@ type wholeCard struct {
 	DisplayName string `json:"display_name,omitempty"`
 	values
 	Locked *bool `json:"locked,omitempty"`
+	// ActiveAt is set in the import of a repair.
+	ActiveAt time.Time `json:"active_at,omitzero"`
 }
 
 // sentState is the application's card after a change.
@@ -57,6 +61,9 @@ type change struct {
 // passesGaps reports whether the change applies at any higher version.
 func (c *change) passesGaps() bool { return c.Import != nil || c.Delete }
 
+// repairs reports whether the change is the import of a repair.
+func (c *change) repairs() bool { return c.Import != nil && !c.Import.ActiveAt.IsZero() }
+
 // lockAfter returns whether a card is locked after the change.
 func (c *change) lockAfter(locked bool) bool {
 	switch {
@@ -80,6 +87,8 @@ type card struct {
 	board  string
 	title  string
 	exists bool
+	// updatedAt is the time of the latest change, apart from results and repairs.
+	updatedAt time.Time
 }
 
 type feedLaunch struct {
@@ -143,13 +152,17 @@ func (a *app) commit(c change) change {
 func (a *app) commitLocked(c change) change {
 	next := a.cards[c.Key]
 	c.Version = max(c.Version, next.Version+1)
+	updatedAt := time.Now()
+	if c.repairs() {
+		updatedAt = next.updatedAt
+	}
 	switch {
 	case c.Create != nil:
 		next = card{state: state{values: c.Create.values}, board: c.Create.Board, title: c.Create.Title}
 	case c.Import != nil && next.Column == "":
 		next = card{state: state{values: c.Import.values}, board: c.Import.Board, title: c.Import.Title}
 	case c.Import != nil:
-		c.Import = &wholeCard{Board: next.board, Title: next.title, values: next.values, Locked: c.Import.Locked}
+		c.Import = &wholeCard{Board: next.board, Title: next.title, values: next.values, Locked: c.Import.Locked, ActiveAt: c.Import.ActiveAt}
 	}
 	if c.Board != "" {
 		next.board = c.Board
@@ -170,11 +183,34 @@ func (a *app) commitLocked(c change) change {
 	next.Version = c.Version
 	next.Rev = 0
 	next.exists = !c.Delete
+	next.updatedAt = updatedAt
 	a.cards[c.Key] = next
 	if a.boards != nil {
 		c.State = &sentState{values: next.values, Locked: next.Locked}
 	}
 	return c
+}
+
+// repair commits the import of a card after a restore, or its deletion. Its version is above those of both sides.
+func (a *app) repair(key string) change {
+	have := a.card(key)
+	c := change{Key: key, Version: time.Now().UnixMilli(), Delete: !have.exists}
+	if have.exists {
+		c.Import = &wholeCard{Locked: &have.Locked, ActiveAt: have.updatedAt}
+	}
+	return a.commit(c)
+}
+
+// backUp returns a function that restores the cards as they are now.
+func (a *app) backUp() (restore func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	cards := maps.Clone(a.cards)
+	return func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.cards = cards
+	}
 }
 
 // edited returns a new sorted set, which is nil if it is empty.

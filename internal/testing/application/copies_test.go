@@ -21,7 +21,7 @@ import (
 )
 
 // history is a random run of people, rules and undos. The network between the copies delays, reorders and repeats.
-// Changes are rejected, and triggerd has outages.
+// Changes are rejected, and triggerd has outages. At the end, triggerd crashes, and each side is restored.
 type history struct {
 	*world
 	random *rand.Rand
@@ -33,6 +33,8 @@ type history struct {
 	// boardsQueued are on their way. known has the snapshots that triggerd has accepted, by board and in order.
 	boardsQueued []boardChange
 	known        map[string][]knownBoard
+	// recoveries has the times of the starts after a crash, and of the ends of a restore's pause.
+	recoveries []time.Time
 	// happened has the kinds of things that the histories have covered.
 	happened *sync.Map
 }
@@ -40,15 +42,17 @@ type history struct {
 // everyHistory has what the histories of any application must cover.
 var everyHistory = []string{
 	"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported",
-	"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait",
+	"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait", "remind",
+	"stale after a takeover", "finish after a takeover", "timer ended after a takeover",
+	"claim in a backup", "timer held by a restore", "timer ended after a restore", "stale after a restore", "finish after a restore", "remind after a restore",
 }
 
 func TestW39_TheCopiesAgree(t *testing.T) {
-	playHistories(t, feed+rules, everyHistory, func(*history) {})
+	playHistories(t, feed+rules+launchingTimer, everyHistory, func(*history) {})
 }
 
 func TestW39_TheCopiesAgreeOnDeclaredBoards(t *testing.T) {
-	playHistories(t, compactFeed+rules+declaredRules, slices.Concat(everyHistory, declaredHistory), (*history).declareBoards)
+	playHistories(t, compactFeed+rules+launchingTimer+declaredRules, slices.Concat(everyHistory, declaredHistory), (*history).declareBoards)
 }
 
 // playHistories plays a history for each seed, and requires that together they cover some kinds of things.
@@ -66,7 +70,7 @@ func playHistories(t *testing.T, triggers string, covered []string, prepare func
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer[uint64](8); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			virtual(t, triggers, func(_ *testing.T, w *world) {
+			virtualOn(t, newFileStore, triggers, func(_ *testing.T, w *world) {
 				h := &history{
 					world: w, random: rand.New(rand.NewPCG(seed, 1)), happened: happened,
 					versions: make(map[string]int64), known: make(map[string][]knownBoard),
@@ -94,28 +98,37 @@ func (h *history) play(faults *rand.Rand) {
 			}
 		}
 		h.comeToRest()
-		events := h.changesOfCards()
-		h.checkCopies(h.app)
-		h.checkApplied(h.applied, events)
-		h.checkComments(h.app, events)
-		h.checkTimers(events)
-		h.checkEchoes(events)
-		h.checkBoards()
-		h.checkActions(events)
-		for _, e := range events {
-			h.happened.Store(string(e.Kind), true)
-			h.happened.Store(e.Actor.Name, true)
-			if e.Kind == tracker.KindMoved && e.Before.BoardID != e.After.BoardID {
-				h.happened.Store("move between boards", true)
-			}
-			if e.IsUndo() {
-				h.happened.Store("undo", true)
-			}
+		h.check()
+	}
+	h.playIncidents()
+}
+
+// check requires all that must hold at rest.
+func (h *history) check() {
+	events := h.changesOfCards()
+	h.checkCopies(h.app)
+	h.checkApplied(h.applied, events)
+	h.checkComments(h.app, events)
+	h.checkTimers(events)
+	h.checkEchoes(events)
+	h.checkBoards()
+	h.checkActions(events)
+	for _, e := range events {
+		h.happened.Store(string(e.Kind), true)
+		h.happened.Store(e.Actor.Name, true)
+		if e.Kind == tracker.KindMoved && e.Before.BoardID != e.After.BoardID {
+			h.happened.Store("move between boards", true)
+		}
+		if e.IsUndo() {
+			h.happened.Store("undo", true)
 		}
 	}
 }
 
-func (h *history) anyKey() string { return pick(h.random, "T-1", "17", "a/b c", "課題") }
+// busyKeys are the cards on which the users work.
+var busyKeys = []string{"T-1", "17", "a/b c", "課題"}
+
+func (h *history) anyKey() string { return pick(h.random, busyKeys...) }
 
 func (h *history) step() {
 	switch n := h.random.IntN(100); {

@@ -2,6 +2,7 @@ package application
 
 import (
 	"slices"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -52,6 +53,7 @@ func (s *site) changesOfCards() (all []trigger.Event) {
 // normalized returns the card without what the two copies need not share.
 func (c card) normalized() card {
 	c.Rev = 0
+	c.updatedAt = time.Time{}
 	c.Labels = edited(c.Labels, nil, nil)
 	c.Assignees = edited(c.Assignees, nil, nil)
 	return c

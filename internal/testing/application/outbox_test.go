@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // committed is a change that the application has committed.
@@ -18,6 +19,8 @@ type committed struct {
 	board string
 	// rejected is set until an operator has corrected the change, and unversioned if its version is what is wrong.
 	rejected, unversioned bool
+	// unsent is set if the application's restore has taken the card's version back, so that triggerd can't apply the change.
+	unsent bool
 }
 
 // outboxStore is the embedded store with an outbox. A test applies the outbox's changes itself, through the API, and
@@ -29,6 +32,9 @@ type outboxStore struct {
 	changes []committed
 	// reads counts the calls of PendingVersions.
 	reads int
+	// losesTimers is set while the replica dies after each claim of a timer, and lost has the ids of those rows.
+	losesTimers bool
+	lost        []string
 }
 
 var _ cardoutbox.PendingReader = (*outboxStore)(nil)
@@ -69,6 +75,33 @@ func (s *outboxStore) PendingDocument(context.Context, string, string, int64) (c
 	return cardoutbox.PendingDocument{}, true, nil
 }
 
+// EffectClaim keeps the claimed timers from the worker, if the store loses them.
+func (s *outboxStore) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
+	rows, err := s.Store.EffectClaim(ctx, p)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(rows, func(row trigger.Effect) bool {
+		loses := s.losesTimers && row.Timer != ""
+		if loses {
+			s.lost = append(s.lost, row.ID)
+		}
+		return loses
+	}), err
+}
+
+// loseTimers returns the ids of the timers that were claimed during the call, and that no worker has got.
+func (s *outboxStore) loseTimers(during func()) []string {
+	s.mu.Lock()
+	s.losesTimers = true
+	s.lost = nil
+	s.mu.Unlock()
+	during()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.losesTimers = false
+	return s.lost
+}
+
 // commit commits a person's change in the application, and leaves it in the outbox.
 func (w *world) commit(c change) {
 	c.Actor = "u42"
@@ -78,8 +111,11 @@ func (w *world) commit(c change) {
 func (w *world) enqueue(c committed) {
 	c.at = time.Now()
 	c.board = w.app.card(c.Key).board
-	w.queued = append(w.queued, c)
+	c.unsent = w.diverged[c.Key]
 	w.commits = append(w.commits, c)
+	if !c.unsent {
+		w.queued = append(w.queued, c)
+	}
 	w.outbox.set(w.queued)
 }
 

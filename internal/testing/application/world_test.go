@@ -130,6 +130,8 @@ type world struct {
 	outbox *outboxStore
 	// queued has the changes in the outbox, and commits all that were ever there.
 	queued, commits []committed
+	// diverged has the keys whose versions the application's restore has taken back, until their repair.
+	diverged map[string]bool
 
 	mu sync.Mutex
 	// inbox has the feed's accepted launches that the application has yet to store.
@@ -139,6 +141,8 @@ type world struct {
 	// agent has the bodies of all attempts to launch another bot than the application, and agentErr is their result.
 	agent    []string
 	agentErr error
+	// agentKeys has the time of each key's latest attempt.
+	agentKeys map[string]time.Time
 }
 
 func configWith(triggers string) string {
@@ -147,9 +151,14 @@ func configWith(triggers string) string {
 
 func virtual(t *testing.T, triggers string, test func(t *testing.T, w *world)) {
 	t.Helper()
+	virtualOn(t, func(*testing.T) *boardmem.Store { return boardmem.New() }, triggers, test)
+}
+
+func virtualOn(t *testing.T, open func(*testing.T) *boardmem.Store, triggers string, test func(t *testing.T, w *world)) {
+	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		store := &outboxStore{Store: boardmem.New()}
+		store := &outboxStore{Store: open(t)}
 		w := &world{site: newSite(t, store), app: newApp(), outbox: store}
 		w.url = "http://triggerd.example"
 		w.start()
@@ -185,6 +194,10 @@ func (w *world) Launch(_ context.Context, r trigger.LaunchRequest) (_ trigger.La
 	defer w.mu.Unlock()
 	if !strings.HasPrefix(r.BotID, "app") {
 		w.agent = append(w.agent, r.Body)
+		if w.agentKeys == nil {
+			w.agentKeys = make(map[string]time.Time)
+		}
+		w.agentKeys[r.Key] = time.Now()
 		return trigger.Launched{}, w.agentErr
 	}
 	if w.fail != nil {
@@ -212,6 +225,15 @@ func (w *world) agentLaunches() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.agent)
+}
+
+// takeAgentKeys returns the launches of other bots since the previous call.
+func (w *world) takeAgentKeys() map[string]time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	keys := w.agentKeys
+	w.agentKeys = nil
+	return keys
 }
 
 func (w *world) takeInbox() []string {

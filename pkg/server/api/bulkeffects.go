@@ -87,7 +87,7 @@ type BulkFilter struct {
 	State        string `json:"state" enum:"pending,running,failed,done,reconcile,held,waiting"`
 	Subscription string `json:"subscription,omitempty" maxLength:"120" pattern:"^[a-z0-9~-]*$"`
 	Bot          string `json:"bot,omitempty" maxLength:"120" pattern:"^[a-z0-9~-]*$"`
-	Reason       string `json:"reason,omitempty" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned"`
+	Reason       string `json:"reason,omitempty" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,restore_paused,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned"`
 	OlderThan    string `json:"older_than,omitempty" maxLength:"20"`
 	NewerThan    string `json:"newer_than,omitempty" maxLength:"20"`
 }

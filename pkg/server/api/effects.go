@@ -195,7 +195,7 @@ type FilterInput struct {
 	State        string `query:"state" enum:"pending,claimed,running,done,failed,reconcile,held,waiting,discarded" doc:"only effects in this state"`
 	Subscription string `query:"subscription" maxLength:"120" pattern:"^[a-z0-9~-]*$" doc:"only effects of this trigger"`
 	Bot          string `query:"bot" maxLength:"120" pattern:"^[a-z0-9~-]*$" doc:"only effects of this bot"`
-	Reason       string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
+	Reason       string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,restore_paused,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
 	OlderThan    string `query:"older_than" maxLength:"20" doc:"only effects that have not changed for this long, such as 90m or 24h"`
 	NewerThan    string `query:"newer_than" maxLength:"20" doc:"only effects that changed within this time, such as 90m or 24h"`
 }

@@ -17,7 +17,7 @@ type FleetEffect struct {
 // fleetEffectsInput has those fields of FilterInput that name nothing of a tenant.
 type fleetEffectsInput struct {
 	State     string `query:"state" enum:"failed,reconcile,held" default:"failed" doc:"the state of the effects"`
-	Reason    string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
+	Reason    string `query:"reason" enum:"not_due,blocked,order,unconnected,unwarned,answered,issue_open,card_changes,restore_paused,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,bot_deleted,no_body,approval,card_limit,rounds,outsider,outsider_edit,not_planned" doc:"only effects that failed, are held or are waiting for this reason"`
 	OlderThan string `query:"older_than" maxLength:"20" doc:"only effects that have not changed for this long, such as 90m or 24h"`
 	NewerThan string `query:"newer_than" maxLength:"20" doc:"only effects that changed within this time, such as 90m or 24h"`
 	After     string `query:"after" maxLength:"500" doc:"the field next of the previous page"`

@@ -47,6 +47,8 @@ var checks = []check{
 	{run: (*candidate).checkCard},
 	// For an action that creates a card: the candidate learns whether an earlier attempt has done so.
 	forDo((*actions.Checks).ReadCreated),
+	// For a keyed card's timer or sweep: no restore's pause is in force.
+	{run: (*candidate).checkRestorePause},
 	// For a keyed card's timer or sweep: the application has had time to catch up since this replica's start.
 	{run: (*candidate).checkCatchUp},
 	// For a sweep or a delayed timer: the keyed card's changes in the outbox are applied and matched.

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
@@ -121,6 +122,7 @@ type Evaluator struct {
 	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
 	daily    gate.DailyLimits
+	restore  restored.Watch
 	// parent is the evaluator that made this one for a claim. view and changes have what the claim's rows
 	// share. All are nil for other evaluators.
 	parent  *Evaluator

@@ -38,8 +38,12 @@ func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Ev
 	if err != nil {
 		return err
 	}
+	lostSince, err := w.lostSince(ctx, events)
+	if err != nil {
+		return err
+	}
 	// Of several changes for a row, the first applies.
-	changes := slices.Concat(timerChanges(events, subs, w.Store.Now()), restartsByImports(events, subs, w.Store.Now()), unblocked)
+	changes := slices.Concat(timerChanges(events, subs, w.Store.Now()), restartsByImports(events, subs, lostSince, w.Store.Now()), unblocked)
 	if err := changeRows(ctx, w.Store, tenantID, changes); err != nil {
 		return fmt.Errorf("review the rows of changed cards: %w", err)
 	}
@@ -119,11 +123,12 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 	return changes
 }
 
-// restartsByImports lets waiting timers count from the latest import that has discarded changes of their card.
-func restartsByImports(events []trigger.Event, subs []*match.Matcher, now time.Time) (changes []rowChange) {
+// restartsByImports lets waiting timers count again after the latest import that takes the place of unknown changes.
+func restartsByImports(events []trigger.Event, subs []*match.Matcher, lostSince, now time.Time) (changes []rowChange) {
 	for i := range slices.Backward(events) {
 		e := &events[i]
-		if !e.Change.Discards {
+		from := restartAt(e, lostSince)
+		if from.IsZero() {
 			continue
 		}
 		for _, m := range subs {
@@ -132,7 +137,7 @@ func restartsByImports(events []trigger.Event, subs []*match.Matcher, now time.T
 				continue
 			}
 			delay, _ := sub.Delay() // it was validated when it was saved
-			due := e.At.Add(delay)
+			due := from.Add(delay)
 			step := trigger.WaitResult{Fate: notDue, CheckAt: due, Postponed: true}.Step(now)
 			changes = append(changes, rowChange{cardID: e.CardID, step: &step, applies: func(row *trigger.Effect, _ []trigger.Effect) bool {
 				return row.SubscriptionID == sub.ID && row.Timer != "" && row.DueAt.Before(due)

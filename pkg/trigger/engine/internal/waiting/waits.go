@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -44,6 +45,7 @@ type Waits struct {
 	Senders       *Senders
 
 	memberPages duty.Budget
+	restore     restored.Watch
 }
 
 // Decide releases, ends or postpones waiting rows of one tenant that the announcer has read.
@@ -134,6 +136,8 @@ type waitView struct {
 	boards map[string]*tracker.Board
 	// rows is read for idle and retimed timers. It has all rows of their cards, and is read after head.
 	rows map[string][]trigger.Effect
+	// restore is the pause of a restore, or nil. It is read before the outbox.
+	restore *trigger.Pause
 	// latePolls and outbox are read before the cards.
 	latePolls []latePoll
 	outbox    outboxView
@@ -163,6 +167,9 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 		return view, err
 	}
 	if view.latePolls, err = w.readLatePolls(ctx, due, view.now); err != nil {
+		return nil, err
+	}
+	if view.restore, err = w.readRestore(ctx, due); err != nil {
 		return nil, err
 	}
 	view.outbox = w.readOutbox(ctx, due, view.now)
@@ -249,6 +256,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return trigger.WaitResult{Fate: notDue, CheckAt: dueAfterSwitch(sub, view.boards[card.BoardID]), Postponed: true}, nil
 	case row.DueAt.After(view.now):
 		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt, Postponed: true}, nil
+	case view.restore != nil && restored.Holds(row):
+		return view.heldByRestore(), nil
 	case row.Timer != "":
 		if result, waits, err := w.checkChanges(ctx, row, card, view); waits {
 			return result, err

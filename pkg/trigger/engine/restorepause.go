@@ -1,0 +1,25 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/restored"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// checkRestorePause hands a keyed card's timer or sweep back to the announcer while a restore's pause lasts. Such a row
+// was already due in the backup.
+func (c *candidate) checkRestorePause(ctx context.Context) (*rows.Obstacle, error) {
+	tables := c.v.capabilities().tables
+	concerned := restored.Holds(c.Row) && !c.Foreseen && !c.skipsTimeChecks()
+	if !concerned || tables == nil {
+		return nil, nil
+	}
+	pause, err := c.v.root().restore.Pause(ctx, tables)
+	if pause == nil {
+		return nil, rows.Lookup(err)
+	}
+	return rows.Suspend(trigger.Reason(waitcause.RestorePaused)), nil
+}
