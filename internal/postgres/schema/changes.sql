@@ -25,7 +25,8 @@ begin
     delete from triggerd.copies where kind = _copy.kind and key = _copy.key;
   else
     update triggerd.copies
-      set tenant = _copy.tenant, board = _copy.board, version = _copy.version, rev = _copy.rev, state = _copy.state, active_at = _copy.active_at
+      set tenant = _copy.tenant, board = _copy.board, version = _copy.version, rev = _copy.rev, state = _copy.state,
+          whole_at = _copy.whole_at, active_at = _copy.active_at
       where kind = _copy.kind and key = _copy.key and version <> _copy.version;
   end if;
 end $$;
@@ -47,6 +48,9 @@ declare
 begin
   _copy.version := greatest(_copy.version + 1, case when _is_whole then (extract(epoch from clock_timestamp()) * 1000)::bigint end);
   _copy.rev := 0;
+  if _change ?| '{create,import}' then
+    _copy.whole_at := triggerd.mark();
+  end if;
   _change := jsonb_strip_nulls(_change)
     || jsonb_build_object(case _copy.kind when 'card' then 'key' else 'board' end, _copy.key, 'version', _copy.version);
   insert into triggerd.outbox (origin, at, tenant, kind, key, version, is_whole, bytes, change)
@@ -204,7 +208,8 @@ begin
              filter (where comment is not null) as comments,
            array_agg(holder) filter (where holder is not null) as holders,
            min(id) filter (where is_new) as created,
-           coalesce(bool_or(is_import), false) or _was_rejected as is_import,
+           -- A tenant's import skips a card that was sent as a whole since. It could undo a result that is on its way.
+           coalesce(bool_or(is_import and (request is null or request > _copy.whole_at)), false) or _was_rejected as is_import,
            _was_rejected as was_rejected
     from steps full join (select) last on false
     group by step

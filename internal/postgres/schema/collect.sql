@@ -75,7 +75,8 @@ declare
 begin
   with gone as (delete from triggerd.notes where kind = _kind and key = _key returning *)
   select min(coalesce(origin, id)) as origin, min(at) as at, max(coalesce(bulk, tx::text)) as bulk,
-         bool_or(is_import) as is_import, bool_or(with_cards) as with_cards,
+         bool_or(is_import) as is_import, max(coalesce(request, id)) filter (where is_import) as request,
+         bool_or(with_cards) as with_cards,
          (array_agg(actor order by id desc) filter (where with_cards))[1] as actor,
          (array_agg(cause order by id desc) filter (where with_cards))[1] as cause,
          array_agg(holder) filter (where holder is not null) as holders
@@ -84,8 +85,8 @@ begin
     return;
   end if;
   if _kind = 'tenant' then
-    insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import, with_cards)
-    select 'board', key, _key, 0, _note.origin, _note.at, _note.actor, _note.cause, _note.bulk, _note.is_import, _note.with_cards
+    insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import, request, with_cards)
+    select 'board', key, _key, 0, _note.origin, _note.at, _note.actor, _note.cause, _note.bulk, _note.is_import, _note.request, _note.with_cards
     from (select unnest(triggerd.app_boards(_key)) union
           select key from triggerd.copies where kind = 'board' and tenant = _key and (state <> '{}' or _note.is_import)) boards (key);
     return;
@@ -93,8 +94,9 @@ begin
   perform triggerd.send_board(_key, _note.origin, _note.is_import or _was_rejected, _note.holders);
   if _note.with_cards then
     _tenant := coalesce((select tenant from triggerd.copies where kind = 'board' and key = _key), _tenant);
-    insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import, with_cards, page)
-    select 'page', _key, _tenant, 3, _note.origin, _note.at, _note.actor, _note.cause, _note.bulk, _note.is_import, true, array_agg(key)
+    insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import, request, with_cards, page)
+    select 'page', _key, _tenant, 3, _note.origin, _note.at, _note.actor, _note.cause, _note.bulk, _note.is_import, _note.request, true,
+           array_agg(key)
     from (select key, (row_number() over () - 1) / 200 as page
           from (select unnest(triggerd.app_cards(_key)) union
                 select key from triggerd.copies where kind = 'card' and board = _key and (state <> '{}' or _note.is_import)) cards (key)
@@ -109,8 +111,8 @@ begin
   with gone as (
     delete from triggerd.notes where id = (select id from triggerd.notes where tenant = _tenant and lane = 3 order by id limit 1)
     returning *)
-  insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import)
-  select 'card', unnest(page), tenant, 2, origin, at, actor, cause, bulk, is_import from gone;
+  insert into triggerd.notes (kind, key, tenant, lane, origin, at, actor, cause, bulk, is_import, request)
+  select 'card', unnest(page), tenant, 2, origin, at, actor, cause, bulk, is_import, request from gone;
   return found;
 end $$;
 

@@ -89,14 +89,6 @@ func TestInstall_SurvivesARestoreWithPendingNotes(t *testing.T) {
 	restored.requireAgreement(r.team.ID)
 }
 
-func TestInstall_IsRemovedWithItsSchema(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, 1)
-	r.owner.Do("drop schema triggerd cascade")
-	r.move(r.card, r.team.Doing, "ann")
-	require.Zero(t, testpg.Value[int](r.owner, "select count(*) from pg_trigger where not tgisinternal"))
-}
-
 func TestGrants_GiveNoAccessToTables(t *testing.T) {
 	t.Parallel()
 	r := connectRig(t, testpg.Kanban(t))

@@ -94,6 +94,16 @@ begin
   return null;
 end $$;
 
+-- pending_patch returns the sum of a card's patches. It returns null if another transaction has left a note without a
+-- patch, or if there are so many notes that a long outage would slow down a busy card.
+create or replace function triggerd.pending_patch(_key text) returns jsonb language plpgsql stable as $$
+begin
+  return (select coalesce(triggerd.merged(patch order by id), '{}')
+          from (select id, patch, nullif(tx, pg_current_xact_id()) as other from triggerd.notes
+                where kind = 'card' and key = _key and origin is null limit 200) pending
+          having count(*) < 200 and count(distinct other) = count(distinct other) filter (where patch is not null));
+end $$;
+
 -- own_patch returns what this transaction has done to a card, or null if it can't tell.
 --
 -- It needs no lock. A patch commits with its writes, so in any one snapshot, the card minus its copy and the visible
@@ -102,21 +112,17 @@ end $$;
 -- collect corrects any remainder.
 create or replace function triggerd.own_patch(_key text) returns jsonb language plpgsql stable as $$
 declare
-  _expected jsonb := coalesce((select state from triggerd.copies where kind = 'card' and key = _key), '{}');
-  _others record;
+  _expected jsonb;
+  _is_alone boolean;
 begin
-  select count(*) as notes, array_agg(tx) filter (where patch is null and tx <> pg_current_xact_id()) as writers,
-         array_agg(tx) filter (where patch is not null) as patchers, triggerd.merged(patch order by id) as patch
-    into _others
-    from (select id, tx, patch from triggerd.notes where kind = 'card' and key = _key and origin is null limit 200) pending;
-  if _others.notes = 200 then -- a long outage mustn't slow down a busy card
-    return null;
+  select coalesce((select state from triggerd.copies where kind = 'card' and key = _key), '{}'),
+         not exists (select from triggerd.notes where kind = 'card' and key = _key and (tx <> pg_current_xact_id() or patch is not null))
+    into _expected, _is_alone;
+  if not _is_alone then
+    _expected := jsonb_strip_nulls(_expected || triggerd.pending_patch(_key));
   end if;
-  if not _others.writers <@ coalesce(_others.patchers, '{}') then -- the difference would include another transaction's work
+  if _expected is null then
     return null;
-  end if;
-  if _others.patch is not null then
-    _expected := jsonb_strip_nulls(_expected || _others.patch);
   end if;
   if _expected = '{}' then
     if not exists (select from triggerd.tenants where id = (select triggerd.app_card_tenant(_key))) then

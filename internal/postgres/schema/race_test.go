@@ -107,7 +107,7 @@ func TestRace_EachMoveArrivesOnceWithItsActor(t *testing.T) {
 			r.owner.Do("alter table task_label alter constraint task_label_task_id_fkey deferrable initially deferred")
 			for _, failure := range raceOfMoves(r, r.db.URL(testpg.App), variant.level, variant.prologue) {
 				require.NotEqual(t, pgx.ReadCommitted, variant.level, "%v", failure)
-				require.Equal(t, serializationFailure, sqlState(failure), "only conflicts of the application's own rows")
+				require.Equal(t, serializationFailure, sqlState(failure), "%#v", failure)
 			}
 		})
 	}

@@ -23,6 +23,18 @@ create or replace function triggerd.valid_time(_time text) returns text language
   select case when _time ~ '^(19|[2-9][0-9])[0-9][0-9]-[^B]*$' then _time end
 $$;
 
+-- members turns a list of labels or assignees into a part of a state. The loop costs a commit less than a query would.
+create or replace function triggerd.members(_ids jsonb, _prefix text) returns jsonb language plpgsql immutable as $$
+declare
+  _members jsonb := '{}';
+begin
+  for i in 0 .. least(coalesce(jsonb_array_length(nullif(_ids, 'null')), 0), 1000) - 1 loop -- triggerd rejects more than 100
+    continue when _ids ->> i is null;
+    _members := _members || jsonb_build_object(_prefix || (_ids ->> i), true);
+  end loop;
+  return _members;
+end $$;
+
 -- state_of turns a row of the cards' query into a state. Empty values are absent.
 create or replace function triggerd.state_of(_card jsonb) returns jsonb language plpgsql immutable as $$
 begin
@@ -35,11 +47,7 @@ begin
       'display_name', nullif(_card ->> 'display_name', ''),
       'locked', nullif(_card -> 'locked', 'false'),
       'due', left(triggerd.valid_time(_card ->> 'due'), 10)))
-    || (select coalesce(jsonb_object_agg(field, true), '{}')
-        from (select 'label:' || jsonb_array_elements_text(nullif(_card -> 'labels', 'null'))
-              union all
-              select 'assignee:' || jsonb_array_elements_text(nullif(_card -> 'assignees', 'null'))) members (field)
-        where field is not null);
+    || triggerd.members(_card -> 'labels', 'label:') || triggerd.members(_card -> 'assignees', 'assignee:');
 end $$;
 
 -- summary returns the field "state" of a card change, with which the feed skips the echo.

@@ -30,6 +30,7 @@ if to_regclass('triggerd.notes') is null then
     result jsonb,                               -- the patch that receive asked tx to write
     page text[],                                -- the keys of a page
     holder text,                                -- a tenant that has the key in triggerd, perhaps wrongly
+    request bigint,                             -- the id of the note of the import that this note was made from
     is_new boolean not null default false,      -- tx inserted the card's own row
     is_import boolean not null default false,
     with_cards boolean not null default false,  -- also compare the board's or tenant's cards
@@ -49,6 +50,7 @@ if to_regclass('triggerd.notes') is null then
     version bigint not null default 0,
     rev bigint not null default 0,
     state jsonb not null default '{}',
+    whole_at bigint not null default 0,         -- the mark when the card was last sent as a whole
     active_at timestamptz,                      -- a person's last change, which an import may have to replace
     primary key (kind, key));
   create index on triggerd.copies (tenant, kind);

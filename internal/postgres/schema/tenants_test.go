@@ -45,14 +45,16 @@ func TestImport_OnlyImportedTenantsAreCopied(t *testing.T) {
 	r.requireAgreement(r.team.ID, stranger.ID)
 }
 
-func TestImport_SendsNoEventFromBeforeIt(t *testing.T) {
+func TestImport_SendsEachCardOnceAndNoEarlierEvent(t *testing.T) {
 	t.Parallel()
 	r := connectRig(t, testpg.Kanban(t))
 	team := testpg.NewTeam(r.app, 1)
 	r.app.Do("insert into comment (task_id, body) values ($1, 'Before')", team.Cards[0])
 	r.app.Do("select triggerd.import($1)", team.ID)
 	r.app.Do("insert into task (list_id, title) values ($1, 'After')", team.Todo)
-	require.Equal(t, []string{"import", "create", "import", "import"}, kinds(r.changes()))
+	require.Equal(t, []string{"import", "create"}, kinds(r.changes()), "a further import could undo the result of the new card's rule")
+	r.app.Do("select triggerd.import($1)", team.ID)
+	require.Equal(t, []string{"import", "import"}, kinds(r.changes()))
 }
 
 func TestImport_RejectsAnInvalidTenant(t *testing.T) {

@@ -13,10 +13,16 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
-// KanbanSQL has the tables of a small application, its queries and watches, and the grants of [App] and [Reader].
+// TablesSQL has the tables of a small application.
 //
+//go:embed tables.sql
+var TablesSQL string
+
 //go:embed kanban.sql
-var KanbanSQL string
+var integrationSQL string
+
+// KanbanSQL has [TablesSQL], the application's queries and watches, and the grants of [App] and [Reader].
+var KanbanSQL = TablesSQL + integrationSQL
 
 const kanbanTemplate = "kanban"
 
