@@ -76,7 +76,7 @@ TEST_OPTIONS = -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -varian
 
 .PHONY: test test-all test-rest
 test test-all test-rest: export RAPID_SEED ?= 1
-test: ## The engine, both stores, the API and an application's path, on MongoDB, without root (STEP, PACKAGES, TESTS, VARIANTS=all, JITTER=seed, CACHE=off)
+test: ## The engine, both stores, the API and an application's path, on MongoDB and PostgreSQL, without root (STEP, PACKAGES, TESTS, VARIANTS=all, JITTER=seed, CACHE=off)
 	@$(RUNTESTS) $(TEST_OPTIONS)
 
 test-all: ## All but the long tests; installs a browser and other programs, as root or through sudo

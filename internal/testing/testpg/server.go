@@ -97,6 +97,11 @@ func newServer() (*Server, error) {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("initdb: %w\n%s", err, out)
 	}
+	// Unlike a flag, this file lets a benchmark turn the settings on again.
+	settings := "fsync = off\nfull_page_writes = off\n"
+	if err := os.WriteFile(filepath.Join(s.dir, "data", "postgresql.auto.conf"), []byte(settings), 0o600); err != nil {
+		return nil, err
+	}
 	if err := s.start(ctx); err != nil {
 		return nil, err
 	}
@@ -175,7 +180,7 @@ func (p *Process) Stop() {
 
 func (s *Server) start(ctx context.Context) (err error) {
 	s.postgres, err = s.startDaemon(s.Program("postgres"), "-D", "data", "-p", strconv.Itoa(s.Port), "-h", "127.0.0.1", "-k", "",
-		"-c", "fsync=off", "-c", "full_page_writes=off", "-c", "max_connections=300", "-c", "shared_buffers=64MB")
+		"-c", "max_connections=300", "-c", "shared_buffers=64MB")
 	if err != nil {
 		return err
 	}

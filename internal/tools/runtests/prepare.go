@@ -114,6 +114,10 @@ func survey(ctx context.Context, n needs) (machine, error) {
 	if err := m.note(mongod, server, err); err != nil {
 		return m, err
 	}
+	database, err := conda.Postgres(ctx)
+	if err := m.note(postgres, database, err); err != nil {
+		return m, err
+	}
 	nodeProgram, err := conda.Node(ctx)
 	if err := m.note(node, nodeProgram, err); err != nil {
 		return m, err
