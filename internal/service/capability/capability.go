@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/storeports"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -39,6 +40,7 @@ type Set struct {
 	OutboxCounter  trigger.OutboxCounter
 	CardOutbox     cardoutbox.Store
 	PendingChanges cardoutbox.PendingReader
+	OutboxBacklog  cardoutbox.BacklogReader
 
 	// These save commands, or measure them.
 	Alerts     trigger.AlertIndex
@@ -102,6 +104,9 @@ func Of(store any) (s Set) {
 	s.Suspects, _ = store.(trigger.SuspectIndex)
 	s.Timed, _ = store.(batch.Timed)
 	s.Usage, _ = store.(trigger.UsageSummer)
+	if accessor, ok := store.(storeports.Accessor); ok {
+		s.OutboxBacklog = accessor.InternalPorts()
+	}
 	_, s.SingleProcess = store.(interface{ SingleProcess() })
 	return s
 }

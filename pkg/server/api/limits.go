@@ -202,16 +202,52 @@ func (l *callLimit) end(tenant string) *tenantCalls {
 // twice: before the body is read, for limits that include this time, and after it.
 func (a *API) limitCalls(api huma.API, bodies bool) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
-		if l := a.callLimitOf(ctx); l != nil && l.bodies == bodies {
-			tenant := ctx.Param("tenant")
-			if !l.enter(ctx.Context(), tenant) {
-				ctx.SetHeader("Retry-After", "1")
-				_ = huma.WriteErr(api, ctx, http.StatusTooManyRequests,
-					fmt.Sprintf("too many concurrent calls of this kind for the tenant: at most %d on a replica; retry", l.max))
-				return
-			}
-			defer l.leaveAfterPause(ctx.Context(), tenant, time.Now())
+		l := a.callLimitOf(ctx)
+		if l == nil || l.bodies != bodies {
+			next(ctx)
+			return
 		}
-		next(ctx)
+		turn := &callTurn{limit: l, tenant: ctx.Param("tenant")}
+		if turn.held = l.enter(ctx.Context(), turn.tenant); !turn.held {
+			ctx.SetHeader("Retry-After", "1")
+			_ = huma.WriteErr(api, ctx, http.StatusTooManyRequests, l.refusal())
+			return
+		}
+		began := time.Now()
+		defer func() {
+			if turn.held {
+				l.leaveAfterPause(ctx.Context(), turn.tenant, began)
+			}
+		}()
+		next(huma.WithValue(ctx, callTurnKey{}, turn))
 	}
+}
+
+func (l *callLimit) refusal() string {
+	return fmt.Sprintf("too many concurrent calls of this kind for the tenant: at most %d on a replica; retry", l.max)
+}
+
+// callTurn is a running call's place under its callLimit.
+type callTurn struct {
+	limit  *callLimit
+	tenant string
+	held   bool
+}
+
+type callTurnKey struct{}
+
+// outsideTurn lets other calls run while a call waits. The call then queues again, and may be refused.
+func outsideTurn(ctx context.Context, wait func()) error {
+	turn, ok := ctx.Value(callTurnKey{}).(*callTurn)
+	if !ok || !turn.held {
+		wait()
+		return nil
+	}
+	turn.held = false
+	turn.limit.leave(turn.tenant)
+	wait()
+	if turn.held = turn.limit.enter(ctx, turn.tenant); !turn.held {
+		return huma.ErrorWithHeaders(huma.Error429TooManyRequests(turn.limit.refusal()), http.Header{"Retry-After": {"1"}})
+	}
+	return nil
 }

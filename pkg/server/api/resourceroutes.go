@@ -42,7 +42,13 @@ func (k *resource[T, V]) register(api *routeTable) {
 		compiles(o)
 	}
 	onGet(api, all, k.list, named("list-"+k.kind.Path, "List the tenant's "+noun(k.kind.Path)+", by name."), bots(botInObject))
-	onPost(api, all, k.post, named("create-"+k.kind.Name, k.create), creates, size)
+	onPost(api, all, func(ctx context.Context, in *newResource[V]) (*made[V], error) {
+		ctx, err := k.beforeSave(ctx, in.Tenant, false)
+		if err != nil {
+			return nil, err
+		}
+		return k.post(ctx, in)
+	}, named("create-"+k.kind.Name, k.create), creates, size)
 	onGet(api, path, func(ctx context.Context, in *ResourceInput) (*tagged[V], error) {
 		var have *T
 		out, err := k.edit(ctx, in, &MatchInput{}, false, func(_ *config.References, v *T) (bool, error) {
@@ -62,6 +68,10 @@ func (k *resource[T, V]) register(api *routeTable) {
 		Body V
 	},
 	) (*tagged[V], error) {
+		ctx, err := k.beforeSave(ctx, in.Tenant, true)
+		if err != nil {
+			return nil, err
+		}
 		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, true, func(refs *config.References, next *T) (bool, error) {
 			was := *next
 			name, spec, secret := k.parts(&in.Body)
@@ -87,6 +97,15 @@ func (k *resource[T, V]) register(api *routeTable) {
 	}
 }
 
+// beforeSave lets a trigger wait for the tenant's earlier changes. It precedes all reads, so that the trigger can name a
+// board that was just sent.
+func (k *resource[T, V]) beforeSave(ctx context.Context, tenantID string, edits bool) (context.Context, error) {
+	if k.kind.Name != config.Subscriptions.Name {
+		return ctx, nil
+	}
+	return k.awaitOutboxes(ctx, tenantID, edits)
+}
+
 // registerSwitch registers the operations that enable and disable a resource.
 func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles func(*huma.Operation)) {
 	onPost(api, path+"/enable", func(ctx context.Context, in *struct {
@@ -94,6 +113,10 @@ func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles f
 		Body *NoBody
 	},
 	) (*tagged[V], error) {
+		ctx, err := k.beforeSave(ctx, in.Tenant, false)
+		if err != nil {
+			return nil, err
+		}
 		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, false, func(refs *config.References, next *T) (bool, error) {
 			if !*k.kind.Switch(next).Disabled {
 				return false, nil

@@ -379,6 +379,7 @@ func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *cal
 		if err := a.Say("%s %s is %sd", k.resource().one, n.Name, verb); err != nil || verb != "enable" || k.resource() != &SubscriptionResource {
 			return err
 		}
+		call.Warn(a, turned)
 		expected.note(a)
 		if output.ItemAs[trigger.SubscriptionSpec](turned).Timed() {
 			a.Note("Enabling a trigger starts all its timers again. To keep them, pause and resume it instead.")

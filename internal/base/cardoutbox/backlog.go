@@ -1,0 +1,15 @@
+package cardoutbox
+
+import "context"
+
+// BacklogReader finds the changes of a tenant's cards and boards that have yet to be applied.
+type BacklogReader interface {
+	// Backlog returns the changes that are there now, without stuck ones. It returns nil if there are none.
+	Backlog(ctx context.Context, tenantID string) (Backlog, error)
+}
+
+// Backlog stands for the changes that a tenant had at one moment. It is for one goroutine.
+type Backlog interface {
+	// Remains reports whether one of the changes has yet to be applied, and is not stuck.
+	Remains(ctx context.Context) (bool, error)
+}

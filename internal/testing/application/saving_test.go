@@ -1,0 +1,202 @@
+package application
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/storeports"
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// backlogStore gives each tenant the backlog of an outboxStore.
+type backlogStore struct {
+	*outboxStore
+	// tailStalls fails each insertion of rows, so that no event that fires a trigger is matched.
+	tailStalls atomic.Bool
+
+	askedMu sync.Mutex
+	asked   []string
+}
+
+func (s *backlogStore) InternalPorts() storeports.Ports { return backlogPorts{store: s} }
+
+func (s *backlogStore) EffectMaterialize(ctx context.Context, tenantID string, rows []trigger.Effect) ([]trigger.EffectRef, error) {
+	if s.tailStalls.Load() {
+		return nil, errInjected
+	}
+	return s.outboxStore.EffectMaterialize(ctx, tenantID, rows)
+}
+
+func (s *backlogStore) takeAsked() []string {
+	s.askedMu.Lock()
+	defer s.askedMu.Unlock()
+	asked := s.asked
+	s.asked = nil
+	return asked
+}
+
+func (s *backlogStore) queued() []committed {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.changes)
+}
+
+type backlogPorts struct {
+	storeports.Ports
+	store *backlogStore
+}
+
+func (p backlogPorts) Backlog(_ context.Context, tenantID string) (cardoutbox.Backlog, error) {
+	p.store.askedMu.Lock()
+	defer p.store.askedMu.Unlock()
+	p.store.asked = append(p.store.asked, tenantID)
+	queued := p.store.queued()
+	if len(queued) == 0 {
+		return nil, nil
+	}
+	return queueUpTo{store: p.store, last: queued[len(queued)-1]}, nil
+}
+
+// queueUpTo is the backlog that ends with a change.
+type queueUpTo struct {
+	store *backlogStore
+	last  committed
+}
+
+func (q queueUpTo) Remains(context.Context) (bool, error) {
+	return slices.ContainsFunc(q.store.queued(), func(c committed) bool { return c.Key == q.last.Key && c.Version == q.last.Version }), nil
+}
+
+func withBacklogs(t *testing.T, triggers string, test func(t *testing.T, w *world, store *backlogStore)) {
+	t.Helper()
+	virtual(t, triggers, func(t *testing.T, w *world) {
+		store := &backlogStore{outboxStore: w.outbox}
+		w.stop()
+		w.store = store
+		w.start()
+		test(t, w, store)
+	})
+}
+
+// Each of the savings leaves a trigger that launches the agent for a card that enters done.
+const (
+	onDoneJSON    = `{"name": "on-done", "on": {"board": "work", "to": "done"}, "bot": "agent"}`
+	onDoneOff     = "  - {name: on-done, on: {board: work, to: done}, bot: agent, disabled: true}\n"
+	onReviewAsYet = "  - {name: on-done, on: {board: work, to: review}, bot: agent}\n"
+)
+
+var savings = map[string]struct {
+	before string
+	save   func(s *site) (response string)
+}{
+	"create":            {feed, func(s *site) string { return s.call("POST subscriptions", onDoneJSON) }},
+	"enable":            {onDoneOff, func(s *site) string { return s.call("POST subscriptions/on-done/enable", "{}") }},
+	"replace":           {onReviewAsYet, func(s *site) string { return s.call("PUT subscriptions/on-done", onDoneJSON) }},
+	"replace to enable": {onDoneOff, func(s *site) string { return s.call("PUT subscriptions/on-done", onDoneJSON) }},
+}
+
+func timed(f func()) time.Duration {
+	began := time.Now()
+	f()
+	return time.Since(began)
+}
+
+func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) {
+	t.Parallel()
+	for name, saving := range savings {
+		t.Run(name, func(t *testing.T) {
+			withBacklogs(t, saving.before, func(t *testing.T, w *world, _ *backlogStore) {
+				w.commit(change{Key: "earlier", Create: newCard("done")})
+				var reader sync.WaitGroup
+				reader.Go(func() {
+					time.Sleep(3 * time.Second)
+					w.commit(change{Key: "later", Create: newCard("done")})
+					w.deliver(1)
+				})
+				took := timed(func() { assert.NotContains(t, saving.save(w.site), outboxwait.Warning().Message) })
+				assert.InDelta(t, 3.5, took.Seconds(), 0.5)
+				reader.Wait()
+				w.deliver(1)
+				time.Sleep(moment)
+				assert.Equal(t, []string{"later"}, w.paged())
+			})
+		})
+	}
+}
+
+func TestT7_ASavingWarnsAfterTenSeconds(t *testing.T) {
+	t.Parallel()
+	for name, saving := range savings {
+		t.Run(name, func(t *testing.T) {
+			withBacklogs(t, saving.before, func(t *testing.T, w *world, _ *backlogStore) {
+				w.commit(change{Key: "earlier", Create: newCard("done")})
+				took := timed(func() { assert.Contains(t, saving.save(w.site), outboxwait.Warning().Message) })
+				assert.InDelta(t, 10, took.Seconds(), 0.1)
+				assert.NotContains(t, w.call("GET subscriptions/on-done", ""), outboxwait.Warning().Message)
+				w.deliver(1)
+				time.Sleep(moment)
+				assert.Equal(t, []string{"earlier"}, w.paged(), "the trigger is saved")
+			})
+		})
+	}
+}
+
+func TestT7_AMemberIsWarnedOfEarlierChanges(t *testing.T) {
+	withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
+		member := newCustomer(t, w).member
+		w.commit(change{Key: "earlier", Create: newCard("done")})
+		saved := member.call("POST subscriptions", `{"name": "rule", "on": {"board": "`+website+`", "to": "`+listDone+`"}, "bot": "archive-card"}`)
+		assert.Contains(t, saved, outboxwait.Warning().Message)
+	})
+}
+
+func TestT7_AnEditWaitsUntilTheChangesAreMatched(t *testing.T) {
+	const other = "  - {name: other, on: {board: work, to: done}, do: {add_labels: [seen]}}\n"
+	withBacklogs(t, onReviewAsYet+other, func(t *testing.T, w *world, store *backlogStore) {
+		store.tailStalls.Store(true)
+		w.commit(change{Key: "earlier", Create: newCard("done")})
+		var reader sync.WaitGroup
+		reader.Go(func() {
+			time.Sleep(time.Second)
+			w.deliver(1)
+			time.Sleep(time.Second)
+			store.tailStalls.Store(false)
+		})
+		w.call("PUT subscriptions/on-done", onDoneJSON)
+		reader.Wait()
+		time.Sleep(time.Minute)
+		assert.Empty(t, w.paged())
+	})
+}
+
+func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) {
+	t.Parallel()
+	for name, save := range map[string]func(s *site){
+		"create": func(s *site) { s.call("POST subscriptions", strings.Replace(onDoneJSON, "work", "fresh", 1)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
+				w.enqueue(committed{change: change{Key: "stands for the board's change"}})
+				var reader sync.WaitGroup
+				reader.Go(func() {
+					time.Sleep(time.Second)
+					w.call("POST board-changes", `{"board": "fresh", "version": 1, "columns": [{"id": "todo"}, {"id": "done"}]}`)
+					w.dequeue(0)
+				})
+				save(w.site)
+				reader.Wait()
+				assert.Empty(t, decode[api.Subscription](t, w.call("GET subscriptions/on-done", "")).Dangling)
+			})
+		})
+	}
+}
