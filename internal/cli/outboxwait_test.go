@@ -54,10 +54,12 @@ func TestT7_TheCLIAndTheWebUIShowTheWarningOfEarlierChanges(t *testing.T) {
 	const warning = "earlier changes have not been processed yet"
 	s := newWaitSceneOn(t, func(b *servertest.Bundle) trigger.Store { return unreadableOutbox{b.Mem} })
 	s.start()
+	file := queueFile(t, "triggers: [{name: filed, on: {board: issues, to: todo}, do: {add_labels: [new]}}]")
 	for _, args := range [][]string{
 		{"triggers", "create", "typed", "--board", "issues", "--to", "todo", "--bot", "crm"},
 		{"triggers", "edit", "typed", "--rank", "2"},
 		{"triggers", "enable", "ship"},
+		{"apply", "-f", file},
 	} {
 		s.cli.ok(t, "triggers", "disable", "ship")
 		got := s.cli.run(t, args...)

@@ -392,6 +392,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"BoardOutboxOfTenant", "board_outbox", []string{"rejected_tenant_retry"}, func() error { _, _, err := store.BoardOutboxOfTenant(ctx, tenant); return err }},
 		{"BoardOutboxDeleteRejected", "board_outbox", []string{"rejected_tenant_retry"}, func() error { return store.BoardOutboxDeleteRejected(ctx, tenant, "b", 3) }},
 		{"PendingVersions", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.PendingVersions(ctx, tenant, []string{"17"}); return err }},
+		{"Backlog", "card_outbox", []string{"rejected_waiting_tenant", "rejected_tenant_retry"}, func() error { _, err := store.InternalPorts().Backlog(ctx, tenant); return err }},
 		{"PendingDocument", "card_outbox", []string{"tenant_key_version"}, func() error { _, _, err := store.PendingDocument(ctx, tenant, "17", 0); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {
@@ -404,7 +405,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			t.Logf("%-24s %-13s %s", q.name, find.name, p)
 			require.Empty(t, p.Scans, "%s: %s", q.name, find.name)
 			pipelines := 1
-			if slices.Contains([]string{"HooksConnected", "TenantsOverdue", "OutboxesDue", "CardOutboxPage", "CardOutboxOfCard"}, q.name) { // a $unionWith
+			if slices.Contains([]string{"HooksConnected", "TenantsOverdue", "OutboxesDue", "CardOutboxPage", "CardOutboxOfCard", "Backlog"}, q.name) { // a $unionWith
 				pipelines = len(q.indexes)
 			}
 			require.Len(t, p.Indexes, pipelines, "%s: %s", q.name, find.name)

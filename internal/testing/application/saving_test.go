@@ -2,6 +2,7 @@ package application
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -10,11 +11,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/storeports"
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -91,6 +94,7 @@ func withBacklogs(t *testing.T, triggers string, test func(t *testing.T, w *worl
 // Each of the savings leaves a trigger that launches the agent for a card that enters done.
 const (
 	onDoneJSON    = `{"name": "on-done", "on": {"board": "work", "to": "done"}, "bot": "agent"}`
+	onDone        = "  - {name: on-done, on: {board: work, to: done}, bot: agent}\n"
 	onDoneOff     = "  - {name: on-done, on: {board: work, to: done}, bot: agent, disabled: true}\n"
 	onReviewAsYet = "  - {name: on-done, on: {board: work, to: review}, bot: agent}\n"
 )
@@ -103,6 +107,8 @@ var savings = map[string]struct {
 	"enable":            {onDoneOff, func(s *site) string { return s.call("POST subscriptions/on-done/enable", "{}") }},
 	"replace":           {onReviewAsYet, func(s *site) string { return s.call("PUT subscriptions/on-done", onDoneJSON) }},
 	"replace to enable": {onDoneOff, func(s *site) string { return s.call("PUT subscriptions/on-done", onDoneJSON) }},
+	"apply":             {feed, func(s *site) string { return s.apply(configWith(onDone)) }},
+	"apply an edit":     {onReviewAsYet, func(s *site) string { return s.apply(configWith(onDone)) }},
 }
 
 func timed(f func()) time.Duration {
@@ -183,6 +189,7 @@ func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) {
 	t.Parallel()
 	for name, save := range map[string]func(s *site){
 		"create": func(s *site) { s.call("POST subscriptions", strings.Replace(onDoneJSON, "work", "fresh", 1)) },
+		"apply":  func(s *site) { s.apply(configWith(strings.Replace(onDone, "work", "fresh", 1))) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
@@ -199,4 +206,52 @@ func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) {
 			})
 		})
 	}
+}
+
+// fleetFile describes tenants, each with one trigger that adds a label.
+func fleetFile(labelOf map[string]string) string {
+	file := "tenants:\n"
+	for id, label := range labelOf {
+		file += fmt.Sprintf("  - {id: %s, boards: [{name: b, columns: [{id: c}]}], triggers: [{name: t, on: {board: b, to: c}, do: {add_labels: [%s]}}]}\n", id, label)
+	}
+	return file
+}
+
+func TestT7_AnApplyWaitsOnceAndOnlyWhereItChangesTriggers(t *testing.T) {
+	withBacklogs(t, feed, func(t *testing.T, w *world, store *backlogStore) {
+		w.commit(change{Key: "earlier", Create: newCard("done")})
+		assert.Zero(t, timed(func() { w.apply(fleetFile(map[string]string{"one": "a", "two": "a", "same": "a"})) }))
+		edited := fleetFile(map[string]string{"one": "b", "two": "b", "same": "a", "new": "a"})
+		w.call("POST /v1/apply", asJSON(t, api.ApplyBody{File: edited, DryRun: true}))
+		require.Empty(t, store.takeAsked(), "new tenants and a dry run")
+
+		var result apply.Result
+		took := timed(func() { result = decode[apply.Result](t, w.apply(edited)) })
+		assert.InDelta(t, 10, took.Seconds(), 0.1)
+		assert.ElementsMatch(t, []string{"one", "two"}, store.takeAsked())
+		var warned []string
+		for _, c := range result.Changes {
+			if slices.ContainsFunc(c.Warnings, outboxwait.IsWarning) {
+				warned = append(warned, c.Tenant+"/"+c.Name)
+			}
+		}
+		assert.ElementsMatch(t, []string{"one/t", "two/t"}, warned)
+	})
+}
+
+func TestT7_ASavingWaitsOutsideItsTurn(t *testing.T) {
+	withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
+		w.commit(change{Key: "earlier", Create: newCard("done")})
+		var savers sync.WaitGroup
+		took := timed(func() {
+			savers.Go(func() { w.apply(fleetFile(map[string]string{tenant: "a"})) })
+			for i := range 5 {
+				savers.Go(func() { w.call("POST subscriptions", strings.Replace(onDoneJSON, "on-done", fmt.Sprint("t", i), 1)) })
+			}
+			time.Sleep(time.Second)
+			assert.Zero(t, timed(func() { w.apply(fleetFile(map[string]string{"new": "a"})) }), "another apply")
+			savers.Wait()
+		})
+		assert.InDelta(t, 10, took.Seconds(), 0.1)
+	})
 }

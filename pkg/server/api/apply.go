@@ -96,6 +96,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 	p := apply.Params{
 		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: scope.Tenant, FirstTenant: scope.FirstTenant, DryRun: body.DryRun, By: caller(ctx).Name,
 		Secrets: make(map[apply.SecretRef]string, len(body.Secrets)), Unmanaged: body.Unmanaged, Prune: body.Prune, Adopt: body.Adopt,
+		Outboxes: a.outboxes(),
 	}
 	for _, s := range body.Secrets {
 		p.Secrets[apply.SecretRef{Env: s.Env, File: s.File}] = s.Text

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -55,6 +56,8 @@ type Params struct {
 	Prune bool
 	// Adopt lets the file's policy take the triggers that it lists from other policies.
 	Adopt bool
+	// Outboxes is set by the API. Other callers leave it nil, and so wait for the store's own outboxes.
+	Outboxes *outboxwait.Waiter
 }
 
 // Tries limits how often one Apply starts again after concurrent writes.
@@ -66,14 +69,21 @@ const Tries = 5
 // a conflict all is read and checked again, at most Tries times, after which
 // the error is a tracker.ErrConflict. Other errors are the store's.
 //
+// Before it saves a tenant's triggers, it waits for that tenant's changes that are
+// in an outbox, for at most ten seconds in all. If some remain, the triggers get a
+// warning.
+//
 // After an error the result has what was written until then; to apply the file
 // again does the rest. Any number of Applies may run at once.
 func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 	done := make(map[changeKey]Change)
 	c := newChecked()
 	var conflict error
-	for range Tries {
-		pl, err := newPlan(ctx, f, p, c)
+	pl, behind, err := planAfterOutboxes(ctx, f, p, c)
+	for try := range Tries {
+		if try > 0 {
+			pl, err = newPlan(ctx, f, p, c)
+		}
 		if err != nil {
 			return written(done), err
 		}
@@ -84,7 +94,7 @@ func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 			}
 		}
 		if conflict == nil {
-			return pl.result(done), nil
+			return pl.result(done).warnOfOutboxes(behind), nil
 		}
 	}
 	return written(done), fmt.Errorf("apply %s: failed after %d attempts: %w", f.name, Tries, conflict)

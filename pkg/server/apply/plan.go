@@ -37,7 +37,7 @@ type step struct {
 }
 
 // newPlan reads the store and checks everything. The error is an Errors, or
-// the store's.
+// the store's. A plan that comes with an Errors must not be run.
 func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) {
 	pl := &plan{Params: p, file: f, now: p.Clock.Now(), checked: c}
 	for path, spec := range f.sections() {
@@ -60,10 +60,7 @@ func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) 
 		}
 	}
 	pl.checkPolicy()
-	if err := pl.errs.orNil(); err != nil {
-		return nil, err
-	}
-	return pl, nil
+	return pl, pl.errs.orNil()
 }
 
 const (

@@ -374,6 +374,7 @@ func (d *templatePage) add(c *call) (string, error) {
 	}
 	var names []string
 	var saved api.Subscription
+	var outboxNotes []string
 	for _, s := range d.Triggers {
 		if err := c.api.Create(c.Context(), c.path("subscriptions"), api.Subscription{Named: s.Named, SubscriptionSpec: s.SubscriptionSpec}, &saved); err != nil {
 			if refused, ok := errors.AsType[*client.Error](err); !ok || refused.Status >= http.StatusInternalServerError {
@@ -382,11 +383,12 @@ func (d *templatePage) add(c *call) (string, error) {
 			return "", errors.Join(err, c.deleteTriggers(names))
 		}
 		names = append(names, s.Name)
+		outboxNotes = append(outboxNotes, outboxNote(&saved))
 	}
 	if len(names) == 1 {
 		return c.triggerSaved(&saved, "Created "+c.shownName(&saved)+"."), nil
 	}
-	c.say("Created " + strings.Join(c.titles().ofEach(names), ", ") + ".")
+	c.say("Created " + strings.Join(c.titles().ofEach(names), ", ") + "." + cmp.Or(outboxNotes...))
 	return c.to("triggers"), nil
 }
 
