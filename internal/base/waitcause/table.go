@@ -251,9 +251,9 @@ var table = []Cause{
 	{
 		Code: CardChanges, State: Waiting, EndedBy: ByCard, Stored: true, Remedy: AtCard,
 		Text:   "the card has changes that triggerd has yet to apply",
-		More:   "The trigger checks the card again once they are applied.",
+		More:   "The trigger checks the card again once they are applied. After a restart, triggerd also allows 30 seconds for such changes to arrive.",
 		Tile:   "for the card's changes",
-		Manual: "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes). A sweep's launch, or a delayed one, stays `pending`",
+		Manual: "A timer or a sweep [waits for its card's changes](card-changes.md#timers-wait-for-changes), or lets [senders catch up](card-changes.md#senders-get-time-to-catch-up). A sweep's launch, or a delayed one, stays `pending`",
 	},
 	{
 		Code: RestorePaused, State: Waiting, EndedBy: ByPerson, Remedy: AtOverview,
