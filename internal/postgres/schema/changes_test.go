@@ -90,7 +90,7 @@ func TestChanges_OfOneTransactionShareABulkID(t *testing.T) {
 	t.Parallel()
 	for _, cards := range []int{3, 130} { // with and without patches
 		r := newRig(t, cards)
-		r.app.As("ann", func() { r.app.Do("update task set list_id = $1", r.team.Done) })
+		r.app.As("ann", func() { r.app.Do("set constraints all immediate; update task set list_id = " + r.team.Done) })
 		counts := map[string]int{}
 		for _, applied := range r.drain() {
 			c := applied.decode(t)

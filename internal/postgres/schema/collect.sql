@@ -20,6 +20,7 @@ end $$;
 
 -- sort_notes gives some new notes their tenant, drops those of tenants that aren't imported, and returns how many keys
 -- it has dropped. It also takes the newest notes of each lane, so that they needn't wait for another tenant's backlog.
+-- If more notes may remain, it counts all keys, so that the reader doesn't pause.
 create or replace function triggerd.sort_notes() returns integer language plpgsql as $$
 declare
   _dropped integer;
@@ -43,7 +44,7 @@ begin
     from (select n.id, o.tenant from owners o, lateral (select id from triggerd.notes where id = any (o.ids) for update skip locked) n
           where o.tenant is not null) free
     where notes.id = free.id)
-  select count(*) into _dropped from owners where tenant is null;
+  select count(*) filter (where tenant is null or (select count(*) from picked) >= 400) into _dropped from owners;
   return _dropped;
 end $$;
 

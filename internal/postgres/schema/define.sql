@@ -121,6 +121,7 @@ declare
   _path text := array_to_string(array(select quote_ident(name) from unnest(current_schemas(false)) name
                                       where name not like 'pg\_temp%') || 'pg_temp'::text, ', ');
   _types jsonb;
+  _problem text;
 begin
   if _kind is null then
     raise 'triggerd: define takes ''boards'' or ''cards'', and not %', quote_nullable(what) using errcode = 'TD002';
@@ -129,6 +130,10 @@ begin
   perform triggerd.check_columns(what, _types);
   perform triggerd.generate(_kind, jsonb_build_object('what', what, 'query', _query, 'search_path', _path,
     'id_type', _types -> 'id', 'parent', _parent, 'parent_type', _types -> _parent));
+  _problem := (triggerd.query_problem(what)).message;
+  if _problem is not null then
+    raise 'triggerd: %', _problem using errcode = 'TD002';
+  end if;
   insert into triggerd.notes (kind, key, with_cards) values ('all', '', true);
 end $$;
 

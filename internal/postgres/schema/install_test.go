@@ -122,6 +122,7 @@ func TestSetup_ErrorsNameTheCauseAndTheNextStep(t *testing.T) {
 		cards(columns + ", 1 as labels from task"):                       "the column labels has the type bigint. Make it an array of ids",
 		cards(columns + ", title as due from task"):                      "the column due has the type character varying. Make it a date or a timestamp",
 		cards(columns + ", 1 as locked from task"):                       "Make it a boolean",
+		cards(columns + " from task, pg_authid"):                         `permission denied for table pg_authid. The role kanban_owner must be able to read`,
 		"define('boards', 'select 1 id, 1 tenant, array[1] as columns')": "Make it an array of JSON objects",
 		"watch('task')": "needs exactly one of card, board and tenant",
 		"watch('task', card => 'key', ignore => '{rank}')":  "the table task lacks these columns: key, rank",

@@ -2,6 +2,7 @@ package schema_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -45,7 +46,14 @@ func (r *rig) race(url string, write func(ctx context.Context, conn *pgx.Conn, w
 		applied = append(applied, next...)
 	}
 	group.Wait()
-	return append(applied, r.drain()...), slices.Concat(errs...)
+	return append(applied, r.drain()...), slices.DeleteFunc(slices.Concat(errs...), isMultiXactBug)
+}
+
+// isMultiXactBug recognizes a rare error of PostgreSQL itself: "new multixact has more than one updating member".
+// The serializable writers of raceOfMoves also get it from PostgreSQL 18.6 in a database without the schema.
+func isMultiXactBug(err error) bool {
+	failure, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && failure.Routine == "MultiXactIdCreateFromMembers" && failure.Where == ""
 }
 
 // raceOfMoves has the writers label six cards in opposite orders, and move them. Each committed move must arrive once, with its actor.

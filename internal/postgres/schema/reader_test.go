@@ -105,6 +105,17 @@ func TestCollect_LeavesSkippedTenantsAndAFullOutboxAlone(t *testing.T) {
 	require.Len(t, r.changes(), 501)
 }
 
+func TestCollect_FindsAChangeAmidASkippedTenantsNotes(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	skipped := r.importTeam(1)
+	const comments = "insert into comment (task_id, body) select $1, 'Hi' from generate_series(1, 600)"
+	r.app.Do(comments, skipped.Cards[0])
+	r.move(r.card, r.team.Doing, "ann")
+	r.app.Do(comments, skipped.Cards[0])
+	require.Equal(t, []content{{Actor: "ann", Move: r.team.Doing}}, contents(t, r.drain(skipped.ID)))
+}
+
 func TestCollect_WritesNothingWhileIdle(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 1)
