@@ -170,6 +170,9 @@ func TestT6_TheCheckForTheMetricsReadsOnlyWhatHasChanged(t *testing.T) {
 			for totals.MemberProblems["failed"]["warning"] < failing { // a slow check leaves tenants to the next one
 				require.Positive(t, c.during(check)["boards"])
 			}
+			// A launch leaves its lane marked until its lease would have ended.
+			leftover := trigger.LaneMark{TenantID: "t1", Lane: trigger.LaneBot("app"), Due: c.store.now.Add(5 * time.Minute)}
+			require.NoError(t, c.store.LaneMarkMany(t.Context(), []trigger.LaneMark{leftover}))
 			idle := c.during(check)
 			require.Equal(t, failing, totals.MemberProblems["failed"]["warning"])
 			require.Zero(t, idle["boards"])

@@ -127,6 +127,9 @@ func (s *store) TenantsSuspect(_ context.Context, q trigger.SuspectQuery) (trigg
 	}
 	for k := range firstKeys(s.effects.troubled) {
 		out.Versions[k.tenant] += fmt.Sprintln("rows", s.effects.troubled.writes[k.tenant])
+		if len(take(s.effects.live.keys(prefixed(k.tenant), false), 1)) > 0 {
+			out.Live = append(out.Live, k.tenant)
+		}
 	}
 	for k := range firstKeys(s.suspects.subscriptions) {
 		out.Versions[k.tenant] += fmt.Sprintln("triggers", s.suspects.subscriptions.writes[k.tenant])

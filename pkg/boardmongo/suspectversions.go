@@ -97,6 +97,7 @@ func (s *Store) addRowVersions(ctx context.Context, out *trigger.Suspects) error
 	}
 	for id, rows := range live {
 		out.Troubled = append(out.Troubled, id)
+		out.Live = append(out.Live, id)
 		out.Versions[id] += fmt.Sprintln("live", rows.N, rows.Sum)
 		if rows.N == versionsPage { // its other rows may have changed
 			out.Changed = append(out.Changed, id)

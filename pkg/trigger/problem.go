@@ -125,11 +125,13 @@ type Suspects struct {
 	Changed []string
 	// Versions has a text for the tenants with a row or a subscription that Troubled names. The text changes when such a
 	// row or subscription is added or removed, and when such a row is attempted. A store that leaves Versions nil needs
-	// no Edits and no Due. A server then checks each troubled tenant in every round, and takes "" in Changed for all.
+	// no Edits, Due and Live. A server then checks each troubled tenant in every round, and takes "" in Changed for all.
 	Versions map[string]string
 	// Edits has texts for the tenants, boards, bots, subscriptions, projections and hooks whose UpdatedAt is at least
 	// EditedSince, by tenant. Saving such a document with another UpdatedAt gives its tenant a text that is new.
 	Edits map[string][]string
 	// Due has the tenants whose ProblemLedger has a CheckAt up to DueBy.
 	Due []string
+	// Live has the tenants with a row that is pending or claimed.
+	Live []string
 }

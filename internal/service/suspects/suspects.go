@@ -42,7 +42,9 @@ type Found struct {
 	Since time.Time
 
 	changed map[string]bool
-	all     bool
+	// live is nil if the store can't tell.
+	live map[string]bool
+	all  bool
 	// fromSlot and toSlot number the slots of the previous search and of this one.
 	fromSlot, toSlot int64
 }
@@ -68,6 +70,8 @@ func (s *Search) Next(ctx context.Context, index trigger.SuspectIndex, now time.
 	if found.Versions == nil { // the store can't tell what has changed, nor what a call without a tenant has edited
 		maps.Copy(out.changed, out.Troubled)
 		out.all = out.all || out.changed[""]
+	} else {
+		out.live = setOf(found.Live)
 	}
 	versions := make(map[string]string)
 	maps.Copy(versions, found.Versions)
@@ -104,6 +108,9 @@ func (f *Found) Changed(tenantID string) bool {
 	latestOwn := f.toSlot - (f.toSlot-own)%slots
 	return f.all || f.changed[tenantID] || latestOwn > f.fromSlot
 }
+
+// MayHaveLiveRows reports whether a tenant may have a pending or claimed row.
+func (f *Found) MayHaveLiveRows(tenantID string) bool { return f.live == nil || f.live[tenantID] }
 
 func slotAt(t time.Time) int64 { return t.Unix() / int64(slot/time.Second) }
 

@@ -36,14 +36,19 @@ const (
 // worstTenants checks the tenants that are most likely to have a serious problem.
 func (h *health) worstTenants(ctx context.Context) error {
 	began := time.Now()
+	if h.forMetrics {
+		h.found = h.kept.searchChanges(ctx, h.Store)
+	}
 	first, ofMembers, err := h.chooseTenants(ctx)
+	ids := slices.Concat(first, ofMembers)
+	if h.forMetrics { // also after an error, because the next search won't repeat these changes
+		h.kept.forgetChanged(h.found, ids)
+	}
 	if err != nil {
 		return err
 	}
-	ids := slices.Concat(first, ofMembers)
 	slots := make(chan struct{}, healthAtOnce)
 	if h.forMetrics {
-		h.kept.forgetChanged(ctx, h.Store, ids)
 		slots = make(chan struct{}, 1)
 	}
 	parts := make([]*tenantCheck, len(ids))
@@ -174,6 +179,7 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if err != nil {
 		return c, err
 	}
+	lanesCut := len(lanes) == healthLanes
 	heads, err := h.HeadsDirty(ctx, h.now.Add(healthHorizon), healthLanes)
 	if err != nil {
 		return c, err
@@ -182,7 +188,7 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if err != nil {
 		return c, err
 	}
-	lanes, busyMembers, err := h.withoutMemberLanes(ctx, lanes)
+	lanes, busyMembers, err := h.withoutMemberLanes(ctx, slices.DeleteFunc(lanes, h.isLeftover))
 	if err != nil {
 		return c, err
 	}
@@ -213,7 +219,7 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if len(tenants) > healthTenants {
 		h.resting = otherTenants(slices.Concat(c.failing, c.members), behind, due, postponed)
 	}
-	c.partial = survey.Partial || max(len(lanes), len(heads)) == healthLanes
+	c.partial = survey.Partial || lanesCut || len(heads) == healthLanes
 	return c, nil
 }
 

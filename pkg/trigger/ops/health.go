@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -248,6 +249,8 @@ type health struct {
 	backlogIndex BacklogIndex
 	// forMetrics is set for Totals, which continues where the previous check has stopped.
 	forMetrics bool
+	// found has the changes since the previous Totals. It is nil for other checks.
+	found *suspects.Found
 	// resting has the tenants for which Totals may use its earlier result.
 	resting []string
 	// changesAt is the earliest time that mayChangeAt has recorded.

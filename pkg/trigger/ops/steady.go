@@ -83,21 +83,36 @@ func (k *keptChecks) update(tenantID string, change func(*keptCheck)) {
 	k.byTenant[tenantID] = kept
 }
 
-// forgetChanged keeps only the results of those of the tenants that have not changed. If the search fails, it keeps
-// none, and the check reads them all.
-func (k *keptChecks) forgetChanged(ctx context.Context, store trigger.Store, tenants []string) {
-	unchanged := make(map[string]keptCheck)
-	if index := capability.Of(store).Suspects; index != nil && len(tenants) > 0 {
-		found, err := k.search.Next(ctx, index, store.Now(), nil)
-		for _, id := range tenants {
-			if err == nil && !found.Changed(id) {
-				unchanged[id] = k.get(id)
-			}
-		}
+// searchChanges returns what has changed since the previous check for the metrics. It returns nil if the store can't
+// tell or the search fails, and the check then reads each of its tenants.
+func (k *keptChecks) searchChanges(ctx context.Context, store trigger.Store) *suspects.Found {
+	index := capability.Of(store).Suspects
+	if index == nil {
+		return nil
 	}
+	if found, err := k.search.Next(ctx, index, store.Now(), nil); err == nil {
+		return &found
+	}
+	return nil
+}
+
+// forgetChanged keeps only the results of those of the tenants that have not changed. found may be nil.
+func (k *keptChecks) forgetChanged(found *suspects.Found, tenants []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	unchanged := make(map[string]keptCheck)
+	for _, id := range tenants {
+		if found != nil && !found.Changed(id) {
+			unchanged[id] = k.byTenant[id]
+		}
+	}
 	k.byTenant = unchanged
+}
+
+// isLeftover reports whether a lane only awaits the end of a lease whose attempt is over. Each launch leaves such a
+// lane, which doesn't make its tenant busy.
+func (h *health) isLeftover(lane trigger.Lane) bool {
+	return h.found != nil && lane.DueAt.After(h.now) && !h.found.MayHaveLiveRows(lane.TenantID)
 }
 
 // config is Config. The check for the metrics keeps the result, so that it doesn't list an idle tenant's boards. A

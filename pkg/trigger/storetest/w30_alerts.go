@@ -181,6 +181,7 @@ func (b *suite) TestT6_ASuspectsVersionChangesWithItsRowsAndTriggers(t *testing.
 		s.Revision = 1
 		changesOnly("a", func() { require.NoError(t, b.store.Subscriptions().Save(ctx, &s)) })
 	}
+	require.ElementsMatch(t, []string{"a", "z"}, search().Live)
 	before := search().Versions
 	add("a", 4, 4, trigger.StateDone)
 	require.Equal(t, before, search().Versions)
