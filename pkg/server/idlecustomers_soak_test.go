@@ -159,7 +159,11 @@ func TestSoakIdleCustomers(t *testing.T) {
 		}
 	}
 	f.awaitOpen(troubled)
-	time.Sleep(time.Minute) // the latest writes stop counting as recent
+	require.EventuallyWithT(t, func(c *assert.CollectT) { // a worker visits each lane once more when a lease would have ended
+		lanes, err := f.store.LanesDue(t.Context(), f.store.Now().Add(time.Hour), 1)
+		require.NoError(c, err)
+		assert.Empty(c, lanes)
+	}, 2*servertest.Wait, time.Second)
 
 	idle := f.rate(3*time.Minute, func() {})
 	used := f.rate(time.Minute, func() {
