@@ -65,7 +65,11 @@ func (h *health) worstTenants(ctx context.Context) error {
 		}
 		checks.Go(func() {
 			defer func() { <-slots }()
-			parts[i] = h.checkOne(ctx, id)
+			part := *h
+			part.out = &HealthReport{}
+			part.changesAt = time.Time{}
+			err := task.Run(nil, func() error { return part.tenant(ctx, id) })
+			parts[i] = part.finishTenant(id, err)
 		})
 	}
 	checks.Wait()
@@ -82,15 +86,13 @@ func (h *health) worstTenants(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// checkOne checks a tenant of the fleet. An error becomes a trouble, because it must not hide the other tenants.
-func (h *health) checkOne(ctx context.Context, id string) *tenantCheck {
-	part := *h
-	part.out = &HealthReport{}
-	part.changesAt = time.Time{}
-	if err := task.Run(nil, func() error { return part.tenant(ctx, id) }); err != nil {
-		part.out.Troubles = append(part.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
+// finishTenant returns the result of one tenant's check. Its error becomes a trouble, because it must not hide the
+// other tenants.
+func (h *health) finishTenant(id string, err error) *tenantCheck {
+	if err != nil {
+		h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
 	}
-	result := &tenantCheck{part.out.Troubles, part.withBulk, part.withQueue, part.fleet.Limited, part.steadyUntil()}
+	result := &tenantCheck{h.out.Troubles, h.withBulk, h.withQueue, h.fleet.Limited, h.steadyUntil()}
 	if h.forMetrics {
 		h.kept.update(id, func(k *keptCheck) { k.whole = result })
 	}
