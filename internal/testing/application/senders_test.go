@@ -3,6 +3,7 @@ package application
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"testing"
@@ -165,7 +166,8 @@ func TestAnApplicationsIDsMayHaveCapitalsAndUnderscores(t *testing.T) {
 		assert.Equal(t, []string{"c to_do"}, listed("board=work&column=to_do"))
 		assert.Equal(t, []string{"c to_do"}, listed("board=WORK"), "without an exact match, case is ignored")
 
-		assert.Len(t, w.agentLaunches(), 1)
+		launch := decode[trigger.LaunchBody](t, w.agentLaunches()[0])
+		w.call(at("GET", "effects/"+url.PathEscape(launch.EffectID)), "")
 		w.call(at("POST", "cards/"+first.Name+"/move"), fill(`{"column": "ID"}`))
 		assert.Equal(t, []string{"a " + id}, listed(fill("board=ID&column=ID")))
 		send("a", `"version": 2, "board": "Work"`)

@@ -186,8 +186,8 @@ func newEffectDetail(row *trigger.Effect) EffectDetail {
 
 // effectIDForm matches the ids of effects (R1, one row), and effectKeyForm their keys too.
 var (
-	effectIDForm  = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*$`)
-	effectKeyForm = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?$`)
+	effectIDForm  = lazyregexp.MustCompile(`^[A-Za-z0-9_-]+/[0-9]{12,}[|>!][A-Za-z0-9~>-]*$`)
+	effectKeyForm = lazyregexp.MustCompile(`^[A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?$`)
 )
 
 // FilterInput selects effects by query parameters.
@@ -228,7 +228,7 @@ func (a *API) effectFilter(ctx context.Context, tenantID string, f *FilterInput,
 // EffectInput is the effect in a path.
 type EffectInput struct {
 	TenantInput
-	Effect string `path:"effect" maxLength:"256" pattern:"^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$" doc:"the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"`
+	Effect string `path:"effect" maxLength:"256" pattern:"^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$" doc:"the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"`
 }
 
 // effectID returns the id of the effect that a path names.
