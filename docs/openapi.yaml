@@ -598,6 +598,7 @@ components:
           type: string
         title:
           description: what people call the board
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -674,6 +675,7 @@ components:
       properties:
         group:
           description: adding the label removes the other labels of this group, such as Priority
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -685,6 +687,7 @@ components:
             - type: integer
         name:
           description: the display name
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -702,6 +705,7 @@ components:
             - type: integer
         name:
           description: the display name
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -2272,6 +2276,7 @@ components:
           type: boolean
         display_name:
           description: what people call the card, such as NW-103. It finds no card
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -2409,6 +2414,7 @@ components:
           type: string
         display_name:
           description: what people call the card, such as NW-103. It finds no card
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -3380,6 +3386,7 @@ components:
             - type: integer
         name:
           description: the display name
+          maxLength: 8388608
           oneOf:
             - type: string
             - type: integer
@@ -16444,7 +16451,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       responses:
         "200":
@@ -16494,7 +16501,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:
@@ -16540,7 +16547,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:
@@ -16585,7 +16592,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
         - description: the revision of the card whose text you have read; an outsider's later edit holds the effect again
           explode: false
@@ -16639,7 +16646,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:
@@ -16684,7 +16691,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:
@@ -16729,7 +16736,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:
@@ -16775,7 +16782,7 @@ paths:
           schema:
             description: "the effect's id, its idempotency key or its short form (event 12 and the trigger ship: 12/ship), percent-encoded; a comma may replace the slash"
             maxLength: 256
-            pattern: ^([a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
+            pattern: ^([A-Za-z0-9_-]+/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
       requestBody:
         content:

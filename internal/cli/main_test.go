@@ -190,7 +190,7 @@ func TestRefusedBeforeTheDatabase(t *testing.T) {
 		"HTTP timeout":        {[]string{"serve", "--http-timeout", "2m", "--mongo-uri", nobody}, []string{"--http-timeout", "--attempt-deadline"}},
 		"retries":             {[]string{"serve", "--retry-base", "1h", "--mongo-uri", nobody}, []string{"--retry-base", "--retry-cap"}},
 		"slots":               {[]string{"serve", "--slots", "0", "--mongo-uri", nobody}, []string{"--slots"}},
-		"tenant":              {[]string{"effects", "ls", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant", "[a-z0-9]"}},
+		"tenant":              {[]string{"effects", "ls", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant", "[A-Za-z0-9_-]"}},
 		"limit":               {[]string{"effects", "ls", "--tenant", "acme", "--limit", "0", "--mongo-uri", nobody}, []string{"--limit", "10000"}},
 		"an effect's id":      {[]string{"effects", "show", "nonsense here", "--mongo-uri", nobody}, []string{"12/ship", "launches ls"}},
 		"dry run of nothing":  {[]string{"subs", "dry-run", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--file"}},

@@ -255,7 +255,7 @@ func TestBoardOutboxReadsWhatMongooseWrites(t *testing.T) {
 
 	change := tracker.BoardChange{Board: "work", Version: 1}
 	require.ErrorContains(t, boardmongo.InsertBoardChange(t.Context(), store.Database(), tenant, change), "no transaction")
-	require.ErrorContains(t, boardmongo.InsertBoardChange(t.Context(), store.Database(), "Home", change), "tenant_id: must be")
+	require.ErrorContains(t, boardmongo.InsertBoardChange(t.Context(), store.Database(), "my home", change), "tenant_id: must be")
 	require.ErrorContains(t, boardmongo.InsertBoardChange(t.Context(), store.Database(), tenant, tracker.BoardChange{Board: "work"}), "version: must be")
 }
 

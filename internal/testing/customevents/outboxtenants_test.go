@@ -118,7 +118,7 @@ func TestAnObjectIDNamesATenantInEachOutboxDespiteAFlood(t *testing.T) {
 		changeDoc("a", 1, bson.M{"tenant_id": id, "create": bson.M{"board": "work", "column": "todo"}}),
 		changeDoc("a", 2, bson.M{"tenant_id": id.Hex()}), changeDoc("a", 3, bson.M{"tenant_id": id}), changeDoc("a", 5, bson.M{"tenant_id": id}),
 	)
-	boards.insert(boardDoc("Bad", 1, bson.M{"tenant_id": id}))
+	boards.insert(boardDoc("bad id", 1, bson.M{"tenant_id": id}))
 	pending, err := store.PendingVersions(t.Context(), id.Hex(), []string{"a"})
 	require.NoError(t, err)
 	assert.ElementsMatch(t, []int64{1, 2, 3, 5}, pending["a"].Versions, "timers wait for them")
