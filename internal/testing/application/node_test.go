@@ -130,5 +130,5 @@ func TestThePackageRotatesItsSecret(t *testing.T) {
 
 func TestW39_ThePackagesCopiesAgree(t *testing.T) {
 	t.Parallel()
-	runPackageTests(t, "property.js", fmt.Sprint("SEED=", random.Seed(t)), fmt.Sprint("HISTORIES=", random.Longer(2)))
+	runPackageTests(t, "property.js", fmt.Sprint("SEED=", random.Seed(t)), fmt.Sprint("HISTORIES=", random.Longer(1)))
 }

@@ -7,7 +7,7 @@ const { createHash } = require("node:crypto");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { run, listen, call, eventually, drained } = require("../kanban/harness.js");
 
-const cardsPerHistory = 6;
+const cardsPerHistory = 12;
 const stepsPerCard = 16;
 
 const added = (label) => `"${label}" in event.added`;

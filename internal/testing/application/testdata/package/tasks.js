@@ -57,7 +57,7 @@ app.post("/actions/:tenant", async ({ params: { tenant }, headers, body }, res) 
 });
 
 // newCustomer stores a board with cards, and imports them with a module, which is the package by default.
-async function newCustomer(cardFields, { module = triggers, idOf = () => newId().toLowerCase() } = {}) {
+async function newCustomer(cardFields, { module = triggers, idOf = newId } = {}) {
   const tenant = idOf();
   const board = idOf();
   modules.set(tenant, module);
