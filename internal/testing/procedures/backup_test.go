@@ -63,7 +63,7 @@ func (s *site) requireOnlyQuietIsReminded() {
 	s.sh("triggerd triggers resume remind --tenant home")
 	s.awaitRows("state=waiting&reason=restore_paused", 2)
 	s.repairAndResume()
-	s.awaitRows("state=done", 2)
+	s.awaitTimersEnd()
 	wait.Until(s.t, "the quiet card is reminded", func() bool { return len(s.app.commented(reminder)) > 0 })
 	s.requireAgreement()
 	assert.Equal(s.t, []string{"quiet"}, s.app.commented(reminder))

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -233,15 +234,28 @@ func (s *site) copyOf(key string) (copied card) {
 	return copied
 }
 
+type timerRow struct{ State string }
+
+// timerRows returns the timer's rows that match a query.
+func (s *site) timerRows(query string) []timerRow {
+	s.t.Helper()
+	var page struct{ Items []timerRow }
+	body, ok := s.request(s.t.Context(), http.MethodGet, "effects?subscription=remind&"+query, nil)
+	require.True(s.t, ok, string(body))
+	require.NoError(s.t, json.Unmarshal(body, &page))
+	return page.Items
+}
+
 // awaitRows waits until a number of the timer's rows match a query.
 func (s *site) awaitRows(query string, n int) {
 	s.t.Helper()
-	wait.Until(s.t, query, func() bool {
-		var page struct{ Items []json.RawMessage }
-		body, ok := s.request(s.t.Context(), http.MethodGet, "effects?subscription=remind&"+query, nil)
-		require.True(s.t, ok, string(body))
-		require.NoError(s.t, json.Unmarshal(body, &page))
-		return len(page.Items) == n
+	wait.Until(s.t, query, func() bool { return len(s.timerRows(query)) == n })
+}
+
+func (s *site) awaitTimersEnd() {
+	s.t.Helper()
+	wait.Until(s.t, "the timers have ended", func() bool {
+		return !slices.ContainsFunc(s.timerRows(""), func(row timerRow) bool { return row.State != "done" })
 	})
 }
 

@@ -97,7 +97,7 @@ func TestSoakUpgradesAndRollbacks(t *testing.T) {
 		s.sh("triggerd triggers resume remind --tenant home")
 		s.repairAndResume()
 		s.replaceAll(previous)
-		s.awaitRows("state=done", 2)
+		s.awaitTimersEnd()
 		wait.Until(t, "the quiet card is reminded", func() bool { return len(s.app.commented(reminder)) > 0 })
 		s.requireAgreement()
 		assert.Equal(t, []string{"quiet"}, s.app.commented(reminder))
