@@ -7580,6 +7580,18 @@ components:
       required:
         - items
       type: object
+    PageString:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            type: string
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PageSubscription:
       additionalProperties: false
       properties:
@@ -7961,6 +7973,43 @@ components:
         - policy
         - triggers
         - kept
+      type: object
+    PostgresImport:
+      additionalProperties: false
+      properties:
+        left:
+          description: how many boards and cards are known to be left to import
+          format: int64
+          type: integer
+        mark:
+          description: the position of the latest change to wait for
+          format: int64
+          type: integer
+        pending:
+          description: a change up to the mark has yet to be applied, and is not stuck
+          type: boolean
+        stuck:
+          description: how many of the tenant's boards and cards are stuck
+          format: int64
+          type: integer
+      required:
+        - mark
+        - pending
+        - left
+        - stuck
+      type: object
+    PostgresPruned:
+      additionalProperties: false
+      properties:
+        missing:
+          description: how many of them PostgreSQL has no copy of. Those that the queries don't return are deleted soon
+          format: int64
+          type: integer
+        next:
+          description: the value of after for the next request; absent after the last
+          type: string
+      required:
+        - missing
       type: object
     Practice:
       additionalProperties: false
@@ -11685,7 +11734,7 @@ components:
         at_least:
           type: boolean
         board:
-          description: "board_changes_stuck: the board that the document names"
+          description: "board_changes_stuck, postgres_stuck: the board that the change names"
           type: string
         bot:
           type: string
@@ -11728,6 +11777,9 @@ components:
             - log_not_read
             - events_not_logged
             - overdue
+            - postgres_unavailable
+            - postgres_unset
+            - postgres_late
             - failed
             - reconcile
             - needs_input
@@ -11738,6 +11790,10 @@ components:
             - outbox_rejected
             - board_changes_stuck
             - card_changes_stuck
+            - postgres_broken
+            - postgres_not_imported
+            - postgres_tenant_unknown
+            - postgres_stuck
             - reference_broken
             - label_vanished
             - repository_unfollowed
@@ -11759,7 +11815,7 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy: what to do"
+          description: "stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy, and most kinds that begin with postgres: what to do"
           type: string
         outage_id:
           description: "in the report of all tenants: the id of the cause in outages that counts these launches"
@@ -12916,6 +12972,37 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/postgres/tenants:
+    get:
+      operationId: list-postgres-tenants
+      parameters:
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 200
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageString"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the ids of the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins.
+      tags:
+        - postgres
+      x-roles:
+        - admin
   /v1/replicas:
     get:
       operationId: list-replicas
@@ -17940,6 +18027,110 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/postgres/import:
+    get:
+      operationId: get-postgres-import
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+        - description: the field mark of an earlier response; by default the present one
+          explode: false
+          in: query
+          name: mark
+          schema:
+            description: the field mark of an earlier response; by default the present one
+            format: int64
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PostgresImport"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get how far the tenant's changes and imports from PostgreSQL are. For admins.
+      tags:
+        - postgres
+      x-roles:
+        - admin
+    post:
+      operationId: start-postgres-import
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PostgresImport"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Make the application's PostgreSQL send all of the tenant's boards and cards. For admins.
+      tags:
+        - postgres
+      x-roles:
+        - admin
+  /v1/tenants/{tenant}/postgres/prune:
+    post:
+      operationId: prune-postgres
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+        - description: the field next of the previous response
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous response
+            maxLength: 4000
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PostgresPruned"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Delete those of a page of keyed cards and declared boards that the application's queries no longer return. For admins.
+      tags:
+        - postgres
+      x-roles:
+        - admin
   /v1/tenants/{tenant}/practice:
     post:
       operationId: start-practice
@@ -19822,6 +20013,7 @@ tags:
   - name: people
   - name: plan
   - name: policies
+  - name: postgres
   - name: practice
   - name: progress
   - name: projections

@@ -105,6 +105,17 @@ groups:
             `triggerd status` shows which tenants are behind. If their counts fall, a backlog is draining. Otherwise search the log
             for "announcer:" and "scheduler:". See docs/troubleshooting.md.
 
+      - alert: TriggerdPostgresNotRead
+        expr: max by (kind) (triggerd_fleet_problems{kind=~"postgres_unavailable|postgres_unset|postgres_late"}) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: 'The changes in the application''s PostgreSQL are not read, or are late: {{ $labels.kind }}.'
+          action: >-
+            No change is lost, but no trigger reacts, and the timers of the affected cards wait. `triggerd status` names the cause and
+            the next step. See docs/ops/postgres.md.
+
       - alert: TriggerdWebhooksFail
         expr: sum(rate(triggerd_webhooks_total{code=~"5.."}[5m])) / sum(rate(triggerd_webhooks_total{code=~"2..|5.."}[5m])) > 0.25
         for: 5m
@@ -174,7 +185,7 @@ groups:
       - alert: TriggerdConfigurationBroken
         expr: >-
           max by (kind) (triggerd_fleet_problems{
-            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_index_missing|outbox_rejected|board_changes_stuck|card_changes_stuck|reference_broken|label_vanished|repository_unfollowed|token_read_only|subscription_failing|run_limit|blocker_cycle|unwarned|budget_uncounted|red_base"}) > 0
+            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_index_missing|outbox_rejected|board_changes_stuck|card_changes_stuck|postgres_broken|postgres_not_imported|postgres_tenant_unknown|postgres_stuck|reference_broken|label_vanished|repository_unfollowed|token_read_only|subscription_failing|run_limit|blocker_cycle|unwarned|budget_uncounted|red_base"}) > 0
           unless max by (kind) (triggerd_fleet_problems - triggerd_fleet_member_problems) == 0
         for: 5m
         labels:

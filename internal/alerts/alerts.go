@@ -44,6 +44,8 @@ type Params struct {
 	Logger zerolog.Logger
 	// PagesURL returns the address of the web UI.
 	PagesURL func() string
+	// UsesPostgres, if set, reports whether the replica reads an application's PostgreSQL, or would need to.
+	UsesPostgres func() bool
 }
 
 // Watcher checks the tenants that have a trigger for problems. Every replica runs one.

@@ -37,6 +37,15 @@ func (w *Watcher) suspects(ctx context.Context, tenants []string) (ids []string,
 	if err != nil {
 		return nil, err
 	}
+	if w.p.UsesPostgres != nil && w.p.UsesPostgres() {
+		ofPostgres, err := ops.PostgresSuspects(ctx, w.p.Store, tenants)
+		if err != nil {
+			return nil, err
+		}
+		for id, text := range ofPostgres {
+			others[id] += text
+		}
+	}
 	found, err := w.search.Next(ctx, index, w.p.Store.Now(), others)
 	if err != nil {
 		return nil, err

@@ -100,6 +100,9 @@ tokens ls
 tokens revoke ci
 people ls
 people revoke mona
+postgres schema > migration.sql
+postgres import --all
+postgres import --tenant 42
 `
 
 const groupExamplesMax = 6

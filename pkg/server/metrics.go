@@ -125,7 +125,7 @@ func (s *Server) families() []family {
 			family{name: "triggerd_store_command_failures_total", kind: kindCounter, labels: []string{"command"}, histogram: s.meters.storeFailures})
 	}
 	process := []family{counter("triggerd_panics_total", "Panics that ended a background task.", task.Panics)}
-	return slices.Concat(s.tailFamilies(), s.workerFamilies(), histograms, process, s.gitHubFamilies(), s.fleetFamilies())
+	return slices.Concat(s.tailFamilies(), s.workerFamilies(), histograms, process, s.gitHubFamilies(), s.postgresFamilies(), s.fleetFamilies())
 }
 
 func (s *Server) gitHubFamilies() []family {

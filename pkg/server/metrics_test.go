@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -123,6 +124,7 @@ func declared(t *testing.T) (map[string]family, map[string]map[string][]string) 
 	t.Helper()
 	b := build(t)
 	b.server.observed = true
+	b.server.p.Postgres = struct{ pgoutbox.Database }{} // it is never called
 	require.NoError(t, b.server.engine.Fleet.Look(t.Context()))
 	families, values := make(map[string]family), make(map[string]map[string][]string)
 	for _, f := range b.server.families() {

@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/alerts"
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/base/listener"
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -63,6 +64,8 @@ type Params struct {
 	OpenID *web.OpenID
 	// Application, if set, is the product whose customers are members.
 	Application *web.Application
+	// Postgres, if set, is the database of an application with the SQL schema. Only `triggerd serve` can supply one.
+	Postgres pgoutbox.Database
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
 	// Name identifies the replica. It is stored on the rows that the replica claims.
@@ -179,6 +182,8 @@ type Server struct {
 	receiver  *webhook.Handler
 	polls     *poll.Scheduler // nil without Params.Trackers
 	sockets   *socket.Sockets // nil without Params.Trackers
+	// hadPostgres is set by Start if a replica has read an application's PostgreSQL.
+	hadPostgres bool
 	// reporting admits reports, which so don't compete with API calls and webhooks for places.
 	reporting admit.Gate
 	// cutRequests cancels the contexts of all requests. Closing a connection does not
@@ -241,7 +246,7 @@ func New(p Params) (*Server, error) {
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL, MemberLimits: p.MemberLimits,
-		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) },
+		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) }, Postgres: p.Postgres,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
@@ -251,11 +256,12 @@ func New(p Params) (*Server, error) {
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
 		CheckAddress: checkAddress, Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
-		MemberLimits: p.MemberLimits,
+		MemberLimits: p.MemberLimits, Postgres: p.Postgres, UsesPostgres: s.usesPostgres,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{
 		Store: p.Store, Health: s.api.Health(), Relay: s.engine.Board.Relay, Logger: p.Logger, PagesURL: s.pagesURL,
+		UsesPostgres: s.usesPostgres,
 	})
 	requests, cut := context.WithCancel(context.Background())
 	s.cutRequests = cut
@@ -324,6 +330,7 @@ func (s *Server) Start(ctx context.Context) error {
 	if err := s.readiness.checkKey(ctx); err != nil {
 		return fmt.Errorf("the seal key: %w", err)
 	}
+	s.lookForPostgres(ctx)
 	ln, err := listener.Open(ctx, s.p.Listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: choose another address with --listen or TRIGGERD_LISTEN, such as 127.0.0.1:8081", err)

@@ -22,6 +22,8 @@ type Tenant struct {
 	LaunchesPerDay int `json:"launches_per_day,omitempty"`
 	// MemberLimits has the limits that an admin has set. The server has defaults for the others.
 	MemberLimits MemberLimits `json:"member_limits,omitempty,omitzero"`
+	// Postgres is set once an application's PostgreSQL has fed the tenant. Its keyed cards' timers then wait for that database.
+	Postgres bool `json:"postgres,omitempty"`
 	// DeletingAt is when the deletion of the tenant began; zero if it did not.
 	DeletingAt time.Time `json:"deleting_at,omitempty,omitzero"`
 	// ReapUntil is the end of the lease of the replica that deletes the tenant.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -189,6 +190,9 @@ type Receipt struct {
 	Link *LinkHistory `json:"link,omitempty"`
 	// BackupAt is set on the receipt of a restore: when its backup began.
 	BackupAt time.Time `json:"backup_at,omitempty,omitzero"`
+	// PostgresLease and PostgresReport are set on the two receipts of the reader of an application's PostgreSQL.
+	PostgresLease  *pgoutbox.Lease  `json:"postgres_lease,omitempty"`
+	PostgresReport *pgoutbox.Report `json:"postgres_report,omitempty"`
 }
 
 // LinkHistory is a link's state before and after the latest request that gave it an event.
@@ -266,6 +270,8 @@ type Replica struct {
 	Busy  int `json:"busy,omitempty"`
 	// MemberLimits has the replica's defaults, for `doctor`.
 	MemberLimits MemberLimits `json:"member_limits,omitempty,omitzero"`
+	// Postgres says whether the replica can read an application's PostgreSQL, for the health check.
+	Postgres pgoutbox.Setting `json:"postgres,omitempty"`
 }
 
 // replicaKept is how long the heartbeat of a killed replica is kept.

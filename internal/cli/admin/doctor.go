@@ -24,16 +24,17 @@ type DoctorCmd struct {
 	Output       string `short:"o" help:"Output format: ${enum}." enum:"table,json" default:"table"`
 	MemberLimits string `help:"The value that the replicas get for this flag. By default, that of the replica that ran last." placeholder:"LIMITS"`
 	storage.MongoFlags
+	storage.PostgresFlag
 }
 
 // Help implements kong.HelpProvider.
 func (DoctorCmd) Help() string {
-	return `The exit code is 3 if triggerd can't work with the database as it is. The check writes to a temporary collection and drops it afterwards.`
+	return `The exit code is 3 if triggerd can't work with the database as it is. The check writes to a temporary collection and drops it afterwards. With --application-postgres, it also checks that database's schema, grants, queries, watches and indexes, and writes nothing there.`
 }
 
 // Run checks the database.
 func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
-	if c.MongoURI == "" {
+	if c.MongoURI == "" && c.ApplicationPostgres == "" {
 		return std.Say("Without --mongo-uri there is no database to check. `triggerd fsck` checks a file.")
 	}
 	d, err := c.diagnose(ctx)
@@ -42,6 +43,13 @@ func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
 		d = &boardmongo.Diagnosis{Problems: []boardmongo.Problem{problem}}
 	} else if err != nil {
 		return err
+	}
+	if c.ApplicationPostgres != "" {
+		problems, err := c.checkPostgres(ctx)
+		if err != nil {
+			return err
+		}
+		d.Problems = append(d.Problems, problems...)
 	}
 	if c.Output == "json" {
 		err = output.PrintJSON(std.Out, d)
@@ -55,6 +63,9 @@ func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 func (c *DoctorCmd) diagnose(ctx context.Context) (*boardmongo.Diagnosis, error) {
+	if c.MongoURI == "" {
+		return &boardmongo.Diagnosis{Problems: []boardmongo.Problem{}}, nil
+	}
 	defaults, err := member.ParseLimits("--member-limits", c.MemberLimits)
 	if err != nil {
 		return nil, err
@@ -93,7 +104,7 @@ func (c *DoctorCmd) print(std output.Streams, d *boardmongo.Diagnosis) error {
 		}
 	}
 	for _, p := range d.Problems {
-		if err := output.PrintTrouble(std.Out, p.Severe, p.What+" "+p.Do); err != nil {
+		if err := output.PrintTrouble(std.Out, p.Severe, strings.TrimSpace(p.What+" "+p.Do)); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/ballast"
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -72,6 +73,7 @@ type ServeCmd struct {
 	MemberLimits   string         `help:"Defaults for the member_limits that a tenant doesn't set, such as triggers=50,bots=10,runs_per_month=10000. Give all replicas the same." placeholder:"LIMITS"`
 	openIDFlags
 	applicationFlags
+	storage.PostgresFlag
 	storage.StoreFlags
 	storage.LogFlags
 	debugFlags
@@ -93,7 +95,7 @@ func (c *ServeCmd) Check() error {
 	if _, err := member.ParseLimits("--member-limits", c.MemberLimits); err != nil {
 		return err
 	}
-	return errors.Join(c.check(), c.StoreFlags.Check(), c.checkDebug())
+	return errors.Join(c.check(), c.StoreFlags.Check(), c.CheckPostgres(), c.checkDebug())
 }
 
 // Run serves until the context ends.
@@ -159,10 +161,19 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	if err != nil {
 		return err
 	}
+	var postgres pgoutbox.Database
+	if c.ApplicationPostgres != "" {
+		db, err := c.OpenPostgres(ctx)
+		if err != nil {
+			return err
+		}
+		defer db.Close()
+		postgres = db
+	}
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
-		Application: application, MemberLimits: memberLimits,
+		Application: application, MemberLimits: memberLimits, Postgres: postgres,
 	})
 	if err != nil {
 		return err

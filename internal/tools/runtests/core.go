@@ -15,6 +15,7 @@ var corePackages = []string{
 	"./internal/testing/customevents",
 	"./internal/testing/enginetest",
 	"./internal/testing/manytenants",
+	"./internal/testing/postgresapp",
 	"./internal/undo",
 	"./pkg/boardmem",
 	"./pkg/boardmongo",

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
@@ -61,6 +62,10 @@ type Params struct {
 	AuditRetention time.Duration
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
+	// Postgres, if set, is the database of an application with the SQL schema.
+	Postgres pgoutbox.Database
+	// UsesPostgres, if set, reports whether such a database may feed a tenant, even if this replica lacks Postgres.
+	UsesPostgres func() bool
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it
@@ -174,6 +179,7 @@ func (a *API) register(api *routeTable) {
 	a.registerBoardChanges(api)
 	a.registerBoardLists(api)
 	a.registerKeyedCards(api)
+	a.registerPostgres(api)
 	a.registerPreview(api)
 	a.registerBoardView(api)
 	a.registerChanges(api)

@@ -11,6 +11,11 @@ import (
 // it holds up no other call.
 func (a *API) outboxes() *outboxwait.Waiter {
 	w := outboxwait.For(a.Store)
+	// Without the URL, only a warning is possible. That costs a command, which a server without PostgreSQL saves.
+	mayBeFed := a.As != nil || (a.UsesPostgres != nil && a.UsesPostgres())
+	if a.Postgres != nil || mayBeFed {
+		w.Sources = append(w.Sources, outboxwait.Postgres{Database: a.Postgres, Tenants: a.Store.Tenants()})
+	}
 	w.Logger = a.Logger
 	w.Aside = outsideTurn
 	return w

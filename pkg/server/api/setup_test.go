@@ -47,6 +47,7 @@ func setup(t *testing.T) *bundle {
 	t.Cleanup(toGitHub.Close)
 	connector := &connect.Connector{Store: b.Store, Sealer: b.Sealer, Access: access.New(b.Store, b.Sealer, toGitHub, log), Transport: toGitHub}
 	b.api = New(Params{GitHub: connector, Store: b.Store, Sealer: b.Sealer, Logger: log, Board: b.engine.Board, Dead: dead, Runs: b.engine.Runs, Fetcher: b.engine.Worker, Streams: b.engine.Streams})
+	b.api.Postgres = quietPostgres{}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-GitHub-Event") == "" { // webhooks are accepted, and nothing comes of them
 			b.api.ServeHTTP(w, r)

@@ -79,6 +79,7 @@ func adminCalls() map[string]string {
 		"list-tenants": "/v1/tenants", "list-all-pauses": "/v1/pauses", "list-fleet-audit": "/v1/audit", "list-audit": "/v1/tenants/acme/audit",
 		"list-tokens": "/v1/tokens", "get-token": "/v1/tokens/tok-1", "get-fleet-status": "/v1/status", "list-replicas": "/v1/replicas",
 		"list-people": "/v1/people", "list-fleet-effects": "/v1/effects", "get-fleet-failures": "/v1/effects/failures",
+		"list-postgres-tenants": "/v1/postgres/tenants", "get-postgres-import": "/v1/tenants/acme/postgres/import",
 	}
 }
 
@@ -192,6 +193,9 @@ func badParameters() []badParameter {
 		{"list-fleet-audit", "limit", "/v1/audit?limit=" + in, "query.limit"},
 		{"list-tokens", "after", "/v1/tokens?after=" + in, "query.after"},
 		{"list-tokens", "limit", "/v1/tokens?limit=" + in, "query.limit"},
+		{"list-postgres-tenants", "after", "/v1/postgres/tenants?after=" + in, "query.after"},
+		{"get-postgres-import", "tenant", "/v1/tenants/" + at + "/postgres/import", "path.tenant"},
+		{"get-postgres-import", "mark", "/v1/tenants/acme/postgres/import?mark=" + in, "query.mark"},
 		{"get-features", "tenant", "/v1/tenants/" + at + "/features", "path.tenant"},
 		{"list-assignees", "tenant", "/v1/tenants/" + at + "/assignees", "path.tenant"},
 		{"list-assignees", "board", "/v1/tenants/acme/assignees?board=" + in, "query.board"},

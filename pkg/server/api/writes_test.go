@@ -113,6 +113,8 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 		"resume-policy":        {http.MethodPost, "/v1/tenants/acme/policies/" + policy + "/resume", `{"held":"discard"}`, 200, "", "SubscriptionGet"},
 		"resume-subscription":  {http.MethodPost, "/v1/tenants/acme/subscriptions/greet/resume", "", 200, "", "SubscriptionGet"},
 	}
+	out["start-postgres-import"] = call{http.MethodPost, "/v1/tenants/acme/postgres/import", "", 200, "", "TenantGet"}
+	out["prune-postgres"] = call{http.MethodPost, "/v1/tenants/acme/postgres/prune", "", 200, "", "CardList"}
 	gh := githubtest.New(t)
 	hook, err := b.Mem.Hooks().Get(t.Context(), "acme", servertest.HookID)
 	require.NoError(t, err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/capability"
@@ -18,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pgreader"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -49,6 +51,8 @@ type Params struct {
 	MemberLimits trigger.MemberLimits
 	// RunLimitReached, if set, is called when a tenant's members may have reached runs_per_month. It must not block.
 	RunLimitReached func(tenantID string)
+	// Postgres, if set, is the database of an application with the SQL schema. Only `triggerd serve` can supply one.
+	Postgres pgoutbox.Database
 }
 
 // Engine is everything that runs in one replica, from a card's change to the bot's
@@ -73,6 +77,8 @@ type Engine struct {
 	Events Events
 	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
 	EventOutbox *OutboxReader
+	// Postgres applies the changes of Params.Postgres, if that is set.
+	Postgres *pgreader.Reader
 
 	panics  *task.PanicLog
 	senders *waiting.Senders
@@ -99,6 +105,7 @@ func New(p Params) *Engine {
 		},
 	}
 	cards := &Board{Cards: s, Log: s, Clock: s, Relay: relay}
+	postgresTimers := &pgreader.Timers{Database: p.Postgres, Cards: s, Tenant: evaluator.tenant}
 	members := maintenance.NewMembership(s, log, p.Name, func(r *trigger.Replica) {
 		g := worker.Gauges()
 		r.Version = p.Version
@@ -106,13 +113,14 @@ func New(p Params) *Engine {
 		r.Busy = g.Busy
 		r.SendsKeys = true
 		r.MemberLimits = p.MemberLimits
+		r.Postgres = postgresTimers.Setting()
 		if keys, ok := p.Sealer.(interface{ KeyIDs() string }); ok {
 			r.SealKeyIDs = keys.KeyIDs()
 		}
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
 	runMeter := &meter.Meter{Store: s, Tenant: evaluator.tenant, Defaults: p.MemberLimits, Logger: log, UsedUp: p.RunLimitReached}
-	senders := &waiting.Senders{}
+	senders := &waiting.Senders{Further: postgresTimers}
 	waits := &waiting.Waits{
 		Store: s, Meter: runMeter, Senders: senders, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer,
 	}
@@ -158,6 +166,8 @@ func New(p Params) *Engine {
 		Clock:     maintenance.NewClockWatch(s, log),
 	}
 	e.EventOutbox = outbox.New(e.Events, members.Prefers, log)
+	e.Postgres = NewPostgresReader(p, cards)
+	e.Postgres.Timers = postgresTimers
 	e.Janitor.Runs = t.RunRetention
 	return e
 }
@@ -172,7 +182,7 @@ type part interface {
 // the streams and the outbox first, then the worker, which may need the grace period, and then the parts that it
 // uses.
 func (e *Engine) parts() []part {
-	return []part{e.panics, e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.EventOutbox, e.Streams}
+	return []part{e.panics, e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.EventOutbox, e.Postgres, e.Streams}
 }
 
 // Start starts all parts. They run until Stop, not until ctx ends.

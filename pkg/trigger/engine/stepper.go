@@ -25,6 +25,7 @@ func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Mat
 	e.Tail.Worker = nil // so no row is screened early
 	e.Tail.runMeter = nil
 	e.Tail.waits.Meter = nil
+	e.senders.Further = nil // a plan takes PostgreSQL's changes for applied
 	rows.ShareMatchers(&e.Worker.Evaluator.matchers, matchers)
 	active := make(map[string]*activeSubscription, len(subs))
 	for _, s := range subs {

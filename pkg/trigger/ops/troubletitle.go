@@ -66,6 +66,8 @@ func (t *Trouble) titleVariant() string {
 		return "the connection " + t.Hook + " can't receive events from Slack"
 	case t.Kind == TroubleBoardChanges:
 		return t.stuckBoardTitle(t.least())
+	case t.Kind == troublePostgresStuck:
+		return t.postgresStuckTitle()
 	case t.Kind == TroubleCardChanges:
 		return t.stuckCardTitle(t.least())
 	case t.Kind == TroubleSubscriptionPaused && t.Count > 0:

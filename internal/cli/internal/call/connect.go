@@ -50,6 +50,8 @@ type APIFlags struct {
 
 	// Fallback is the login for Server, from outside the flags and variables (resolve).
 	Fallback Login `kong:"-"`
+	// Extend, if set, completes the parameters of an API that runs in this process. stop is called before the store closes.
+	Extend func(p *api.Params) (stop func(), err error) `kong:"-"`
 	// deprecatedFields is client.Params.DeprecatedFields (ApplyDeprecated).
 	deprecatedFields bool
 	// tenantIfNone is the tenant to create if there is none at all (firstCommand).
@@ -163,6 +165,18 @@ func (c *APIFlags) openTarget(ctx context.Context, std output.Streams, schema bo
 		return nil, err
 	}
 	params := api.Params{Store: store, Sealer: seal.ForCommand(ctx, store, sealer), AuditRetention: retention}
+	if c.Extend != nil {
+		closeStore := closeFn
+		stop, err := c.Extend(&params)
+		if err != nil {
+			closeStore()
+			return nil, err
+		}
+		closeFn = func() {
+			stop()
+			closeStore()
+		}
+	}
 	a, err := InProcess(params, c.by(), c.deprecatedFields, std)
 	if err != nil {
 		closeFn()

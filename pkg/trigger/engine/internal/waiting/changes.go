@@ -80,6 +80,9 @@ func (a Awaited) updated(card *tracker.Card, pending cardoutbox.Pending) Awaited
 	case a.open:
 		a.upTo = highest
 		a.lastNote = cmp.Or(a.lastNote, pending.LastNote) // the source may have been unreachable at the look
+		if pending.Truncated {
+			a.lastNote = 0 // the source may be asking for an import, whose note follows the look
+		}
 		hasNotes := pending.FirstNote != 0 && pending.FirstNote <= a.lastNote
 		a.open = pending.Unversioned || pending.Truncated || hasNotes
 	case !pending.Truncated: // a person may have removed a change whose version was far too high
