@@ -15,6 +15,8 @@ publicURL: ""
 # The chart creates no secrets. These name existing ones.
 mongodb: {existingSecret: triggerd, key: mongo-uri}
 sealKey: {existingSecret: triggerd, key: seal-key}
+# Only for an application on PostgreSQL: the URL of its database, with triggerd's own role.
+applicationPostgres: {enabled: false, existingSecret: triggerd, key: application-postgres}
 
 # Private networks that bots may be in, such as that of the cluster's services.
 botNetworks: []

@@ -109,9 +109,12 @@ extraEnv: [{name: TRIGGERD_SLOTS, value: "128"}]
 ingress: {enabled: true, className: nginx, tlsSecret: cert, annotations: {a/b: "true"}}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 alertRules: {enabled: true}
+applicationPostgres: {enabled: true}
 tolerations: [{key: spot, operator: Exists}]
 `))...), "Warning")
 	require.Equal(t, "3", get("deployment/triggerd", ".spec.replicas"))
+	require.Equal(t, "application-postgres",
+		get("deployment/triggerd", `.spec.template.spec.containers[0].env[?(@.name=="TRIGGERD_APPLICATION_POSTGRES")].valueFrom.secretKeyRef.key`))
 	require.Equal(t, "https://Example.com:8443/triggerd/ 10.0.0.0/8,fd00::/8 /run/seal/key 460MiB 128", get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].value"))
 	require.Equal(t, "example.com", get("ingress/triggerd", ".spec.tls[0].hosts[0]"))
 	require.Equal(t, "/triggerd", get("ingress/triggerd", ".spec.rules[0].http.paths[0].path"))
@@ -121,6 +124,7 @@ tolerations: [{key: spot, operator: Exists}]
 	for values, field := range map[string]string{
 		"replicas=two": "replicas", "replicaCount=3": "replicaCount", "publicURL=example.com": "publicURL", "publicURL=": "publicURL",
 		"botNetworks={10.0.0.1}": "botNetworks", "mongodb.uri=mongodb://db": "uri", "sealKey.existingSecret=": "existingSecret",
+		"applicationPostgres.url=postgres://db": "url",
 	} {
 		out, err := try(t, "helm", append(upgrade, "--set", values)...)
 		require.Error(t, err, values)

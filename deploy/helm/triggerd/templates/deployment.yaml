@@ -35,6 +35,11 @@ spec:
             - name: TRIGGERD_MONGO_URI
               valueFrom:
                 secretKeyRef: {name: {{ quote .Values.mongodb.existingSecret }}, key: {{ quote .Values.mongodb.key }}}
+            {{- if (.Values.applicationPostgres).enabled }}
+            - name: TRIGGERD_APPLICATION_POSTGRES
+              valueFrom:
+                secretKeyRef: {name: {{ quote .Values.applicationPostgres.existingSecret }}, key: {{ quote .Values.applicationPostgres.key }}}
+            {{- end }}
             - {name: TRIGGERD_PUBLIC_URL, value: {{ include "triggerd.url" . | quote }}}
             {{- with .Values.botNetworks }}
             - {name: TRIGGERD_BOT_NETWORKS, value: {{ join "," . | quote }}}
