@@ -57,7 +57,7 @@ func TestTenantCommands(t *testing.T) {
 			for _, args := range []string{"show nowhere", "edit nowhere --name x", "pause nowhere", "resume nowhere", "delete nowhere"} {
 				require.Contains(t, o.missing(t, append([]string{"tenants"}, strings.Fields(args)...)...), "there is no tenant nowhere")
 			}
-			require.Contains(t, o.refused(t, "tenants", "delete", "S3cret"), "must match")
+			require.Contains(t, o.refused(t, "tenants", "delete", "S3cret!"), "must match")
 		})
 	}
 }
