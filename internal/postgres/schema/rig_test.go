@@ -327,11 +327,11 @@ func (r *rig) awaitBlocked(pid uint32) {
 }
 
 // inBackground starts a statement that is expected to wait.
-func inBackground(t *testing.T, c *testpg.Conn, sql string, args ...any) <-chan error {
+func inBackground(t *testing.T, c *testpg.Conn, sql string) <-chan error {
 	t.Helper()
 	ended := make(chan error, 1)
 	go func() {
-		_, err := c.Exec(t.Context(), sql, args...)
+		_, err := c.Exec(t.Context(), sql)
 		ended <- err
 	}()
 	return ended
