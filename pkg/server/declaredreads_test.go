@@ -17,7 +17,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
-	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -182,7 +181,7 @@ func (c *countedTenant) readsOfThreeMoves() (least reads) {
 
 // The figures vary a little with the batches. One list of the boards, or one read of the people, multiplies them.
 func TestACardChangeReadsNoMoreInATenantWithManyBoards(t *testing.T) { //nolint:tparallel // the comparison waits for the group of measurements
-	tier.Needs(t, "MongoDB")
+	testdb.URI(t) // without a database, this skips the comparison too
 	t.Parallel()
 	var small, large reads
 	t.Run("measure", func(t *testing.T) {
