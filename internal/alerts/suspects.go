@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -103,7 +103,7 @@ func (w *Watcher) misconfigured(ctx context.Context, tenants []string) (ids []st
 	for _, id := range tenants {
 		screens.Go(func() error {
 			var wrong bool
-			err := loop.Safely(func() (err error) {
+			err := task.Run(nil, func() (err error) {
 				wrong, err = w.p.Health.Misconfigured(ctx, id)
 				return err
 			})

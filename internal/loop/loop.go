@@ -101,9 +101,6 @@ func Jitter(d time.Duration) time.Duration {
 	return d*3/4 + rand.N(d/2+1) //nolint:gosec // jitter is no secret
 }
 
-// Safely calls f and turns a panic into an error, which it also logs and counts. It is task.Run without a logger.
-func Safely(f func() error) error { return task.Run(nil, f) }
-
 // WallTime returns the time without the monotonic clock, which may stand still
 // while a machine is suspended.
 func WallTime() time.Time { return time.Now().Round(0) }

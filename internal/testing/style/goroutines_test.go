@@ -15,7 +15,7 @@ var (
 	// outsideReplica has the code that no replica runs in the background. schema_apply.go runs before its start.
 	outsideReplica = regexp.MustCompile(`^(internal/(bench|runner|cli)/|pkg/(botkit|trigger/storetest)/|pkg/boardmongo/schema_apply\.go)`)
 	serveCommand   = regexp.MustCompile(`^internal/cli/serve/`)
-	confinesPanics = regexp.MustCompile(`^(task\.(Run|Guard|Restart)|loop\.Safely|w\.safely)$`)
+	confinesPanics = regexp.MustCompile(`^(task\.(Run|Guard|Restart)|w\.safely)$`)
 	// onlySignals matches the callbacks that cancel a context or wake a goroutine.
 	onlySignals = regexp.MustCompile(`^(cancel|\w+\.Wake)$`)
 )
@@ -60,7 +60,7 @@ func TestNoGoroutineOfAReplicaIsBare(t *testing.T) {
 	require.Empty(t, findInProduct(t, os.DirFS("../../.."), startsBareGoroutine), "a panic would end the replica: use task.Guard")
 	require.Equal(t, []string{"pkg/a/a.go: go", "pkg/a/a.go: wg.Go", "pkg/a/a.go: time.AfterFunc"}, findInProduct(t, fstest.MapFS{
 		"pkg/a/a.go":      {Data: []byte(`package a; func f() { go g(); wg.Go(func() { g() }); time.AfterFunc(d, g) }`)},
-		"pkg/a/b.go":      {Data: []byte(`package a; func f() { go task.Guard(nil, g)(); wg.Go(func() { loop.Safely(g) }); time.AfterFunc(d, cancel) }`)},
+		"pkg/a/b.go":      {Data: []byte(`package a; func f() { go task.Guard(nil, g)(); wg.Go(func() { task.Run(nil, g) }); time.AfterFunc(d, cancel) }`)},
 		"pkg/botkit/c.go": {Data: []byte(`package botkit; func f() { go g() }`)},
 	}, startsBareGoroutine))
 }
