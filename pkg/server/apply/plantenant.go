@@ -232,7 +232,6 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if takesOver {
 				secret.Needed = "is required, because the file takes this bot over from the members"
 			}
-			secret.Optional = secret.Optional || t.file.isGoBot(bot)
 			details = slices.Concat(details, t.planSecret(path, it.secret, secret, was == nil), ofToken)
 		}
 		sub, _ := any(next).(*trigger.Subscription)

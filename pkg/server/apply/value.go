@@ -251,7 +251,7 @@ func (p *parser) names() {
 			case *tracker.BoardSpec:
 				found = append(found, (&tracker.Board{ID: it.name, BoardSpec: *spec}).Validate())
 			case *trigger.BotSpec:
-				found = slices.DeleteFunc(botcheck.Check(spec), func(err error) bool { return p.file.excuses(spec, err) })
+				found = slices.DeleteFunc(botcheck.Check(spec), func(err error) bool { return botcheck.IsMissingURL(spec, err) }) // the plan decides
 			case *trigger.SubscriptionSpec:
 				if fault := match.MissingBot(spec); fault != nil {
 					found = append(found, fault)

@@ -186,7 +186,7 @@ var (
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}
 			found := checkInputs(&b.BotSpec)
-			return append(found, faults(append(botcheck.Check(&b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)...)
+			return append(found, faults(append(botcheck.CheckEdit(was, &b.BotSpec), checkColumnName(&b.BotSpec), refs.checkFeedsBot(b))...)...)
 		},
 		Edited:  func(b *trigger.Bot, now time.Time) { b.Revision, b.UpdatedAt = b.Revision+1, now },
 		Compile: match.BotFaults, Expressions: match.BotExpressionBytes,

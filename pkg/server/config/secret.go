@@ -203,7 +203,7 @@ func botSecret(b *trigger.Bot) *Secret {
 		Check: func(text string) error {
 			return cmp.Or(checkNotWebhookURL(&b.BotSpec, text), botcheck.CheckSecret(&b.BotSpec, text))
 		},
-		Optional: use == botcheck.SecretOptional || use == botcheck.SecretUnused,
+		Optional: use == botcheck.SecretOptional || use == botcheck.SecretUnused || botcheck.IsGoBot(&b.BotSpec),
 		url:      b.URL,
 	}
 	if use == botcheck.SecretSigns || use == botcheck.SecretOptional {
