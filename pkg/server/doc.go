@@ -3,9 +3,9 @@
 //
 // A program that embeds a replica needs only these names:
 //   - [New] builds a [Server] from [Params]: a store, a sealer, a launcher and the address to listen on.
-//     [TimingDefault] returns the value for Params.Timing.
 //   - [Server.Start] and [Server.Stop] run the replica. [Server.Failed] reports that serving HTTP has failed.
 //   - [Server.Addr] returns the replica's address, and [Server.SignInLink] a link that signs an admin in.
+//   - [Server.MemberSignInLink] returns the link with which a customer opens the editor.
 //
 // The stores are in packages boardmongo and boardmem, the sealer in package seal, and the launcher for HTTP in
 // package launch. The deprecated types here are those of package api, and remain for compatibility.

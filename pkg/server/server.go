@@ -23,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/base/listener"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/base/replicaname"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -42,13 +43,13 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// Params configures a replica. TimingDefault returns the defaults for Timing.
+// Params configures a replica. Only Store, Sealer and Launcher are required.
 type Params struct {
 	Store    trigger.Store
 	Sealer   trigger.Sealer
 	Launcher trigger.Launcher
 	Logger   zerolog.Logger
-	// Listen is the address to listen on, as "host:port".
+	// Listen is the address to listen on, as "host:port". The default is a free port of every interface.
 	Listen string
 	// PublicURL is where trackers reach triggerd, and bots report. The default is this machine's
 	// loopback address.
@@ -68,13 +69,15 @@ type Params struct {
 	Postgres pgoutbox.Database
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
-	// Name identifies the replica. It is stored on the rows that the replica claims.
+	// Name identifies the replica. It is stored on the rows that the replica claims. The default is the host's name
+	// with a random suffix.
 	Name string
 	// Version of the program, for people. If it is a release, links to the repository use its tag.
 	Version string
 	// Manual has the files of docs/, which the replica shows at /manual. Without them, /manual redirects to the repository.
 	Manual fs.FS
 
+	// Timing is TimingDefault if it is zero. To change a part, start from TimingDefault.
 	Timing Timing
 	// Tracer, if set, makes spans for API calls, deliveries and launches.
 	Tracer trace.TracerProvider
@@ -206,6 +209,8 @@ type addressChecker interface {
 
 // New returns a replica that is ready to Start.
 func New(p Params) (*Server, error) {
+	p.Name = replicaname.OrNew(p.Name)
+	p.Timing = cmp.Or(p.Timing, TimingDefault())
 	if err := p.Timing.Validate(); err != nil {
 		return nil, err
 	}

@@ -2,8 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -11,73 +11,55 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// card is the application's own type.
-type card struct {
-	Title     string   `bson:"title"`
-	Column    string   `bson:"column"`
-	Labels    []string `bson:"labels"`
-	Assignees []string `bson:"assignees"`
-	// Version counts the application's changes of the card.
-	Version int64 `bson:"version"`
-}
+// boardID is the id of each team's only board.
+const boardID = "work"
 
-// cardID is the _id of a card.
-type cardID struct {
-	Tenant string `bson:"tenant"`
-	Key    string `bson:"key"`
-}
-
-// board is the application's side of the integration.
+// board is the application's side of the integration. Each team is a tenant.
 type board struct {
-	boards, cards, comments *mongo.Collection
-	triggers                *mongo.Database
+	cards, comments *mongo.Collection
+	// versions has the version of each card and board, and the rev of a card's latest result.
+	versions *mongo.Collection
+	triggers *mongo.Database
 }
 
 func newBoard(own, triggers *mongo.Database) board {
-	return board{boards: own.Collection("boards"), cards: own.Collection("cards"), comments: own.Collection("comments"), triggers: triggers}
+	return board{cards: own.Collection("cards"), comments: own.Collection("comments"), versions: own.Collection("versions"), triggers: triggers}
 }
 
 var errNoOwner = errors.New("a finished card needs an assignee")
 
-// setColumns saves a tenant's board, and sends its snapshot in the same transaction.
-func (b board) setColumns(ctx context.Context, tenant string, columns []tracker.Column) error {
-	update := bson.M{"$set": bson.M{"columns": columns}, "$inc": bson.M{"version": 1}}
-	returnSaved := options.FindOneAndUpdate().SetUpsert(true).SetReturnDocument(options.After)
+// declare sends the snapshot of a team's board.
+func (b board) declare(ctx context.Context, team bson.ObjectID, columns []tracker.Column, people []tracker.BoardPerson) error {
 	return b.inTransaction(ctx, func(ctx context.Context) error {
-		var saved struct{ Version int64 }
-		if err := b.boards.FindOneAndUpdate(ctx, bson.M{"_id": tenant}, update, returnSaved).Decode(&saved); err != nil {
+		version, err := b.nextVersion(ctx, team)
+		if err != nil {
 			return err
 		}
-		snapshot := tracker.BoardChange{Board: "work", Version: saved.Version, Title: "Work", Columns: columns}
-		return boardmongo.InsertBoardChange(ctx, b.triggers, tenant, snapshot)
+		snapshot := tracker.BoardChange{Board: boardID, Version: version, Title: "Work", Columns: columns, People: people}
+		return boardmongo.InsertBoardChange(ctx, b.triggers, team.Hex(), snapshot)
 	})
 }
 
-func (b board) create(ctx context.Context, id cardID, user, title string) error {
-	content := &tracker.CardContent{Board: "work", Column: "todo", Title: title}
-	return b.save(ctx, id, bson.M{"title": title, "column": "todo"}, tracker.CardChange{Actor: user, Create: content})
-}
-
-func (b board) move(ctx context.Context, id cardID, user, column string) error {
-	return b.save(ctx, id, bson.M{"column": column}, tracker.CardChange{Actor: user, Move: column})
-}
-
-// save sets some fields of a card, and sends the change in the same transaction.
-func (b board) save(ctx context.Context, id cardID, fields bson.M, change tracker.CardChange) error {
-	fields["rev"] = 0 // any state of the new version is newer than the card
-	update := bson.M{"$set": fields, "$inc": bson.M{"version": 1}}
-	returnSaved := options.FindOneAndUpdate().SetUpsert(change.Create != nil).SetReturnDocument(options.After)
+func (b board) create(ctx context.Context, c card, user bson.ObjectID) error {
+	state := c.state()
+	content := &tracker.CardContent{Board: boardID, Title: c.Title, Column: c.Column, Labels: c.Labels, Assignees: state.Assignees, Due: state.Due}
 	return b.inTransaction(ctx, func(ctx context.Context) error {
-		var saved card
-		if err := b.cards.FindOneAndUpdate(ctx, bson.M{"_id": id}, update, returnSaved).Decode(&saved); err != nil {
+		if _, err := b.cards.InsertOne(ctx, c); err != nil {
 			return err
 		}
-		change.Key = id.Key
-		change.Version = saved.Version
-		if err := boardmongo.InsertCardChange(ctx, b.triggers, id.Tenant, change); err != nil {
+		return b.send(ctx, &c, tracker.CardChange{Actor: user.Hex(), Create: content})
+	})
+}
+
+func (b board) move(ctx context.Context, id, user bson.ObjectID, column string) error {
+	return b.inTransaction(ctx, func(ctx context.Context) error {
+		saved, err := b.update(ctx, id, bson.M{"$set": bson.M{"column": column}})
+		if err != nil {
+			return err
+		}
+		if err := b.send(ctx, saved, tracker.CardChange{Actor: user.Hex(), Move: column}); err != nil {
 			return err
 		}
 		if saved.Column == "done" && len(saved.Assignees) == 0 {
@@ -85,6 +67,32 @@ func (b board) save(ctx context.Context, id cardID, fields bson.M, change tracke
 		}
 		return nil
 	})
+}
+
+func (b board) update(ctx context.Context, id bson.ObjectID, update bson.M) (*card, error) {
+	var saved card
+	returnSaved := options.FindOneAndUpdate().SetReturnDocument(options.After)
+	return &saved, b.cards.FindOneAndUpdate(ctx, bson.M{"_id": id}, update, returnSaved).Decode(&saved)
+}
+
+// send inserts the change of a saved card into the outbox. Call it in the transaction that has saved the card.
+func (b board) send(ctx context.Context, saved *card, change tracker.CardChange) (err error) {
+	if change.Version, err = b.nextVersion(ctx, saved.ID); err != nil {
+		return err
+	}
+	change.Key = saved.ID.Hex()
+	change.At = time.Now()
+	change.State = saved.state() // if triggerd's copy agrees, the feed sends no echo
+	return boardmongo.InsertCardChange(ctx, b.triggers, saved.Team.Hex(), change)
+}
+
+// nextVersion counts a change. It resets the rev, because any result for the new version is newer than the card.
+func (b board) nextVersion(ctx context.Context, id bson.ObjectID) (int64, error) {
+	var counted struct{ Version int64 }
+	update := bson.M{"$inc": bson.M{"version": 1}, "$set": bson.M{"rev": 0}}
+	returnCounted := options.FindOneAndUpdate().SetUpsert(true).SetReturnDocument(options.After)
+	err := b.versions.FindOneAndUpdate(ctx, bson.M{"_id": id}, update, returnCounted).Decode(&counted)
+	return counted.Version, err
 }
 
 func (b board) inTransaction(ctx context.Context, write func(context.Context) error) error {
@@ -95,28 +103,4 @@ func (b board) inTransaction(ctx context.Context, write func(context.Context) er
 	defer session.EndSession(ctx)
 	_, err = session.WithTransaction(ctx, func(ctx context.Context) (any, error) { return nil, write(ctx) })
 	return err
-}
-
-// Launch implements trigger.Launcher, and receives the feed. Launches may repeat, and arrive in any order.
-func (b board) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-	var body trigger.LaunchBody
-	if err := json.Unmarshal([]byte(r.Body), &body); err != nil {
-		return trigger.Launched{}, err
-	}
-	state := body.State
-	if state == nil {
-		return trigger.Launched{}, &trigger.LaunchError{Message: "this bot takes only the feed", Permanent: true, Definite: true}
-	}
-	id := cardID{Tenant: r.TenantID, Key: state.Key}
-	if c := body.Comment; c != nil {
-		comment := bson.M{"card": id, "by": c.By, "text": c.Text}
-		if _, err := b.comments.ReplaceOne(ctx, bson.M{"_id": r.TenantID + "/" + c.ID}, comment, options.Replace().SetUpsert(true)); err != nil {
-			return trigger.Launched{}, err
-		}
-	}
-	ifOlder := bson.M{"_id": id, "version": state.Version, "rev": bson.M{"$lt": state.Rev}}
-	_, err := b.cards.UpdateOne(ctx, ifOlder, bson.M{"$set": bson.M{
-		"rev": state.Rev, "column": state.Column, "labels": state.Labels, "assignees": state.Assignees, "due": state.Due, "locked": state.Locked,
-	}})
-	return trigger.Launched{}, err
 }

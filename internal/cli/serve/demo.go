@@ -103,7 +103,7 @@ func (c *DemoCmd) Run(ctx context.Context, std output.Streams, commands DemoComm
 	timing := server.TimingDefault()
 	timing.StoreTimeout = c.StoreTimeout
 	d.replica, err = server.New(server.Params{
-		Store: store, Sealer: sealer, Launcher: launcher, Logger: log, Listen: c.Listen, Name: replicaName("demo"), Timing: timing,
+		Store: store, Sealer: sealer, Launcher: launcher, Logger: log, Listen: c.Listen, Name: "demo", Timing: timing,
 		Version: build.Version, Manual: build.Manual,
 	})
 	if err != nil {

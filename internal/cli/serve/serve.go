@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/ballast"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/base/replicaname"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -117,7 +117,7 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	if err := c.Check(); err != nil {
 		return err
 	}
-	name := replicaName(c.Name)
+	name := replicaname.OrNew(c.Name)
 	logger := c.Logger(std.Err) // to which the replica adds its name itself
 	log := logger.With().Str("replica", name).Logger()
 	tracer := tracing.Start(ctx, tracing.Params{Version: build.Version, Instance: name, Logger: log})
@@ -236,12 +236,4 @@ func firstToken(ctx context.Context, store trigger.Store, std output.Streams) er
 		return err
 	}
 	return std.Say("admin token, shown only once: %s", token)
-}
-
-func replicaName(name string) string {
-	if name != "" {
-		return name
-	}
-	host, _ := os.Hostname()
-	return host + "-" + uuid.NewString()[:8]
 }
