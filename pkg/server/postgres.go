@@ -6,7 +6,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 )
 
-// lookForPostgres sets hadPostgres. After an error, savings may lack a warning until a timer needs PostgreSQL.
+// lookForPostgres sets hadPostgres. If the read fails, saving a trigger gives no warning until a timer needs PostgreSQL.
 func (s *Server) lookForPostgres(ctx context.Context) {
 	_, err := s.p.Store.Receipts().Get(ctx, "", pgoutbox.LeaseID)
 	s.hadPostgres = err == nil

@@ -27,7 +27,7 @@ func (c *candidate) checkCatchUp(context.Context) (*rows.Obstacle, error) {
 	return nil, nil
 }
 
-// checkChanges postpones the row of a sweep until its keyed card's changes are applied and matched. So it does with a
+// checkChanges postpones the row of a sweep until its keyed card's changes are applied and matched. It also postpones a
 // timer whose look at the outbox is no longer recent. The checks that follow judge the card as it is then.
 func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 	if !c.awaitsSenders() {

@@ -23,7 +23,7 @@ const cardsAtOnce = 25
 var (
 	// errOtherHistory says that a valid change doesn't follow from triggerd's card, as after a restore of either side.
 	errOtherHistory = errors.New("the card has another history")
-	// errAboveImport is errOtherHistory for a change that no further import would repair.
+	// errAboveImport rejects an import whose version is below the card's, because a further import would fail too.
 	errAboveImport = tracker.Fieldf("version", "triggerd has a higher version than this import, whose version is PostgreSQL's time in milliseconds: "+
 		"check that clock, and that no other sender changes the tenant's cards")
 )
@@ -185,8 +185,8 @@ func (p *page) applyCard(ctx context.Context, applier *keyed.Applier, row pgoutb
 	return p.checkRepeat(ctx, &change, changed.Card)
 }
 
-// checkRepeat tells a true repeat from a new change whose version an import has skipped, before PostgreSQL was restored.
-// card is triggerd's, and may be nil.
+// checkRepeat returns an error if a change that triggerd took for a repeat is new. That happens after a restore of
+// PostgreSQL, which then issues versions that an import has skipped. card is triggerd's, and may be nil.
 func (p *page) checkRepeat(ctx context.Context, change *tracker.CardChange, card *tracker.Card) error {
 	isGone := card == nil || card.Deleted
 	if (isGone && change.Delete) || (!isGone && card.Version == change.Version) {

@@ -40,8 +40,8 @@ func (t *Timers) Setting() pgoutbox.Setting {
 	return ""
 }
 
-// PendingVersions implements cardoutbox.VersionReader. A card counts as Truncated if nobody can tell when it will be
-// up to date.
+// PendingVersions implements cardoutbox.VersionReader. A card counts as Truncated, so that its timers wait, if it is
+// stuck or about to be imported, its tenant is not imported, or the database can't be asked.
 func (t *Timers) PendingVersions(ctx context.Context, tenantID string, keys []string) (map[string]cardoutbox.Pending, error) {
 	tenant, err := t.Tenant(ctx, tenantID)
 	if err != nil || !tenant.Postgres {

@@ -50,8 +50,8 @@ func reportsActivity(e *trigger.Event) bool {
 	return e.Kind == tracker.KindImported && e.Before != nil && !e.Change.ActiveAt.IsZero()
 }
 
-// restartAt returns the time from which an event lets its card's waiting timers count; zero if it leaves them alone. That
-// concerns an import that takes the place of changes, because the card may have left its state and returned in those.
+// restartAt returns the time from which the card's waiting timers count after an event; zero if they continue. An import
+// that replaces lost or discarded changes restarts them, because the card may have left its state and returned meanwhile.
 func restartAt(e *trigger.Event, lostSince time.Time) time.Time {
 	activeAt := e.Change.ActiveAt
 	followsLoss := !lostSince.IsZero() && reportsActivity(e) && activeAt.After(lostSince)
