@@ -38,10 +38,23 @@ start: build ## Serve on this machine, and print a link to sign in
 demo: build ## Watch two launches, a plan, an undo, and the repair of a failing bot (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
+# Only the command line chooses the example's database, because the name is common.
+DATABASE :=
+
 .PHONY: kanban
-kanban: build bin/testdb ## Run the example of an Express and Mongoose application, with triggerd and a temporary MongoDB
+ifeq ($(DATABASE),)
+kanban: build bin/testdb ## Run the example of an Express and Mongoose application, with triggerd and a temporary MongoDB (DATABASE=postgres: in Go, on PostgreSQL)
 	@scripts/install-kanban-packages
 	@TRIGGERD_TEST_MONGO_URI= exec bin/testdb scripts/kanban
+else ifeq ($(DATABASE),postgres)
+kanban: build
+	$(FAST) go build -buildvcs=false -o bin/testpg ./internal/testing/testpg/start
+	$(FAST) go build -buildvcs=false -o bin/kanban-postgres ./docs/examples/kanban-postgres
+	@exec bin/testpg scripts/kanban-postgres bin/triggerd bin/kanban-postgres
+else
+kanban:
+	$(error DATABASE=$(DATABASE) is unknown: pass DATABASE=postgres, or leave DATABASE out for MongoDB)
+endif
 
 .PHONY: ownboard
 ownboard: bin/testdb ## Run the example of an application with its own cards, on a temporary MongoDB

@@ -1,0 +1,149 @@
+package kanbanpostgres_test
+
+import (
+	"net/http"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/testpg"
+	"github.com/triggerd/triggerd/internal/testing/wait"
+)
+
+// The test plays the README's steps, and continues with the other action, a problem and Ctrl-C.
+func TestTheKanbanExampleOnPostgreSQL(t *testing.T) {
+	t.Parallel()
+	e := start(t)
+	p := browser.Open(t, e.appURL)
+	p.Allow("favicon")
+	e.saveRules(p)
+	e.checkResults(p)
+	e.checkLaunches()
+	e.checkProblem(p)
+	p.Go("about:blank") // the page would report that the application is gone
+	e.checkInterrupt()
+}
+
+func (e *example) saveRules(p *browser.Page) {
+	const triggers = "/w/northwind/triggers"
+	const imported = "select tenant from triggerd.imported_tenants()"
+	p.See(".card", "Write the pricing page")
+	require.Empty(e.t, testpg.Values[string](e.db, imported))
+	p.Click("a", "Automations")
+	p.At(triggers)
+	require.Equal(e.t, []string{"northwind"}, testpg.Values[string](e.db, imported))
+	e.awaitReader()
+
+	begin := func(column, action string) {
+		p.Click("a", "New trigger")
+		p.Fill("What happens", "a card enters")
+		p.Count(1, "[name='on.to']")
+		p.Fill("Column", column)
+		p.Fill("What it does", action)
+	}
+	also := func(action string) {
+		p.Click("[popovertarget=and-do]", "")
+		p.Click("#and-do button", action)
+	}
+	save := func(sentence string) {
+		p.See("#says", "would have fired")
+		p.Click("button.main", "Save")
+		p.At(triggers)
+		p.See("tbody tr", sentence)
+	}
+	begin("Review", "Archive the card")
+	save("Review")
+
+	begin("Doing", "label it")
+	p.Fill("Add labels", "Design")
+	also("comment")
+	p.Fill("Comment", "Work has begun")
+	save("Work has begun")
+
+	begin("Done", "Create a card")
+	p.Fill("Title", "Announce ‹title›")
+	p.Fill("Board", "Website")
+	p.Fill("List", "Doing")
+	save("Create a card")
+
+	begin("To do", "label it")
+	p.Fill("Add labels", "high, Completed")
+	also("assign")
+	p.Fill("Assign", "Ravi")
+	also("set its due date")
+	p.Fill("Due date", "2099-07-01")
+	also("move it")
+	p.Fill("Move to", "Doing")
+	save("Ravi")
+	p.Click("a", "Kanban")
+}
+
+func (e *example) checkResults(p *browser.Page) {
+	move := func(list string) {
+		p.Click(".card", "Write the pricing page")
+		p.Fill("List", list)
+		p.Click("button", "Save")
+		p.Gone("dialog", "Title")
+	}
+	move("Doing")
+	e.awaitRows("select label_id from card_label where card_id = 'c2'", "design")
+	e.awaitRows("select card_id || ': ' || body from comment", "c2: Work has begun")
+	p.See(".card", "Design · low priority")
+	move("Review")
+	p.See(".archive .card", "Write the pricing page")
+	e.awaitRows("select id from card where archived", "c2")
+
+	e.write(http.MethodPut, "boards/website/cards/c4", `{"list": "done"}`)
+	e.awaitRows("select list_id || ': ' || title from card where number > 5", "doing: Announce Speed up the search")
+	// The rule for Doing reacts to the new card only if its change has a cause.
+	e.awaitRows("select label_id from card_label join card on id = card_id where number > 5", "design")
+
+	e.write(http.MethodPut, "boards/website/cards/c3", `{"list": "todo", "priority": "low"}`)
+	e.awaitRows(`
+		select concat_ws(' ', list_id, priority, completed::text, due_at at time zone 'America/Los_Angeles',
+			array(select member_id from card_assignee where card_id = id order by member_id))
+		from card where id = 'c3'`, "doing high true 2099-07-01 18:00:00 {u2,u3}")
+}
+
+func (e *example) checkLaunches() {
+	t := e.t
+	const create = `{"bot": {"name": "create-card"}, "args": {"title": "Once", "board": "website", "list": "doing"}}`
+	for _, route := range []string{"feed", "actions"} {
+		status, _ := e.launch(route, "another-team", "forged", create)
+		require.Equal(t, http.StatusUnauthorized, status, route)
+	}
+	for range 2 {
+		status, response := e.launch("actions", "northwind", "repeated", create)
+		require.Equal(t, http.StatusOK, status, response)
+	}
+	require.Equal(t, 1, testpg.Value[int](e.db, "select count(*) from card where title = 'Once'"))
+
+	status, response := e.launch("actions", "northwind", "wrong", strings.Replace(create, "doing", "gone", 1))
+	require.Equal(t, http.StatusUnprocessableEntity, status)
+	require.Contains(t, response, `"member_message":"the board has no such list"`)
+}
+
+func (e *example) checkProblem(p *browser.Page) {
+	const others = `{"_id": "todo", "name": "To do"}, {"_id": "doing", "name": "Doing"}, {"_id": "done", "name": "Done"}`
+	// A rule names the list Review.
+	e.write(http.MethodPut, "boards/website", `{"lists": [`+others+`]}`)
+	p.See(".problem", "no longer exists")
+	e.write(http.MethodPut, "boards/website", `{"lists": [`+others+`, {"_id": "review", "name": "Review"}]}`)
+	p.Gone(".problem", "no longer exists")
+}
+
+func (e *example) checkInterrupt() {
+	t := e.t
+	data := testpg.Value[string](e.db, "show data_directory")
+	postgres := testpg.Value[int](e.db, "select pg_backend_pid()")
+	e.interrupt()
+	wait.Until(t, "the end of all processes", func() bool { return syscall.Kill(-e.group, 0) != nil && syscall.Kill(postgres, 0) != nil })
+	require.NoDirExists(t, data)
+	left, err := os.ReadDir(e.tempDir)
+	require.NoError(t, err)
+	require.Empty(t, left)
+}
