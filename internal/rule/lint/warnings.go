@@ -82,6 +82,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	warnOfFurtherAssignees(&w, s)
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
+	r.warnOfOfferedLoop(&w, s)
 	r.warnOfHooks(&w, s)
 	r.warnOfRepositories(&w, s)
 	r.warnOfPulls(&w, s)
