@@ -216,6 +216,8 @@ components:
           type: string
         host:
           type: string
+        member_message:
+          type: string
         message:
           type: string
         said:
@@ -3686,7 +3688,7 @@ components:
         card_id:
           type: string
         changed:
-          description: "in a list with changes: what the action has changed, while the event is kept"
+          description: "in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -3816,6 +3818,9 @@ components:
         undeclared:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
+        undelivered:
+          description: "with changed: the card was deleted before the change reached its application"
+          type: boolean
         updated_at:
           format: date-time
           type: string
@@ -3966,7 +3971,7 @@ components:
         card_id:
           type: string
         changed:
-          description: "in a list with changes: what the action has changed, while the event is kept"
+          description: "in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -4116,6 +4121,9 @@ components:
         undeclared:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
+        undelivered:
+          description: "with changed: the card was deleted before the change reached its application"
+          type: boolean
         updated_at:
           format: date-time
           type: string
@@ -4896,7 +4904,7 @@ components:
         card_id:
           type: string
         changed:
-          description: "in a list with changes: what the action has changed, while the event is kept"
+          description: "in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -5020,6 +5028,9 @@ components:
         undeclared:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
+        undelivered:
+          description: "with changed: the card was deleted before the change reached its application"
+          type: boolean
         updated_at:
           format: date-time
           type: string
@@ -6646,6 +6657,9 @@ components:
         title:
           description: the card's title at the event
           type: string
+        undelivered:
+          description: the card was deleted before the change reached its application. changed then ends by saying so
+          type: boolean
         undone:
           description: set if an undo has reverted the change. changed then begins with these words
           enum:
@@ -9814,7 +9828,7 @@ components:
         card_id:
           type: string
         changed:
-          description: "in a list with changes: what the action has changed, while the event is kept"
+          description: "in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -9939,6 +9953,9 @@ components:
         undeclared:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
+        undelivered:
+          description: "with changed: the card was deleted before the change reached its application"
+          type: boolean
         updated_at:
           format: date-time
           type: string
@@ -11039,6 +11056,9 @@ components:
         title:
           description: the card's title at the event
           type: string
+        undelivered:
+          description: the card was deleted before the change reached its application. changed then ends by saying so
+          type: boolean
         undone:
           description: set if an undo has reverted the change. changed then begins with these words
           enum:
@@ -11271,7 +11291,7 @@ components:
         card_id:
           type: string
         changed:
-          description: "in a list with changes: what the action has changed, while the event is kept"
+          description: "in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"
           type: string
         consume:
           items:
@@ -11393,6 +11413,9 @@ components:
         undeclared:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
+        undelivered:
+          description: "with changed: the card was deleted before the change reached its application"
+          type: boolean
         updated_at:
           format: date-time
           type: string

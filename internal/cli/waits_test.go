@@ -294,6 +294,7 @@ func waitCases() map[waitcause.Code]waitCase {
 		"same_card":       {arrange: postponedBy("same_card", `"launch":"7/ship"`), says: "still working on this card", status: noProblem},
 		"label":           {arrange: postponedBy("label", `"rival":"first","label":"go"`), says: "first has priority for the label go", status: noProblem, comment: "another trigger has priority"},
 		"earlier_work":    {arrange: postponedBy("earlier_work", ""), says: "earlier event or action", status: noProblem},
+		"card_results":    {arrange: postponedBy("card_results", ""), says: "have yet to reach the application", status: noProblem, board: "for the card's other changes"},
 		"member_pace":     {arrange: postponedBy("member_pace", ""), says: "many actions have fired at once", status: noProblem},
 		"reactions":       {arrange: postponedBy("reactions", ""), says: "may still react", status: noProblem},
 		"tracker_edit":    {arrange: postponedBy("tracker_edit", ""), says: "the rest of an edit", status: noProblem},

@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// Undelivered describes an action whose keyed card was deleted before the change reached the application.
+const Undelivered = "undelivered: the card was deleted first"
+
 // refusedWords has the words for the fields of tracker.BoardEvent.Refused.
 var refusedWords = map[string]string{
 	"column": "the move", "labels": "the labels", "assignees": "the assignees", "due": "the due date", "locked": "the lock",

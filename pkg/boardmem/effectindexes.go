@@ -33,6 +33,8 @@ type effectDocs struct {
 	runs *index[trigger.Effect]
 	// troubled has the rows that make their tenant a suspect, and doneRuns the done rows with a run, by their last write.
 	troubled, doneRuns *index[trigger.Effect]
+	// feedByCard has the rows that byCard lacks, by card and by whether they are over.
+	feedByCard *index[trigger.Effect]
 	// ofOperator has the rows of failures.OperatorIndex, by state.
 	ofOperator *index[trigger.Effect]
 }
@@ -59,6 +61,9 @@ func newEffectDocs(s *store) effectDocs {
 		bySubscription:   d.index(func(e *row) []string { return termIf(e.SubscriptionID != "", e.SubscriptionID) }),
 		bySlot:           d.index(func(e *row) []string { return termIf(e.Slot != "", e.Slot) }),
 		inLine:           d.index(func(e *row) []string { return termIf(e.InLine(), e.OrderKey) }),
+		feedByCard: d.index(func(e *row) []string {
+			return termIf(!e.ListedWithCard(), e.CardID, strconv.FormatBool(e.State.Over()))
+		}),
 		byAnnounceAt: d.index(func(e *row) []string {
 			return termIf(!e.AnnounceAt.IsZero() && e.Kind.Known() && slices.Contains(trigger.States(), e.State), instant(e.AnnounceAt))
 		}),

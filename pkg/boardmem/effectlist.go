@@ -85,11 +85,18 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 		}
 	case q.CardIDs != nil:
 		byCard := d.byCard
-		if q.States != nil && !slices.ContainsFunc(q.States, trigger.State.Over) {
+		onlyUnfinished := q.States != nil && !slices.ContainsFunc(q.States, trigger.State.Over)
+		if onlyUnfinished {
 			byCard = d.unfinishedByCard
 		}
 		for _, id := range q.CardIDs {
 			found = append(found, take(scan(byCard, id), q.Limit)...)
+			if q.WithFeed {
+				found = append(found, take(scan(d.feedByCard, id, "false"), q.Limit)...)
+			}
+			if q.WithFeed && !onlyUnfinished {
+				found = append(found, take(scan(d.feedByCard, id, "true"), q.Limit)...)
+			}
 		}
 	case q.SlotsOf != "":
 		found = slices.Collect(d.bySlot.keys(beginning(trigger.SlotPrefix(q.TenantID, q.SlotsOf)), false))

@@ -31,7 +31,7 @@ func cardIndexFor(q trigger.EffectQuery) string {
 func (s *Store) sharesCardRows(ctx context.Context, q trigger.EffectQuery) bool {
 	fewCards := len(q.CardIDs) > 0 && len(q.CardIDs) <= maxShared
 	unfinished := len(q.States) > 0 && !slices.ContainsFunc(q.States, trigger.State.Over)
-	plain := q.EffectFilter == trigger.EffectFilter{} && !q.Newest && !q.HeldForPause
+	plain := q.EffectFilter == trigger.EffectFilter{} && !q.Newest && !q.HeldForPause && !q.WithFeed
 	showsCard := len(q.Fields) == 0 || slices.Contains(q.Fields, "card_id")
 	return fewCards && unfinished && plain && showsCard && batch.InCohort(ctx) && !s.router.Load()
 }

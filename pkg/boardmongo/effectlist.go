@@ -110,7 +110,10 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	case q.EventID != "":
 		return append(filter, bson.E{Key: "_id", Value: withPrefix(q.EventID + "|")}), opts.SetHint(indexID)
 	case q.CardIDs != nil:
-		filter = append(filter, bson.E{Key: "card_id", Value: in(q.CardIDs)}, listedWithCard)
+		filter = append(filter, bson.E{Key: "card_id", Value: in(q.CardIDs)})
+		if !q.WithFeed {
+			filter = append(filter, listedWithCard)
+		}
 		if q.States != nil {
 			filter = append(filter, bson.E{Key: "state", Value: in(q.States)})
 		}

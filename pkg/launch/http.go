@@ -222,7 +222,8 @@ func (h *HTTP) deliver(ctx context.Context, req *http.Request, r *trigger.Launch
 		unclear = fmt.Errorf("only the first %d MiB of the response are read, and %w", successMaxBytes>>20, unclear)
 	}
 	refused := h.answerError(req.URL.Host, resp, counts, unclear)
-	refused.Said = said(resp.Header, body, r)
+	refused.MemberMessage = memberMessage(resp.StatusCode, body, r)
+	refused.Said = cmp.Or(said(resp.Header, body, r), refused.MemberMessage)
 	if !counts && resp.StatusCode/100 == 3 {
 		explainRedirect(refused, resp, r)
 	}

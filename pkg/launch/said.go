@@ -29,6 +29,18 @@ func said(header http.Header, body []byte, r *trigger.LaunchRequest) string {
 	return Excerpt(text, r)
 }
 
+// memberMessage returns the text with which an offered action blames the member's input, or "".
+func memberMessage(status int, body []byte, r *trigger.LaunchRequest) string {
+	rejectsInput := status == http.StatusNotFound || status == http.StatusUnprocessableEntity
+	var response struct {
+		MemberMessage string `json:"member_message"`
+	}
+	if !r.Bot.ForMembers || !rejectsInput || json.Unmarshal(body, &response) != nil {
+		return ""
+	}
+	return strings.TrimSpace(Excerpt(response.MemberMessage, r))
+}
+
 // Excerpt returns the beginning of what a bot said in one line, without its secrets and what may be
 // one. An answer can have them escaped, as JSON does, and JSON can stand in a text of JSON.
 func Excerpt(text string, r *trigger.LaunchRequest) string {

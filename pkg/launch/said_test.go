@@ -50,6 +50,42 @@ func TestWhatABotSaysWhenItRefuses(t *testing.T) {
 	}
 }
 
+func TestT13_OnlyAnOfferedBotsRejectionHasAMemberMessage(t *testing.T) {
+	t.Parallel()
+	const blames = `{"error": "row 17 is missing", "member_message": "no such <b>list</b>"}`
+	for name, c := range map[string]struct {
+		status     int
+		body, want string
+		private    bool
+	}{
+		"404":         {status: 404, body: blames, want: "no such <b>list</b>"},
+		"422":         {status: 422, body: blames, want: "no such <b>list</b>"},
+		"400":         {status: 400, body: blames},
+		"500":         {status: 500, body: blames},
+		"not offered": {status: 422, body: blames, private: true},
+		"no message":  {status: 422, body: `{"error": "row 17 is missing"}`},
+		"blank":       {status: 422, body: `{"member_message": " \n"}`},
+		"no text":     {status: 422, body: `{"member_message": {"en": "no"}}`},
+		"no JSON":     {status: 422, body: `member_message`},
+		"lines":       {status: 422, body: `{"member_message": "one\ntwo\u001b[31m"}`, want: "one two"},
+		"its secret":  {status: 422, body: `{"member_message": "not ` + string(testSecret) + `"}`, want: "not ***"},
+		"long":        {status: 422, body: `{"member_message": "` + strings.Repeat("é ", 200) + `"}`, want: strings.Repeat("é ", 66) + "é…"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			bot := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(c.status)
+				_, _ = w.Write([]byte(c.body))
+			}))
+			defer bot.Close()
+			r := request(bot.URL)
+			r.Bot.ForMembers = !c.private
+			_, err := newHTTP(t, HTTPParams{}).Launch(t.Context(), r)
+			require.Equal(t, c.want, launchError(t, err).MemberMessage)
+		})
+	}
+}
+
 // Servers may escape characters of a secret that they repeat.
 func TestExcerptHidesEscapedSecrets(t *testing.T) {
 	t.Parallel()

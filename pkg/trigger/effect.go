@@ -288,6 +288,8 @@ type AttemptError struct {
 	// Status is the HTTP status of the bot's answer, and Said the reason that the bot gave.
 	Status int    `json:"status,omitempty"`
 	Said   string `json:"said,omitempty"`
+	// MemberMessage is the text with which an offered action has blamed the member's input.
+	MemberMessage string `json:"member_message,omitempty"`
 	// Host is where an HTTP request was sent, with the port if the URL has one. Versions before 0.10.0 don't set it.
 	Host string `json:"host,omitempty"`
 	// TookMS is how long the attempt took.

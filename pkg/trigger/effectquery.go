@@ -60,6 +60,8 @@ type EffectQuery struct {
 	CardIDs []string
 	// States, with CardIDs, says that the caller needs only rows in these states. A store may return others too.
 	States []State
+	// WithFeed, with CardIDs, also selects the feed's rows that are not ListedWithCard.
+	WithFeed bool
 	// SlotsOf selects the rows that have a slot of a bot.
 	SlotsOf string
 	// HeldForPause selects rows of known kinds that wait for the end of a pause
@@ -106,7 +108,7 @@ var indexed = map[string]bool{
 
 // conditions are the fields of a query that select rows.
 var conditions = slices.DeleteFunc(reflect.VisibleFields(reflect.TypeFor[EffectQuery]()), func(f reflect.StructField) bool {
-	return f.Anonymous || slices.Contains([]string{"TenantID", "Newest", "AfterID", "Limit", "Fields", "States"}, f.Name)
+	return f.Anonymous || slices.Contains([]string{"TenantID", "Newest", "AfterID", "Limit", "Fields", "States", "WithFeed"}, f.Name)
 })
 
 // Check returns an error if no index serves the query. A store calls it before it reads.

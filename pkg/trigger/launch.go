@@ -104,6 +104,8 @@ type LaunchError struct {
 	Host string
 	// Said is the reason that the bot gave, as one short line. It is stored, but not logged.
 	Said string
+	// MemberMessage is set with Permanent if a bot with for_members blames the member's input. The member reads it.
+	MemberMessage string
 	// Cause is what errors.Is and errors.As see. It may contain secrets: log
 	// Message instead.
 	Cause error

@@ -33,14 +33,19 @@ const (
 	MemberOwn MemberUse = "own"
 	// MemberShared rows have their latest body from a bot with for_members.
 	MemberShared MemberUse = "shared"
+	// MemberBlamed rows are MemberShared rows that have failed, and whose bot has blamed the member's input.
+	MemberBlamed MemberUse = "blamed"
 	// MemberOnceShared rows have their latest body from a members' bot, and an earlier one from another bot.
 	MemberOnceShared MemberUse = "once_shared"
 )
 
+// IsShared reports whether a row has its latest body from a bot with for_members.
+func (u MemberUse) IsShared() bool { return u == MemberShared || u == MemberBlamed }
+
 // FailsForMembers reports whether a failure of the row is the members' problem: that of their bot, their action or
-// their condition. A bot with for_members fails for the operator (W30, alerts).
+// their condition. A bot with for_members fails for the operator, unless it blames the member's input (W30, alerts).
 func (e *Effect) FailsForMembers() bool {
-	return e.MemberPoison || e.Members == MemberOwn || e.Members == MemberOnceShared
+	return e.MemberPoison || e.Members == MemberOwn || e.Members == MemberOnceShared || e.Members == MemberBlamed
 }
 
 // takenOver reports whether a file has taken the row's subscription or bot from the members since its body was built.
@@ -49,7 +54,7 @@ func (e *Effect) takenOver(s *Subscription, bot *Bot) bool {
 	if e.Members == "" || bot == nil {
 		return false
 	}
-	return !s.ByMember || (e.Members != MemberShared && !bot.OfMembers())
+	return !s.ByMember || (!e.Members.IsShared() && !bot.OfMembers())
 }
 
 // MemberUseStep stores a claimed row's Members.

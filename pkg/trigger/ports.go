@@ -249,6 +249,8 @@ type Settle struct {
 	MaybeSent bool
 	// Announce has the announcer look at the row at once.
 	Announce bool
+	// Members, if set, is the row's new Effect.Members.
+	Members MemberUse
 }
 
 // definite reports whether the outcome of the attempt is known. Such a settle also

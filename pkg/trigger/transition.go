@@ -266,6 +266,9 @@ func (s *Settle) Step() Step {
 	if s.MaybeSent {
 		step.Set["maybe_sent"] = true
 	}
+	if s.Members != "" {
+		step.Set["members"] = s.Members
+	}
 	if s.Busy != nil {
 		step.Set["busy"] = *s.Busy
 	}

@@ -24,6 +24,7 @@ const (
 	Deferred      Code = "deferred"
 	Label         Code = "label"
 	EarlierWork   Code = "earlier_work"
+	CardResults   Code = "card_results"
 	MemberPace    Code = "member_pace"
 	Reactions     Code = "reactions"
 	TrackerEdit   Code = "tracker_edit"
@@ -201,6 +202,14 @@ var table = []Cause{
 		Code: EarlierWork, State: Pending, EndedBy: ByQueue, Stored: true,
 		Text:   "an earlier event or action comes first",
 		Manual: "An earlier event or action must be processed first",
+	},
+	{
+		Code: CardResults, State: Pending, EndedBy: ByQueue, Stored: true,
+		Text:      "other changes of the card have yet to reach the application",
+		More:      "It starts when the card's due actions are applied, and the feed has delivered them. If the feed is paused, resume it. Retry or discard its failed launches.",
+		PlainMore: "It starts when the application has received them.",
+		Tile:      "for the card's other changes",
+		Manual:    "An offered action [waits for the card's results](feed.md#offered-actions-wait-for-results)",
 	},
 	{
 		Code: MemberPace, State: Pending, EndedBy: ByClock, Stored: true,

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -125,7 +126,8 @@ func Row(r *trigger.Effect) trigger.Effect {
 	}
 	for _, e := range r.Errors {
 		out.Errors = append(out.Errors, trigger.AttemptError{
-			At: e.At, Attempt: e.Attempt, Message: hiddenError, Subscription: e.Subscription, Evaluation: instead(e.Evaluation, hiddenError),
+			At: e.At, Attempt: e.Attempt, Message: cmp.Or(e.MemberMessage, hiddenError), MemberMessage: e.MemberMessage,
+			Subscription: e.Subscription, Evaluation: instead(e.Evaluation, hiddenError),
 		})
 	}
 	for _, h := range r.History {

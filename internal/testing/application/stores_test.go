@@ -47,6 +47,11 @@ func checkFeedRows(t *testing.T, store trigger.Store) {
 	require.NoError(t, err)
 	ofCard := trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c"}, Newest: true, Limit: 2}
 	assert.Equal(t, []int64{2, 1}, seqs(store.EffectList(t.Context(), ofCard)))
+	ofCard.WithFeed = true
+	ofCard.Limit = 3
+	assert.Equal(t, []int64{4, 3, 2}, seqs(store.EffectList(t.Context(), ofCard)))
+	ofCard.States = []trigger.State{trigger.StatePending, trigger.StateFailed}
+	assert.Equal(t, []int64{4, 2, 1}, seqs(store.EffectList(t.Context(), ofCard)))
 
 	atDailyLimit := trigger.ClaimParams{
 		TenantID: tenant, Lane: "bot:app", ClaimID: "one", Now: now, LeaseEnd: now.Add(time.Hour), Limit: 5, CountedOn: now.Format(time.DateOnly),

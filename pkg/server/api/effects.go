@@ -75,8 +75,10 @@ type Effect struct {
 
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
-	Changed string           `json:"changed,omitempty" doc:"in a list with changes: what the action has changed, while the event is kept"`
+	Changed string           `json:"changed,omitempty" doc:"in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"`
 	Write   *ops.WriteResult `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
+
+	Undelivered bool `json:"undelivered,omitempty" doc:"with changed: the card was deleted before the change reached its application"`
 }
 
 // newEffect returns a row as the API shows it.
@@ -451,6 +453,11 @@ func (a *API) registerEffects(api *routeTable) {
 		}
 		if err := a.markCorrected(ctx, []*trigger.Effect{row}, noted); err != nil {
 			return nil, a.fail(err)
+		}
+		if row.Event.OfKeyedCard() { // its change may be undelivered
+			if err := a.addChanges(ctx, in.Tenant, noted); err != nil {
+				return nil, a.fail(err)
+			}
 		}
 		out.Effect = noted[0]
 		if err := a.addExchanges(ctx, row, &out); err != nil {

@@ -73,6 +73,7 @@ func (a *API) addChanges(ctx context.Context, tenantID string, effects []Effect)
 		effect := applied[entries[i].ID]
 		effect.Changed = entries[i].Changed
 		effect.Write = entries[i].Write
+		effect.Undelivered = entries[i].Undelivered
 	}
 	return err
 }

@@ -20,6 +20,9 @@ func stateOf(e *api.Effect) state {
 	if e.RunnerAbsent && e.Row().Question() == "" {
 		return state(wording.Absent.Status)
 	}
+	if e.Undelivered {
+		return state{wording.Skipped.Class, "Undelivered"}
+	}
 	return state(wording.Of(e.Row()).Status)
 }
 
@@ -29,6 +32,8 @@ func latest(e *api.Effect) template.HTML { return latestWords(e).html() }
 func latestWords(e *api.Effect) phrase {
 	text := clause(e)
 	switch {
+	case e.Undelivered:
+		return phrase{wording.Capital(e.Changed)}
 	case e.RunnerAbsent:
 		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
 	case wording.Delayed(e.Row()) && e.Row().Deferred():

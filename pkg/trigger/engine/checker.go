@@ -47,7 +47,7 @@ func NewChecker(store trigger.Store) *Checker {
 // Pending predicts whether a worker would let a pending row wait for another row. It returns nil if not.
 func (k *Checker) Pending(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) (*Obstacle, error) {
 	c := &candidate{v: k.v, Candidate: rows.Candidate{Row: row, Sub: sub}}
-	for _, check := range []func(context.Context) (*rows.Obstacle, error){c.checkOverlap, c.checkRounds, c.checkRank} {
+	for _, check := range []func(context.Context) (*rows.Obstacle, error){c.checkOverlap, c.checkRounds, c.checkRank, c.predictResults} {
 		if obstacle, err := check(ctx); obstacle != nil || err != nil {
 			return reportObstacle(row, obstacle), err
 		}

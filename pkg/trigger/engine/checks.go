@@ -94,6 +94,8 @@ var checks = []check{
 	forDo((*actions.Checks).CheckOpposed),
 	// No row with a better rank wants the same one-shot label.
 	{run: (*candidate).checkRank},
+	// For an offered action: the keyed card's other results have reached the application.
+	{run: (*candidate).checkResults},
 	// The bot has not reached its daily budget, or the launch has begun.
 	{run: (*candidate).checkBudget},
 	// The tracker lists no unfinished blocker either. This comes last, so that no other wait repeats the request.

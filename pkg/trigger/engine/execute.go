@@ -199,6 +199,7 @@ func (w *EffectWorker) settleFor(run *workerRun, row *trigger.Effect, ev Evaluat
 	if hasResponse := s.Error != nil || ev.Outcome == trigger.OutcomeLaunched; hasResponse && row.Busy.Count > 0 {
 		s.Busy = &trigger.BusyStreak{}
 	}
+	assignBlame(row, &ev, &s)
 	if row.Damaged != "" {
 		s.Error = nil // the list of errors may be what is damaged
 	}
@@ -312,6 +313,7 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effe
 	}
 	w.wakeForSibling(row, &s)
 	w.wakeNextAction(ctx, row, &s)
+	w.wakeOffered(ctx, row, &s)
 	if (s.To != trigger.StatePending || s.Error == nil) && (!unrivaled || !row.ConsumeMarked) {
 		// A rival that has ended meanwhile could not wake the row, which was still claimed.
 		w.waker().Outranked(ctx, cmp.Or(rival, row))
@@ -375,8 +377,9 @@ const siblingAlarmMax = time.Second
 
 // wakeForSibling wakes the worker when an action has waited for the earlier actions of its event (A2, in order).
 // Otherwise each of them would delay the next by a poll, and the actions of later events would overtake them.
+// It does the same for an offered action that has waited for its card's results.
 func (w *EffectWorker) wakeForSibling(row *trigger.Effect, s *trigger.Settle) {
-	if !row.Preceded || !s.HandBack {
+	if (!row.Preceded && !awaitsResults(s)) || !s.HandBack {
 		return
 	}
 	if wait := s.NotBefore.Sub(w.Clock.Now()); wait > 0 && wait <= siblingAlarmMax {

@@ -278,7 +278,11 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 			of += " webhooks"
 		}
 	}
-	if c.Action = row.Job().IsAction(); c.Action {
+	blamed := row.Members == trigger.MemberBlamed && row.State == trigger.StateFailed
+	if blamed { // the trigger needs the repair, and not the bot
+		c.Bot = ""
+	}
+	if c.Action = row.Job().IsAction() || blamed; c.Action {
 		c.Subscription = tracker.NameOf(row.SubscriptionID)
 		of = row.SubscriptionID
 	}
@@ -292,6 +296,10 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 	case trigger.StateFailed:
 		c.SharedID = sharedCauseOf(row).id()
 		c.Reason, c.Error, c.Said, c.Status = row.Reason, failed.Message, failed.Said, failed.Status
+		if blamed {
+			c.Error = failed.MemberMessage
+			c.Said = ""
+		}
 		if row.RunFailed() {
 			c.Error, c.Said, c.Status = row.LatestRun().Text, "", 0
 		}

@@ -57,7 +57,11 @@ func (e *evidence) addFailure(cause *EffectCause, row *trigger.Effect) {
 		at = steps[len(steps)-1].At
 	}
 	if at = cmp.Or(at, row.UpdatedAt); !at.Before(e.failures[cause.ID].At) {
-		e.failures[cause.ID] = trigger.AttemptError{At: at, Message: cause.Error, Said: cause.Said}
+		failure := trigger.AttemptError{At: at, Message: cause.Error, Said: cause.Said}
+		if row.Members == trigger.MemberBlamed {
+			failure.MemberMessage = wording.LastError(row.Errors).MemberMessage
+		}
+		e.failures[cause.ID] = failure
 	}
 }
 

@@ -385,6 +385,8 @@ type LogEntry struct {
 	Decided   *Decided  `json:"decided,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 	UpdatedAt time.Time `json:"updated_at"`
+
+	Undelivered bool `json:"undelivered,omitempty" doc:"the card was deleted before the change reached its application. changed then ends by saying so"`
 }
 
 // Decided is an operator's decision about a row.

@@ -202,7 +202,9 @@ func (h *health) incidentOfFolded(id string, folded *FoldedTrouble) Incident {
 		}
 	}
 	in := h.incidentOf(id, &t)
-	if t.ByMember {
+	if message := h.evidence.failures[t.CauseID].MemberMessage; message != "" {
+		in.Summary = t.membersTrigger() + " has failed: " + message
+	} else if t.ByMember {
 		in.Summary = t.memberSummary()
 	}
 	if len(folded.CauseIDs) > 1 {

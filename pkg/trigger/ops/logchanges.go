@@ -86,6 +86,10 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 	if err != nil {
 		return err
 	}
+	rowsOfDeleted, err := x.rowsOfDeleted(ctx, tenantID, byCard)
+	if err != nil {
+		return err
+	}
 	ofIssues := make(map[*LogEntry]*trigger.Event)
 	for _, entry := range applied {
 		events := byCard[entry.CardID]
@@ -106,6 +110,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 			entry.Changed += ", but " + entry.Short
 		}
 		entry.markRefused(events)
+		entry.markUndelivered(history.Delivery{Events: events, Rows: rowsOfDeleted[entry.CardID]})
 		entry.markUndone(events)
 	}
 	return x.addWrites(ctx, tenantID, ofIssues)

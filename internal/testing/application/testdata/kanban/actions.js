@@ -5,15 +5,15 @@ const { run, listen, request, signedFetch, signedPost, eventually } = require(".
 const env = process.env;
 
 run(async () => {
-  const { Card, Launch } = require(`${env.KANBAN}/models.js`);
+  const { Card, Comment, Launch } = require(`${env.KANBAN}/models.js`);
   const triggers = require(`${env.KANBAN}/automation.js`);
   const { botsOf } = require(`${env.KANBAN}/actions.js`);
   const { importedCustomer } = require("./customer.js");
   await listen(require(`${env.KANBAN}/server.js`));
   await Launch.init();
 
-  async function customerWithActions() {
-    const customer = await importedCustomer();
+  async function customerWithActions(cardCount) {
+    const customer = await importedCustomer(cardCount);
     const { team, board, mona, todo } = customer;
     await triggers.provision(team.id, { bots: botsOf(team.id) });
     const bearer = (token) => ({ authorization: `Bearer ${token}` });
@@ -57,6 +57,31 @@ run(async () => {
       await edit(card, { archived: false, list: todo.id });
       await agree();
       assert.equal((await copy(card)).column, todo.id);
+    },
+
+    async "archiving a card loses no result of another rule"() {
+      const { board, cards, doing, done, own, edit, saveRule, admin, agree } = await customerWithActions(40);
+      await saveRule({ name: "advance", on: { board: board.id, to: "Doing" }, do: { move: "Done" } });
+      await saveRule({ name: "archive", on: { board: board.id, to: "Done" }, bot: "archive-card" });
+      await saveRule({ name: "finish", on: { board: board.id, to: "Done" }, do: { add_labels: ["Completed"], comment: "Finished" } });
+      for (const [index, card] of cards.entries()) await edit(card, { list: index % 2 ? doing.id : done.id });
+      await eventually(async () => assert.equal(await Card.countDocuments({ ...own, archived: true }), 40));
+      await agree();
+      assert.equal(await Card.countDocuments({ ...own, list: done._id, completed: true }), 40);
+      assert.equal(await Comment.countDocuments({ card: { $in: cards.map((card) => card._id) }, text: "Finished" }), 40);
+      const results = (await admin("GET", "effects?subscription=finish&changes=true")).items;
+      assert.deepEqual(results.map((result) => result.undelivered), Array(40).fill(undefined));
+    },
+
+    async "a member's mistake is the member's problem"() {
+      const { board, card, done, admin, edit, saveRule } = await customerWithActions();
+      const args = { title: "${card.body}", board: "Website", list: "Doing" };
+      await saveRule({ name: "follow-up", on: { board: board.id, to: "Done" }, bot: "create-card", args });
+      await edit(card, { list: done.id });
+      await eventually(async () => {
+        const { troubles } = await admin("GET", "status");
+        assert.deepEqual(troubles.map((trouble) => [trouble.by_member, trouble.cause]), [[true, "the card needs a title"]]);
+      });
     },
 
     async "only the member's own mistake has a message for the member"() {

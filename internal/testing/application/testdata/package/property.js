@@ -86,7 +86,7 @@ class User {
 }
 
 async function listAll(tenant, path, after) {
-  const { items, next } = await call(tenant, "GET", `${path}?${new URLSearchParams({ limit: 100, ...(after && { after }) })}`);
+  const { items, next } = await call(tenant, "GET", `${path}?${new URLSearchParams({ limit: 100, ...(path === "effects" && { changes: true }), ...(after && { after }) })}`);
   return next ? [...items, ...(await listAll(tenant, path, next))] : items;
 }
 
@@ -115,7 +115,10 @@ function checkResults(doc, comments, user, shown, count) {
   const events = shown.events.filter(ofCard);
   const applied = shown.rows.filter((row) => ofCard(row) && row.outcome === "applied");
   const rowsOf = (rule) => applied.filter((row) => row.subscription === rule);
-  const isUndelivered = (row) => events.some((event) => event.kind === "card.deleted" && event.seq > row.event_seq);
+  const isUndelivered = (row) => row.undelivered === true;
+  for (const row of applied.filter(isUndelivered)) {
+    assert.ok(events.some((event) => event.kind === "card.deleted" && event.seq > row.event_seq), `${row.id} is undelivered without a deletion`);
+  }
   const isRefused = (row) => events.some((event) => event.refused?.includes("column") && event.seq > row.event_seq);
   // A later write of a user, or of the other rule that moves, may replace a value before it arrives.
   const isReplaced = (rule, field) => user.writtenSince[rule]?.has(field);
