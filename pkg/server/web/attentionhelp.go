@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -47,9 +48,9 @@ func troubleSection(t ops.Trouble) string {
 	return cmp.Or(reasonSections[t.Reason], problemkind.Of(string(t.Kind)).Section)
 }
 
-// connectionHeading is the title of a connection's problem in the inbox, where it begins with the connection's name.
+// connectionHeading is the title of a connection's problem in the inbox.
 func connectionHeading(t ops.Trouble) string {
-	return strings.ReplaceAll(strings.TrimPrefix(t.Title(), "the connection "), "'", "’")
+	return strings.ReplaceAll(wording.Capital(t.Title()), "'", "’")
 }
 
 // launchSection returns the manual's section for launches that wait for a person.
