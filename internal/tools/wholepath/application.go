@@ -3,6 +3,9 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"io"
+	"log"
 	"net/http"
 	"strings"
 	"sync"
@@ -14,6 +17,9 @@ const resultPrefix = "Finished by "
 
 // application receives the feeds of all tenants of a site.
 type application struct {
+	// db stores each result before it counts as arrived. It is nil unless the application is on PostgreSQL.
+	db *appDatabase
+
 	mu       sync.Mutex
 	requests int
 	results  map[string]time.Time // the first arrival, by the actor of the change
@@ -36,9 +42,17 @@ func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		Comment struct{ ID, Text string }
 	}
-	if err := json.NewDecoder(r.Body).Decode(&launch); err != nil {
+	body, err := io.ReadAll(r.Body)
+	if err := errors.Join(err, json.Unmarshal(body, &launch)); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	if a.db != nil {
+		if err := a.db.receive(r.Context(), launch.Tenant, body); err != nil {
+			log.Printf("the feed's handler has failed: %v", err)
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

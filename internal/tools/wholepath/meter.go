@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 )
@@ -44,18 +45,37 @@ func (s *system) usage(ctx context.Context) (usage, error) {
 		u["database_cpu_ms"] = cpu(int(number(status, "pid")))
 	}
 	if s.pg != nil {
-		master := stat(int(s.pg.PgConn().PID()), 4)
-		u["database_cpu_ms"] = 10 * stat(int(master), 14, 15, 16, 17) // with children that have ended
-		all, _ := os.ReadDir("/proc")
-		for _, p := range all {
-			if pid, err := strconv.Atoi(p.Name()); err == nil && stat(pid, 4) == master {
-				u["database_cpu_ms"] += cpu(pid)
-			}
-		}
+		u["database_cpu_ms"] = postgresCPU(s.pg)
 	}
 	machine, err := os.ReadFile("/proc/stat")
 	u["other_cpu_ms"] = 10*sum(string(machine), 1, 2, 3, 6, 7, 8) - u["tool_cpu_ms"] - u["server_cpu_ms"] - u["database_cpu_ms"]
 	return u, cmp.Or(err, ctx.Err())
+}
+
+// postgresCPU returns the CPU time of all processes of a connection's server, in milliseconds.
+func postgresCPU(conn *pgx.Conn) float64 {
+	master := stat(int(conn.PgConn().PID()), 4)
+	total := 10 * stat(int(master), 14, 15, 16, 17) // with children that have ended
+	all, _ := os.ReadDir("/proc")
+	for _, p := range all {
+		if pid, err := strconv.Atoi(p.Name()); err == nil && stat(pid, 4) == master {
+			total += cpu(pid)
+		}
+	}
+	return total
+}
+
+// peakMemory returns a process's peak resident memory, in MiB.
+func peakMemory(pid int) (float64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	_, rest, found := strings.Cut(string(status), "VmHWM:")
+	if !found {
+		return 0, fmt.Errorf("the process %d has ended", pid)
+	}
+	return sum(rest, 0) / 1024, nil
 }
 
 // cpu returns a process's user and system time, in milliseconds.

@@ -13,13 +13,14 @@ import (
 
 // The systems of -outbox.
 const (
-	newOutbox   = "new"
-	oldOutbox   = "old"
-	manyTenants = "many"
-	newAPI      = "api"
-	oldAPI      = "old-api"
-	plainOutbox = "plain"
-	riverQueue  = "river"
+	newOutbox      = "new"
+	oldOutbox      = "old"
+	manyTenants    = "many"
+	newAPI         = "api"
+	oldAPI         = "old-api"
+	plainOutbox    = "plain"
+	riverQueue     = "river"
+	postgresReader = "postgres"
 )
 
 func outboxSystems() []siteSpec {
@@ -31,6 +32,7 @@ func outboxSystems() []siteSpec {
 		{oldAPI, "triggerd=" + *previous, *tenants, false},
 		{plainOutbox, "outbox", *tenants, false},
 		{riverQueue, "river", *tenants, false},
+		{postgresReader, "triggerd", *tenants, true},
 	}
 }
 
@@ -40,6 +42,8 @@ type outboxScene struct {
 	systems []string
 	play    func(context.Context, *site) ([]reading, error)
 	ratios  []ratio
+	// once says that the scene has one turn, whatever -runs says.
+	once bool
 }
 
 // outboxScenes returns groups of scenes. In each turn, the scenes of a group play on the same servers.
@@ -48,6 +52,7 @@ func outboxScenes(insertCost *float64) [][]outboxScene {
 		{idleScene(), trickleScene(insertCost), backlogScene(), importScene()},
 		{highestRateScene()},
 		{noisyNeighboursScene()},
+		{largeImportScene()},
 	}
 }
 
@@ -80,6 +85,9 @@ func compareOutbox(ctx context.Context) (err error) {
 	c := &outboxComparison{end: time.Now().Add(*budget)}
 	if *moves < *tenants {
 		return errors.New("-outbox: -moves must be at least -tenants")
+	}
+	if *importSize < 1 {
+		return errors.New("-import-cards: must be at least 1")
 	}
 	groups, err := c.selectAll()
 	if err != nil {
@@ -144,6 +152,7 @@ func (c *outboxComparison) playInTurns(ctx context.Context, scenes []outboxScene
 	for run := range max(1, *runs) {
 		for i, spec := range c.specs {
 			own := slices.DeleteFunc(slices.Clone(scenes), func(sc outboxScene) bool { return !slices.Contains(sc.systems, spec.label) })
+			own = slices.DeleteFunc(own, func(sc outboxScene) bool { return sc.once && run > 0 })
 			if len(own) == 0 {
 				continue
 			}
@@ -180,7 +189,7 @@ func (c *outboxComparison) turn(ctx context.Context, i int, scenes []outboxScene
 			c.sites[i] = nil
 		}
 	}()
-	if s.viaOutbox && !c.calibrated {
+	if s.viaOutbox && s.appDB == nil && !c.calibrated {
 		if c.insertCost, err = s.insertCost(ctx); err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ const (
 
 func idleScene() outboxScene {
 	return outboxScene{
-		name: "idle", systems: []string{newOutbox, oldOutbox}, play: playIdle,
+		name: "idle", systems: []string{newOutbox, oldOutbox, postgresReader}, play: playIdle,
 		ratios: []ratio{{commandsMeasure, newOutbox, oldOutbox}, {cpuMeasure, newOutbox, oldOutbox}},
 	}
 }
@@ -41,7 +41,7 @@ func unprepared(work func() error) func() (func() error, error) {
 func trickleScene(insertCost *float64) outboxScene {
 	return outboxScene{
 		name:    "trickle",
-		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue},
+		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader},
 		play:    func(ctx context.Context, s *site) ([]reading, error) { return playTrickle(ctx, s, *insertCost) },
 		ratios: []ratio{
 			{cpuMeasure, newOutbox, newAPI},
@@ -52,6 +52,8 @@ func trickleScene(insertCost *float64) outboxScene {
 			{cpuInsertsMeasure, newOutbox, riverQueue},
 			{cpuMeasure, manyTenants, newOutbox},
 			{commandsMeasure, manyTenants, newOutbox},
+			{cpuMeasure, postgresReader, newOutbox},
+			{commandsMeasure, postgresReader, newOutbox},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
 		},
@@ -84,7 +86,7 @@ func playTrickle(ctx context.Context, s *site, insertCost float64) ([]reading, e
 func backlogScene() outboxScene {
 	return outboxScene{
 		name:    "backlog",
-		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue},
+		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader},
 		play: func(ctx context.Context, s *site) ([]reading, error) {
 			return s.drainCost(ctx, "backlog", func() (func() error, error) { return s.stageBacklog(ctx, *moves) })
 		},
@@ -93,6 +95,8 @@ func backlogScene() outboxScene {
 			{cpuMeasure, newOutbox, plainOutbox},
 			{cpuMeasure, newOutbox, riverQueue},
 			{cpuMeasure, newOutbox, oldOutbox},
+			{cpuMeasure, postgresReader, newOutbox},
+			{commandsMeasure, postgresReader, newOutbox},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
 		},
@@ -151,9 +155,14 @@ func playImport(ctx context.Context, s *site) ([]reading, error) {
 	if err != nil {
 		return nil, err
 	}
+	return readings, s.checkImported(ctx, tenant, prefix, len(cards))
+}
+
+// checkImported requires that a tenant has n cards whose keys begin with the prefix.
+func (s *site) checkImported(ctx context.Context, tenant int, prefix string, n int) error {
 	stored, err := s.db().Collection("cards").CountDocuments(ctx, m{"tenant_id": tenantID(tenant), "key": m{"$regex": "^" + prefix}})
-	if err == nil && int(stored) != len(cards) {
-		err = fmt.Errorf("%d of %d cards were imported", stored, len(cards))
+	if err == nil && int(stored) != n {
+		err = fmt.Errorf("%d of %d cards were imported", stored, n)
 	}
-	return readings, err
+	return err
 }

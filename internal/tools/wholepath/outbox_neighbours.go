@@ -65,9 +65,14 @@ func (s *site) cardsOf(tenant int) []*keyedCard {
 // probeOthers fires the rule in all tenants but one, and returns the seconds until each result.
 // If that tenant is busy, each insert also has a change of it, so that they meet in each batch.
 func (s *site) probeOthers(ctx context.Context, tenant int, busy bool) ([]amount, error) {
+	return s.probeWhile(ctx, tenant, busy, func(probes int) bool { return probes < int(*length/2/probeInterval) })
+}
+
+// probeWhile is probeOthers for as long as more returns true. It passes the number of probes so far.
+func (s *site) probeWhile(ctx context.Context, tenant int, busy bool, more func(probes int) bool) ([]amount, error) {
 	own := s.cardsOf(tenant)
 	var owed []owedResult
-	for i := range int(*length / 2 / probeInterval) {
+	for i := 0; more(i); i++ {
 		c := s.nextCard()
 		if c.tenant == tenantID(tenant) {
 			c = s.nextCard()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -49,7 +50,15 @@ type siteSpec struct {
 	label     string
 	system    string // as in -systems
 	size      int    // how many tenants it has
-	viaOutbox bool   // or else by requests that move cards
+	viaOutbox bool   // card_outbox, or that of PostgreSQL; or else by requests that move cards
+}
+
+// withBoard gives the first tenant's board its id in a text that calls the board work.
+func (spec siteSpec) withBoard(text string) string {
+	if spec.label != postgresReader {
+		return text
+	}
+	return strings.ReplaceAll(text, "work", appBoard(tenantID(0)))
 }
 
 // site is a system with many alike tenants. Its data lasts for all turns, and its servers for one.
@@ -58,6 +67,8 @@ type site struct {
 	*stage
 	app  *application
 	feed *httptest.Server
+	// appDB is nil unless the changes come through PostgreSQL.
+	appDB *appDatabase
 	// knowsState says that the version has declared boards, compact feeds, and the fields state and bulk.
 	knowsState bool
 
@@ -78,7 +89,7 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 	if spec.size < 10 || spec.size > tenantsMax {
 		return nil, fmt.Errorf("-tenants: must give from 10 to %d tenants", tenantsMax)
 	}
-	config := fmt.Appendf(nil, boardOfTenant, tenantID(0))
+	config := fmt.Appendf(nil, spec.withBoard(boardOfTenant), tenantID(0))
 	if !spec.viaOutbox {
 		config = fmt.Appendf(config, oneLaunch, address(0))
 		if *halfTimers {
@@ -90,6 +101,14 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 		return nil, err
 	}
 	s := &site{siteSpec: spec, stage: &stage{system: sys, plainBot: plainBot}, app: newApplication()}
+	if spec.label == postgresReader {
+		if s.appDB, err = newAppDatabase(ctx, sys); err != nil {
+			sys.remove()
+			return nil, err
+		}
+		s.app.db = s.appDB
+		s.serveFlags = []string{"--application-postgres", s.appDB.url}
+	}
 	s.feed = httptest.NewServer(s.app)
 	if err := s.provision(ctx); err != nil {
 		defer s.close()
@@ -102,6 +121,9 @@ func (s *site) close() {
 	s.stop()
 	s.remove()
 	s.feed.Close()
+	if s.appDB != nil {
+		s.appDB.remove()
+	}
 }
 
 func (s *site) db() *mongo.Database { return s.mongo.Database(s.database) }
@@ -121,14 +143,19 @@ func (s *site) provision(ctx context.Context) error {
 		return err
 	}
 	fill := s.addPlainCards
-	if s.viaOutbox {
+	if s.appDB != nil {
+		fill = s.addRules
+	} else if s.viaOutbox {
 		fill = s.addRulesAndKeyedCards
 	}
 	if err := fill(ctx); err != nil {
 		return err
 	}
 	s.stop()
-	return s.cloneTenant(ctx)
+	if err := s.cloneTenant(ctx); err != nil || s.appDB == nil {
+		return err
+	}
+	return s.importTenants(ctx)
 }
 
 // addPlainCards creates the first tenant's cards, and lists them with their future copies.
@@ -150,9 +177,9 @@ func (s *site) addPlainCards(ctx context.Context) error {
 	return s.awaitMatching(ctx)
 }
 
-// addRulesAndKeyedCards sets up the first tenant as docs/examples/kanban does, and lists its cards with their future copies.
-func (s *site) addRulesAndKeyedCards(ctx context.Context) error {
-	response, err := s.request(ctx, "POST", "/v1/tenants/"+tenantID(0)+"/board-changes", declaredBoard)
+// addRules gives the first tenant a declared board, a feed and rules, as docs/examples/kanban does.
+func (s *site) addRules(ctx context.Context) error {
+	response, err := s.request(ctx, "POST", "/v1/tenants/"+tenantID(0)+"/board-changes", s.withBoard(declaredBoard))
 	s.knowsState = err == nil
 	if !s.knowsState && statusOf(response) != http.StatusNotFound {
 		return err
@@ -161,7 +188,12 @@ func (s *site) addRulesAndKeyedCards(ctx context.Context) error {
 	if s.knowsState {
 		feedFields = "compact: true"
 	}
-	if err := s.apply(ctx, fmt.Sprintf(feedAndRules, tenantID(0), s.feed.URL, feedFields)); err != nil {
+	return s.apply(ctx, fmt.Sprintf(s.withBoard(feedAndRules), tenantID(0), s.feed.URL, feedFields))
+}
+
+// addRulesAndKeyedCards sets up the first tenant, and lists its cards with their future copies.
+func (s *site) addRulesAndKeyedCards(ctx context.Context) error {
+	if err := s.addRules(ctx); err != nil {
 		return err
 	}
 	var imports []cardChange
@@ -246,10 +278,17 @@ func (s *site) awaitAll(ctx context.Context) ([]amount, error) {
 	if err := s.awaitEchoes(ctx, s.keyed); err != nil {
 		return nil, err
 	}
-	if err := s.awaitNone(ctx, "card_outbox", m{}); err != nil {
+	if err := s.awaitOutbox(ctx); err != nil {
 		return nil, err
 	}
 	return delays, s.awaitMatching(ctx)
+}
+
+func (s *site) awaitOutbox(ctx context.Context) error {
+	if s.appDB != nil {
+		return s.appDB.awaitReader(ctx)
+	}
+	return s.awaitNone(ctx, "card_outbox", m{})
 }
 
 func (s *site) awaitEchoes(ctx context.Context, cards []*keyedCard) error {

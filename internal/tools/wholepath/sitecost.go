@@ -35,6 +35,10 @@ func (s *site) siteUsage(ctx context.Context) (usage, error) {
 	u["own_inserts"] = float64(s.inserts.Load())
 	u["offered"] = float64(s.offered.Load())
 	u["requests"] = float64(s.app.requestCount())
+	if s.appDB != nil {
+		u["application_cpu_ms"] = postgresCPU(s.appDB.admin)
+		u["other_cpu_ms"] -= u["application_cpu_ms"]
+	}
 	if !s.viaOutbox {
 		s.plainBot.mu.Lock()
 		defer s.plainBot.mu.Unlock()
@@ -132,6 +136,9 @@ func (s *site) readingsOf(b bill, n float64) []reading {
 		{cpuMeasure, each(u["database_cpu_ms"] + u["server_cpu_ms"])},
 		{"  of the database", each(u["database_cpu_ms"])},
 		{"  of the replicas", each(u["server_cpu_ms"])},
+	}
+	if s.appDB != nil {
+		readings = append(readings, reading{"CPU ms of the application's PostgreSQL", each(u["application_cpu_ms"])})
 	}
 	if s.mongo != nil {
 		readings = append(readings, reading{commandsMeasure, each(u["commands"])}, reading{"documents written", each(u["documents"])})

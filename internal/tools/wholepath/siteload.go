@@ -129,6 +129,9 @@ func (s *site) compose(times []time.Time) (changes []cardChange) {
 }
 
 func (s *site) insert(ctx context.Context, changes []cardChange) error {
+	if s.appDB != nil {
+		return s.appDB.move(ctx, changes)
+	}
 	_, err := s.outbox().InsertMany(ctx, changes)
 	s.inserts.Add(1)
 	s.inserted.Add(int64(len(changes)))
@@ -153,6 +156,9 @@ func (s *site) begin(ctx context.Context) (inside context.Context, end func(comm
 
 // stageChanges inserts changes in a transaction, so that they appear at once, and their inserts precede a measurement.
 func (s *site) stageChanges(ctx context.Context, changes []cardChange) (release func() error, err error) {
+	if s.appDB != nil {
+		return s.appDB.stageMoves(ctx, changes)
+	}
 	inside, end, err := s.begin(ctx)
 	if err != nil {
 		return nil, err
