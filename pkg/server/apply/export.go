@@ -3,6 +3,7 @@ package apply
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -62,7 +63,7 @@ func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema 
 	}
 	out := &Exported{Secrets: []string{}, LeftOut: []LeftOut{}}
 	secret := func(kind, name, field string) *Secret {
-		env := strings.ToUpper(strings.ReplaceAll(strings.Join([]string{tenantID, kind, name, field}, "_"), "-", "_"))
+		env := strings.ToUpper(strings.ReplaceAll(strings.Join([]string{variablePrefix(tenantID), kind, name, field}, "_"), "-", "_"))
 		out.Secrets = append(out.Secrets, env)
 		return &Secret{SecretRef{Env: env}, true}
 	}
@@ -116,6 +117,16 @@ func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema 
 		return nil, fmt.Errorf("export %s: %w", tenantID, err)
 	}
 	return out, nil
+}
+
+// variablePrefix returns the beginning of a tenant's variables. Their names have only capitals and no hyphens, so an id
+// such as Acme or a_b gets a hash. Otherwise its tenant would share secrets with acme or a-b.
+func variablePrefix(tenantID string) string {
+	if tracker.ValidName(tenantID) {
+		return tenantID
+	}
+	sum := sha256.Sum256([]byte(tenantID))
+	return fmt.Sprintf("%s_%x", tenantID, sum[:4])
 }
 
 // export calls add for each resource of a kind that can be applied.

@@ -211,3 +211,21 @@ func TestExportTooLarge(t *testing.T) {
 	require.ErrorAs(t, err, &refused)
 	require.Contains(t, refused.Why, "bytes")
 }
+
+// Tenants that shared a variable would share a secret, and each could then sign the other's launches.
+func TestExportGivesEachTenantItsOwnVariables(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	owners := make(map[string]string)
+	for _, id := range []string{"a-b", "a_b", "A-b", "A-B", "A_B"} {
+		b.mustApply(t, `{tenants: [{id: `+id+`, bots: [{name: app, url: "https://app.example/", secret: {env: IMPLEMENTER_SECRET}}]}]}`)
+		x, err := Export(t.Context(), id, b.Store)
+		require.NoError(t, err)
+		require.Len(t, x.Secrets, 1)
+		variable := x.Secrets[0]
+		require.Regexp(t, `^A_B_([0-9A-F]{8}_)?BOT_APP_SECRET$`, variable)
+		require.NotContains(t, owners, variable, id)
+		owners[variable] = id
+	}
+	require.Equal(t, "a-b", owners["A_B_BOT_APP_SECRET"], "an id that every release accepts keeps its variables")
+}
