@@ -90,7 +90,7 @@ func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {
 	}
 	// A caller may have written a token where an id belongs.
 	e.Path = redact.Secrets(e.Path)
-	if !tracker.ValidName(e.TenantID) {
+	if !tracker.ValidID(e.TenantID) { // authorize has found the tenant of a valid id
 		e.TenantID = redact.Secrets(e.TenantID)
 	}
 	if op.Metadata["fleet_audit"] == true {

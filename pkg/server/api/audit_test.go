@@ -243,3 +243,13 @@ func TestAuditStoresNoTokenFromAPath(t *testing.T) {
 	}
 	b.entries(t, admin, 0)
 }
+
+// An application's random id can begin as a token does.
+func TestAuditOfATenantWhoseIDResemblesAToken(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	const id = "sk-Ab3dEf6hIj9kLm2nOp"
+	require.NoError(t, b.Mem.Tenants().Save(t.Context(), &trigger.Tenant{ID: id, Name: "Acme", Revision: 1}))
+	b.write(t, b.token(t, ""), call{method: http.MethodDelete, path: "/v1/tenants/" + id + "/cards/c1"})
+	require.Equal(t, "delete-card", b.entries(t, id, 1)[0].Operation)
+}
