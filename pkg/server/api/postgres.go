@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -115,6 +116,7 @@ func (a *API) startPostgresImport(ctx context.Context, in *struct{ TenantInput }
 	if err := a.Postgres.Import(ctx, in.Tenant); err != nil {
 		return nil, a.failPostgres(err)
 	}
+	noteChange(ctx, "import", in.Tenant, nil, map[string]time.Time{"began_at": a.Store.Now()})
 	return a.postgresProgress(ctx, in.Tenant, 0)
 }
 
@@ -182,6 +184,7 @@ func (a *API) prunePostgres(ctx context.Context, in *postgresPruneInput) (*one[p
 		return nil, a.failPostgres(err)
 	}
 	if page.Next != nil {
+		noteChange(ctx, "import", in.Tenant, nil, pruned)
 		next, err := json.Marshal(page.Next)
 		pruned.Next = newCursor(list, string(next))
 		return &one[postgresPruned]{pruned}, err
@@ -195,6 +198,7 @@ func (a *API) prunePostgres(ctx context.Context, in *postgresPruneInput) (*one[p
 		return nil, a.failPostgres(err)
 	}
 	pruned.Missing += boards
+	noteChange(ctx, "import", in.Tenant, nil, pruned)
 	return &one[postgresPruned]{pruned}, nil
 }
 
