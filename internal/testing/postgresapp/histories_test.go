@@ -2,8 +2,9 @@ package postgresapp
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -22,25 +24,28 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 const (
 	writers      = 8
 	historyCards = 8
-	// staleAfter and remindAfter are the delays of the two timers that launch the agent.
+	// These are the delays of the timers.
 	staleAfter  = 8 * time.Second
 	remindAfter = 6 * time.Second
-	// lookLasts is how long before its launch a timer may have looked at PostgreSQL for the last time.
-	lookLasts = 15 * time.Second
+	finishAfter = 4 * time.Second
+
+	serializationFailure = "40001"
 )
 
 // history is a random run of concurrent writers beside rules, with kills of the reader, and outages and restores of
-// either side. Its oracle knows only the application's commits and the agent's launches.
+// either side. Its oracle knows only the application's commits and what has fired.
 type history struct {
 	*world
 	team   testpg.Team
+	timers map[string]timerRule
 	random *rand.Rand
+	// hasSerializable makes the first writer use that isolation level.
+	hasSerializable bool
 	// file is that of the embedded store.
 	file   *boardmem.Store
 	path   string
@@ -51,33 +56,47 @@ type history struct {
 	commitsMu sync.Mutex
 	// commits has people's changes by card, in order.
 	commits map[string][]commit
-	// reviews counts each card's moves to Review since the latest check.
-	reviews map[string]int
-	// judged counts the launches that the oracle has checked, by trigger.
-	judged map[string]int
+	// differing has the cards of which a restore has lost changes, and when the reader has repaired each: zero until its next commit.
+	differing map[string]time.Time
+
+	fired map[cardTimer]*firedTimer
+	// repeatable counts each card's moves whose launches a restore may send again.
+	repeatable  map[string]int
+	judgedUntil time.Time
+	// restedAt is when nothing was left to fire.
+	restedAt time.Time
+	// counts has what the oracle has checked, and the exceptions that it has granted.
+	counts map[string]int
 }
 
-// commit is a person's change, with the list in which the card has been since, unless a rule has finished it.
-type commit struct {
-	at   time.Time
-	list string
-}
+// everyRun has what the histories must cover together.
+var everyRun = []string{"review", "stale", "remind", "finish", "quiet cards", "late comparison: commits", "restore: commits before the repair"}
 
 func TestE11_RandomHistories(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	var happened sync.Map
+	t.Cleanup(func() {
+		for _, what := range everyRun {
+			_, ok := happened.Load(what)
+			assert.True(t, ok, "no history has: %s", what)
+		}
+	})
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer[uint64](2); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			virtual(t, func(t *testing.T, w *world) {
 				h := &history{
 					world: w, random: rand.New(rand.NewPCG(seed, 1)), path: filepath.Join(t.TempDir(), "triggerd.db"),
-					commits: make(map[string][]commit), reviews: make(map[string]int), judged: make(map[string]int),
+					commits: make(map[string][]commit), differing: make(map[string]time.Time),
+					fired: make(map[cardTimer]*firedTimer), counts: make(map[string]int),
 				}
 				h.play()
-				t.Log("launches:", h.judged)
-				for _, name := range []string{"review", "stale", "remind"} {
-					assert.Positive(t, h.judged[name], "the history has no launch of %s", name)
+				for _, what := range slices.Sorted(maps.Keys(h.counts)) {
+					t.Logf("%4d  %s", h.counts[what], what)
+					if h.counts[what] > 0 {
+						happened.Store(what, true)
+					}
 				}
 			})
 		})
@@ -93,6 +112,11 @@ func (h *history) play() {
 	for _, key := range team.Cards {
 		h.commits[key] = []commit{{list: team.Todo}}
 	}
+	h.timers = map[string]timerRule{
+		"stale":  {list: team.Todo, delay: staleAfter, idle: true},
+		"remind": {list: team.Doing, delay: remindAfter},
+		"finish": {list: team.Review, delay: finishAfter},
+	}
 	on := func(name, list, rest string) string {
 		return fmt.Sprintf(`{name: %s, on: {board: %q, to: %q}, max_per_minute: 0, %s}`, name, team.Board, list, rest)
 	}
@@ -102,7 +126,7 @@ func (h *history) play() {
 		on("stale", team.Todo, fmt.Sprintf("idle: %s, %s", staleAfter, launches)),
 		on("remind", team.Doing, fmt.Sprintf("for: %s, %s", remindAfter, launches)),
 		on("claim", team.Doing, fmt.Sprintf("do: {assign: [%q], add_labels: [%q], due: 3d}", team.People[1], team.Labels[0])),
-		on("finish", team.Review, fmt.Sprintf("for: 4s, do: {move: %q, remove_labels: [%q]}", team.Done, team.Labels[1])),
+		on("finish", team.Review, fmt.Sprintf("for: %s, do: {move: %q, remove_labels: [%q]}", finishAfter, team.Done, team.Labels[1])),
 	)
 
 	faults := []func(){h.killReader, h.killReader, h.stopTriggerd, h.cutPostgres, h.work}
@@ -111,12 +135,13 @@ func (h *history) play() {
 		h.work()
 		fault()
 	}
-	h.check(true)
+	h.check()
 
+	h.mergeMoves()
 	h.restoreApplication()
 	h.restoreTriggerd()
 	h.work()
-	h.check(true)
+	h.check()
 }
 
 func (h *history) openStore() {
@@ -145,7 +170,11 @@ func (h *history) work() {
 		pauses[i] = time.Duration(h.random.IntN(5000)) * time.Millisecond
 	}
 	var all sync.WaitGroup
-	for range writers {
+	for writer := range writers {
+		level := pgx.ReadCommitted
+		if h.hasSerializable && writer == 0 {
+			level = pgx.Serializable
+		}
 		r := rand.New(rand.NewPCG(h.random.Uint64(), 2))
 		all.Go(func() {
 			ctx := h.t.Context()
@@ -157,7 +186,7 @@ func (h *history) work() {
 			for _, pause := range pauses {
 				time.Sleep(pause)
 				if key := busy[r.IntN(len(busy))]; r.IntN(3) > 0 {
-					assert.NoError(h.t, pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error { return h.write(ctx, tx, r, key) }), "an ordinary write has failed")
+					assert.NoError(h.t, h.transact(ctx, conn, level, r, key), "an ordinary write has failed")
 				}
 			}
 		})
@@ -165,13 +194,30 @@ func (h *history) work() {
 	all.Wait()
 }
 
+// errRowChanged says that a SERIALIZABLE transaction has lost the race for the card's own row, as it would without the schema.
+var errRowChanged = errors.New("another writer has changed the card")
+
+func (h *history) transact(ctx context.Context, conn *pgx.Conn, level pgx.TxIsoLevel, r *rand.Rand, key string) error {
+	for {
+		err := pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) error {
+			return h.write(ctx, tx, r, key, level == pgx.Serializable)
+		})
+		if !errors.Is(err, errRowChanged) {
+			return err
+		}
+	}
+}
+
 // write is a person's transaction. It records itself while it has the card's row locked, so the record has the commits' order.
-func (h *history) write(ctx context.Context, tx pgx.Tx, r *rand.Rand, key string) error {
+func (h *history) write(ctx context.Context, tx pgx.Tx, r *rand.Rand, key string, isSerializable bool) error {
 	team := h.team
 	actor := team.People[r.IntN(len(team.People))]
 	var from string
 	err := tx.QueryRow(ctx, "update task set updated_at = $2 where id = $1 returning list_id::text, set_config('triggerd.actor', $3, true)",
 		key, time.Now(), actor).Scan(&from, new(string))
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && isSerializable && failure.Code == serializationFailure {
+		return errRowChanged
+	}
 	if err != nil {
 		return err
 	}
@@ -189,10 +235,9 @@ func (h *history) write(ctx context.Context, tx pgx.Tx, r *rand.Rand, key string
 	}
 	h.commitsMu.Lock()
 	defer h.commitsMu.Unlock()
-	h.commits[key] = append(h.commits[key], commit{at: time.Now(), list: to})
-	if to == team.Review && from != to {
-		h.reviews[key]++
-	}
+	h.commits[key] = append(h.commits[key], commit{
+		at: time.Now(), list: to, isMove: from != to, isOwing: from != to && to == team.Review, excuse: h.excuseOf(key, isSerializable),
+	})
 	return err
 }
 
@@ -220,22 +265,39 @@ func (h *history) cutPostgres() {
 	h.recoveries = append(h.recoveries, time.Now())
 }
 
+// mergeMoves lets one writer use SERIALIZABLE, whose changes the schema compares late.
+func (h *history) mergeMoves() {
+	h.hasSerializable = true
+	h.work()
+	h.work()
+	h.hasSerializable = false
+	h.check()
+}
+
+// stopAndJudge stops the replica as soon as the moves have fired their rule. Timers are still running then.
+func (h *history) stopAndJudge() {
+	h.awaitReader(h.team)
+	time.Sleep(collectedAfter)
+	h.Stop()
+	h.judge()
+}
+
 // restoreApplication restores PostgreSQL. The application's users continue before the import.
 func (h *history) restoreApplication() {
 	dump := h.db.Dump(h.t)
+	dumpedAt := time.Now()
 	dumped := make(map[string][]commit)
 	for key, commits := range h.commits {
 		dumped[key] = slices.Clone(commits)
 	}
+	time.Sleep(time.Second)
 	h.work()
 	h.app.As(h.team.People[0], func() { h.app.Do("insert into task (list_id, title) values ($1, 'Lost')", h.team.Done) })
-	h.awaitReader(h.team)
-	h.Stop()
-	h.checkTimers(h.takeLaunches())
+	h.stopAndJudge()
 
 	h.restorePostgres(dump)
+	h.noteRestore(dumpedAt)
 	h.commits = dumped
-	clear(h.reviews)
 	h.restart()
 	h.repair()
 }
@@ -244,17 +306,28 @@ func (h *history) restoreApplication() {
 func (h *history) restoreTriggerd() {
 	h.work()
 	h.Stop()
+	// Later commits may be in PostgreSQL still, or their launches may be unsent.
+	settledAt := time.Now().Add(-collectedAfter)
+	unsettled := make(map[string]int)
+	for key, commits := range h.commits {
+		for _, c := range commits {
+			if c.isOwing && c.at.After(settledAt) {
+				unsettled[key]++
+			}
+		}
+	}
 	require.NoError(h.t, h.file.Close())
 	backup, err := os.ReadFile(h.path)
 	require.NoError(h.t, err)
 	h.openStore()
 	h.restart()
 	h.work()
-	h.awaitReader(h.team)
-	h.Stop()
+	h.stopAndJudge()
 
 	require.NoError(h.t, h.file.Close())
 	require.NoError(h.t, os.WriteFile(h.path, backup, 0o600))
+	h.noteRestore(settledAt)
+	h.repeatable = unsettled
 	h.openStore()
 	h.restart()
 	h.repair()
@@ -263,99 +336,26 @@ func (h *history) restoreTriggerd() {
 // repair lets timers come due beside cards that differ, and then does what `triggerd postgres import` does.
 func (h *history) repair() {
 	time.Sleep(time.Minute)
+	h.judge()
 	h.work()
 	path := "POST /v1/tenants/" + h.team.ID + "/postgres/"
 	h.call(path+"import", "")
 	h.awaitReader(h.team)
 	h.call(path+"prune", "")
-	h.check(false)
+	h.check()
+	clear(h.differing)
+	for _, fired := range h.fired {
+		fired.mayRepeat = false
+	}
 }
 
-// check lets everything come to rest. If countsMoves is false, a restore may have lost moves, or repeated launches.
-func (h *history) check(countsMoves bool) {
+// check lets everything come to rest, and requires all that must hold then.
+func (h *history) check() {
 	time.Sleep(2 * time.Minute)
 	h.awaitReader(h.team)
-	launches := h.takeLaunches()
-	h.checkTimers(launches)
-	fired := make(map[string]int)
-	for _, l := range launches {
-		if l.trigger == "review" {
-			fired[l.key]++
-		}
-	}
-	if countsMoves {
-		assert.Equal(h.t, h.reviews, fired, "each move must fire its rule exactly once")
-	} else {
-		h.t.Logf("around a restore, the moves %v have fired %v", h.reviews, fired)
-	}
-	clear(h.reviews)
+	h.judge()
+	h.restedAt = time.Now()
+	h.checkQuietCards()
 	h.checkCopies()
 	assert.Empty(h.t, h.problems("/v1"))
-}
-
-func (h *history) takeLaunches() []launch {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	launches := h.launched
-	h.launched = nil
-	for _, l := range launches {
-		h.judged[l.trigger]++
-	}
-	return launches
-}
-
-// checkTimers requires a reason for each timer's launch at a moment when the timer can have looked at PostgreSQL: not long
-// before the launch, and not before the end of an outage.
-func (h *history) checkTimers(launches []launch) {
-	for _, l := range launches {
-		from := l.at.Add(-lookLasts)
-		for _, at := range h.recoveries {
-			if at.After(from) && !at.After(l.at) {
-				from = at
-			}
-		}
-		commits := h.commits[l.key]
-		var wasIdle, hasStayed, wasThere bool
-		var enteredAt time.Time
-		for i, c := range commits {
-			until := l.at // of this state
-			if i+1 < len(commits) && commits[i+1].at.Before(until) {
-				until = commits[i+1].at
-			}
-			if i == 0 || commits[i-1].list != c.list {
-				enteredAt = c.at
-			}
-			isRecent := !until.Before(from) && !c.at.After(l.at)
-			wasIdle = wasIdle || (isRecent && c.list == h.team.Todo && until.Sub(c.at) >= staleAfter)
-			wasThere = wasThere || (isRecent && c.list == h.team.Doing)
-			hasStayed = hasStayed || (c.list == h.team.Doing && until.Sub(enteredAt) >= remindAfter)
-		}
-		switch l.trigger {
-		case "stale":
-			assert.True(h.t, wasIdle, "the card %s was active, or had left, at %s: %v", l.key, l.at, commits)
-		case "remind": // it also fires for a card that has stayed long enough, has left, and is back
-			assert.True(h.t, hasStayed && wasThere, "the card %s had left at %s: %v", l.key, l.at, commits)
-		}
-	}
-}
-
-// sharedCard has what both sides must agree on.
-type sharedCard struct {
-	Column, Due       string
-	Labels, Assignees []string
-}
-
-func (h *history) checkCopies() {
-	var own map[string]sharedCard
-	require.NoError(h.t, json.Unmarshal([]byte(testpg.Value[string](h.app, `select json_object_agg(id, json_build_object(
-		'column', list_id::text, 'due', (due_at at time zone 'Asia/Tokyo')::date,
-		'labels', (select array_agg(label_id::text order by label_id::text) from task_label where task_id = task.id),
-		'assignees', case when assignee_id is not null then array[assignee_id] end))::text from task`)), &own))
-	page, err := h.store.CardList(h.t.Context(), tracker.CardListParams{TenantID: h.team.ID, Limit: 100})
-	require.NoError(h.t, err)
-	copies := make(map[string]sharedCard)
-	for _, c := range page.Cards {
-		copies[c.AppKey] = sharedCard{Column: c.ColumnID, Due: c.Due, Labels: slices.Sorted(slices.Values(c.Labels)), Assignees: slices.Sorted(slices.Values(c.Assignees))}
-	}
-	assert.Equal(h.t, own, copies)
 }
