@@ -79,8 +79,9 @@ declare namespace connect {
     title?: Optional<string>;
     body?: Optional<string>;
     display_name?: Optional<Id>;
-    labels?: Optional<readonly Id[]>;
-    assignees?: Optional<readonly Id[]>;
+    /** Entries that are null or undefined are left out, also in `assignees`. */
+    labels?: Optional<readonly Optional<Id>[]>;
+    assignees?: Optional<readonly Optional<Id>[]>;
     /** A date, or a day such as "2027-03-31". */
     due?: Optional<Date | string>;
     locked?: Optional<boolean>;

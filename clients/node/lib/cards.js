@@ -12,11 +12,19 @@ const maxTitle = 1024;
 const maxBody = 256 * 1024;
 
 /**
+ * Returns a list without its empty entries, such as the null of a card that has no assignee.
+ * @param {Iterable<Id | null | undefined> | null | undefined} ids
+ */
+function presentOf(ids) {
+  return Array.from(ids ?? []).filter((id) => id !== null && id !== undefined);
+}
+
+/**
  * Returns ids as a sorted set of texts.
- * @param {Iterable<Id> | null | undefined} ids
+ * @param {Iterable<Id | null | undefined> | null | undefined} ids
  */
 function textsOf(ids) {
-  return [...new Set(Array.from(ids ?? [], String))].sort();
+  return [...new Set(presentOf(ids).map(String))].sort();
 }
 
 /**
@@ -114,4 +122,4 @@ function changedByResult(agreed, own, result) {
   return Object.fromEntries(changed.map((field) => [field, result[field]]));
 }
 
-module.exports = { textsOf, without, stateOf, cardOf, summaryOf, editOf, changedByResult };
+module.exports = { presentOf, textsOf, without, stateOf, cardOf, summaryOf, editOf, changedByResult };

@@ -1,6 +1,6 @@
 // Stores a launch of the feed.
 
-const { changedByResult, stateOf, textsOf, without } = require("./cards.js");
+const { changedByResult, presentOf, stateOf, textsOf, without } = require("./cards.js");
 const { failure } = require("./requirements.js");
 const { idOf, inTransaction } = require("./transaction.js");
 
@@ -82,7 +82,7 @@ function inOwnTypes(changed, own, state) {
   for (const list of /** @type {const} */ (["labels", "assignees"])) {
     const wanted = changed[list];
     if (!wanted) continue;
-    const retained = (own[list] ?? []).filter((id) => wanted.includes(String(id)));
+    const retained = presentOf(own[list]).filter((id) => wanted.includes(String(id)));
     result[list] = [...retained, ...without(state[list] ?? [], textsOf(retained))];
   }
   return result;

@@ -40,6 +40,9 @@ class Transaction {
   async convert(doc) {
     const settings = await this.settings();
     const fields = this.app.toCard(doc, settings);
+    if (fields instanceof Promise) {
+      throw failure("toCard must not be async: it can use only the card's document and the customer's settings");
+    }
     return { fields, card: cardOf(fields, settings) };
   }
 

@@ -48,6 +48,15 @@ test("save accepts a card that lacks another field of ofTenant", async () => {
   assert.deepEqual(await take(), []);
 });
 
+test("save rejects a toCard that returns a promise", async () => {
+  const { doc, save, stored } = newCustomer({ toCard: async (card) => card });
+  await assert.rejects(
+    save((session) => cards.insertOne(doc, { session })),
+    /toCard must not be async/,
+  );
+  assert.equal(await stored(), null);
+});
+
 test("save rejects a board's unknown time zone", async () => {
   const { tenant, triggers } = newCustomer({ toBoard: () => ({ time_zone: "Tokyo" }) });
   const board = { _id: `${tenant}-board`, team: tenant };

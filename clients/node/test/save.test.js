@@ -27,6 +27,18 @@ test("a new card is created, whatever its own version and rev", async () => {
   assert.deepEqual(await stored(), own);
 });
 
+test("an empty entry of a list is no label or assignee", async () => {
+  const toCard = (card) => ({ ...card, labels: [...card.labels, card.priority], assignees: [card.owner] });
+  const { edit, take } = await customerWithCard({ toCard });
+  await edit({ owner: "ed" });
+  await edit({ owner: null });
+  const changes = await take("card_outbox", { _id: 0, assign: 1, unassign: 1, "state.labels": 1 });
+  assert.deepEqual(changes, [
+    { assign: ["ed"], unassign: [], state: { labels: ["bug"] } },
+    { assign: [], unassign: ["ed"], state: { labels: ["bug"] } },
+  ]);
+});
+
 test("an edit sends only its difference", async () => {
   const { edit, take } = await customerWithCard();
   await edit({ column: "done", labels: ["ui"], assignees: [7], due: new Date("2027-03-30T22:30Z"), body: "Text" });
