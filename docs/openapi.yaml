@@ -3819,7 +3819,7 @@ components:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         undelivered:
-          description: "with changed: the card was deleted before the change reached its application"
+          description: "with changed: the card was deleted or imported before the change reached its application"
           type: boolean
         updated_at:
           format: date-time
@@ -4122,7 +4122,7 @@ components:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         undelivered:
-          description: "with changed: the card was deleted before the change reached its application"
+          description: "with changed: the card was deleted or imported before the change reached its application"
           type: boolean
         updated_at:
           format: date-time
@@ -5029,7 +5029,7 @@ components:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         undelivered:
-          description: "with changed: the card was deleted before the change reached its application"
+          description: "with changed: the card was deleted or imported before the change reached its application"
           type: boolean
         updated_at:
           format: date-time
@@ -6641,10 +6641,8 @@ components:
         reason:
           type: string
         refused:
-          description: the fields of the change that the card's application didn't store. changed then ends by saying so
-          items:
-            type: string
-          type: array
+          description: the card's application didn't store some fields of the change. changed then ends by naming them
+          type: boolean
         run_id:
           type: string
         sentence:
@@ -6658,7 +6656,7 @@ components:
           description: the card's title at the event
           type: string
         undelivered:
-          description: the card was deleted before the change reached its application. changed then ends by saying so
+          description: the card was deleted or imported before the change reached its application. changed then ends by saying so
           type: boolean
         undone:
           description: set if an undo has reverted the change. changed then begins with these words
@@ -9954,7 +9952,7 @@ components:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         undelivered:
-          description: "with changed: the card was deleted before the change reached its application"
+          description: "with changed: the card was deleted or imported before the change reached its application"
           type: boolean
         updated_at:
           format: date-time
@@ -11038,10 +11036,8 @@ components:
         reason:
           type: string
         refused:
-          description: the fields of the change that the card's application didn't store. changed then ends by saying so
-          items:
-            type: string
-          type: array
+          description: the card's application didn't store some fields of the change. changed then ends by naming them
+          type: boolean
         run_id:
           type: string
         sentence:
@@ -11057,7 +11053,7 @@ components:
           description: the card's title at the event
           type: string
         undelivered:
-          description: the card was deleted before the change reached its application. changed then ends by saying so
+          description: the card was deleted or imported before the change reached its application. changed then ends by saying so
           type: boolean
         undone:
           description: set if an undo has reverted the change. changed then begins with these words
@@ -11414,7 +11410,7 @@ components:
           $ref: "#/components/schemas/Undeclared"
           description: the labels and people that an action skipped, because the board doesn't declare them; at most 20 of each
         undelivered:
-          description: "with changed: the card was deleted before the change reached its application"
+          description: "with changed: the card was deleted or imported before the change reached its application"
           type: boolean
         updated_at:
           format: date-time

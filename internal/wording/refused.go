@@ -8,6 +8,9 @@ import (
 // Undelivered describes an action whose keyed card was deleted before the change reached the application.
 const Undelivered = "undelivered: the card was deleted first"
 
+// ReplacedByImport describes an action whose change an import took back before the change reached the application.
+const ReplacedByImport = "undelivered: the application sent the whole card again first"
+
 // refusedWords has the words for the fields of tracker.BoardEvent.Refused.
 var refusedWords = map[string]string{
 	"column": "the move", "labels": "the labels", "assignees": "the assignees", "due": "the due date", "locked": "the lock",

@@ -38,8 +38,32 @@ func (d Delivery) Undelivered(at int) bool {
 	return changesState && !d.stateArrived(since[:end+1])
 }
 
+// ReplacedByImport reports whether an import took back a value of the change Events[at] before that value reached
+// the application.
+func (d Delivery) ReplacedByImport(at int) bool {
+	since := slices.Clone(d.Events[:at+1])
+	slices.Reverse(since)
+	change := &since[0]
+	if change.Before == nil || change.After == nil || d.feedLaunch(change) == nil {
+		return false
+	}
+	isOfChange := func(value Difference) bool {
+		return slices.ContainsFunc(Differences(change.Before, change.After), func(own Difference) bool { return own.Key == value.Key })
+	}
+	end := slices.IndexFunc(since, func(e trigger.Event) bool { return slices.ContainsFunc(Imported(&e), isOfChange) })
+	return end > 0 && !d.stateArrived(since[:end+1])
+}
+
+// Imported returns the values that an event has changed, if it is the import of an existing card.
+func Imported(e *trigger.Event) []Difference {
+	if e.Kind != tracker.KindImported || e.Before == nil || e.After == nil {
+		return nil
+	}
+	return Differences(e.Before, e.After)
+}
+
 // stateArrived reports whether the application has had the card's state at one of some events. They are oldest first,
-// and the last is the deletion.
+// and the last is a deletion or an import.
 func (d Delivery) stateArrived(events []trigger.Event) bool {
 	for i := range events[:len(events)-1] {
 		if events[i].Change.NoEcho {
@@ -47,7 +71,7 @@ func (d Delivery) stateArrived(events []trigger.Event) bool {
 		}
 		launch := d.feedLaunch(&events[i])
 		crosses := func(later trigger.Event) bool {
-			outdates := later.FromApplication() || later.Kind == tracker.KindDeleted
+			outdates := later.FromApplication() || later.Kind == tracker.KindDeleted || later.Kind == tracker.KindImported
 			return outdates && !d.acceptedBefore(launch, &later)
 		}
 		if launch != nil && !slices.ContainsFunc(events[i+1:], crosses) {

@@ -229,6 +229,24 @@ func TestW39_ADeletedCardsLastActionsAreUndelivered(t *testing.T) {
 			time.Sleep(moment)
 			s.sendFields(4, `"delete": true`)
 		}, false},
+		"an import overtakes": {label, func(s steps) {
+			s.call("POST subscriptions/sync/pause", "{}")
+			s.fire()
+			s.sendFields(3, `"import": {"board": "work", "column": "ready"}`)
+			s.call("POST subscriptions/sync/resume", "{}")
+		}, true},
+		"an import overtakes a comment": {comment, func(s steps) {
+			s.call("POST subscriptions/sync/pause", "{}")
+			s.fire()
+			s.sendFields(3, `"import": {"board": "work", "column": "todo"}`)
+		}, false},
+		"an import has the result": {label, func(s steps) {
+			s.sendFields(3, crossed(s)+`"import": {"board": "work", "column": "todo", "labels": ["a"]}`)
+		}, false},
+		"an import after the delivery": {label, func(s steps) {
+			s.fire()
+			s.sendFields(3, `"import": {"board": "work", "column": "ready"}`)
+		}, false},
 		"restored since": {label, func(s steps) {
 			paused(s)
 			s.sendFields(4, `"import": {"board": "work", "column": "todo"}`)

@@ -89,11 +89,11 @@ func TestTheHistoryNamesWhatTheApplicationRefused(t *testing.T) {
 		w.sendFields(2, `"remove_labels": ["started"]`)
 		w.sendFields(3, `"add_labels": ["started"]`)
 		w.sendFields(4, `"refusal": true, "remove_labels": ["started"]`)
-		assert.Empty(t, logged().Refused, "another change has set that label")
+		assert.False(t, logged().Refused, "another change has set that label")
 
 		w.sendFields(5, `"refusal": true, "move": "ready", "unassign": ["u1"]`)
 		entry := logged()
-		assert.Equal(t, []string{"column", "assignees"}, entry.Refused)
+		assert.True(t, entry.Refused)
 		assert.True(t, strings.HasSuffix(entry.Changed, ", but the application refused the move and the assignees"), entry.Changed)
 		assert.Contains(t, w.call("GET effects?changes=true", ""), "but the application refused")
 		timeline := decode[api.Page[api.TimelineEntry]](t, w.call("GET cards/key:T-1/timeline", ""))

@@ -78,7 +78,7 @@ type Effect struct {
 	Changed string           `json:"changed,omitempty" doc:"in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"`
 	Write   *ops.WriteResult `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 
-	Undelivered bool `json:"undelivered,omitempty" doc:"with changed: the card was deleted before the change reached its application"`
+	Undelivered bool `json:"undelivered,omitempty" doc:"with changed: the card was deleted or imported before the change reached its application"`
 }
 
 // newEffect returns a row as the API shows it.

@@ -36,7 +36,7 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		if e.Changed != "" {
 			deed.Link = cmp.Or(c.cardLink(e.CardID), deed.Link)
 		}
-		if len(e.Refused) > 0 {
+		if e.Refused {
 			deed.state = state{wording.Skipped.Class, "Refused"}
 		}
 		if e.Undone != "" {

@@ -369,7 +369,7 @@ type LogEntry struct {
 	Changed  string          `json:"changed,omitempty" doc:"in a trigger's log: what its action has changed, while the event is kept"`
 	Write    *WriteResult    `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 	Undone   string          `json:"undone,omitempty" enum:"undone,partly undone" doc:"set if an undo has reverted the change. changed then begins with these words"`
-	Refused  []string        `json:"refused,omitempty" doc:"the fields of the change that the card's application didn't store. changed then ends by saying so"`
+	Refused  bool            `json:"refused,omitempty" doc:"the card's application didn't store some fields of the change. changed then ends by naming them"`
 	Answer   Answer          `json:"answer"`
 	Sentence string          `json:"sentence"`
 	Short    string          `json:"short,omitempty" doc:"the answer in a few words"`
@@ -386,7 +386,7 @@ type LogEntry struct {
 	CreatedAt time.Time `json:"created_at"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	Undelivered bool `json:"undelivered,omitempty" doc:"the card was deleted before the change reached its application. changed then ends by saying so"`
+	Undelivered bool `json:"undelivered,omitempty" doc:"the card was deleted or imported before the change reached its application. changed then ends by saying so"`
 }
 
 // Decided is an operator's decision about a row.

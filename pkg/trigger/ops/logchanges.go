@@ -86,7 +86,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 	if err != nil {
 		return err
 	}
-	rowsOfDeleted, err := x.rowsOfDeleted(ctx, tenantID, byCard)
+	deliveryRows, err := x.deliveryRows(ctx, tenantID, byCard)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 			entry.Changed += ", but " + entry.Short
 		}
 		entry.markRefused(events)
-		entry.markUndelivered(history.Delivery{Events: events, Rows: rowsOfDeleted[entry.CardID]})
+		entry.markUndelivered(history.Delivery{Events: events, Rows: deliveryRows[entry.CardID]})
 		entry.markUndone(events)
 	}
 	return x.addWrites(ctx, tenantID, ofIssues)

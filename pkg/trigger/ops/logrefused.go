@@ -17,7 +17,8 @@ func (e *LogEntry) markRefused(events []trigger.Event) {
 	}
 	later := slices.Clone(events[:at])
 	slices.Reverse(later)
-	if e.Refused = history.Refused(&events[at].BoardEvent, later); len(e.Refused) > 0 {
-		e.Changed += ", but the application " + wording.Refused(e.Refused)
+	if fields := history.Refused(&events[at].BoardEvent, later); len(fields) > 0 {
+		e.Refused = true
+		e.Changed += ", but the application " + wording.Refused(fields)
 	}
 }

@@ -11,15 +11,20 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// deliveryPages is how many pages of the deleted cards' newest rows a log reads.
+// deliveryPages is how many pages of the cards' newest rows a log reads.
 const deliveryPages = 10
 
-// rowsOfDeleted returns the rows of those keyed cards whose events include a deletion, by card. It reads nothing if
-// there is no such card.
-func (x *Explainer) rowsOfDeleted(ctx context.Context, tenantID string, eventsByCard map[string][]trigger.Event) (map[string][]trigger.Effect, error) {
+// mayLoseResults reports whether an event deletes a keyed card, or replaces some of its values by an import.
+func mayLoseResults(e trigger.Event) bool {
+	return e.OfKeyedCard() && (e.Kind == tracker.KindDeleted || len(history.Imported(&e)) > 0)
+}
+
+// deliveryRows returns the rows of those cards that may have lost results, by card. It reads nothing if there is no
+// such card.
+func (x *Explainer) deliveryRows(ctx context.Context, tenantID string, eventsByCard map[string][]trigger.Event) (map[string][]trigger.Effect, error) {
 	q := trigger.EffectQuery{TenantID: tenantID, WithFeed: true, Newest: true, Limit: logSkipPage}.Select(trigger.ViewSummary)
 	for cardID, events := range eventsByCard {
-		if slices.ContainsFunc(events, func(e trigger.Event) bool { return e.Kind == tracker.KindDeleted && e.OfKeyedCard() }) {
+		if slices.ContainsFunc(events, mayLoseResults) {
 			q.CardIDs = append(q.CardIDs, cardID)
 		}
 	}
@@ -36,16 +41,24 @@ func (x *Explainer) rowsOfDeleted(ctx context.Context, tenantID string, eventsBy
 	return byCard, nil
 }
 
-// markUndelivered says whether the entry's card was deleted before the change reached its application.
+// markUndelivered says whether the entry's card was deleted or imported before the change reached its application.
 func (e *LogEntry) markUndelivered(delivery history.Delivery) {
-	if len(delivery.Rows) == 0 || len(e.Refused) > 0 {
+	if len(delivery.Rows) == 0 || e.Refused {
 		return
 	}
 	for at := range delivery.Events {
-		if action := delivery.Events[at].Action; action != nil && action.Effect == e.ID && delivery.Undelivered(at) {
-			e.Undelivered = true
-			e.Changed += " (" + wording.Undelivered + ")"
-			return
+		if action := delivery.Events[at].Action; action == nil || action.Effect != e.ID {
+			continue
 		}
+		switch {
+		case delivery.ReplacedByImport(at):
+			e.Changed += " (" + wording.ReplacedByImport + ")"
+		case delivery.Undelivered(at):
+			e.Changed += " (" + wording.Undelivered + ")"
+		default:
+			continue
+		}
+		e.Undelivered = true
+		return
 	}
 }
