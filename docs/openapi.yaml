@@ -7544,6 +7544,18 @@ components:
       required:
         - items
       type: object
+    PagePostgresTenant:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/PostgresTenant"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PagePreview:
       additionalProperties: false
       properties:
@@ -7586,18 +7598,6 @@ components:
         items:
           items:
             $ref: "#/components/schemas/Replica"
-          type: array
-        next:
-          type: string
-      required:
-        - items
-      type: object
-    PageString:
-      additionalProperties: false
-      properties:
-        items:
-          items:
-            type: string
           type: array
         next:
           type: string
@@ -8022,6 +8022,14 @@ components:
           type: string
       required:
         - missing
+      type: object
+    PostgresTenant:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+      required:
+        - id
       type: object
     Practice:
       additionalProperties: false
@@ -13001,15 +13009,24 @@ paths:
           name: after
           schema:
             description: the field next of the previous page
-            maxLength: 200
+            maxLength: 400
             pattern: ^[A-Za-z0-9_-]*$
             type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
       responses:
         "200":
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/PageString"
+                $ref: "#/components/schemas/PagePostgresTenant"
           description: OK
         default:
           content:
@@ -13017,7 +13034,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: List the ids of the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins.
+      summary: List the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins.
       tags:
         - postgres
       x-roles:

@@ -105,12 +105,14 @@ func (c *postgresImportCmd) startReader(ctx context.Context, std output.Streams,
 }
 
 func fedTenants(ctx context.Context, a *call.APIClient) (ids []string, _ error) {
-	for query := (url.Values{}); ; {
-		var page api.Page[string]
+	for query := (url.Values{"limit": {"100"}}); ; {
+		var page api.Page[struct{ ID string }]
 		if _, err := a.Get(ctx, "/v1/postgres/tenants", query, &page); err != nil {
 			return nil, fmt.Errorf("list the tenants that PostgreSQL feeds: %w", err)
 		}
-		ids = append(ids, page.Items...)
+		for _, tenant := range page.Items {
+			ids = append(ids, tenant.ID)
+		}
 		if page.Next == "" {
 			return ids, nil
 		}

@@ -157,6 +157,10 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 			ok(err)
 			return name(i)
 		}},
+		"list-postgres-tenants": {path: "/v1/postgres/tenants", key: "id", row: func(i int) string {
+			ok(mem.Tenants().Save(ctx, &trigger.Tenant{ID: name(i), Revision: 1, Postgres: true}))
+			return name(i)
+		}},
 		"list-fleet-audit":  {path: "/v1/audit", key: "id", row: audit("")},
 		"list-audit":        {path: acme + "/audit", key: "id", row: audit("acme")},
 		"list-cards":        {path: acme + "/cards?board=issues&column=todo", key: "id", row: card, touch: moved},
@@ -204,7 +208,8 @@ func TestPagesOfEachList(t *testing.T) {
 	for _, item := range wholeDocument().Paths {
 		for _, op := range operationsOf(item) {
 			for _, p := range op.Parameters {
-				if p.Name == "after" && op.OperationID != "stream-events" {
+				isList := op.OperationID != "stream-events" && op.OperationID != "prune-postgres"
+				if p.Name == "after" && isList {
 					require.Contains(t, names, op.OperationID, "a list without a row in the table")
 				}
 			}

@@ -18,8 +18,6 @@ import (
 const (
 	// prunePage is how many cards one request compares with the application's.
 	prunePage = 1000
-	// fedPage is how many tenants one request for those that PostgreSQL feeds reads.
-	fedPage = 1000
 )
 
 // postgresImport says how far the changes up to a mark have reached triggerd.
@@ -43,7 +41,7 @@ type postgresPruneInput struct {
 
 func (a *API) registerPostgres(api *routeTable) {
 	onGet(api, "/v1/postgres/tenants", a.postgresTenants,
-		named("list-postgres-tenants", "List the ids of the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins."), forAdmins)
+		named("list-postgres-tenants", "List the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins."), forAdmins)
 	onPost(api, "/v1/tenants/{tenant}/postgres/import", a.startPostgresImport,
 		named("start-postgres-import", "Make the application's PostgreSQL send all of the tenant's boards and cards. For admins."), smallBody, forAdmins)
 	onGet(api, "/v1/tenants/{tenant}/postgres/import", func(ctx context.Context, in *struct {
@@ -70,11 +68,13 @@ func (a *API) failPostgres(err error) error {
 	return a.fail(err)
 }
 
+// postgresTenant is a tenant that PostgreSQL feeds.
+type postgresTenant struct {
+	ID string `json:"id"`
+}
+
 // postgresTenants also lists the imported tenants that are not marked, because triggerd's backup may be older.
-func (a *API) postgresTenants(ctx context.Context, in *struct {
-	After string `query:"after" maxLength:"200" pattern:"^[A-Za-z0-9_-]*$" doc:"the field next of the previous page"`
-},
-) (*one[Page[string]], error) {
+func (a *API) postgresTenants(ctx context.Context, in *struct{ PageInput }) (*one[Page[postgresTenant]], error) {
 	const list = "postgres-tenants"
 	if a.Postgres == nil {
 		return nil, errNoPostgres()
@@ -88,22 +88,22 @@ func (a *API) postgresTenants(ctx context.Context, in *struct {
 		return nil, a.failPostgres(err)
 	}
 	slices.Sort(imported)
-	tenants, err := a.Store.Tenants().Page(ctx, "", after, fedPage)
+	tenants, err := a.Store.Tenants().Page(ctx, "", after, in.Limit)
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	page := Page[string]{Items: []string{}}
+	page := Page[postgresTenant]{Items: []postgresTenant{}}
 	for i := range tenants {
 		t := &tenants[i]
 		_, isImported := slices.BinarySearch(imported, t.ID)
 		if (t.Postgres || isImported) && t.DeletingAt.IsZero() {
-			page.Items = append(page.Items, t.ID)
+			page.Items = append(page.Items, postgresTenant{ID: t.ID})
 		}
 	}
-	if len(tenants) == fedPage {
-		page.Next = newCursor(list, tenants[fedPage-1].ID)
+	if len(tenants) == in.Limit {
+		page.Next = newCursor(list, tenants[in.Limit-1].ID)
 	}
-	return &one[Page[string]]{page}, nil
+	return &one[Page[postgresTenant]]{page}, nil
 }
 
 func (a *API) startPostgresImport(ctx context.Context, in *struct{ TenantInput }) (*one[postgresImport], error) {

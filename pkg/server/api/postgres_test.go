@@ -38,12 +38,13 @@ func (quietPostgres) Prune(context.Context, string, pgoutbox.Kind, []string) (in
 func TestTheTenantsThatPostgreSQLFeedsAreTheMarkedAndTheImportedOnes(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	for i := range fedPage {
-		require.NoError(t, b.Mem.Tenants().Save(t.Context(), &trigger.Tenant{ID: fmt.Sprintf("t%04d", i), Revision: 1, Postgres: i == fedPage-1}))
+	const limit = 50
+	for i := range limit {
+		require.NoError(t, b.Mem.Tenants().Save(t.Context(), &trigger.Tenant{ID: fmt.Sprintf("t%04d", i), Revision: 1, Postgres: i == limit-1}))
 	}
 	admin := b.token(t, "")
-	first := body[Page[string]](t, b.get(t, admin, "/v1/postgres/tenants"), http.StatusOK)
-	require.Equal(t, []string{"acme"}, first.Items)
-	second := body[Page[string]](t, b.get(t, admin, "/v1/postgres/tenants?after="+first.Next), http.StatusOK)
-	require.Equal(t, Page[string]{Items: []string{fmt.Sprintf("t%04d", fedPage-1)}}, second)
+	first := body[Page[postgresTenant]](t, b.get(t, admin, "/v1/postgres/tenants"), http.StatusOK)
+	require.Equal(t, []postgresTenant{{ID: "acme"}}, first.Items)
+	second := body[Page[postgresTenant]](t, b.get(t, admin, "/v1/postgres/tenants?after="+first.Next), http.StatusOK)
+	require.Equal(t, Page[postgresTenant]{Items: []postgresTenant{{ID: fmt.Sprintf("t%04d", limit-1)}}}, second)
 }

@@ -194,6 +194,7 @@ func badParameters() []badParameter {
 		{"list-tokens", "after", "/v1/tokens?after=" + in, "query.after"},
 		{"list-tokens", "limit", "/v1/tokens?limit=" + in, "query.limit"},
 		{"list-postgres-tenants", "after", "/v1/postgres/tenants?after=" + in, "query.after"},
+		{"list-postgres-tenants", "limit", "/v1/postgres/tenants?limit=" + in, "query.limit"},
 		{"get-postgres-import", "tenant", "/v1/tenants/" + at + "/postgres/import", "path.tenant"},
 		{"get-postgres-import", "mark", "/v1/tenants/acme/postgres/import?mark=" + in, "query.mark"},
 		{"get-features", "tenant", "/v1/tenants/" + at + "/features", "path.tenant"},

@@ -220,6 +220,11 @@ func ofAdmins(op string) bool {
 	return strings.HasSuffix(op, "-fleet") || strings.HasSuffix(op, "-token") || slices.Contains([]string{"create-tenant", "replace-tenant", "delete-tenant", "revoke-person"}, op)
 }
 
+// ofAdminsInATenant is ofAdmins for an operation below a tenant, which that tenant's other roles can see.
+func ofAdminsInATenant(op string) bool {
+	return op == "start-postgres-import" || op == "prune-postgres"
+}
+
 // state returns everything that writes could change.
 func (b *bundle) state(t *testing.T) (s struct {
 	Rows   []trigger.Effect
@@ -265,6 +270,9 @@ func TestRolesOfWrites(t *testing.T) {
 				require.Equal(t, 200, a.Status, "%s, %s: it writes nothing", op, name)
 			case fleet:
 				require.Equal(t, 404, a.Status, "%s, %s", op, name)
+			case ofAdminsInATenant(op):
+				require.Equal(t, 403, a.Status, "%s, %s", op, name)
+				require.Equal(t, 403, b.write(t, editor, c).Status, op)
 			default:
 				require.Equal(t, 403, a.Status, "%s, %s: %s", op, name, a.Body)
 				require.Contains(t, a.problem(t).Detail, "editor")
@@ -282,7 +290,7 @@ func TestRolesOfWrites(t *testing.T) {
 	require.Equal(t, before, b.state(t), "nothing was changed")
 	for op, c := range calls {
 		token := editor
-		if ofAdmins(op) {
+		if ofAdmins(op) || ofAdminsInATenant(op) {
 			token = admin
 		}
 		a := b.write(t, token, c)
