@@ -109,6 +109,8 @@ type timedCard struct {
 	*world
 	faults *faultyStore
 	member site
+	// kinds are the triggers that begin saves.
+	kinds []string
 	// action is the `do` of the first trigger.
 	action string
 	dueAt  time.Time
@@ -118,6 +120,7 @@ func withTimedCard(t *testing.T, test func(c *timedCard)) {
 	t.Helper()
 	virtual(t, "  []\n", func(t *testing.T, w *world) {
 		c := &timedCard{world: w, faults: &faultyStore{outboxStore: w.outbox}, action: `{"comment": "Stale."}`, dueAt: time.Now().Add(6 * time.Minute)}
+		c.kinds = allKinds
 		w.stop()
 		w.store = c.faults
 		w.start()
@@ -131,6 +134,20 @@ func withTimedCard(t *testing.T, test func(c *timedCard)) {
 	})
 }
 
+// withTimedCardsApart plays a test twice, so that the offered action has no action beside it. It would wait for that
+// action's result, and not meet the test's fault.
+func withTimedCardsApart(t *testing.T, test func(c *timedCard)) {
+	t.Helper()
+	for _, kinds := range [][]string{{byAction, byBot}, {byOffered}} {
+		t.Run(kinds[0], func(t *testing.T) {
+			withTimedCard(t, func(c *timedCard) {
+				c.kinds = kinds
+				test(c)
+			})
+		})
+	}
+}
+
 func (c *timedCard) declareBoard(version int) {
 	c.call("POST board-changes", fmt.Sprintf(`{"board": "work", "version": %d, "columns": [{"id": "todo"}, {"id": "ready"}]}`, version))
 }
@@ -142,9 +159,13 @@ func (c *timedCard) definition(kind, conditions string) string {
 
 // begin saves the triggers, and creates the card a minute later.
 func (c *timedCard) begin(conditions string) {
-	c.call("POST subscriptions", c.definition(byAction, conditions))
-	c.member.call("POST subscriptions", c.definition(byOffered, conditions))
-	c.call("POST subscriptions", c.definition(byBot, conditions))
+	for _, kind := range c.kinds {
+		author := c.site
+		if kind == byOffered {
+			author = &c.member
+		}
+		author.call("POST subscriptions", c.definition(kind, conditions))
+	}
 	time.Sleep(time.Minute)
 	c.send(change{Key: timedKey, Create: newCard("ready")})
 }
@@ -154,7 +175,7 @@ func (c *timedCard) sleepPastDue(d time.Duration) { time.Sleep(time.Until(c.dueA
 func (c *timedCard) inject(fault rowFault) { c.faults.fault.Store(int32(fault)) }
 
 func (c *timedCard) forEachTrigger(operation string) {
-	for _, kind := range allKinds {
+	for _, kind := range c.kinds {
 		c.call("POST subscriptions/"+kind+"/"+operation, "{}")
 	}
 }
@@ -169,7 +190,7 @@ func (c *timedCard) rows() []trigger.Effect {
 // requireRows fails the test unless each trigger has one row, which is as the test needs it.
 func (c *timedCard) requireRows(what string, holds func(*trigger.Effect) bool) {
 	rows := c.rows()
-	require.Len(c.t, allKinds, len(rows))
+	require.Len(c.t, c.kinds, len(rows))
 	for i := range rows {
 		require.True(c.t, holds(&rows[i]), "the row of %s is %s, and should be %s", rows[i].SubscriptionID, rows[i].State, what)
 	}
@@ -280,7 +301,7 @@ var timeChecks = map[string]timeCheck{
 		c.declareBoard(3)
 	}},
 	"the timer was lengthened": {conditions: whenStays, firesLater: true, happens: func(c *timedCard) {
-		for _, kind := range allKinds {
+		for _, kind := range c.kinds {
 			c.call("PUT subscriptions/"+kind, c.definition(kind, `"on": {"board": "work", "to": "ready"}, "for": "10m"`))
 		}
 	}},
@@ -291,7 +312,11 @@ func TestW17_ATimersChecksDoNotDependOnHowItsRowArrived(t *testing.T) {
 	for checkName, check := range timeChecks {
 		for arrivalName, arrival := range arrivals {
 			t.Run(checkName+"/"+arrivalName, func(t *testing.T) {
-				withTimedCard(t, func(c *timedCard) { c.play(check, arrival) })
+				with := withTimedCard
+				if arrivalName == "retry" {
+					with = withTimedCardsApart
+				}
+				with(t, func(c *timedCard) { c.play(check, arrival) })
 			})
 		}
 	}
@@ -306,7 +331,7 @@ func (c *timedCard) play(check timeCheck, arrival arrival) {
 	arrival.resume(c)
 	time.Sleep(takeoverTime)
 	if check.firesAtOnce {
-		assert.ElementsMatch(c.t, allKinds, c.fired())
+		assert.ElementsMatch(c.t, c.kinds, c.fired())
 		return
 	}
 	require.Empty(c.t, c.fired())
@@ -315,7 +340,7 @@ func (c *timedCard) play(check timeCheck, arrival arrival) {
 	require.Empty(c.t, c.fired())
 	if check.firesLater {
 		time.Sleep(5 * time.Minute)
-		assert.ElementsMatch(c.t, allKinds, c.fired())
+		assert.ElementsMatch(c.t, c.kinds, c.fired())
 	}
 }
 
@@ -326,18 +351,18 @@ func TestW17_WhatHasBegunSkipsATimersChecks(t *testing.T) {
 		"a new card": `{"create": {"board": "side", "title": "Follow up"}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			withTimedCard(t, func(c *timedCard) {
+			withTimedCardsApart(t, func(c *timedCard) {
 				c.action = action
 				c.begin(whenIdle)
 				c.inject(crashBeforeSettle)
 				c.sleepPastDue(moment)
 				c.requireState(trigger.StateClaimed)
 				sent := c.agentLaunches()
-				require.Len(c.t, sent, 2)
+				require.Len(c.t, sent, 1)
 				c.send(change{Key: timedKey, Comment: "Too late.", Title: "Another title"})
 				c.inject(noFault)
 				time.Sleep(takeoverTime)
-				assert.ElementsMatch(c.t, allKinds, c.fired())
+				assert.ElementsMatch(c.t, c.kinds, c.fired())
 				assert.ElementsMatch(c.t, sent, c.agentLaunches()[len(sent):], "each launch is repeated with its bytes")
 			})
 		})
@@ -353,12 +378,13 @@ func TestW17_APersonsReleaseSkipsATimersChecks(t *testing.T) {
 			c.call("POST effects/"+url.PathEscape(trigger.ShortID(row.ID))+"/release", "{}")
 		}
 		time.Sleep(moment)
-		assert.ElementsMatch(c.t, allKinds, c.fired())
+		assert.ElementsMatch(c.t, c.kinds, c.fired())
 	})
 }
 
 func TestW17_AStaleLookAtTheOutboxIsRepeatedOnce(t *testing.T) {
-	withTimedCard(t, func(c *timedCard) {
+	t.Parallel()
+	withTimedCardsApart(t, func(c *timedCard) {
 		c.begin(whenStays)
 		c.commit(change{Key: timedKey})
 		c.sleepPastDue(time.Minute)
@@ -369,7 +395,7 @@ func TestW17_AStaleLookAtTheOutboxIsRepeatedOnce(t *testing.T) {
 		c.commit(change{Key: timedKey})
 		c.deliver(1)
 		time.Sleep(time.Minute)
-		assert.ElementsMatch(c.t, allKinds, c.fired(), "the third change is not awaited")
+		assert.ElementsMatch(c.t, c.kinds, c.fired(), "the third change is not awaited")
 	})
 }
 
@@ -389,20 +415,27 @@ func TestW17_ADelayAfterAWaitRepeatsTheLookAtTheOutbox(t *testing.T) {
 	})
 }
 
-func TestW17_ABusyCardInABacklogStarvesNoTimer(t *testing.T) {
-	withTimedCard(t, func(c *timedCard) {
-		c.begin(whenStays)
+// playBusyCard lets each of some claims be late, and find a new change. All triggers must have fired afterwards.
+func (c *timedCard) playBusyCard(claims int) {
+	c.begin(whenStays)
+	c.commit(change{Key: timedKey})
+	c.sleepPastDue(moment)
+	for range claims {
+		c.inject(noClaims)
 		c.commit(change{Key: timedKey})
-		c.sleepPastDue(moment)
-		for range 6 { // each claim is late, and finds a new change
-			c.inject(noClaims)
-			c.commit(change{Key: timedKey})
-			c.deliver(1)
-			time.Sleep(time.Minute)
-			c.inject(noFault)
-			time.Sleep(2 * moment)
-		}
-		assert.ElementsMatch(c.t, allKinds, c.fired())
+		c.deliver(1)
+		time.Sleep(time.Minute)
+		c.inject(noFault)
+		time.Sleep(2 * moment)
+	}
+	assert.ElementsMatch(c.t, c.kinds, c.fired())
+}
+
+func TestW17_ABusyCardInABacklogStarvesNoTimer(t *testing.T) {
+	t.Parallel()
+	withTimedCardsApart(t, func(c *timedCard) { c.playBusyCard(6) })
+	t.Run("an offered action repeats its looks once after waiting for a result", func(t *testing.T) {
+		withTimedCard(t, func(c *timedCard) { c.playBusyCard(2 * 6) })
 	})
 }
 
@@ -445,7 +478,7 @@ func TestW17_SendersGetTimeToCatchUp(t *testing.T) {
 			withTimedCard(t, func(card *timedCard) {
 				restart(card)
 				time.Sleep(takeoverTime)
-				assert.ElementsMatch(card.t, allKinds, card.fired())
+				assert.ElementsMatch(card.t, card.kinds, card.fired())
 			})
 		})
 	}
