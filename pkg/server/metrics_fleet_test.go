@@ -226,7 +226,11 @@ func TestMetrics_OfAFleet(t *testing.T) {
 			assert.ElementsMatch(t, families[name].labels, labels, name)
 		}
 		for name := range families {
-			if name != "triggerd_fleet_capped" { // nothing was cut off
+			switch {
+			case name == "triggerd_fleet_capped": // nothing was cut off
+			case strings.HasPrefix(name, "triggerd_postgres_"):
+				assert.NotContains(t, s.kinds, name, "the replica reads no PostgreSQL")
+			default:
 				assert.Contains(t, s.kinds, name)
 			}
 		}

@@ -58,7 +58,7 @@ func ParseAccess(text string) (a Access, err error) {
 		a = Access{text[:at], trigger.Role(role), tenant}
 	}
 	person := a.Role == trigger.RoleEditor || a.Role == trigger.RoleViewer
-	if a.Role == trigger.RoleAdmin && a.Tenant == "" || person && tracker.ValidID(a.Tenant) {
+	if (a.Role == trigger.RoleAdmin && a.Tenant == "") || (person && tracker.ValidID(a.Tenant)) {
 		return a, nil
 	}
 	return Access{}, tracker.Fieldf("--oidc-access", "must be GROUP=admin, GROUP=editor:TENANT or GROUP=viewer:TENANT; email:ADDRESS or domain:DOMAIN can replace GROUP")
