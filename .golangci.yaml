@@ -184,6 +184,9 @@ linters:
             - github.com/triggerd/triggerd/internal/editplan
             - github.com/triggerd/triggerd/internal/service/message
             - github.com/triggerd/triggerd/internal/service/unblock
+            - github.com/triggerd/triggerd/internal/service/restored
+            - github.com/triggerd/triggerd/internal/service/rowscan
+            - github.com/triggerd/triggerd/internal/cron
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
@@ -219,6 +222,9 @@ linters:
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/majority
             - github.com/triggerd/triggerd/internal/service/failures
+            - github.com/triggerd/triggerd/internal/service/rowscan
+            - github.com/triggerd/triggerd/internal/service/suspects
+            - github.com/triggerd/triggerd/internal/text/shellword
             - github.com/triggerd/triggerd/internal/plan$
             - github.com/triggerd/triggerd/internal/repair$
             - github.com/triggerd/triggerd/internal/base

@@ -222,7 +222,7 @@ func TestW30_ABotThatHangsIsAnnouncedDuringAnAttempt(t *testing.T) {
 	})
 }
 
-func TestW30_FailuresThatOpenTheBreakerAreOneIncident(t *testing.T) {
+func TestW30_FailuresThatOpenTheBreakerAreOneIncident(t *testing.T) { //nolint:tparallel // unwatched calls t.Parallel
 	t.Parallel()
 	t.Run("launches", func(t *testing.T) {
 		unwatched(t, func(t *testing.T, w *world) {
@@ -435,7 +435,7 @@ func (s ledgerStore) Receipts() trigger.Table[trigger.Receipt] {
 
 // A watcher is interrupted before and after each of its three calls for the ledger. Another continues, and then
 // the first one crashes or goes on.
-func TestW30_CrashOrStallAtEveryStep(t *testing.T) {
+func TestW30_CrashOrStallAtEveryStep(t *testing.T) { //nolint:tparallel // unwatched calls t.Parallel
 	t.Parallel()
 	for name, result := range map[string]error{"crash": errors.New("killed"), "stall": nil} {
 		for step := 1; step <= 6; step++ {

@@ -94,7 +94,7 @@ func foreseeDiscard(rows Abandoned, work string) (lines []string, total int, _ e
 			counts["failed "+work]++
 		}
 		if total++; total == countMax {
-			verb += "at least "
+			verb = "this change discards at least "
 			break
 		}
 	}

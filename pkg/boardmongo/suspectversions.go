@@ -19,8 +19,12 @@ const (
 
 // configColls has the collections of a tenant's configuration, each with the field that names the tenant.
 var configColls = []struct{ name, tenantField string }{
-	{collTenants, "id"}, {collBoards, "tenant_id"}, {collBots, "tenant_id"},
-	{collSubscriptions, "tenant_id"}, {collProjections, "tenant_id"}, {collHooks, "tenant_id"},
+	{collTenants, "id"},
+	{collBoards, "tenant_id"},
+	{collBots, "tenant_id"},
+	{collSubscriptions, "tenant_id"},
+	{collProjections, "tenant_id"},
+	{collHooks, "tenant_id"},
 }
 
 // versionIndexes returns the indexes for the Versions, Edits and Due of trigger.Suspects.

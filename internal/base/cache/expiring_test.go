@@ -26,7 +26,7 @@ func TestExpiringReadsAgainAfterAnErrorOrItsTime(t *testing.T) {
 		require.Equal(t, 2, read(nil))
 		time.Sleep(time.Second - 1)
 		require.Equal(t, 2, read(nil))
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		require.Equal(t, 3, read(nil))
 	})
 }

@@ -68,12 +68,12 @@ func raceOfMoves(r *rig, url string, level pgx.TxIsoLevel, prologue string) (fai
 		column := []string{r.team.Todo, r.team.Doing, r.team.Review}[random.IntN(3)]
 		var moved pgconn.CommandTag
 		err := pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) (err error) {
-			script := fmt.Sprintf("set local triggerd.actor = '%s'; %s", actor, prologue)
+			script := fmt.Appendf(nil, "set local triggerd.actor = '%s'; %s", actor, prologue)
 			for _, i := range random.Perm(len(r.team.Cards))[:3] {
-				script += fmt.Sprintf(`with gone as (delete from task_label where task_id = %[1]s and label_id = %[2]s returning 1)
+				script = fmt.Appendf(script, `with gone as (delete from task_label where task_id = %[1]s and label_id = %[2]s returning 1)
 					insert into task_label select %[1]s, %[2]s where not exists (table gone);`, r.team.Cards[i], own[writer])
 			}
-			moved, err = tx.Exec(ctx, script+fmt.Sprintf("update task set list_id = %s where id = %s and list_id <> %[1]s", column, key))
+			moved, err = tx.Exec(ctx, string(script)+fmt.Sprintf("update task set list_id = %s where id = %s and list_id <> %[1]s", column, key))
 			return err
 		})
 		if err == nil && moved.RowsAffected() > 0 {
@@ -127,11 +127,11 @@ func TestRace_TheCopiesAgreeAfterWritesThatDoNotCommute(t *testing.T) {
 	teams := []testpg.Team{r.team, r.importTeam(4), testpg.NewTeam(r.app, 4)}
 	var committed atomic.Int32
 	_, failures := r.race(r.db.URL(testpg.App), func(ctx context.Context, conn *pgx.Conn, writer, _ int, random *rand.Rand) error {
-		script := fmt.Sprintf("begin isolation level %s; set local triggerd.actor = 'u%d';", isolationLevels[random.IntN(3)], writer)
+		script := fmt.Appendf(nil, "begin isolation level %s; set local triggerd.actor = 'u%d';", isolationLevels[random.IntN(3)], writer)
 		for range 1 + random.IntN(2) {
-			script += randomWrite(teams, random) + ";"
+			script = fmt.Appendf(script, "%s;", randomWrite(teams, random))
 		}
-		_, err := conn.Exec(ctx, script+"commit")
+		_, err := conn.Exec(ctx, string(script)+"commit")
 		if err != nil {
 			_, _ = conn.Exec(ctx, "rollback") // the next round shows if the connection is lost
 			return err

@@ -146,8 +146,10 @@ func TestWrites_ContinueWhileAQueryIsBroken(t *testing.T) {
 	r.drain()
 	r.owner.Do("alter table task rename description to details")
 	problems := r.findings("problems")
-	require.Equal(t, []finding{{"broken_query", "cards",
-		"The query of the cards fails: column t.description does not exist. Call triggerd.define('cards', …) again with a corrected query."}}, problems)
+	require.Equal(t, []finding{{
+		"broken_query", "cards",
+		"The query of the cards fails: column t.description does not exist. Call triggerd.define('cards', …) again with a corrected query.",
+	}}, problems)
 	r.move(r.card, r.team.Doing, "ann")
 	r.move(stranger.Cards[0], stranger.Doing, "bo")
 	require.Empty(t, r.changes())

@@ -307,7 +307,7 @@ var timeChecks = map[string]timeCheck{
 	}},
 }
 
-func TestW17_ATimersChecksDoNotDependOnHowItsRowArrived(t *testing.T) {
+func TestW17_ATimersChecksDoNotDependOnHowItsRowArrived(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for checkName, check := range timeChecks {
 		for arrivalName, arrival := range arrivals {
@@ -344,7 +344,7 @@ func (c *timedCard) play(check timeCheck, arrival arrival) {
 	}
 }
 
-func TestW17_WhatHasBegunSkipsATimersChecks(t *testing.T) {
+func TestW17_WhatHasBegunSkipsATimersChecks(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, action := range map[string]string{
 		"an edit":    `{"comment": "Stale."}`,
@@ -382,7 +382,7 @@ func TestW17_APersonsReleaseSkipsATimersChecks(t *testing.T) {
 	})
 }
 
-func TestW17_AStaleLookAtTheOutboxIsRepeatedOnce(t *testing.T) {
+func TestW17_AStaleLookAtTheOutboxIsRepeatedOnce(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	withTimedCardsApart(t, func(c *timedCard) {
 		c.begin(whenStays)
@@ -431,7 +431,7 @@ func (c *timedCard) playBusyCard(claims int) {
 	assert.ElementsMatch(c.t, c.kinds, c.fired())
 }
 
-func TestW17_ABusyCardInABacklogStarvesNoTimer(t *testing.T) {
+func TestW17_ABusyCardInABacklogStarvesNoTimer(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	withTimedCardsApart(t, func(c *timedCard) { c.playBusyCard(6) })
 	t.Run("an offered action repeats its looks once after waiting for a result", func(t *testing.T) {
@@ -439,7 +439,7 @@ func TestW17_ABusyCardInABacklogStarvesNoTimer(t *testing.T) {
 	})
 }
 
-func TestW17_SendersGetTimeToCatchUp(t *testing.T) {
+func TestW17_SendersGetTimeToCatchUp(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, c := range map[string]struct {
 		conditions string

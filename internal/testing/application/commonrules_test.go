@@ -25,7 +25,7 @@ type commonRule struct {
 const everyMorning = `"schedule": "10 9 * * *", "zone": "Asia/Tokyo"`
 
 // The count is that of docs/reference/limits.md.
-func TestCommonRulesOfBoardProducts(t *testing.T) {
+func TestCommonRulesOfBoardProducts(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	all := slices.Concat(rulesOnMoves(), rulesThatMove(), rulesOnTime(), rulesThatLaunch())
 	require.Len(t, all, 19)

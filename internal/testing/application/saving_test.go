@@ -117,7 +117,7 @@ func timed(f func()) time.Duration {
 	return time.Since(began)
 }
 
-func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) {
+func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, saving := range savings {
 		t.Run(name, func(t *testing.T) {
@@ -140,7 +140,7 @@ func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) {
 	}
 }
 
-func TestT7_ASavingWarnsAfterTenSeconds(t *testing.T) {
+func TestT7_ASavingWarnsAfterTenSeconds(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, saving := range savings {
 		t.Run(name, func(t *testing.T) {
@@ -185,7 +185,7 @@ func TestT7_AnEditWaitsUntilTheChangesAreMatched(t *testing.T) {
 	})
 }
 
-func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) {
+func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, save := range map[string]func(s *site){
 		"create": func(s *site) { s.call("POST subscriptions", strings.Replace(onDoneJSON, "work", "fresh", 1)) },

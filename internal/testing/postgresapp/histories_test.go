@@ -179,7 +179,8 @@ func (h *history) work() {
 		all.Go(func() {
 			ctx := h.t.Context()
 			conn, err := pgx.Connect(ctx, h.db.URL(testpg.App))
-			if !assert.NoError(h.t, err) {
+			if err != nil {
+				h.t.Errorf("connect a writer: %v", err)
 				return
 			}
 			defer func() { _ = conn.Close(ctx) }()

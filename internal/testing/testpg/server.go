@@ -36,7 +36,7 @@ const (
 )
 
 // Password is in every URL, so that a test can look for it in logs. The server accepts any password.
-const Password = "pg-test-password" //nolint:gosec // no secret
+const Password = "pg-test-password"
 
 // Server is a PostgreSQL server on loopback.
 type Server struct {
@@ -137,7 +137,7 @@ func nobody() (*syscall.Credential, error) {
 	}
 	uid, uidErr := strconv.ParseInt(account.Uid, 10, 64)
 	gid, gidErr := strconv.ParseInt(account.Gid, 10, 64)
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(uidErr, gidErr) //nolint:gosec // a Mac's nobody is -2
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(uidErr, gidErr)
 }
 
 // Program returns the path of one of PostgreSQL's programs, such as pg_dump.
