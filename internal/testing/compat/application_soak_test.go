@@ -57,7 +57,8 @@ func TestRecordApplication(t *testing.T) {
 func beginApplication(in *installation, binary string) *application {
 	a := newApplication(in)
 	t := a.t
-	a.install(binary, "application.yaml", "http://application.example", a.url)
+	// An offered action would wait for the paused feed, and not for its rate. finish offers the bot.
+	a.install(binary, "application.yaml", "http://application.example", a.url, "for_members: true, ", "")
 	a.MemberToken = tokenText.FindString(a.command(binary, "tokens", "create", "ada", "--role", "member", "--tenant", tenant))
 	member := *a.installation
 	member.Token = a.MemberToken
