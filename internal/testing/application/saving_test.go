@@ -210,11 +210,11 @@ func TestT7_ATriggerCanNameABoardThatWasJustSent(t *testing.T) { //nolint:tparal
 
 // fleetFile describes tenants, each with one trigger that adds a label.
 func fleetFile(labelOf map[string]string) string {
-	file := "tenants:\n"
+	file := []byte("tenants:\n")
 	for id, label := range labelOf {
-		file += fmt.Sprintf("  - {id: %s, boards: [{name: b, columns: [{id: c}]}], triggers: [{name: t, on: {board: b, to: c}, do: {add_labels: [%s]}}]}\n", id, label)
+		file = fmt.Appendf(file, "  - {id: %s, boards: [{name: b, columns: [{id: c}]}], triggers: [{name: t, on: {board: b, to: c}, do: {add_labels: [%s]}}]}\n", id, label)
 	}
-	return file
+	return string(file)
 }
 
 func TestT7_AnApplyWaitsOnceAndOnlyWhereItChangesTriggers(t *testing.T) {

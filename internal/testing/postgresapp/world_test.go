@@ -208,9 +208,9 @@ func (w *world) call(line, body string) string {
 // apply saves a team's tenant with the feed and further triggers.
 func (w *world) apply(team testpg.Team, triggers ...string) string {
 	w.t.Helper()
-	lines := ""
+	var lines []byte
 	for _, spec := range triggers {
-		lines += "      - " + spec + "\n"
+		lines = fmt.Appendf(lines, "      - %s\n", spec)
 	}
 	body, err := json.Marshal(api.ApplyBody{
 		File: fmt.Sprintf(tenantFile, team.ID, lines), Secrets: []api.ApplySecret{{Env: "SECRET", Text: "application-secret-0123456789abcdef"}},
