@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,27 @@ var chainFaults = []string{chainStops, chainUnconfirmed, chainArrivesLate}
 type chainCuts struct {
 	sent map[string]int // by the name of the chain's last write
 	hit  map[string]bool
+}
+
+// next returns at which write and how a chain fails. Few chains reach their last writes, so the faults that are still
+// missing come first.
+func (c *chainCuts) next(links []simLink) (cutAt int, fault string) {
+	last := links[len(links)-1].name
+	n := c.sent[last]
+	c.sent[last]++
+	for i, link := range slices.Backward(links) {
+		for _, fault := range chainFaults {
+			if !c.hit[cutName(link, fault)] {
+				return i, fault
+			}
+		}
+	}
+	cycle := len(links) + 1 // one chain of each cycle is not cut
+	return n % cycle, chainFaults[n/cycle%len(chainFaults)]
+}
+
+func cutName(from simLink, fault string) string {
+	return fmt.Sprintf("the chain from %s on %s", from.name, fault)
 }
 
 // In addition to the faults of any history, each chain fails at each of its writes, in each way.
@@ -123,12 +145,8 @@ func (v *view) MoveWrite(ctx context.Context, w chain.MoveWrite) chain.Progress 
 // sendChain returns how many writes are confirmed. Each waits at the gate, so anything can happen between two of them.
 func (v *view) sendChain(ctx context.Context, links ...simLink) int {
 	v.mu.Lock()
-	last := links[len(links)-1].name
-	n := v.chains.sent[last]
-	v.chains.sent[last]++
+	cutAt, fault := v.chains.next(links)
 	v.mu.Unlock()
-	cutAt := n % (len(links) + 1) // one chain of each cycle is not cut
-	fault := chainFaults[n/(len(links)+1)%len(chainFaults)]
 	for i, link := range links {
 		do := link.do
 		if i == cutAt {
@@ -156,7 +174,7 @@ func (v *view) cutChain(rest []simLink, fault string) error {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	name := fmt.Sprintf("the chain from %s on %s", rest[0].name, fault)
+	name := cutName(rest[0], fault)
 	v.chains.hit[name] = true
 	if fault == chainArrivesLate {
 		v.late = append(v.late, &lateWrite{name: name, parts: []func() error{apply}})
