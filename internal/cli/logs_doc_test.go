@@ -43,11 +43,11 @@ var logIDs = []struct{ value, key string }{
 
 type logCall struct{ at, key, value, level, message string }
 
-// constantsOf returns the values of a file's top-level constants, by name.
+// constantsOf returns the values of a file's constants, by name.
 func constantsOf(file *ast.File) map[string]ast.Expr {
 	values := make(map[string]ast.Expr)
-	for _, decl := range file.Decls {
-		group, ok := decl.(*ast.GenDecl)
+	for node := range ast.Preorder(file) {
+		group, ok := node.(*ast.GenDecl)
 		if !ok || group.Tok != token.CONST {
 			continue
 		}
