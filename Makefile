@@ -61,7 +61,7 @@ ownboard: bin/testdb ## Run the example of an application with its own cards, on
 	$(FAST) TRIGGERD_TEST_MONGO_URI= bin/testdb sh -c 'MONGO_URI=$$TRIGGERD_TEST_MONGO_URI go run ./docs/examples/ownboard'
 
 # These suites play whole stories, and their tests are slow or need more than Go and git.
-NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/.*|githubtest|manycards|manytenants|models/.*|outsiders|providertest|rules|slacktest)$$
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/.*|githubtest|manycards|manytenants|models/.*|outsiders|procedures|providertest|rules|slacktest)$$
 
 # Tests also wait, so `make quick` runs this many more packages at once than there are cores.
 EXTRA_PACKAGES := 2
