@@ -60,7 +60,10 @@ func run(command []string) error {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	return cmd.Run()
+	if err := cmd.Run(); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil // the command was interrupted, and has exited with 0
 }
 
 // ifFree returns the port if nothing listens on it, and otherwise "". The server's URI is part of the key of

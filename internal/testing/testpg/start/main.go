@@ -46,7 +46,10 @@ func run(command []string) error {
 	cmd.Stdin = os.Stdin
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
-	return cmd.Run()
+	if err := cmd.Run(); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil // the command was interrupted, and has exited with 0
 }
 
 // forgetOtherServers removes libpq's variables. One such as PGHOSTADDR would lead the command to the user's own server.
