@@ -25,7 +25,7 @@ archives:
 nfpms:
   - formats: [deb, rpm]
     file_name_template: "triggerd-{{ .Env.VERSION }}-{{ .Os }}-{{ .Arch }}"
-    description: Launches bots and coding agents when cards on a board change
+    description: triggerd lets the users of your application attach durable triggers to their boards.
     homepage: https://github.com/triggerd/triggerd
     maintainer: The triggerd project
     license: Apache-2.0

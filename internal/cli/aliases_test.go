@@ -102,10 +102,11 @@ func TestHelp_HasOneNameForEachThing(t *testing.T) {
 	require.Regexp(t, `(?s)\nEveryday:\n.*\n  cards .*\n  runs .*\n  serve .*\n  fsck `, command(t, "--help").out)
 }
 
-func TestHelp_LeadsWithRules(t *testing.T) {
+func TestHelp_LeadsWithApplications(t *testing.T) {
 	t.Parallel()
 	inOrder := []string{
-		`\nRules `, `plan \S+ +see what the rules will do `, `triggers undo `, `coding agent`, `/manual`, `\nEveryday:\n  apply `,
+		`\ntriggerd lets the users of your application `, `postgres schema `, `plan \S+ +see what the triggers will do `,
+		`triggers undo `, `coding agent`, `/manual`, `\nEveryday:\n  apply `,
 	}
 	require.Regexp(t, "(?s)"+strings.Join(inOrder, ".*"), command(t, "--help").out)
 }

@@ -9,7 +9,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"reflect"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -96,22 +95,27 @@ var groups = []kong.Group{
 	{Key: "where", Title: "Server or database:"},
 }
 
-const description = `Rules for your issues and boards: label, assign, close, notify, or launch a bot.
+const description = `triggerd lets the users of your application attach durable triggers to their boards.
 
     triggerd serve --sign-in-link                 run a server, with a web UI
-    triggerd login https://triggerd.example.com   or use a server elsewhere
-    triggerd github connect octo/hello            turn issues into cards
-    triggerd plan triggers.yaml                   see what the rules will do to each card
-    triggerd apply triggers.yaml                  turn the rules on
-    triggerd status                               progress, and what needs attention
-    triggerd triggers pause stale                 stop a rule
+    triggerd tokens create app --role admin       let your application call the API
+    triggerd postgres schema                      print the SQL for its PostgreSQL
+    triggerd tenants ls                           list its customers
+    triggerd status --fleet                       see what needs attention
+
+You can also keep triggers in a file:
+
+    triggerd login https://triggerd.example.com   use a server elsewhere
+    triggerd plan triggers.yaml                   see what the triggers will do to each card
+    triggerd apply triggers.yaml                  turn the triggers on
+    triggerd triggers pause stale                 stop a trigger
     triggerd triggers undo stale --since 2h       undo its changes
 
-A rule can also start a coding agent:
+Optionally, cards come from a tracker, and triggers start a coding agent:
 
+    triggerd github connect octo/hello            turn issues into cards
     triggerd init                                 in a clone: set up its repository
     triggerd bots run                             and start its agent
-    triggerd runs watch work-7                    follow the run of a card
 
 The server shows the manual at /manual, such as http://127.0.0.1:8080/manual.
 
@@ -263,20 +267,4 @@ func asHelp(app *kong.Node, args []string) []string {
 		return append(slices.Clone(args), "--help")
 	}
 	return args
-}
-
-type versionCmd struct{}
-
-func (versionCmd) Run(std output.Streams) error {
-	rev := ""
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				rev = " " + s.Value
-			}
-		}
-		rev += " " + info.GoVersion
-	}
-	_, err := fmt.Fprintf(std.Out, "triggerd %s%s\n", build.Version, rev)
-	return err
 }

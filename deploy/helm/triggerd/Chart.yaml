@@ -1,6 +1,6 @@
 apiVersion: v2
 name: triggerd
-description: Launches bots and coding agents when cards on a board change
+description: triggerd lets the users of your application attach durable triggers to their boards.
 type: application
 version: 0.12.0
 appVersion: v0.12.0
