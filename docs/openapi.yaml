@@ -9683,10 +9683,11 @@ components:
           maxLength: 1000
           type: string
         why:
-          description: "missed: no replica was running, or the trigger was paused; overlap: an earlier launch was still in progress"
+          description: "missed: no replica was running, or the trigger was paused; overlap: an earlier launch was still in progress; run_limit: the members had reached runs_per_month, for some or all of the cards"
           enum:
             - missed
             - overlap
+            - run_limit
           type: string
       required:
         - from

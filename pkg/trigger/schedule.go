@@ -60,7 +60,7 @@ type ScheduleStatus struct {
 type Skipped struct {
 	From time.Time  `json:"from"`
 	To   time.Time  `json:"to"`
-	Why  SkipReason `json:"why" enum:"missed,overlap" doc:"missed: no replica was running, or the trigger was paused; overlap: an earlier launch was still in progress"`
+	Why  SkipReason `json:"why" enum:"missed,overlap,run_limit" doc:"missed: no replica was running, or the trigger was paused; overlap: an earlier launch was still in progress; run_limit: the members had reached runs_per_month, for some or all of the cards"`
 }
 
 // Text says in words what was skipped, and why.
@@ -69,6 +69,9 @@ func (s *Skipped) Text() string {
 	text := s.From.Format(form)
 	if s.To.After(s.From) {
 		text += " to " + s.To.Format(form)
+	}
+	if s.Why == SkipRunLimit {
+		return text + ": the month's runs were used up"
 	}
 	if s.Why == SkipOverlap {
 		return text + ": an earlier launch was still in progress"
@@ -84,6 +87,8 @@ const (
 	SkipMissed SkipReason = "missed"
 	// SkipOverlap means that an earlier launch was still going on.
 	SkipOverlap SkipReason = "overlap"
+	// SkipRunLimit means that the tenant's members had reached runs_per_month. A sweep may have reached some of its cards.
+	SkipRunLimit SkipReason = "run_limit"
 )
 
 // Schedules stores how far the schedules are. They are part of the subscriptions.

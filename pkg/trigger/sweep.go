@@ -25,6 +25,34 @@ type Sweep struct {
 	// Conditions is a digest of the subscription's conditions. An edit of them ends the sweep.
 	Conditions string   `json:"conditions"`
 	Progress   Backfill `json:"progress,omitempty,omitzero"`
+	// Deferred is set while a members' sweep has cards whose changes it awaits. Progress then stays before the first of
+	// them, so that a replica of an earlier release omits none.
+	Deferred *DeferredCards `json:"deferred,omitempty"`
+}
+
+// DeferredCards are the keyed cards that a sweep has passed, but not decided about. Sweeps share it, so never change one.
+type DeferredCards struct {
+	Cards []DeferredCard `json:"cards"`
+	// Reached is how far the sweep has come with the other cards.
+	Reached Backfill `json:"reached,omitempty,omitzero"`
+}
+
+// DeferredCard says which of a card's changes a sweep awaits, so that later changes don't prolong the wait.
+type DeferredCard struct {
+	Key string `json:"key"`
+	// UpTo is the highest awaited version. It is final once Known is set.
+	UpTo  int64 `json:"up_to,omitempty"`
+	Known bool  `json:"known,omitempty"`
+	// LastNote is the number of the last awaited note in PostgreSQL.
+	LastNote int64 `json:"last_note,omitempty"`
+}
+
+// Reached returns how far the sweep has come, apart from its deferred cards.
+func (w *Sweep) Reached() Backfill {
+	if w.Deferred != nil && w.Active() {
+		return w.Deferred.Reached
+	}
+	return w.Progress
 }
 
 // Active reports whether the scheduler has yet to finish the sweep.
