@@ -16,12 +16,14 @@ type cardDocs struct {
 	byPlace                                *index[tracker.Card]
 	byNumber, byAddress, byBlocker, byLink *index[tracker.Card]
 	byOpenPull, byPendingAt, byPendingEID  *index[tracker.Card]
+	byDisplayName                          *index[tracker.Card]
 }
 
 func newCardDocs(s *store) cardDocs {
 	type card = tracker.Card
 	d := newDocs[card](s, "cards").onDemand(
 		"tenant_id", "board_id", "column_id", "position", "bot_id", "deleted", "number", "external", "blocked_by", "links", "pending", "pending_at",
+		"display_name",
 	)
 	return cardDocs{
 		docs: d,
@@ -44,8 +46,9 @@ func newCardDocs(s *store) cardDocs {
 			open := slices.ContainsFunc(c.Links, func(l tracker.Link) bool { return l.State == tracker.PullOpen })
 			return termIf(open && !c.Deleted, c.TenantID)
 		}),
-		byPendingAt:  d.index(func(c *card) []string { return termIf(!c.PendingAt.IsZero(), instant(c.PendingAt)) }),
-		byPendingEID: d.index(func(c *card) []string { return termsOf(c.Pending, func(e tracker.BoardEvent) string { return e.EID }) }),
+		byDisplayName: d.index(func(c *card) []string { return termIf(c.DisplayName != "" && !c.Deleted, c.DisplayName) }),
+		byPendingAt:   d.index(func(c *card) []string { return termIf(!c.PendingAt.IsZero(), instant(c.PendingAt)) }),
+		byPendingEID:  d.index(func(c *card) []string { return termsOf(c.Pending, func(e tracker.BoardEvent) string { return e.EID }) }),
 	}
 }
 

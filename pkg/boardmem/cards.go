@@ -79,6 +79,10 @@ func (s *store) CardNumbersTake(_ context.Context, tenantID string, n int) (int6
 func (s *store) CardsNamed(_ context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {
 	defer s.lock()()
 	for _, name := range names {
+		if name.DisplayName != "" {
+			out = append(out, s.namesakes(tenantID, name.DisplayName)...)
+			continue
+		}
 		named := s.cards.byAddress.scan(ofTenant(tenantID, name.Address), false)
 		if name.Address == "" {
 			named = s.cards.byNumber.scan(prefixed(tenantID, number(name.Number)), false)
@@ -90,6 +94,16 @@ func (s *store) CardsNamed(_ context.Context, tenantID string, names []tracker.C
 		}
 	}
 	return out, nil
+}
+
+// namesakes returns up to tracker.NamesakesMax cards with a display name.
+func (s *store) namesakes(tenantID, name string) (out []tracker.Card) {
+	for card := range s.cards.byDisplayName.scan(ofTenant(tenantID, name), false) {
+		if out = append(out, card.Listed()); len(out) == tracker.NamesakesMax {
+			break
+		}
+	}
+	return out
 }
 
 // CardsGet implements tracker.CardStore.

@@ -21,13 +21,15 @@ func (s *Store) CardNumbersTake(ctx context.Context, tenantID string, n int) (in
 	return head.CardNumber - int64(n) + 1, nil
 }
 
-// CardsNamed implements tracker.CardStore. Numbers and addresses have an index each, so
+// CardsNamed implements tracker.CardStore. Numbers, addresses and display names have an index each, so
 // there is a query for each.
 func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {
-	var numbers, addresses bson.A
+	var numbers, addresses, displayNames bson.A
 	var endings []string
 	for _, name := range names {
 		switch {
+		case name.DisplayName != "":
+			displayNames = append(displayNames, name.DisplayName)
 		case name.IsShort():
 			endings = append(endings, regexp.QuoteMeta(name.Address))
 		case name.Address != "":
@@ -39,10 +41,12 @@ func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker
 	if len(endings) > 0 { // this reads the tenant's keys in the index, but only the cards that match
 		addresses = append(addresses, bson.Regex{Pattern: "(" + strings.Join(endings, "|") + ")$"})
 	}
+	nameFields := asc("id", "board_id", "former_boards", "number", "external", "upstream.seen", "created_at", "display_name", "key", "on_declared_board")
 	for _, by := range []struct {
 		field  string
 		values bson.A
-	}{{"number", numbers}, {"address", addresses}} {
+		limit  int // 0 for none
+	}{{"number", numbers, 0}, {"address", addresses, 0}, {"display_name", displayNames, len(displayNames) * tracker.NamesakesMax}} {
 		if len(by.values) == 0 {
 			continue
 		}
@@ -50,7 +54,7 @@ func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker
 			{Key: "tenant_id", Value: tenantID},
 			{Key: by.field, Value: bson.D{{Key: "$exists", Value: true}, {Key: "$in", Value: by.values}}},
 			{Key: "deleted", Value: bson.D{{Key: "$ne", Value: true}}},
-		}, options.Find().SetProjection(asc("id", "board_id", "former_boards", "number", "external", "upstream.seen", "created_at")))
+		}, options.Find().SetProjection(nameFields).SetLimit(int64(by.limit)))
 		if err != nil {
 			return nil, fmt.Errorf("find cards of %s by %s: %w", tenantID, by.field, err)
 		}

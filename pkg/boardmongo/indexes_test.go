@@ -340,6 +340,10 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 4)
 			return err
 		}},
+		{"CardsNamed, by display name", "cards", []string{"tenant_display_name"}, func() error {
+			_, err := store.CardsNamed(ctx, tenant, []tracker.CardName{{DisplayName: "NW-8"}, {DisplayName: "#8"}})
+			return err
+		}},
 		{"CardComments", "cards", []string{"_id_"}, func() error { _, err := store.CardComments(ctx, tenant, "c7"); return err }},
 		{"EffectList, of a card", "trigger_effects", []string{"card_id"}, func() error {
 			found, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, CardIDs: []string{"c7"}, Newest: true, AfterID: rows[99], Limit: 50})

@@ -127,6 +127,7 @@ func indexes() []index {
 		{coll: collCards, name: "tenant_board_column", keys: asc("tenant_id", "board_id", "column_id", "position", "id"), partial: bson.D{{Key: "board_id", Value: exists}}},
 		{coll: collCards, name: "tenant_number", keys: asc("tenant_id", "number"), unique: true, partial: bson.D{{Key: "number", Value: exists}}},
 		{coll: collCards, name: "tenant_address", keys: asc("tenant_id", "address"), partial: bson.D{{Key: "address", Value: exists}}},
+		{coll: collCards, name: "tenant_display_name", keys: asc("tenant_id", "display_name"), partial: bson.D{{Key: "display_name", Value: exists}}},
 		{coll: collCards, name: indexBlockers, keys: asc("tenant_id", "blocked_by.card_id"), partial: bson.D{{Key: "blocked_by", Value: exists}}},
 		{coll: collCards, name: indexLinks, keys: asc("tenant_id", "links.key"), partial: bson.D{{Key: "links", Value: exists}}},
 		{coll: collCards, name: "tenant_open_pulls", keys: asc("tenant_id", "links.state"), partial: bson.D{{Key: "links.state", Value: tracker.PullOpen}}},

@@ -42,7 +42,7 @@ type Card struct {
 	// latest CardChange.
 	AppKey  string `json:"key,omitempty"`
 	Version int64  `json:"version,omitempty"`
-	// DisplayName is what people call a keyed card in its application, such as NW-103. It finds no card.
+	// DisplayName is what people call a keyed card in its application, such as NW-103. It need not be unique.
 	DisplayName string `json:"display_name,omitempty"`
 	// OnDeclaredBoard is set once a CardChange has found the card's board declared.
 	OnDeclaredBoard bool `json:"on_declared_board,omitempty"`

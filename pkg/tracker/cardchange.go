@@ -39,7 +39,7 @@ type CardChange struct {
 	Due          *string  `json:"due,omitempty" doc:"the due date, such as 2027-03-31; none, an empty string or remove_due removes it, but null keeps it"`
 	Comment      string   `json:"comment,omitempty" doc:"a comment to add; a long one is cut"`
 
-	DisplayName *string `json:"display_name,omitempty" doc:"what people call the card, such as NW-103. It finds no card"`
+	DisplayName *string `json:"display_name,omitempty" doc:"what people call the card, such as NW-103"`
 	RemoveDue   bool    `json:"remove_due,omitempty" doc:"removes the due date"`
 	Locked      *bool   `json:"locked,omitempty" doc:"locks or unlocks the conversation"`
 
@@ -73,7 +73,7 @@ type CardContent struct {
 	Links     []string  `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
 	ActiveAt  time.Time `json:"active_at,omitempty,omitzero" doc:"only for import: the time of the latest activity, from which idle counts"`
 
-	DisplayName string    `json:"display_name,omitempty" doc:"what people call the card, such as NW-103. It finds no card"`
+	DisplayName string    `json:"display_name,omitempty" doc:"what people call the card, such as NW-103"`
 	Locked      *bool     `json:"locked,omitempty" doc:"whether the conversation is locked. Without it, an existing card keeps its lock"`
 	Author      string    `json:"author,omitempty" doc:"only for import: the person who created the card"`
 	CreatedAt   time.Time `json:"created_at,omitempty,omitzero" doc:"only for import: when the card was created"`

@@ -27,7 +27,7 @@ type CardListParams struct {
 	ColumnID string // only with BoardID
 	BotID    string // the bot that was put on the card
 	Label    string // compared under Fold
-	// Text is a part of the title, compared under Fold.
+	// Text is a part of the title or of the display name, compared under Fold.
 	Text string
 	// Search has words, compared under Fold. Each must be a part of the card's title, name, labels or assignees.
 	Search string
@@ -76,7 +76,7 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 			return CardPage{}, err
 		}
 		found := len(words) == 0 || c.hasWords(words)
-		if found && !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
+		if found && !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || c.hasText(text)) {
 			if len(page.Cards) == p.Limit || room <= 0 {
 				page.Next = last
 				return page, nil
@@ -92,9 +92,14 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 	return page, nil
 }
 
+// hasText reports whether a folded text is in the card's title or display name.
+func (c *Card) hasText(text string) bool {
+	return strings.Contains(Fold(c.Title), text) || strings.Contains(Fold(c.DisplayName), text)
+}
+
 // hasWords reports whether each folded word is in the card's title, name, labels or assignees.
 func (c *Card) hasWords(words []string) bool {
-	texts := slices.Concat([]string{c.Title, c.Name(), c.AppKey}, c.Labels, c.Assignees)
+	texts := slices.Concat([]string{c.Title, c.Name(), c.DisplayName, c.AppKey}, c.Labels, c.Assignees)
 	for i, text := range texts {
 		texts[i] = Fold(text)
 	}

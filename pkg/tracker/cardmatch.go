@@ -97,7 +97,9 @@ func SuggestCards(ctx context.Context, store CardFinder, tenantID, text string) 
 	}
 	var names []string
 	for i := range cards {
-		if c := &cards[i]; c.Number == number || c.hasShortName(short) {
+		c := &cards[i]
+		knownByNumber := c.DisplayName == "" && !c.OnDeclaredBoard // an application's users never see triggerd's number
+		if (c.Number == number && knownByNumber) || c.hasShortName(short) {
 			names = append(names, c.Name())
 		}
 	}

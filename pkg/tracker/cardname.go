@@ -41,7 +41,7 @@ func (c *Card) Address() string {
 	return strings.ToLower(c.Name())
 }
 
-// CardName is a name of a card, as people write it. Either Number or Address is set.
+// CardName is a name of a card, as people write it. One of Number, Address and DisplayName is set.
 type CardName struct {
 	// Number is Card.Number. It alone finds the card, and CardIDs then checks the board.
 	Number int64
@@ -50,7 +50,12 @@ type CardName struct {
 	Address string
 	// Host is where the issue is, with the sub-path of its server, or "" for any host.
 	Host string
+	// DisplayName is Card.DisplayName, which several cards may share. ParseCard never sets it.
+	DisplayName string
 }
+
+// NamesakesMax is how many cards with one DisplayName a store has to return.
+const NamesakesMax = 1000
 
 // IsShort reports whether the name is an issue's number without its full repository.
 func (n CardName) IsShort() bool { return strings.HasPrefix(n.Address, "#") }

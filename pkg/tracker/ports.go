@@ -72,6 +72,8 @@ type CardStore interface {
 	// got the name of another one. The cards need to have only what a name is made of: ID,
 	// BoardID, FormerBoards, Number, External, Upstream.Seen and CreatedAt. It needs indexes by number and address.
 	// For a short name (CardName.IsShort), it returns either all cards whose address ends with it, or none.
+	// For a CardName.DisplayName, it returns either up to NamesakesMax cards with exactly that name, or none. A store that
+	// returns them also gives each card its DisplayName, AppKey and OnDeclaredBoard.
 	CardsNamed(ctx context.Context, tenantID string, names []CardName) ([]Card, error)
 	// CardCount counts the cards of a column, or of the whole board if columnID is empty,
 	// up to CardCountMax and without deleted ones.

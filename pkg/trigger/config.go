@@ -96,6 +96,8 @@ type BotSpec struct {
 	Rate     string `json:"rate,omitempty" maxLength:"63" doc:"with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"`
 	// Record is ignored by replicas that don't know it, which record nothing.
 	Record *bool `json:"record,omitempty" zero:"true" doc:"with the kind http or slack: launches keep the beginning of each request and response, without secrets"`
+	// Names is ignored by replicas that don't know it, which send no names.
+	Names bool `json:"names,omitempty" doc:"with the kind http and the default body: the body also has names, with the card's link and the display names of the card, its board, and the body's columns, labels and people"`
 
 	Reports     bool   `json:"reports,omitempty" doc:"the bot reports the progress and result of its runs, so that lost runs are detected"`
 	SilentAfter string `json:"silent_after,omitempty" zero:"30m" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`

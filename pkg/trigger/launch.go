@@ -134,6 +134,8 @@ type LaunchBody struct {
 	// State is only in a feed's launches. Comment is then the event's comment, unless the application has sent it.
 	State   *LaunchState   `json:"state,omitempty"`
 	Comment *LaunchComment `json:"comment,omitempty"`
+	// Names is nil unless the bot has `names`.
+	Names *BodyNames `json:"names,omitempty"`
 	// LaunchDigest is nil unless the subscription has `digest`.
 	*LaunchDigest
 	// Vars are the subscription's vars. The engine sends an empty object if it has none.
@@ -149,6 +151,16 @@ func (b *LaunchBody) About() string {
 		return b.Subscription.Name
 	}
 	return b.Card.Name + ": " + b.Card.Title
+}
+
+// BodyNames has the display names for the ids in a launch's body, as they were at its first attempt.
+type BodyNames struct {
+	Card    string            `json:"card" doc:"the card's display name, or else its title. Empty without a card"`
+	URL     string            `json:"url" doc:"where people see the card. Empty without a card, or if the card was deleted"`
+	Board   string            `json:"board" doc:"the board's title. Empty without a board"`
+	Columns map[string]string `json:"columns" doc:"the names of the body's columns, by id"`
+	Labels  map[string]string `json:"labels" doc:"the names of the body's labels, by id"`
+	People  map[string]string `json:"people" doc:"the names of the body's people, by id"`
 }
 
 // LaunchNames has the display names that the wording of a message needs.

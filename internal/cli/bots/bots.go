@@ -36,6 +36,7 @@ type botFlags struct {
 	RetryFor string  `field:"retry_for" env:"-" help:"How long a failing launch is retried, with at least five attempts; 24h by default." placeholder:"TIME"`
 	Rate     *string `field:"rate" env:"-" help:"The most requests per s, m or h, such as 300/m. Further launches wait. Empty for no limit." placeholder:"N/UNIT"`
 	Record   *bool   `field:"record" negatable:"" env:"-" help:"Launches keep the beginning of each request and response, without secrets; on by default."`
+	Names    *bool   `field:"names" negatable:"" env:"-" help:"With --kind http and the default body: also send the card's link, and the names of the card, its board, columns, labels and people."`
 	// Kong reads $${ as ${.
 	Header []string `sep:"none" env:"-" help:"A custom request header. $${secret} in it is replaced with the secret." placeholder:"NAME: VALUE"`
 	Body   string   `field:"body" env:"-" help:"A custom request body: JSON or a string. $${card.title} in it is replaced with the card's title." placeholder:"JSON"`

@@ -38,6 +38,7 @@ func Check(s *trigger.BotSpec) (found []error) {
 	}{
 		{other && s.Method != "", "method", onlyHTTP},
 		{other && s.Rate != "", "rate", onlyHTTP},
+		{other && s.Names, "names", onlyHTTP},
 		{other && s.KindOf() != trigger.BotSlack && !s.Records(), "record", onlyHTTP + " or slack"},
 		{other && len(s.Headers) > 0, "headers", onlyHTTP},
 		{other && s.Kind != trigger.BotAMQP && s.Body != "", "body", onlyHTTP + " or amqp"},

@@ -21,6 +21,7 @@ func checkHTTP(s *trigger.BotSpec) []error {
 		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, like url, but without expressions"))
 	}
 	found = append(found, checkBody(s)...)
+	found = append(found, checkNames(s)...)
 	found = append(found, checkStatuses(&s.Answer)...)
 	if _, err := rate.Parse(s.Rate); err != nil {
 		found = append(found, tracker.Fieldf("rate", "%v", err))
@@ -38,6 +39,16 @@ func checkStatuses(a *trigger.BotAnswer) (found []error) {
 		}
 	}
 	return found
+}
+
+func checkNames(s *trigger.BotSpec) []error {
+	switch {
+	case s.Names && s.Body != "":
+		return []error{tracker.Fieldf("names", "is only for the default body: a custom body has variables for names, such as ${card.display_name}")}
+	case s.Names && !s.SendsBody():
+		return []error{tracker.Fieldf("names", "is only for the default body, which %s does not send", s.MethodOf())}
+	}
+	return nil
 }
 
 func checkBody(s *trigger.BotSpec) []error {

@@ -211,6 +211,9 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 			return nil, err
 		}
 	}
+	if bot.Names {
+		body.Names = message.NamesIn(&body, sub, card)
+	}
 	sample := &match.Launch{Event: &event, Card: card, Args: args, Key: key, Message: message.Plain(&body)}
 	if bot.KindOf() == trigger.BotSlack {
 		if body.SlackText, err = match.Stored(sub).SlackText(sample); err != nil {

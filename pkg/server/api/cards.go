@@ -21,7 +21,7 @@ type CardHead struct {
 	ID          string            `json:"id"`
 	Name        string            `json:"name" doc:"octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7"`
 	Key         string            `json:"key,omitempty" doc:"the application's id of a keyed card; key:T-17 names that card"`
-	DisplayName string            `json:"display_name,omitempty" doc:"what people call a keyed card in its application, such as NW-103. It finds no card"`
+	DisplayName string            `json:"display_name,omitempty" doc:"what people call a keyed card in its application, such as NW-103"`
 	Version     int64             `json:"version,omitempty" doc:"the version of the application's latest change"`
 	Rev         int64             `json:"rev"`
 	Board       string            `json:"board"`

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -52,6 +53,7 @@ type compactLaunch struct {
 	Bot          trigger.LaunchBot          `json:"bot"`
 	State        *trigger.LaunchState       `json:"state,omitempty"`
 	Comment      *trigger.LaunchComment     `json:"comment,omitempty"`
+	Names        *trigger.BodyNames         `json:"names,omitempty"`
 }
 
 type compactEvent struct {
@@ -60,15 +62,18 @@ type compactEvent struct {
 	Actor tracker.Actor `json:"actor"`
 }
 
-// renderCompact returns the body of a compact feed's launch. It reads nothing from the store.
-func renderCompact(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
+// renderCompact returns the body of a compact feed's launch. It reads nothing from the store, unless the bot has `names`.
+func renderCompact(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, event *trigger.Event, card *tracker.Card) (string, error) {
 	row.SetTemplate(s, b)
 	row.SetArgs(nil, nil)
-	whole := newLaunchBody(row, s, b, &match.Launch{Event: &row.Event, Card: card})
+	whole := newLaunchBody(row, s, b, &match.Launch{Event: event, Card: card})
+	if err := rows.NamesRead(row); err != nil {
+		return "", err
+	}
 	return trigger.EncodeJSON(compactLaunch{
 		Type: whole.Type, EffectID: whole.EffectID, TenantID: whole.TenantID,
 		Event:        compactEvent{ID: whole.Event.ID, Kind: whole.Event.Kind, Actor: whole.Event.Actor},
-		Subscription: whole.Subscription, Bot: whole.Bot, State: whole.State, Comment: whole.Comment,
+		Subscription: whole.Subscription, Bot: whole.Bot, State: whole.State, Comment: whole.Comment, Names: whole.Names,
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/message"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -102,10 +103,12 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 }
 
 // storesBodyFirst reports whether a launch needs a write of its own to store its body before it is sent. An unsafe bot's
-// launch stores its body with its start. For timers and sweeps, see lostAfterSending.
+// launch stores its body with its start. For timers and sweeps, see lostAfterSending. A bot's names stay those of the
+// first attempt, even after a crash (W12, same key, same bytes).
 func storesBodyFirst(row *trigger.Effect, bot *trigger.Bot) bool {
 	unsafe := row.Replay == trigger.ReplayUnsafe || bot.Unsafe()
-	return bot.Kind == trigger.BotPull || (waiting.FiredByTime(row) && !unsafe)
+	needsBody := waiting.FiredByTime(row) || bot.Names
+	return bot.Kind == trigger.BotPull || (needsBody && !unsafe)
 }
 
 // recordArgs stores the digest of a launch's args before the launch is sent (W14, runs). A report can precede the
@@ -150,7 +153,7 @@ func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigg
 // pull request, the row records that before anything is sent (W23, rounds).
 func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (body string, err error) {
 	if s.Compact {
-		return renderCompact(row, s, b, card)
+		return renderCompact(row, s, b, v.eventFor(row, s, card), card)
 	}
 	var feedback []trigger.LaunchFeedback
 	var received []string
@@ -264,6 +267,9 @@ func newLaunchBody(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot,
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Key: card.AppKey, Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
 	}
 	addFeed(&body, s, l.Card)
+	if b.Names {
+		body.Names = message.NamesIn(&body, s, l.Card)
+	}
 	return body
 }
 

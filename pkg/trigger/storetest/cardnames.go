@@ -108,6 +108,26 @@ func (b *suite) TestCardNumber_OfAnotherCardIsRefused(t *testing.T) {
 	require.Equal(t, []string{"c1", "c2"}, b.named(t, tenant, "b1-7", "b1-8"))
 }
 
+func (b *suite) TestCardsNamedByDisplayName(t *testing.T) {
+	for id, name := range map[string]string{"one": "#1", "twin": "#1", "gone": "#1", "ten": "#10", "bare": ""} {
+		b.put(t, tracker.Card{ID: id, BoardID: "b1", ColumnID: "open", Title: "t", DisplayName: name, AppKey: "key-" + id, OnDeclaredBoard: true})
+	}
+	b.put(t, tracker.Card{TenantID: "other", ID: "foreign", BoardID: "b1", ColumnID: "open", Title: "t", DisplayName: "#1"})
+	b.remove(t, "gone")
+
+	cards, err := b.store.CardsNamed(t.Context(), tenant, []tracker.CardName{{DisplayName: "#1"}})
+	require.NoError(t, err)
+	var keys []string
+	for _, card := range cards {
+		require.Equal(t, "#1", card.DisplayName)
+		require.True(t, card.OnDeclaredBoard)
+		keys = append(keys, card.AppKey)
+	}
+	if len(keys) > 0 { // a store need not support display names
+		require.ElementsMatch(t, []string{"key-one", "key-twin"}, keys)
+	}
+}
+
 func (b *suite) TestCardsNamed(t *testing.T) {
 	at := b.store.Now()
 	issue := func(tenantID, id, repo string, number int64, seen time.Time) {
