@@ -27,6 +27,8 @@ var pathFeatures = []struct {
 	{featureCardInArgs, inArgs, []exprtext.Path{"card.name", "card.body", "card.url"}},
 	{featureColumnName, inArgs | inActions, []exprtext.Path{"card.column_name"}},
 	{featureDisplayNames, inArgs | inActions, exprtext.DisplayNamePaths},
+	{featureAuthorName, inArgs | inActions, []exprtext.Path{"card.author_name"}},
+	{featureUngroupedLabels, inArgs | inActions, []exprtext.Path{"card.ungrouped_labels"}},
 	{featureDigestTotal, inArgs, []exprtext.Path{"total"}},
 	{featureEffects, inWhen | inArgs, []exprtext.Path{"event.effect"}},
 	{featurePulls, anywhere, []exprtext.Path{"card.open_pull_requests", "event.before.open_pull_requests"}},

@@ -57,6 +57,7 @@ var knownFeatures = map[string]bool{
 	featureActions:         true,
 	featureActivity:        true,
 	FeatureAttribution:     true,
+	featureAuthorName:      true,
 	featureCardInArgs:      true,
 	featureColumnName:      true,
 	featureCommands:        true,
@@ -105,6 +106,7 @@ var knownFeatures = map[string]bool{
 	FeatureTrackers:        true,
 	featureTrusted:         true,
 	featureUndo:            true,
+	featureUngroupedLabels: true,
 	featureVars:            true,
 	featureWaits:           true,
 	featureWhen:            true,
@@ -186,6 +188,8 @@ func (s *Subscription) features() (list []string) {
 		{name: featureKeyedCards},
 		{featureFeed, s.Feed},
 		{featureCompact, s.Compact},
+		{name: featureAuthorName},
+		{name: featureUngroupedLabels},
 	} {
 		if f.byField || slices.Contains(ofExpressions, f.name) {
 			list = append(list, f.name)

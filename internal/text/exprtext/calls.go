@@ -47,4 +47,4 @@ func MentionsAssignees(text string) bool {
 }
 
 // DisplayNamePaths are the variables that change when an application renames something. Only ${…} has them.
-var DisplayNamePaths = []Path{"card.display_name", "card.assignee_names", "card.label_names", "card.board_title", "actor.display_name"}
+var DisplayNamePaths = []Path{"card.display_name", "card.assignee_names", "card.author_name", "card.label_names", "card.board_title", "actor.display_name"}

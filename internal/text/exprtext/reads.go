@@ -138,7 +138,7 @@ func (ts Tokens) YieldsList() bool {
 	open := ts.lastGroup()
 	switch {
 	case open < 0:
-		return ts.endsInField("labels", "assignees", "added", "removed")
+		return ts.endsInField("labels", "ungrouped_labels", "assignees", "added", "removed")
 	case ts.at(open - 1).is("in"):
 		return false
 	case !ts.at(open - 1).endsOperand(): // a literal, or parentheses

@@ -60,6 +60,9 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"display_name":   textField(func(c *cardFacts) string { return c.names().CardOrTitle(c.now) }),
 		"label_names":    namesField(func(s *tracker.Snapshot) []string { return s.Labels }, display.Names.Labels),
 		"assignee_names": namesField(func(s *tracker.Snapshot) []string { return s.Assignees }, display.Names.People),
+		"author_name":    textField(func(c *cardFacts) string { return c.names().Person(c.s.Author) }),
+
+		"ungrouped_labels": ungroupedLabelsField(),
 	},
 	launchedActor: { // and the fields of Actor
 		"display_name": textField(actorDisplayName),
@@ -364,7 +367,7 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		return &cost.SizeEstimate{Min: 0, Max: tracker.TextMaxBytes}
 	}
 	switch last := path[len(path)-1]; last {
-	case "labels", "label_names", "added", "removed":
+	case "labels", "label_names", "ungrouped_labels", "added", "removed":
 		most = tracker.LabelsMax
 	case "assignees", "assignee_names":
 		most = tracker.AssigneesMax
@@ -372,7 +375,7 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		most = tracker.LabelMaxBytes
 	case "@items", "author", "login":
 		most = max(tracker.LabelMaxBytes, tracker.AssigneeMaxBytes)
-	case "title", "display_name", "board_title":
+	case "title", "author_name", "display_name", "board_title":
 		most = tracker.TitleMaxBytes
 	case "text":
 		most = tracker.CommentTextMaxBytes

@@ -34,6 +34,15 @@ func namesField(ids func(*tracker.Snapshot) []string, named func(display.Names, 
 	}, func(c *cardFacts) bool { return len(ids(c.s)) > 0 })
 }
 
+// ungroupedLabelsField is the card's labels without those of its board's groups, such as a priority.
+func ungroupedLabelsField() *types.FieldType {
+	ungrouped := func(c *cardFacts) []string { return c.names().Ungrouped(c.s.Labels) }
+	return listField(func(c *cardFacts) ref.Val {
+		labels := ungrouped(c)
+		return new(lazyList).of(labels, func() []string { return foldAll(labels) })
+	}, func(c *cardFacts) bool { return len(ungrouped(c)) > 0 })
+}
+
 func actorDisplayName(e *trigger.Event) string {
 	names := display.On(e.Names, e.BoardID)
 	actor := names.Actor(e.Actor)
@@ -95,7 +104,7 @@ func (m *Matcher) Mentions(a *trigger.CardAction, e *trigger.Event, card *tracke
 // displayNameInCondition returns the message for CEL's error about a variable that only templates have; "" for any
 // other error.
 func displayNameInCondition(issue string) string {
-	for _, name := range []string{"display_name", "assignee_names", "label_names", "board_title"} {
+	for _, name := range []string{"display_name", "assignee_names", "author_name", "label_names", "board_title"} {
 		if strings.HasPrefix(issue, "undefined field '"+name+"'") {
 			return name + " can be used only in ${…}, as a field of card or actor: a condition compares ids, so that a rename doesn't change it"
 		}

@@ -309,6 +309,9 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 	if message := displayNameInCondition(first.Message); message != "" {
 		x.message = message
 	}
+	if strings.HasPrefix(first.Message, "undefined field 'ungrouped_labels'") {
+		x.message = "ungrouped_labels can be used only in ${…}, as card.ungrouped_labels"
+	}
 	if strings.HasPrefix(first.Message, "undefined field 'files'") {
 		x.message = "files can be used only in when, as card.pull_request.files"
 	}
