@@ -32,6 +32,8 @@ func (r *Rule) Effect() Phrase {
 	switch {
 	case len(s.Consume) == 0:
 		return out
+	case r.names.Receiver != nil:
+		return say("{} and remove {}", out, r.theLabels(s.Consume))
 	case len(s.Consume) == 1 && len(r.required(r.Clauses)) == 1:
 		return say("{} and consume the label", out)
 	}
@@ -39,7 +41,12 @@ func (r *Rule) Effect() Phrase {
 }
 
 // botName returns what the words call the trigger's bot; "" if it has none.
-func (r *Rule) botName() string { return cmp.Or(r.names.BotName, r.spec.BotID) }
+func (r *Rule) botName() string {
+	if to := r.names.Receiver; to != nil {
+		return to.Name
+	}
+	return cmp.Or(r.names.BotName, r.spec.BotID)
+}
 
 // deed is Effect without its options.
 func (r *Rule) deed() Phrase {
@@ -51,7 +58,11 @@ func (r *Rule) deed() Phrase {
 	case s.Do != nil:
 		return plain(r.Does(s.Do))
 	case r.Type == ruletype.Digest:
-		return say("send {} a digest of the {}{}", strong(cmp.Or(receiver, "a bot")), plain(NounFor(s.On.Cards).Many), r.swept())
+		to := strong(cmp.Or(receiver, "a bot"))
+		if r.names.Receiver != nil {
+			to = r.names.Receiver.mention
+		}
+		return say("send {} a digest of the {}{}", to, plain(NounFor(s.On.Cards).Many), r.swept())
 	case r.Type == ruletype.Feed:
 		return say("send its state to {}", strong(cmp.Or(receiver, "a bot")))
 	case s.BotID == "":
@@ -60,6 +71,8 @@ func (r *Rule) deed() Phrase {
 		return say("assign {} to the card and move it to {}", bot, r.column(s.ToColumn))
 	case s.Mode == trigger.ModePromote:
 		return say("assign {} to the card", bot)
+	case r.names.Receiver != nil:
+		return r.names.Receiver.deed
 	case r.names.BotTitle != "":
 		return strong(r.names.BotTitle)
 	case isNamedSlack:

@@ -28,6 +28,8 @@ type Names struct {
 	BotTitle string
 	// BotName, if set, replaces the name of the bot.
 	BotName string
+	// Receiver is set if the reader is a member. It then replaces the four fields above.
+	Receiver *Receiver
 	// Private says that the reader may see the trigger, so a condition can name the values in `when`.
 	Private bool
 }

@@ -39,7 +39,8 @@ func shownBot(b *trigger.Bot) trigger.Bot {
 	return out
 }
 
-func shownTrigger(s *trigger.Subscription) trigger.Subscription {
+// Trigger returns a trigger as members see it.
+func Trigger(s *trigger.Subscription) trigger.Subscription {
 	if s.ByMember {
 		return *s
 	}

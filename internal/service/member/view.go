@@ -63,7 +63,7 @@ func (v View) Bots() trigger.Table[trigger.Bot] { return table[trigger.Bot]{v.St
 
 // Subscriptions implements trigger.Tables.
 func (v View) Subscriptions() trigger.Table[trigger.Subscription] {
-	return table[trigger.Subscription]{v.Store.Subscriptions(), shownTrigger}
+	return table[trigger.Subscription]{v.Store.Subscriptions(), Trigger}
 }
 
 // Pauses implements trigger.Tables.

@@ -85,6 +85,7 @@ func (c *call) withNewBot(words *editor.Vocabulary, use *editor.BotUse, address 
 		return "", asAddressFault(err)
 	}
 	words.Bots = append(words.Bots, made)
+	c.known.addBots(made)
 	next, err := save(made.Name)
 	if err != nil {
 		// The API keeps the bot if a trigger was saved after all.

@@ -42,8 +42,8 @@ type call struct {
 	answer *page
 	// shown is set by the first call of names.
 	shown *apinames.Source
-	// owners is filled by bots and triggers.
-	owners owners
+	// known is filled by boards, bots and triggers.
+	known knownConfig
 	// problems and feeds are shared by all calls.
 	problems *recentProblems
 	feeds    *cache.Map[string, feedState]
@@ -87,18 +87,16 @@ func pageURL(tenant string, segments ...string) string {
 func (c *call) boards() ([]api.Board, error) {
 	boards, err := all[api.Board](c, "boards")
 	c.names().Add(boards...)
+	c.known.boards = new(len(boards))
 	return boards, err
 }
 
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) {
 	bots, err := all[api.Bot](c, "bots")
-	c.owners.hasBots = true
+	c.known.addBots(bots...)
 	if err != nil {
 		return nil, err
-	}
-	for i := range bots {
-		c.owners.note(bots[i].Name, bots[i].ByMember)
 	}
 	return c.withoutFeedBot(bots)
 }

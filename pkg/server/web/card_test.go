@@ -201,9 +201,9 @@ func TestImportedCard(t *testing.T) {
 	t.Parallel()
 	e := &api.TimelineEntry{}
 	e.Kind = tracker.KindImported
-	require.EqualValues(t, "Updated to match GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}}}).entry(e).Did)
+	require.EqualValues(t, "Updated to match GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}, titles: titles{call: &call{}}}}).entry(e).Did)
 	e.ToColumn = "todo"
-	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}}}).entry(e).Did)
+	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}, titles: titles{call: &call{}}}}).entry(e).Did)
 }
 
 // A card's page has what the board and the first page of explanations leave out.

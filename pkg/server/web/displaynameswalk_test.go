@@ -85,7 +85,7 @@ func TestAMembersPagesShowNamesAndLeadToTheApplication(t *testing.T) {
 			require.NoError(t, err)
 			texts, links := pagetext.Shown(page)
 			all = append(all, texts...)
-			assert.NotContains(t, got.Body, "<b>Eve", queue[i])
+			assert.NotContains(t, got.Body, "<b>Eve</b>", queue[i])
 			assert.NotContains(t, strings.Join(texts, ""), "the label a deleted label", queue[i])
 			for _, text := range texts {
 				isForOperators := pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || pagetext.MemberPrefix.MatchString(text)

@@ -63,7 +63,7 @@ func TestTheLogNamesTheHostOfAPullRequest(t *testing.T) {
 		{issue, "https://github.com/octo/hello/pull/2", "GitHub"},
 		{nil, "https://git.example.com/octo/hello/pulls/2", "git.example.com"},
 	} {
-		log := &told{cardPage: &cardPage{}}
+		log := &told{cardPage: &cardPage{titles: titles{call: &call{}}}}
 		log.External = c.issue
 		var e api.TimelineEntry
 		e.Kind = tracker.KindLinksChanged

@@ -15,10 +15,7 @@ import (
 // triggers returns the tenant's triggers that the visitor's pages show.
 func (c *call) triggers() ([]api.Subscription, error) {
 	list, err := all[api.Subscription](c, "subscriptions")
-	c.owners.hasTriggers = true
-	for i := range list {
-		c.owners.note(list[i].Name, list[i].ByMember)
-	}
+	c.known.addTriggers(list...)
 	return slices.DeleteFunc(list, func(s api.Subscription) bool { return c.hides(&s) }), err
 }
 

@@ -142,7 +142,7 @@ func TestMembers_StartWithTemplatesAndSeeTheirActions(t *testing.T) {
 	browser := fedSite(t, nil).visit(t)
 	assert.NotContains(t, browser.enter(t, "u1").Body, "Start with a template", "they have triggers")
 	history := textOfPage(t, browser.get(t, "/w/acme/runs").Body)
-	assert.Regexp(t, `First card .*greet`, history)
+	assert.Regexp(t, `First card .*When a card`, history)
 }
 
 func TestMembers_AreToldOfALateFeed(t *testing.T) {
@@ -173,7 +173,7 @@ func TestMembers_PickACardAndReadWhy(t *testing.T) {
 	assert.Contains(t, why("bugs?why="+card), "Not met: ")
 	assert.Contains(t, why("bugs?find=first"), "Not met: ", "the only card that was found is explained")
 	assert.NotContains(t, why("greet?why="+card), "Not met: ")
-	assert.Contains(t, why("greet?why="+card), "<b>greet</b>")
+	assert.Contains(t, why("greet?why="+card), "<b>When a card")
 	assert.Contains(t, why("house-rule?why="+card), "Not met: ", "an editor's trigger is explained too")
 	assert.Contains(t, why("bugs?why=gone&find=nothing"), "No card found")
 }

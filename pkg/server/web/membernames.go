@@ -3,12 +3,15 @@ package web
 import (
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The stored names of members' triggers and bots have member.NamePrefix. Members read them without it. Addresses and
-// forms have the stored names, and so do the pages of other roles, who need them for files and commands.
+// Addresses and forms have the stored names of triggers and bots. Texts have what package naming returns.
 
 // ownName returns the name for the visitor's new trigger or bot.
 func (c *call) ownName(name string) string {
@@ -18,67 +21,106 @@ func (c *call) ownName(name string) string {
 	return name
 }
 
-// unprefixed returns the name of a trigger or a bot as the visitor reads it. That one may be deleted, or not saved yet.
-func (c *call) unprefixed(name string) string {
-	if !c.mayDropPrefix(name) {
-		return name
+// called returns what the visitor calls triggers and bots.
+func (c *call) called() naming.Names {
+	if !c.isMember() {
+		return naming.New(calledConfig{c}, nil, false)
 	}
-	if byMember, exists := c.ownerOf(name); exists && !byMember {
+	return naming.New(calledConfig{c}, c.names(), true)
+}
+
+// Called returns what the visitor calls triggers and bots: {{$.Called.Trigger .Name}}, or {{$.Called.Bot .Bot}}.
+func (v *view) Called() naming.Names { return v.call.called() }
+
+// knownConfig has what a call has read of the tenant's lists. A field is nil until the call has tried to read that list.
+type knownConfig struct {
+	triggers map[string]*trigger.Subscription
+	bots     map[string]*trigger.Bot
+	boards   *int
+}
+
+func (k *knownConfig) addTriggers(list ...api.Subscription) {
+	if k.triggers == nil {
+		k.triggers = make(map[string]*trigger.Subscription)
+	}
+	for i := range list {
+		k.triggers[list[i].Name] = storedTrigger(&list[i])
+	}
+}
+
+func (k *knownConfig) addBots(list ...api.Bot) {
+	if k.bots == nil {
+		k.bots = make(map[string]*trigger.Bot)
+	}
+	for i := range list {
+		bot := &trigger.Bot{ID: list[i].Name, BotSpec: list[i].BotSpec}
+		bot.SetOfMembers(list[i].ByMember)
+		k.bots[bot.ID] = bot
+	}
+}
+
+// storedTrigger returns a trigger with its name as its id.
+func storedTrigger(s *api.Subscription) *trigger.Subscription {
+	return &trigger.Subscription{ID: s.Name, ByMember: s.ByMember, SubscriptionSpec: s.SubscriptionSpec}
+}
+
+// calledConfig is the naming.Config of a call. It reads each list that the call lacks. After an error, it finds nothing.
+type calledConfig struct{ c *call }
+
+func (x calledConfig) Trigger(id string) *trigger.Subscription {
+	if x.c.known.triggers == nil {
+		_, _ = x.c.triggers()
+	}
+	return x.c.known.triggers[tracker.NameOf(id)]
+}
+
+func (x calledConfig) Bot(id string) *trigger.Bot {
+	if x.c.known.bots == nil {
+		_, _ = x.c.bots()
+	}
+	return x.c.known.bots[tracker.NameOf(id)]
+}
+
+func (x calledConfig) HasOneBoard() bool {
+	if x.c.known.boards == nil {
+		_, _ = x.c.boards()
+	}
+	return *x.c.known.boards == 1
+}
+
+// unprefixed returns what the visitor calls the bot, or else the trigger, with a name.
+func (c *call) unprefixed(name string) string {
+	switch config := (calledConfig{c}); {
+	case !c.isMember():
 		return name
+	case config.Bot(name) != nil:
+		return c.called().Bot(name)
+	case config.Trigger(name) != nil:
+		return c.called().Trigger(name)
 	}
 	return member.ShownName(name)
 }
 
 var nameInText = lazyregexp.MustCompile(`[\w-]+`)
 
-// unprefixedIn is unprefixed for a sentence of the API. It changes only the names of existing triggers and bots, because
-// a label may have the prefix too.
+// unprefixedIn drops the prefix of members' triggers and bots in a sentence of the API.
 func (c *call) unprefixedIn(text string) string {
 	if !c.isMember() {
 		return text
 	}
+	config := calledConfig{c}
 	return nameInText.ReplaceAllStringFunc(text, func(word string) string {
-		if !c.mayDropPrefix(word) {
+		if !strings.HasPrefix(word, member.NamePrefix) {
 			return word
 		}
-		if byMember, _ := c.ownerOf(word); byMember {
+		if bot := config.Bot(word); bot != nil && bot.OfMembers() {
+			return member.ShownName(word)
+		}
+		if s := config.Trigger(word); s != nil && s.ByMember {
 			return member.ShownName(word)
 		}
 		return word
 	})
-}
-
-func (c *call) mayDropPrefix(name string) bool {
-	return strings.HasPrefix(name, member.NamePrefix) && c.isMember()
-}
-
-// owners says which of the triggers and bots that a call has read are the members'.
-type owners struct {
-	byMember map[string]bool // by name
-	// hasBots and hasTriggers are set once the call has tried to read that list.
-	hasBots, hasTriggers bool
-}
-
-// note records an owner. If a trigger and a bot have the same name, the operator's decides.
-func (o *owners) note(name string, byMember bool) {
-	if o.byMember == nil {
-		o.byMember = make(map[string]bool)
-	}
-	if _, known := o.byMember[name]; !known || !byMember {
-		o.byMember[name] = byMember
-	}
-}
-
-// ownerOf reads the lists that the call lacks, until it finds the name. After an error, it doesn't find it.
-func (c *call) ownerOf(name string) (byMember, exists bool) {
-	if _, known := c.owners.byMember[name]; !known && !c.owners.hasBots {
-		_, _ = c.bots()
-	}
-	if _, known := c.owners.byMember[name]; !known && !c.owners.hasTriggers {
-		_, _ = c.triggers()
-	}
-	byMember, exists = c.owners.byMember[name]
-	return byMember, exists
 }
 
 // Unprefixed returns the name of a trigger or a bot as the visitor reads it.

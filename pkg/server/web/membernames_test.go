@@ -47,8 +47,8 @@ func TestOnlyMembersReadTheirNamesWithoutThePrefix(t *testing.T) {
 		runs := customer.get(t, "/w/acme/runs?bot=m-zapier&trigger=m-tell").Body
 		assert.Contains(t, runs, "<td>zapier</td>")
 		assert.Contains(t, runs, `<option value="m-zapier" selected>zapier</option>`)
-		assert.Contains(t, runs, `<option value="m-tell" selected>tell</option>`)
-		assert.Contains(t, runs, ">m-pesa</option>", "the operator has chosen that name")
+		assert.Contains(t, runs, `<option value="m-tell" selected>When a card on Website is created, call the webhook zapier</option>`)
+		assert.Contains(t, runs, ">M pesa</option>", "the operator's bot keeps its prefix")
 		assert.Contains(t, runs, ">m-zapier is down</a>", "a card's title stays")
 		assert.Contains(t, s.signedIn(s.editor).get(t, "/w/acme/runs").Body, "<td>m-zapier</td>")
 

@@ -37,7 +37,7 @@ func TestTheBotIsTheSubjectOfAReport(t *testing.T) {
 	t.Parallel()
 	e := &trigger.Event{Payload: `{"bot":"coder~k3f9x2"}`}
 	e.Kind = trigger.KindRunFailed
-	require.Equal(t, "coder failed", changeWords(&api.EffectDetail{Event: *e}, display.Names{}, titles{}).text())
+	require.Equal(t, "coder failed", changeWords(&api.EffectDetail{Event: *e}, display.Names{}, titles{call: &call{}}).text())
 }
 
 // If no worker runs, the menu, the confirmation and the card agree.

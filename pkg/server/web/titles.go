@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -34,18 +33,25 @@ func (c *call) titles() titles {
 // titleOf is titles().of for a page that names one trigger.
 func (c *call) titleOf(name string) string {
 	var s api.Subscription
-	_, _ = c.api.Get(c.Context(), c.path("subscriptions", name), nil, &s)
-	return cmp.Or(s.Title, c.unprefixed(name))
+	if _, err := c.api.Get(c.Context(), c.path("subscriptions", name), nil, &s); err != nil {
+		return c.called().Trigger(name)
+	}
+	return c.shownName(&s)
 }
 
-// of returns what pages call a trigger: its title, or its name if it has none or was deleted.
-func (t titles) of(name string) string { return cmp.Or(t.byName[name], t.call.unprefixed(name)) }
+// of returns what pages call a trigger, which may be deleted.
+func (t titles) of(name string) string {
+	if t.call.isMember() {
+		return t.call.called().Trigger(name)
+	}
+	return cmp.Or(t.byName[name], name)
+}
 
 // inRow returns a copy of a row for display, whose trigger and bot are of no use for addresses.
 func (t titles) inRow(e *api.Effect) *api.Effect {
 	shown := *e
 	shown.Subscription = t.of(e.Subscription)
-	shown.Bot = t.call.unprefixed(e.Bot)
+	shown.Bot = t.call.called().Bot(e.Bot)
 	return &shown
 }
 
@@ -63,7 +69,7 @@ func (t titles) inChange(e *ops.TimelineEntry) *ops.TimelineEntry {
 	shown.Ran = t.of(e.Ran)
 	if e.Report != nil {
 		shown.Report = new(*e.Report)
-		shown.Report.Bot = t.call.unprefixed(e.Report.Bot)
+		shown.Report.Bot = t.call.called().Bot(e.Report.Bot)
 	}
 	if e.Action == nil {
 		return &shown
@@ -81,10 +87,7 @@ func (c *call) shownName(s *api.Subscription) string {
 	if s == nil {
 		return ""
 	}
-	if s.ByMember && c.isMember() {
-		return cmp.Or(s.Title, member.ShownName(s.Name))
-	}
-	return cmp.Or(s.Title, s.Name)
+	return c.called().Of(storedTrigger(s))
 }
 
 // compareShown orders two titles or names, ignoring case.
@@ -93,7 +96,11 @@ func compareShown(a, b string) int { return cmp.Compare(tracker.Fold(a), tracker
 // triggersByTitle reads the tenant's triggers, sorted by what pages call them.
 func (c *call) triggersByTitle() ([]api.Subscription, error) {
 	triggers, err := c.triggers()
-	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(c.shownName(&a), c.shownName(&b)) })
+	shown := make(map[string]string, len(triggers))
+	for i := range triggers {
+		shown[triggers[i].Name] = c.shownName(&triggers[i])
+	}
+	slices.SortStableFunc(triggers, func(a, b api.Subscription) int { return compareShown(shown[a.Name], shown[b.Name]) })
 	return triggers, err
 }
 

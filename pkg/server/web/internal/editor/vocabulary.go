@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -27,6 +28,8 @@ type Vocabulary struct {
 	Names tracker.NameSource
 	// ByMember is set if the trigger that is being edited belongs to the members.
 	ByMember bool
+	// Called says what the visitor calls triggers and bots.
+	Called naming.Names
 	// Unprefix returns a name or a sentence with the names of triggers and bots as the visitor reads them. It may be nil.
 	Unprefix func(text string) string
 	// LimitedRuns is set if runs_per_month applies to the members' triggers.
@@ -39,9 +42,14 @@ type Vocabulary struct {
 
 // MayLaunch reports whether the trigger that is being edited may launch a bot.
 func (v *Vocabulary) MayLaunch(bot api.Bot) bool {
-	stored := trigger.Bot{BotSpec: bot.BotSpec}
+	return member.CheckBot(v.ByMember, storedBot(&bot)) == nil
+}
+
+// storedBot returns a bot with its name as its id.
+func storedBot(bot *api.Bot) *trigger.Bot {
+	stored := &trigger.Bot{ID: bot.Name, BotSpec: bot.BotSpec}
 	stored.SetOfMembers(bot.ByMember)
-	return member.CheckBot(v.ByMember, &stored) == nil
+	return stored
 }
 
 // boardsByName returns the boards with their names as ids, because that is how the API's triggers refer to them.
@@ -80,7 +88,11 @@ func (v *Vocabulary) Unprefixed(text string) string {
 // Mentions returns what a sentence calls each of the named triggers.
 func (v *Vocabulary) Mentions(names []string) (out []string) {
 	for _, name := range names {
-		out = append(out, wording.Trigger(v.Unprefixed(name), v.TitleOf(name)))
+		if v.Called.ForMembers() {
+			out = append(out, v.Called.Mention(name))
+		} else {
+			out = append(out, wording.Trigger(name, v.TitleOf(name)))
+		}
 	}
 	return out
 }
@@ -136,6 +148,9 @@ func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
 		if bot.ByMember {
 			names.BotName = member.ShownName(bot.Name)
+		}
+		if v.ByMember {
+			names.Receiver = new(words.ReceiverOf(storedBot(bot)))
 		}
 	}
 	return words.Of(s, names)
