@@ -42,6 +42,8 @@ expect() {
 type readerShell struct {
 	dir, server, token string
 	env                []string
+	// earlierCards is the number of cards that the reader has beyond those that the page's output assumes.
+	earlierCards int
 }
 
 func newReaderShell(t *testing.T, serveFlags ...string) *readerShell {
@@ -107,12 +109,20 @@ func (sh *readerShell) script(t *testing.T, page string) string {
 		default:
 			require.Equal(t, "text", block.Language, "%s: a tutorial's block is a file, commands or output", page)
 			last := len(steps) - 1
-			steps[last] = expect(steps[last], outputPattern(block.Text))
+			steps[last] = expect(steps[last], outputPattern(sh.renumberCards(block.Text)))
 			results++
 		}
 	}
 	require.NotZero(t, results, "%s: the tutorial states no result", page)
 	return strings.Join(steps, "")
+}
+
+// renumberCards returns a page's output with the names that the reader's cards have.
+func (sh *readerShell) renumberCards(output string) string {
+	return regexp.MustCompile(`work-\d+`).ReplaceAllStringFunc(output, func(name string) string {
+		number, _ := strconv.Atoi(strings.TrimPrefix(name, "work-"))
+		return "work-" + strconv.Itoa(number+sh.earlierCards)
+	})
 }
 
 func expect(command, pattern string) string {
@@ -184,6 +194,8 @@ func tourLocalBoard(t *testing.T, page string) {
 	t.Helper()
 	sh := newReaderShell(t)
 	sh.post(t, "/v1/tenants/home/practice", "") // as the sign-in link does
+	sh.post(t, "/v1/tenants/home/example", "")  // as the button "Add an example" does
+	sh.earlierCards = 5
 	sh.run(t, sh.script(t, page)+sh.script(t, "docs/bots.md")+sh.script(t, "docs/triggers.md"))
 }
 
