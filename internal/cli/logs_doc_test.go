@@ -17,7 +17,11 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-const logsDoc = "../../docs/reference/logs.md"
+const (
+	logsDoc = "../../docs/reference/logs.md"
+	// furtherLogsDoc has the messages that call for no action by an operator.
+	furtherLogsDoc = "../../docs/dev/log-messages.md"
+)
 
 // logField are zerolog's methods that take a key and a value.
 var logField = regexp.MustCompile(`^(Str|Strs|Stringer|Bool|Bools|U?[Ii]nt(8|16|32|64)?|U?Ints(8|16|32|64)?|Uint(8|16|32|64)?|Float(32|64)|Time|Times|Dur|Durs|TimeDiff|AnErr|Errs|Interface|Any|Bytes|Hex|RawJSON|Dict|Array|Object|IPAddr|Type)$`)
@@ -167,21 +171,22 @@ func wrongLogKeys(calls []logCall, known map[string]bool) (out []string) {
 func TestLogsDoc(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	text, err := os.ReadFile(logsDoc)
-	require.NoError(t, err)
-	section := func(name string) string {
+	section := func(page, name string) string {
+		text, err := os.ReadFile(page)
+		require.NoError(t, err)
 		_, rest, ok := strings.Cut(string(text), "\n## "+name+"\n")
 		require.True(t, ok, name)
 		rest, _, _ = strings.Cut(rest, "\n## ")
 		return rest
 	}
 	known, unused := make(map[string]bool), make(map[string]bool)
-	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|").FindAllStringSubmatch(section("Keys"), -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|").FindAllStringSubmatch(section(logsDoc, "Keys"), -1) {
 		known[m[1]], unused[m[1]] = true, true
 	}
 	told := make(map[[2]string]bool)
 	message := regexp.MustCompile("(?m)^[|-] `([^`]+)`")
-	for _, part := range strings.Split(section("Messages"), "\n### Level `")[1:] {
+	messages := section(logsDoc, "Messages") + section(furtherLogsDoc, "Messages")
+	for _, part := range strings.Split(messages, "\n### Level `")[1:] {
 		level, entries, _ := strings.Cut(part, "`")
 		entries, _, _ = strings.Cut(entries, "\n### ")
 		for _, m := range message.FindAllStringSubmatch(entries, -1) {
