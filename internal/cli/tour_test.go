@@ -166,12 +166,12 @@ func TestTour(t *testing.T) {
 	tier.Needs(t, "bash, curl, openssl and Python")
 	t.Parallel()
 	tutorials := map[string]func(t *testing.T, page string){
-		"docs/getting-started.md": tourGettingStarted,
-		"docs/local-board.md":     tourLocalBoard,
-		"docs/bots.md":            nil, // continues local-board.md
-		"docs/triggers.md":        nil, // likewise
-		"docs/github.md":          tourGitHub,
-		"docs/github-webhooks.md": tourWebhook,
+		"docs/getting-started.md":    tourGettingStarted,
+		"docs/local-board.md":        tourLocalBoard,
+		"docs/bots.md":               nil, // continues local-board.md
+		"docs/triggers.md":           nil, // likewise
+		"docs/github.md":             tourGitHub,
+		"docs/dev/sample-webhook.md": tourWebhook,
 	}
 	for _, page := range manual.Pages(t) {
 		_, known := tutorials[page.Path]
