@@ -19,34 +19,60 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-const writers = 8
+const (
+	writers = 8
+	// exactRounds keeps a card's unread notes below the 200 from which the schema compares the card late, however slow the
+	// reader is. A transaction of raceOfMoves leaves at most three notes for a card.
+	exactRounds = 200 / 3 / writers
+)
 
-// race runs writers beside the reader. It returns the applied changes, and the errors of the writers' transactions.
-func (r *rig) race(url string, write func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error) (applied []row, failures []error) {
+// race runs writers beside the reader, which catches up after each wave of some rounds. It returns the applied changes,
+// and the errors of the writers' transactions.
+func (r *rig) race(url string, waves, rounds int, write func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error) (applied []row, failures []error) {
 	r.t.Helper()
-	var group sync.WaitGroup
-	var running atomic.Int32
-	errs := make([][]error, writers)
+	conns := make([]*pgx.Conn, writers)
+	randoms := make([]*rand.Rand, writers)
 	for writer := range writers {
-		conn := testpg.Connect(r.t, url)
-		running.Add(1)
-		group.Go(func() {
-			defer running.Add(-1)
-			random := rand.New(rand.NewPCG(uint64(writer), 1))
-			for round := range tier.Count(12, 100) {
-				if err := write(r.t.Context(), conn.Conn, writer, round, random); err != nil {
-					errs[writer] = append(errs[writer], err)
-				}
-			}
-		})
+		conns[writer] = testpg.Connect(r.t, url).Conn
+		randoms[writer] = rand.New(rand.NewPCG(uint64(writer), 1))
 	}
+	errs := make([][]error, writers)
+	var group sync.WaitGroup
 	defer group.Wait()
-	for running.Load() > 0 {
-		next, _ := r.round()
-		applied = append(applied, next...)
+	for wave := range waves {
+		var running atomic.Int32
+		for writer := range writers {
+			running.Add(1)
+			group.Go(func() {
+				defer running.Add(-1)
+				for round := range rounds {
+					if err := write(r.t.Context(), conns[writer], writer, wave*rounds+round, randoms[writer]); err != nil {
+						errs[writer] = append(errs[writer], err)
+					}
+				}
+			})
+		}
+		for running.Load() > 0 {
+			next, _ := r.round()
+			applied = append(applied, next...)
+		}
+		group.Wait()
+		applied = append(applied, r.drain()...)
 	}
-	group.Wait()
-	return append(applied, r.drain()...), slices.DeleteFunc(slices.Concat(errs...), isMultiXactBug)
+	return applied, slices.DeleteFunc(slices.Concat(errs...), isMultiXactBug)
+}
+
+// watchLateComparisons returns a function that names the actors whose notes the reader has taken without a patch.
+func (r *rig) watchLateComparisons() (actors func() []string) {
+	r.t.Helper()
+	r.owner.Do(`create table public.late (actor text);
+		create function public.record_late() returns trigger language plpgsql as $$
+		begin
+		  insert into public.late select coalesce(max(actor), '') from gone where kind = 'card' group by key, tx having count(patch) = 0;
+		  return null;
+		end $$;
+		create trigger record_late after delete on triggerd.notes referencing old table as gone execute function public.record_late()`)
+	return func() []string { return testpg.Values[string](r.owner, "select actor from public.late") }
 }
 
 // isMultiXactBug recognizes a rare error of PostgreSQL itself: "new multixact has more than one updating member".
@@ -61,8 +87,9 @@ func raceOfMoves(r *rig, url string, level pgx.TxIsoLevel, prologue string) (fai
 	r.t.Helper()
 	own := testpg.Values[string](r.app, "insert into label (board_id, name) select $1, 'own' from generate_series(1, $2) returning id::text", r.team.Board, writers)
 	r.drain()
+	comparedLate := r.watchLateComparisons()
 	made := make([][]string, writers)
-	applied, failures := r.race(url, func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error {
+	applied, failures := r.race(url, tier.Count(2, 13), exactRounds, func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error {
 		actor := fmt.Sprintf("u%d-%d", writer, round)
 		key := r.team.Cards[random.IntN(len(r.team.Cards))]
 		column := []string{r.team.Todo, r.team.Doing, r.team.Review}[random.IntN(3)]
@@ -83,8 +110,10 @@ func raceOfMoves(r *rig, url string, level pgx.TxIsoLevel, prologue string) (fai
 	})
 	r.requireAgreement(r.team.ID)
 	if level == pgx.Serializable { // quick moves may merge
+		require.NotEmpty(r.t, comparedLate())
 		return failures
 	}
+	require.Empty(r.t, comparedLate())
 	var arrived []string
 	for _, next := range applied {
 		c := next.decode(r.t)
@@ -126,7 +155,7 @@ func TestRace_TheCopiesAgreeAfterWritesThatDoNotCommute(t *testing.T) {
 	r := newRig(t, 4)
 	teams := []testpg.Team{r.team, r.importTeam(4), testpg.NewTeam(r.app, 4)}
 	var committed atomic.Int32
-	_, failures := r.race(r.db.URL(testpg.App), func(ctx context.Context, conn *pgx.Conn, writer, _ int, random *rand.Rand) error {
+	_, failures := r.race(r.db.URL(testpg.App), 1, tier.Count(12, 100), func(ctx context.Context, conn *pgx.Conn, writer, _ int, random *rand.Rand) error {
 		script := fmt.Appendf(nil, "begin isolation level %s; set local triggerd.actor = 'u%d';", isolationLevels[random.IntN(3)], writer)
 		for range 1 + random.IntN(2) {
 			script = fmt.Appendf(script, "%s;", randomWrite(teams, random))
