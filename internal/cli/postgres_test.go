@@ -36,6 +36,7 @@ func TestDoctorNamesTheCauseAndTheNextStepForPostgreSQL(t *testing.T) {
 	doctor(fmt.Sprintf("postgres://reader:%s@%s/app", testpg.Password, freeport.Address(t)), exit.Troubles, "can't be reached", "refused", "Check that the database runs")
 	doctor(strings.Replace(url, db.Name, "mistyped", 1), exit.Troubles, `"mistyped" does not exist`, "Check the database's name")
 	doctor(strings.Replace(url, testpg.Reader, "nobody", 1), exit.Troubles, "rejects the login", "Check the user and the password")
+	doctor(strings.Replace(url, testpg.Reader+":", testpg.Reader+"%3A", 1), exit.Failed, "not the colon before it")
 	doctor(url, exit.Troubles, "has no schema triggerd", "`triggerd postgres schema`")
 
 	printed := command(t, "postgres", "schema")
@@ -49,6 +50,7 @@ func TestDoctorNamesTheCauseAndTheNextStepForPostgreSQL(t *testing.T) {
 	owner.Do(testpg.KanbanSQL)
 	owner.Do("drop trigger triggerd_card on task_label")
 	doctor(url, exit.Done, "task_label", "triggerd.watch")
+	doctor(url+"&schema=public&connection_limit=1&pool_timeout=20&pgbouncer=true", exit.Done, "task_label") // as Prisma has it
 
 	owner.Do("alter table task rename column title to name")
 	doctor(url, exit.Troubles, "The query of the cards fails", "title", "triggerd.define")

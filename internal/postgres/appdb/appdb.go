@@ -5,9 +5,7 @@ package appdb
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -31,10 +29,6 @@ const (
 	isolation = "set transaction isolation level read committed"
 )
 
-// ErrURL says that a connection string can't be read. The parser's own error may repeat the password.
-var ErrURL = errors.New("must be a PostgreSQL URL, such as postgres://triggerd_reader:PASSWORD@db.example/app; " +
-	"percent-encode the special characters of a password, and check its parameters and the files that they name")
-
 // DB is an application's database. It is safe for concurrent use.
 type DB struct {
 	pool *pgxpool.Pool
@@ -50,30 +44,6 @@ var _ pgoutbox.Database = (*DB)(nil)
 type outage struct {
 	at  time.Time
 	err error
-}
-
-// CheckURL returns ErrURL if Open would.
-func CheckURL(url string) error {
-	_, err := parse(url)
-	return err
-}
-
-func parse(url string) (*pgxpool.Config, error) {
-	scheme, rest, isURL := strings.Cut(url, "://")
-	if isURL && scheme != "postgres" && scheme != "postgresql" && !strings.Contains(scheme, "=") {
-		return nil, ErrURL // the parser would take it for keywords, and connect to the default host
-	}
-	config, err := pgxpool.ParseConfig(url)
-	if err != nil {
-		return nil, ErrURL
-	}
-	// An unescaped character in the password makes its rest a part of these, and errors repeat them.
-	credentials := rest[:max(0, strings.LastIndex(rest, "@"))]
-	cutsPassword := config.ConnConfig.Password == "" && strings.Contains(credentials, ":") && strings.ContainsAny(credentials, "?#")
-	if cutsPassword || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
-		return nil, ErrURL
-	}
-	return config, nil
 }
 
 // Open returns a database that connects at its first call. The caller must close it.
