@@ -2,14 +2,16 @@ package server
 
 import (
 	"context"
+	"errors"
 
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// lookForPostgres sets hadPostgres. If the read fails, saving a trigger gives no warning until a timer needs PostgreSQL.
+// lookForPostgres sets hadPostgres. A failed read counts as a yes, which only costs the commands that ask about each tenant.
 func (s *Server) lookForPostgres(ctx context.Context) {
 	_, err := s.p.Store.Receipts().Get(ctx, "", pgoutbox.LeaseID)
-	s.hadPostgres = err == nil
+	s.hadPostgres = !errors.Is(err, tracker.ErrNotFound)
 }
 
 // usesPostgres reports whether an application's PostgreSQL may feed a tenant, even if this replica lacks its URL. It sends

@@ -1,13 +1,18 @@
 package postgresapp
 
 import (
+	"context"
+	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestT7_SavingWaitsForTheNotesInPostgreSQL(t *testing.T) {
@@ -54,5 +59,36 @@ func TestT7_SavingWarnsIfPostgreSQLsChangesMayRemain(t *testing.T) {
 		w.startWith("forgetful", "")
 		require.Contains(t, save(team.ID, "unset"), warning)
 		require.NotContains(t, save(other.ID, "unset"), warning)
+
+		w.Stop()
+		failing := &unreadableLease{Store: w.store}
+		w.store = failing
+		w.startWith("unlucky", "")
+		require.True(t, failing.hasFailed.Load())
+		require.Contains(t, save(team.ID, "unread"), warning)
+		require.NotContains(t, save(other.ID, "unread"), warning)
 	})
+}
+
+// unreadableLease is a store that fails each read of the reader's lease.
+type unreadableLease struct {
+	trigger.Store
+	hasFailed atomic.Bool
+}
+
+func (s *unreadableLease) Receipts() trigger.Table[trigger.Receipt] {
+	return receiptsWithoutLease{Table: s.Store.Receipts(), hasFailed: &s.hasFailed}
+}
+
+type receiptsWithoutLease struct {
+	trigger.Table[trigger.Receipt]
+	hasFailed *atomic.Bool
+}
+
+func (r receiptsWithoutLease) Get(ctx context.Context, tenantID, id string) (*trigger.Receipt, error) {
+	if id == pgoutbox.LeaseID {
+		r.hasFailed.Store(true)
+		return nil, errors.New("injected fault")
+	}
+	return r.Table.Get(ctx, tenantID, id)
 }
