@@ -20,6 +20,13 @@ type values struct {
 	Due       string   `json:"due,omitempty"`
 }
 
+// sorted returns the values with sorted sets, which are nil if they are empty.
+func (v values) sorted() values {
+	v.Labels = edited(v.Labels, nil, nil)
+	v.Assignees = edited(v.Assignees, nil, nil)
+	return v
+}
+
 type wholeCard struct {
 	Board       string `json:"board"`
 	Title       string `json:"title"`

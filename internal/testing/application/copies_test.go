@@ -42,17 +42,17 @@ type history struct {
 // everyHistory has what the histories of any application must cover.
 var everyHistory = []string{
 	"gap", "repeat", "overtaking", "undo", "claim", "go", "stale", "finish", "agent", "mona", "card.deleted", "card.imported",
-	"outage", "rejection", "unreadable version", "move between boards", "stale after a wait", "finish after a wait", "remind",
+	"outage", "rejection", "unreadable version", "move between boards", "move to review", "stale after a wait", "finish after a wait", "remind",
 	"stale after a takeover", "finish after a takeover", "timer ended after a takeover",
 	"claim in a backup", "timer held by a restore", "timer ended after a restore", "stale after a restore", "finish after a restore", "remind after a restore",
 }
 
 func TestW39_TheCopiesAgree(t *testing.T) {
-	playHistories(t, feed+rules+launchingTimer, everyHistory, func(*history) {})
+	playHistories(t, feed+rules+launchingRules, everyHistory, func(*history) {})
 }
 
 func TestW39_TheCopiesAgreeOnDeclaredBoards(t *testing.T) {
-	playHistories(t, compactFeed+rules+launchingTimer+declaredRules, slices.Concat(everyHistory, declaredHistory), (*history).declareBoards)
+	playHistories(t, compactFeed+rules+launchingRules+declaredRules, slices.Concat(everyHistory, declaredHistory), (*history).declareBoards)
 }
 
 // playHistories plays a history for each seed, and requires that together they cover some kinds of things.
@@ -109,6 +109,7 @@ func (h *history) check() {
 	h.checkCopies(h.app)
 	h.checkApplied(h.applied, events)
 	h.checkComments(h.app, events)
+	h.checkMoves(events)
 	h.checkTimers(events)
 	h.checkEchoes(events)
 	h.checkBoards()

@@ -61,7 +61,7 @@ func TestSoakKeyedCardsBesideRelease09(t *testing.T) {
 	f.call("DELETE cards/work-2", "")
 	f.awaitRest()
 	f.checkCopies(f.app)
-	require.Equal(t, values{Column: "ready", Labels: []string{"bug"}}, f.app.card("T-1").normalized().values)
+	require.Equal(t, values{Column: "ready", Labels: []string{"bug"}}, f.app.card("T-1").sorted())
 }
 
 // refuses reports whether a log message that begins with a word names a missing feature.
@@ -117,7 +117,7 @@ func TestSoakDeclaredBoardsBesideRelease010(t *testing.T) {
 
 			f.start(chaos.Binary)
 			f.awaitRest()
-			assert.Equal(t, values{Column: "done", Labels: []string{"bug"}}, f.app.card("T-1").normalized().values)
+			assert.Equal(t, values{Column: "done", Labels: []string{"bug"}}, f.app.card("T-1").sorted())
 		})
 	}
 }

@@ -2,11 +2,11 @@ package application
 
 import (
 	"slices"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/oracle"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,17 +23,7 @@ const rules = `
 // keyedCards returns triggerd's copies by key.
 func (s *site) keyedCards() map[string]*tracker.Card {
 	s.t.Helper()
-	page, err := s.store.CardList(s.t.Context(), tracker.CardListParams{TenantID: tenant, Limit: 200})
-	require.NoError(s.t, err)
-	require.Nil(s.t, page.Next)
-	byKey := make(map[string]*tracker.Card)
-	for i := range page.Cards {
-		stored, err := tracker.CardGet(s.t.Context(), s.store, tenant, page.Cards[i].ID)
-		require.NoError(s.t, err)
-		require.NotContains(s.t, byKey, stored.AppKey)
-		byKey[stored.AppKey] = stored
-	}
-	return byKey
+	return oracle.Copies(s.t, s.store, tenant)
 }
 
 // changesOfCards returns the events that have changed a card.
@@ -50,34 +40,21 @@ func (s *site) changesOfCards() (all []trigger.Event) {
 	return slices.DeleteFunc(all, func(e trigger.Event) bool { return e.Source != trigger.SourceBoard })
 }
 
-// normalized returns the card without what the two copies need not share.
-func (c card) normalized() card {
-	c.Rev = 0
-	c.updatedAt = time.Time{}
-	c.Labels = edited(c.Labels, nil, nil)
-	c.Assignees = edited(c.Assignees, nil, nil)
-	return c
-}
-
 // checkCopies compares the application's cards with triggerd's.
 func (s *site) checkCopies(a *app) {
 	s.t.Helper()
-	copies := make(map[string]card)
-	for key, c := range s.keyedCards() {
-		shared := values{Column: c.ColumnID, Labels: c.Labels, Assignees: c.Assignees, Due: c.Due}
-		copies[key] = card{
-			state: state{Key: key, Version: c.Version, Locked: c.Locked, values: shared}, board: tracker.NameOf(c.BoardID), title: c.Title, exists: true,
-		}.normalized()
-	}
+	copies := s.keyedCards()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	own := make(map[string]card)
+	own := make(map[string]oracle.Card)
 	for key, c := range a.cards {
 		if c.exists {
-			own[key] = c.normalized()
+			own[key] = oracle.Card{
+				Version: c.Version, Board: c.board, Column: c.Column, Title: c.title, Due: c.Due, Labels: c.Labels, Assignees: c.Assignees, Locked: c.Locked,
+			}
 		}
 	}
-	assert.Equal(s.t, own, copies)
+	oracle.CheckCopies(s.t, own, copies)
 }
 
 // checkApplied requires one event with the effect of each change, in the order of the versions, and no other with a version.
@@ -136,7 +113,7 @@ func (s *site) checkEffect(c *change, e *trigger.Event) {
 }
 
 func valuesOf(s *tracker.Snapshot) values {
-	return values{Column: s.ColumnID, Labels: edited(s.Labels, nil, nil), Assignees: edited(s.Assignees, nil, nil), Due: s.Due}
+	return values{Column: s.ColumnID, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due}.sorted()
 }
 
 // checkComments requires that each card has the comments of its events once, and that the feed has sent exactly those that

@@ -1,7 +1,6 @@
 package application
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -9,34 +8,92 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/testing/oracle"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// timerRule is a timer of rules, in the application's terms.
-type timerRule struct {
-	delay time.Duration
-	idle  bool
-	// holdsIn reports whether the timer runs in a column of the board work.
-	holdsIn func(column string) bool
+// This file tells the oracle what the application has committed in a history, and what has fired.
+
+var timerRules = map[string]oracle.Timer{
+	"stale":  {Delay: 8 * time.Second, Idle: true, HoldsIn: func(column string) bool { return column != "done" }},
+	"finish": {Delay: 4 * time.Second, HoldsIn: oracle.In("review")},
+	"remind": {Delay: 6 * time.Second, HoldsIn: oracle.In("ready")},
 }
 
-var timerRules = map[string]timerRule{
-	"stale":  {delay: 8 * time.Second, idle: true, holdsIn: func(column string) bool { return column != "done" }},
-	"finish": {delay: 4 * time.Second, holdsIn: func(column string) bool { return column == "review" }},
-	"remind": {delay: 6 * time.Second, holdsIn: func(column string) bool { return column == "ready" }},
-}
+// launchingRules has the timer remind, and the rule that each move to review must fire.
+const launchingRules = `
+  - {name: remind, on: {board: work, to: ready}, for: 6s, bot: agent, max_per_card: 0, max_per_minute: 0}
+  - {name: review, on: {board: work, to: review}, bot: agent, max_per_card: 0, max_per_minute: 0}
+`
 
-// launchingTimer is the rule remind.
-const launchingTimer = "  - {name: remind, on: {board: work, to: ready}, for: 6s, bot: agent, max_per_card: 0, max_per_minute: 0}\n"
-
-// endedBy reports whether a change takes its card out of the timer's state.
-func (r timerRule) endedBy(c *change) bool {
+// destination returns the column into which a change puts its card, if any.
+func (c *change) destination() string {
+	board := c.Board
+	column := c.Move
 	if c.Import != nil {
-		return c.Import.Board != "work" || !r.holdsIn(c.Import.Column)
+		board = c.Import.Board
+		column = c.Import.Column
 	}
-	leavesBoard := c.Board != "" && c.Board != "work"
-	return c.Delete || leavesBoard || (c.Move != "" && !r.holdsIn(c.Move))
+	if c.Delete || (board != "" && board != "work") {
+		return oracle.Elsewhere
+	}
+	return column
+}
+
+func isInReview(s *tracker.Snapshot) bool {
+	return s != nil && tracker.NameOf(s.BoardID) == "work" && s.ColumnID == "review"
+}
+
+// forOracle returns the application's commits. The events say which of them triggerd has applied, and which have found
+// the copy outside review: a rule's move may have crossed the application's.
+func (h *history) forOracle(events []trigger.Event) *oracle.History {
+	type version struct {
+		cardID string
+		number int64
+	}
+	applied := make(map[version]*trigger.Event)
+	for i := range events {
+		if e := &events[i]; e.FromApplication() {
+			applied[version{e.CardID, e.Change.Version}] = e
+		}
+	}
+	judged := oracle.New(timerRules)
+	judged.Recoveries = h.recoveries
+	for _, c := range h.commits {
+		e := applied[version{tracker.KeyedCardID(c.Key), c.Version}]
+		commit := oracle.Commit{At: c.at, To: c.destination(), IsActivity: c.Actor != "" && !c.passesGaps(), IsUnapplied: e == nil || c.unsent}
+		if c.Import != nil {
+			commit.IsImport = true
+			commit.ActiveAt = c.Import.ActiveAt
+		}
+		if commit.IsActivity && !commit.IsUnapplied {
+			commit.OwesLaunch = isInReview(e.After) && !isInReview(e.Before)
+		}
+		judged.Commits[c.Key] = append(judged.Commits[c.Key], commit)
+	}
+	return judged
+}
+
+// checkMoves requires that each person's move to review has launched the agent once.
+func (h *history) checkMoves(events []trigger.Event) {
+	h.t.Helper()
+	rows, err := h.store.EffectList(h.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
+	require.NoError(h.t, err)
+	bySeq := make(map[int64]int)
+	for i := range rows {
+		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "review" && row.Outcome.Launched() {
+			bySeq[row.EventSeq]++
+		}
+	}
+	launches := make(map[string]int)
+	for i := range events {
+		if e := &events[i]; e.FromApplication() && bySeq[e.Seq] > 0 {
+			launches[e.After.AppKey] += bySeq[e.Seq]
+		}
+	}
+	h.cover("move to review", len(launches) > 0)
+	assert.NoError(h.t, h.forOracle(events).JudgeMoves(launches))
 }
 
 // firing is an action or a launch of a timer.
@@ -48,10 +105,10 @@ type firing struct {
 }
 
 // findsCardIn reports whether the card's latest event has left the card in the rule's state.
-func (f firing) findsCardIn(rule timerRule) bool {
+func (f firing) findsCardIn(rule oracle.Timer) bool {
 	for _, e := range slices.Backward(f.before) {
 		if e.CardID == f.row.CardID {
-			return e.Kind != tracker.KindDeleted && tracker.NameOf(e.After.BoardID) == "work" && rule.holdsIn(e.After.ColumnID)
+			return e.Kind != tracker.KindDeleted && tracker.NameOf(e.After.BoardID) == "work" && rule.HoldsIn(e.After.ColumnID)
 		}
 	}
 	return false
@@ -86,63 +143,24 @@ func (s *site) timerRows() []trigger.Effect {
 	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.Timer == "" })
 }
 
-// checkTimers requires that no timer has fired for a card that had left its state, or was active, before the timer was
-// due, or before triggerd recovered from a crash or a restore. It goes by the times of the application's commits, and
-// takes only the start of each timer from triggerd.
+// checkTimers lets the oracle judge each firing. It goes by the times of the application's commits, and takes only the
+// start of each timer from triggerd.
 func (h *history) checkTimers(events []trigger.Event) {
 	h.t.Helper()
+	judged := h.forOracle(events)
 	for _, fired := range h.firings(events) {
 		name := tracker.NameOf(fired.row.SubscriptionID)
 		postponed := fired.row.Postponed
 		h.cover(name, true)
 		h.cover(name+" after a wait", postponed != nil && postponed.Cause == string(waitcause.CardChanges))
 		h.checkBoardWasLive(timerRules[name], fired)
-		h.checkFiring(timerRules[name], fired)
+		assert.NoError(h.t, judged.JudgeFiring(h.traced(name, fired)), fired.row.ID)
 	}
-}
-
-func (h *history) checkFiring(rule timerRule, fired firing) {
-	h.t.Helper()
-	row := fired.row
-	due := row.Event.At.Add(rule.delay)
-	if activeAt := row.Event.Change.ActiveAt; rule.idle && row.Event.Before == nil && !activeAt.IsZero() {
-		due = activeAt.Add(rule.delay) // the card is new to triggerd
-	}
-	var recoveredAt time.Time
-	for _, at := range h.recoveries {
-		if !at.After(fired.at) {
-			recoveredAt = at
-		}
-	}
-	left := false // by a change that an import has discarded
-	for _, c := range h.changesDuring(fired) {
-		if left && c.Import != nil && !c.discarded {
-			left = rule.endedBy(&c.change)
-			due = cmp.Or(c.Import.ActiveAt, c.at).Add(rule.delay)
-		}
-		if left {
-			continue
-		}
-		wasDue := !c.at.Before(due)
-		if wasDue && !c.at.Before(recoveredAt) {
-			break
-		}
-		// A timer that has run its whole time still fires for a card that has left and is back (docs/reference/timers.md).
-		isBack := wasDue && c.known && fired.findsCardIn(rule)
-		left = rule.endedBy(&c.change) && !isBack
-		assert.False(h.t, left && !c.discarded, "%s has fired, although its card had left: %s", row.ID, asJSON(h.t, c.change))
-		active := rule.idle && c.Actor != "" && !c.passesGaps()
-		if next := c.at.Add(rule.delay); active && next.After(due) {
-			due = next
-		}
-	}
-	assert.False(h.t, left, "%s has fired, although its card had not returned", row.ID)
-	assert.False(h.t, fired.at.Before(due), "%s has fired at %s, but was due at %s", row.ID, fired.at, due)
 }
 
 // checkBoardWasLive requires that a timer has run its whole delay since triggerd last knew the board to be deleted.
 // An idle timer counts like any other here, because a board's return starts its timers from zero.
-func (h *history) checkBoardWasLive(rule timerRule, fired firing) {
+func (h *history) checkBoardWasLive(rule oracle.Timer, fired firing) {
 	h.t.Helper()
 	snapshots := h.known["work"]
 	for i, snapshot := range snapshots {
@@ -150,30 +168,26 @@ func (h *history) checkBoardWasLive(rule timerRule, fired firing) {
 			continue
 		}
 		require.Less(h.t, i+1, len(snapshots), "%s has acted on a deleted board", fired.row.ID)
-		due := snapshots[i+1].sentAt.Add(rule.delay)
+		due := snapshots[i+1].sentAt.Add(rule.Delay)
 		assert.False(h.t, fired.at.Before(due), "%s has acted at %s, but its board's return made it due at %s", fired.row.ID, fired.at, due)
 		h.happened.Store("timer after a return", true)
 	}
 }
 
-// commitDuring is a commit that follows the start of a timer.
-type commitDuring struct {
-	committed
-	// known is set if the change was applied before the timer fired, or discarded: an import had taken its place.
-	known, discarded bool
-}
-
-// changesDuring returns the commits that follow the start of a timer.
-func (h *history) changesDuring(fired firing) (during []commitDuring) {
+// traced returns a firing with what the log says about its timer.
+func (h *history) traced(name string, fired firing) oracle.Firing {
 	row := fired.row
+	rule := timerRules[name]
+	startedAt := row.Event.At
+	if activeAt := row.Event.Change.ActiveAt; rule.Idle && row.Event.Before == nil && !activeAt.IsZero() {
+		startedAt = activeAt // the card is new to triggerd
+	}
 	var atStart, atFiring change
-	applied := make(map[int64]bool)
 	for i := range fired.before {
 		e := &fired.before[i]
 		if e.CardID != row.CardID || !e.FromApplication() {
 			continue
 		}
-		applied[e.Change.Version] = true
 		atFiring = h.commitOf(e)
 		if e.Seq <= row.EventSeq {
 			atStart = atFiring
@@ -181,14 +195,10 @@ func (h *history) changesDuring(fired firing) (during []commitDuring) {
 	}
 	// The application's restore reuses versions, so the order is that of the commits.
 	ofCard := slices.DeleteFunc(slices.Clone(h.commits), func(c committed) bool { return c.Key != atFiring.Key })
-	position := func(of change) int {
-		return slices.IndexFunc(ofCard, func(c committed) bool { return c.Version == of.Version && !c.unsent })
+	countUpTo := func(last change) int {
+		return 1 + slices.IndexFunc(ofCard, func(c committed) bool { return c.Version == last.Version && !c.unsent })
 	}
-	for i := position(atStart) + 1; i < len(ofCard); i++ {
-		c := ofCard[i]
-		wasApplied := applied[c.Version] && !c.unsent
-		known := i <= position(atFiring)
-		during = append(during, commitDuring{committed: c, known: known, discarded: known && !wasApplied})
-	}
-	return during
+	return oracle.Firing{Timer: name, Key: atFiring.Key, At: fired.at, Trace: &oracle.Trace{
+		DueAt: startedAt.Add(rule.Delay), Started: countUpTo(atStart), Known: countUpTo(atFiring), FindsCard: fired.findsCardIn(rule),
+	}}
 }

@@ -1,13 +1,13 @@
 package postgresapp
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/archive"
+	"github.com/triggerd/triggerd/internal/testing/oracle"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/tier"
@@ -41,32 +43,22 @@ const (
 // either side. Its oracle knows only the application's commits and what has fired.
 type history struct {
 	*world
+	*oracle.History
 	team   testpg.Team
-	timers map[string]timerRule
 	random *rand.Rand
 	// hasSerializable makes the first writer use that isolation level.
 	hasSerializable bool
+	// pausesAtRestore is unset if triggerd's restore has --resume, so that timers run before the import.
+	pausesAtRestore bool
 	// file is that of the embedded store.
 	file   *boardmem.Store
-	path   string
 	starts int
-	// recoveries has the times at which an outage has ended.
-	recoveries []time.Time
 
+	// commitsMu guards the oracle's history and differing while the writers work.
 	commitsMu sync.Mutex
-	// commits has people's changes by card, in order.
-	commits map[string][]commit
 	// differing has the cards of which a restore has lost changes, and when the reader has repaired each: zero until its next commit.
-	differing map[string]time.Time
-
-	fired map[cardTimer]*firedTimer
-	// repeatable counts each card's moves whose launches a restore may send again.
-	repeatable  map[string]int
+	differing   map[string]time.Time
 	judgedUntil time.Time
-	// restedAt is when nothing was left to fire.
-	restedAt time.Time
-	// counts has what the oracle has checked, and the exceptions that it has granted.
-	counts map[string]int
 }
 
 // everyRun has what the histories must cover together.
@@ -86,15 +78,11 @@ func TestE11_RandomHistories(t *testing.T) {
 	for seed := first; seed < first+random.Longer[uint64](2); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			virtual(t, func(t *testing.T, w *world) {
-				h := &history{
-					world: w, random: rand.New(rand.NewPCG(seed, 1)), path: filepath.Join(t.TempDir(), "triggerd.db"),
-					commits: make(map[string][]commit), differing: make(map[string]time.Time),
-					fired: make(map[cardTimer]*firedTimer), counts: make(map[string]int),
-				}
+				h := &history{world: w, random: rand.New(rand.NewPCG(seed, 1)), pausesAtRestore: seed%2 == 0, differing: make(map[string]time.Time)}
 				h.play()
-				for _, what := range slices.Sorted(maps.Keys(h.counts)) {
-					t.Logf("%4d  %s", h.counts[what], what)
-					if h.counts[what] > 0 {
+				for _, what := range slices.Sorted(maps.Keys(h.Counts)) {
+					t.Logf("%4d  %s", h.Counts[what], what)
+					if h.Counts[what] > 0 {
 						happened.Store(what, true)
 					}
 				}
@@ -104,18 +92,19 @@ func TestE11_RandomHistories(t *testing.T) {
 }
 
 func (h *history) play() {
-	h.openStore()
+	h.openStore(h.newPath())
 	h.useStore(h.file)
-	h.restart()
+	h.start("replica-0")
 	h.team = h.provision(historyCards)
 	team := h.team
+	h.History = oracle.New(map[string]oracle.Timer{
+		"stale":  {HoldsIn: oracle.In(team.Todo), Delay: staleAfter, Idle: true},
+		"remind": {HoldsIn: oracle.In(team.Doing), Delay: remindAfter},
+		"finish": {HoldsIn: oracle.In(team.Review), Delay: finishAfter},
+	})
+	h.LookLasts = lookLasts
 	for _, key := range team.Cards {
-		h.commits[key] = []commit{{list: team.Todo}}
-	}
-	h.timers = map[string]timerRule{
-		"stale":  {list: team.Todo, delay: staleAfter, idle: true},
-		"remind": {list: team.Doing, delay: remindAfter},
-		"finish": {list: team.Review, delay: finishAfter},
+		h.Commits[key] = []oracle.Commit{{To: team.Todo}}
 	}
 	on := func(name, list, rest string) string {
 		return fmt.Sprintf(`{name: %s, on: {board: %q, to: %q}, max_per_minute: 0, %s}`, name, team.Board, list, rest)
@@ -144,8 +133,10 @@ func (h *history) play() {
 	h.check()
 }
 
-func (h *history) openStore() {
-	store, err := boardmem.Open(h.path)
+func (h *history) newPath() string { return filepath.Join(h.t.TempDir(), "triggerd.db") }
+
+func (h *history) openStore(path string) {
+	store, err := boardmem.Open(path)
 	require.NoError(h.t, err)
 	h.t.Cleanup(func() { _ = store.Close() })
 	h.file = store
@@ -155,7 +146,7 @@ func (h *history) openStore() {
 func (h *history) restart() {
 	h.starts++
 	h.start("replica-" + strconv.Itoa(h.starts))
-	h.recoveries = append(h.recoveries, time.Now())
+	h.Recoveries = append(h.Recoveries, time.Now())
 }
 
 // work lets all writers commit at the same moments, so that their transactions overlap. Some cards rest meanwhile.
@@ -236,9 +227,13 @@ func (h *history) write(ctx context.Context, tx pgx.Tx, r *rand.Rand, key string
 	}
 	h.commitsMu.Lock()
 	defer h.commitsMu.Unlock()
-	h.commits[key] = append(h.commits[key], commit{
-		at: time.Now(), list: to, isMove: from != to, isOwing: from != to && to == team.Review, excuse: h.excuseOf(key, isSerializable),
-	})
+	c := oracle.Commit{At: time.Now(), IsActivity: true, Excuse: h.excuseOf(key, isSerializable)}
+	if from != to {
+		c.From = from
+		c.To = to
+		c.OwesLaunch = to == team.Review
+	}
+	h.Commits[key] = append(h.Commits[key], c)
 	return err
 }
 
@@ -263,7 +258,7 @@ func (h *history) cutPostgres() {
 	time.Sleep(staleAfter)
 	h.work()
 	restore()
-	h.recoveries = append(h.recoveries, time.Now())
+	h.Recoveries = append(h.Recoveries, time.Now())
 }
 
 // mergeMoves lets one writer use SERIALIZABLE, whose changes the schema compares late.
@@ -287,8 +282,8 @@ func (h *history) stopAndJudge() {
 func (h *history) restoreApplication() {
 	dump := h.db.Dump(h.t)
 	dumpedAt := time.Now()
-	dumped := make(map[string][]commit)
-	for key, commits := range h.commits {
+	dumped := make(map[string][]oracle.Commit)
+	for key, commits := range h.Commits {
 		dumped[key] = slices.Clone(commits)
 	}
 	time.Sleep(time.Second)
@@ -297,57 +292,60 @@ func (h *history) restoreApplication() {
 	h.stopAndJudge()
 
 	h.restorePostgres(dump)
-	h.noteRestore(dumpedAt)
-	h.commits = dumped
+	h.noteRestore(dumpedAt, nil)
+	h.Commits = dumped
 	h.restart()
-	h.repair()
+	h.repair(false)
 }
 
-// restoreTriggerd goes back to a copy of the data file. Unlike `triggerd restore`, that pauses nothing.
+// restoreTriggerd does what `triggerd backup` and `triggerd restore` do.
 func (h *history) restoreTriggerd() {
 	h.work()
 	h.Stop()
 	// Later commits may be in PostgreSQL still, or their launches may be unsent.
 	settledAt := time.Now().Add(-collectedAfter)
 	unsettled := make(map[string]int)
-	for key, commits := range h.commits {
+	for key, commits := range h.Commits {
 		for _, c := range commits {
-			if c.isOwing && c.at.After(settledAt) {
+			if c.OwesLaunch && c.At.After(settledAt) {
 				unsettled[key]++
 			}
 		}
 	}
-	require.NoError(h.t, h.file.Close())
-	backup, err := os.ReadFile(h.path)
-	require.NoError(h.t, err)
-	h.openStore()
+	var backup bytes.Buffer
+	require.NoError(h.t, archive.Write(h.t.Context(), &backup, h.file))
 	h.restart()
 	h.work()
 	h.stopAndJudge()
 
-	require.NoError(h.t, h.file.Close())
-	require.NoError(h.t, os.WriteFile(h.path, backup, 0o600))
-	h.noteRestore(settledAt)
-	h.repeatable = unsettled
-	h.openStore()
+	path := h.newPath()
+	restore := &archive.Restore{Archive: bytes.NewReader(backup.Bytes()), Progress: func(string, []byte) error { return nil }, Resume: !h.pausesAtRestore}
+	require.NoError(h.t, boardmem.Load(h.t.Context(), path, restore.Documents, restore.Finish))
+	h.noteRestore(settledAt, unsettled)
+	h.openStore(path)
 	h.restart()
-	h.repair()
+	h.repair(h.pausesAtRestore)
 }
 
 // repair lets timers come due beside cards that differ, and then does what `triggerd postgres import` does.
-func (h *history) repair() {
+func (h *history) repair(isPaused bool) {
 	time.Sleep(time.Minute)
-	h.judge()
+	if !isPaused {
+		h.judge()
+	}
 	h.work()
 	path := "POST /v1/tenants/" + h.team.ID + "/postgres/"
 	h.call(path+"import", "")
 	h.awaitReader(h.team)
 	h.call(path+"prune", "")
+	if isPaused {
+		assert.Empty(h.t, h.takeFirings(), "something has fired during the restore's pause")
+		h.Recoveries = append(h.Recoveries, time.Now())
+		h.call("DELETE /v1/pause", "")
+	}
 	h.check()
 	clear(h.differing)
-	for _, fired := range h.fired {
-		fired.mayRepeat = false
-	}
+	h.Repaired()
 }
 
 // check lets everything come to rest, and requires all that must hold then.
@@ -355,7 +353,6 @@ func (h *history) check() {
 	time.Sleep(2 * time.Minute)
 	h.awaitReader(h.team)
 	h.judge()
-	h.restedAt = time.Now()
 	h.checkQuietCards()
 	h.checkCopies()
 	assert.Empty(h.t, h.problems("/v1"))

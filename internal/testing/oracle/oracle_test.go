@@ -1,0 +1,121 @@
+package oracle
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+const key = "T-1"
+
+func at(second int) time.Time { return time.Date(2027, 1, 1, 0, 0, second, 0, time.UTC) }
+
+func move(second int, to string) Commit { return Commit{At: at(second), To: to, IsActivity: true} }
+
+func comment(second int) Commit { return move(second, "") }
+
+func excused(c Commit, excuse Exception) Commit {
+	c.Excuse = excuse
+	return c
+}
+
+// historyOf has a card that enters todo at second 0. Both timers take ten seconds.
+func historyOf(commits ...Commit) *History {
+	h := New(map[string]Timer{
+		"idle": {Delay: 10 * time.Second, Idle: true, HoldsIn: In("todo")},
+		"for":  {Delay: 10 * time.Second, HoldsIn: In("todo")},
+	})
+	h.LookLasts = 15 * time.Second
+	h.Commits[key] = append([]Commit{move(0, "todo")}, commits...)
+	return h
+}
+
+func TestAFiringIsJudgedAlikeWithAndWithoutATrace(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		timer              string
+		commits            []Commit
+		recovered, firesAt int
+		fault              string
+	}{
+		"on time":                    {timer: "for", commits: []Commit{comment(5)}, firesAt: 10},
+		"early":                      {timer: "for", firesAt: 9, fault: "was due"},
+		"active":                     {timer: "idle", commits: []Commit{comment(5)}, firesAt: 10, fault: "was due"},
+		"quiet again":                {timer: "idle", commits: []Commit{comment(5)}, firesAt: 15},
+		"left":                       {timer: "for", commits: []Commit{move(5, "done")}, firesAt: 10, fault: "had left"},
+		"deleted":                    {timer: "for", commits: []Commit{move(5, Elsewhere)}, firesAt: 10, fault: "had left"},
+		"left after the look":        {timer: "for", commits: []Commit{move(11, "done")}, firesAt: 12},
+		"left long before":           {timer: "for", commits: []Commit{move(11, "done")}, firesAt: 30, fault: "had left"},
+		"left during an outage":      {timer: "for", commits: []Commit{move(11, "done")}, recovered: 12, firesAt: 13, fault: "had left"},
+		"active during an outage":    {timer: "idle", commits: []Commit{comment(11)}, recovered: 12, firesAt: 13, fault: "was due"},
+		"back after its whole delay": {timer: "for", commits: []Commit{move(11, "done"), move(12, "todo")}, recovered: 13, firesAt: 14},
+		"back too soon":              {timer: "for", commits: []Commit{move(5, "done"), move(6, "todo")}, firesAt: 14, fault: "although"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			isBack := len(c.commits) == 2
+			for _, trace := range []*Trace{nil, {DueAt: at(10), Started: 1, Known: 1 + len(c.commits), FindsCard: isBack}} {
+				h := historyOf(c.commits...)
+				h.Recoveries = []time.Time{at(c.recovered)}
+				err := h.JudgeFiring(Firing{Timer: c.timer, Key: key, At: at(c.firesAt), Trace: trace})
+				if c.fault == "" {
+					require.NoError(t, err)
+				} else {
+					require.ErrorContains(t, err, c.fault)
+				}
+			}
+		})
+	}
+}
+
+func TestATimerCountsFromTheImportThatDiscardsItsCardsLeaving(t *testing.T) {
+	t.Parallel()
+	h := historyOf(Commit{At: at(2), To: "done", IsUnapplied: true}, Commit{At: at(4), To: "todo", IsImport: true})
+	trace := &Trace{DueAt: at(10), Started: 1, Known: 3, FindsCard: true}
+	require.ErrorContains(t, h.JudgeFiring(Firing{Timer: "for", Key: key, At: at(13), Trace: trace}), "was due")
+	require.NoError(t, h.JudgeFiring(Firing{Timer: "for", Key: key, At: at(14), Trace: trace}))
+}
+
+func TestARestoreLetsATimerRepeatOnce(t *testing.T) {
+	t.Parallel()
+	h := historyOf()
+	f := Firing{Timer: "for", Key: key, At: at(10)}
+	require.ErrorContains(t, h.JudgeRest(at(10), "for"), "has not fired")
+	require.NoError(t, h.JudgeFiring(f))
+	require.NoError(t, h.JudgeRest(at(10), "for"))
+	require.ErrorContains(t, h.JudgeFiring(f), "fired already")
+	h.Restored(nil)
+	require.NoError(t, h.JudgeFiring(f))
+	require.ErrorContains(t, h.JudgeFiring(f), "fired already")
+	h.Restored(nil)
+	h.Repaired()
+	require.ErrorContains(t, h.JudgeFiring(f), "fired already")
+	require.Equal(t, 1, h.Counts["restore: timers that fired again"])
+}
+
+func TestOnlyALateComparisonExcusesAnEarlyIdleTimer(t *testing.T) {
+	t.Parallel()
+	f := Firing{Timer: "idle", Key: key, At: at(10)}
+	require.Error(t, historyOf(excused(comment(5), LostByRestore)).JudgeFiring(f))
+	h := historyOf(excused(comment(5), LateComparison))
+	require.NoError(t, h.JudgeFiring(f))
+	require.Equal(t, 1, h.Counts["late comparison: early timers"])
+}
+
+func TestEachMoveOwesOneLaunch(t *testing.T) {
+	t.Parallel()
+	owing := Commit{At: at(1), To: "review", OwesLaunch: true}
+	judge := func(launches, repeatable int) error {
+		h := historyOf(owing, owing, excused(owing, LateComparison))
+		h.Restored(map[string]int{key: repeatable})
+		return h.JudgeMoves(map[string]int{key: launches})
+	}
+	require.ErrorContains(t, judge(1, 0), "has not fired")
+	require.NoError(t, judge(2, 0))
+	require.NoError(t, judge(3, 0))
+	require.ErrorContains(t, judge(4, 0), "twice")
+	require.NoError(t, judge(4, 1))
+	require.ErrorContains(t, judge(5, 1), "twice")
+	require.ErrorContains(t, historyOf().JudgeMoves(map[string]int{"other": 1}), "has no commit")
+}

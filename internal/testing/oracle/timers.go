@@ -1,0 +1,179 @@
+package oracle
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Firing is an action or a launch of a timer.
+type Firing struct {
+	Timer, Key string
+	At         time.Time
+	// Trace is needed if rules or operators start the timer too. Without it, one of the card's commits must have started
+	// the timer, and no other firing.
+	Trace *Trace
+}
+
+// Trace is what triggerd's log says about a firing.
+type Trace struct {
+	// DueAt is the timer's first deadline.
+	DueAt time.Time
+	// Started counts the card's commits that triggerd had applied or discarded at the timer's start, and Known at the firing.
+	Started, Known int
+	// FindsCard is set if triggerd's card was in the timer's state at the firing.
+	FindsCard bool
+}
+
+// cardTimer names one card's timer.
+type cardTimer struct{ timer, key string }
+
+// firedTimer has what the oracle remembers of a cardTimer.
+type firedTimer struct {
+	last time.Time
+	// deadlines has those for which it has fired.
+	deadlines []time.Time
+	mayRepeat bool
+}
+
+func (h *History) firedTimer(timer, key string) *firedTimer {
+	name := cardTimer{timer, key}
+	if h.fired[name] == nil {
+		h.fired[name] = new(firedTimer)
+	}
+	return h.fired[name]
+}
+
+// JudgeFiring requires that a timer has not fired for a card that had left its state, or was active, before the timer was
+// due, or before the timer must have looked at the application's database.
+func (h *History) JudgeFiring(f Firing) error {
+	h.Counts[f.Timer]++
+	h.firedTimer(f.Timer, f.Key).last = f.At
+	var err error
+	if f.Trace != nil {
+		_, err = h.follow(f, f.Trace.Started, f.Trace.DueAt)
+	} else {
+		err = h.findStart(f)
+	}
+	if err != nil {
+		return fmt.Errorf("%s has fired at %s for the card %s, although %w: %v", f.Timer, f.At.Format("15:04:05.000"), f.Key, err, h.Commits[f.Key])
+	}
+	return nil
+}
+
+// lookFrom returns the earliest time at which a timer can have looked at the application's database for the last time.
+func (h *History) lookFrom(firedAt time.Time) (from time.Time) {
+	if h.LookLasts > 0 {
+		from = firedAt.Add(-h.LookLasts)
+	}
+	for _, at := range h.Recoveries {
+		if at.After(from) && !at.After(firedAt) {
+			from = at
+		}
+	}
+	return from
+}
+
+// follow plays the commits from an index against a timer that was due at a time. It returns the timer's last deadline.
+func (h *History) follow(f Firing, next int, due time.Time) (time.Time, error) {
+	timer := h.timers[f.Timer]
+	commits := h.Commits[f.Key]
+	lookFrom := h.lookFrom(f.At)
+	left := false // by a commit that an import has discarded
+	for i := next; i < len(commits); i++ {
+		c := commits[i]
+		isDiscarded := f.Trace != nil && i < f.Trace.Known && c.IsUnapplied
+		if left && c.IsImport && !isDiscarded {
+			left = timer.endedBy(c)
+			due = cmp.Or(c.ActiveAt, c.At).Add(timer.Delay)
+		}
+		if left {
+			continue
+		}
+		wasDue := !c.At.Before(due)
+		if wasDue && !c.At.Before(lookFrom) {
+			break
+		}
+		// A timer that has run its whole time still fires for a card that has left and is back (docs/reference/timers.md).
+		isBack := wasDue && h.isBackAfter(f, i)
+		left = timer.endedBy(c) && !isBack
+		if left && !isDiscarded {
+			return due, fmt.Errorf("the card had left with %v", c)
+		}
+		if later := c.At.Add(timer.Delay); timer.postponedBy(c) && later.After(due) {
+			due = later
+		}
+	}
+	if left {
+		return due, errors.New("the card had not returned")
+	}
+	if f.At.Before(due) {
+		return due, fmt.Errorf("it was due at %s", due.Format("15:04:05.000"))
+	}
+	return due, nil
+}
+
+// isBackAfter reports whether a firing has found its card in the timer's state again after the commit with an index.
+func (h *History) isBackAfter(f Firing, index int) bool {
+	if f.Trace != nil {
+		return index < f.Trace.Known && f.Trace.FindsCard
+	}
+	// findStart has seen that the card is there. An idle timer's return is activity, and no timer outlasts a rest.
+	return !h.timers[f.Timer].Idle && h.Commits[f.Key][index].At.After(h.restedAt)
+}
+
+// findStart requires a period of its own for a firing without a trace. No exception lets a timer act on a card that was
+// not in its state at any moment when the timer can have looked.
+func (h *History) findStart(f Firing) error {
+	timer := h.timers[f.Timer]
+	lookFrom := h.lookFrom(f.At)
+	periods := slices.DeleteFunc(timer.periods(h.Commits[f.Key]), func(p period) bool { return p.from.After(f.At) })
+	if !slices.ContainsFunc(periods, func(p period) bool { return p.lastsUntil(lookFrom) }) {
+		return errors.New("the card had left")
+	}
+	fired := h.firedTimer(f.Timer, f.Key)
+	var isRepeat bool
+	var early error
+	for _, p := range periods {
+		due, err := h.follow(f, p.first+1, p.from.Add(timer.Delay))
+		switch {
+		case err != nil:
+			early = err
+		case slices.ContainsFunc(fired.deadlines, due.Equal):
+			isRepeat = true
+		default:
+			fired.deadlines = append(fired.deadlines, due)
+			return nil
+		}
+	}
+	missed := h.missedBefore(f)
+	switch {
+	case isRepeat && fired.mayRepeat:
+		fired.mayRepeat = false
+		h.Counts["restore: timers that fired again"]++
+	case missed != "":
+		h.Counts[string(missed)+": early timers"]++
+	case isRepeat:
+		return errors.New("it had fired already")
+	default:
+		return early
+	}
+	return nil
+}
+
+// missedBefore returns the excuse of a commit that would have restarted a timer. A restore excuses no idle timer, because
+// each commit sets the card's active_at, and an import carries that.
+func (h *History) missedBefore(f Firing) Exception {
+	timer := h.timers[f.Timer]
+	for _, c := range h.Commits[f.Key] {
+		isWithin := !c.At.After(f.At) && f.At.Sub(c.At) <= timer.Delay+h.LookLasts
+		restarts := c.To != "" || timer.postponedBy(c)
+		isExcused := c.Excuse == LateComparison || (c.Excuse == LostByRestore && !timer.Idle)
+		if isWithin && restarts && isExcused {
+			return c.Excuse
+		}
+	}
+	return ""
+}
