@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/duedate"
@@ -51,6 +52,8 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 			steps = slices.Insert(steps, 0, SetsLock(values[0]))
 		case f.Text == &a.Comment:
 			add(f.Does, quote(a.Comment))
+		case f.List == &a.RemoveLabels && len(values) == 1 && phrasebook.Expand(values[0], "") == phrasebook.UngroupedLabels:
+			steps = append(steps, "remove all labels")
 		case f.Sets == history.Label && values[0] == display.DeletedLabel: // which has its own noun
 			verb, _, _ := strings.Cut(f.Does, " ")
 			add(verb, values...)
@@ -104,6 +107,9 @@ func Named(a *trigger.CardAction, names display.Names) *trigger.CardAction {
 func setsDue(text string) string {
 	if date, err := duedate.Parse(text); err == nil && date == "" {
 		return "remove the due date"
+	}
+	if days, ok := phrasebook.ReadPostponed(text); ok {
+		return "postpone the due date by " + Plural(days, "day")
 	}
 	span := duedate.Span(text)
 	if _, err := duration.Parse(span); err == nil {

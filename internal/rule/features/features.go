@@ -53,6 +53,9 @@ var trackerPhrases = []phrasebook.ID{
 
 // HasPhrase reports whether cards can differ in what a phrase tests.
 func (s Set) HasPhrase(p *phrasebook.Phrase) bool {
+	if p.ID == phrasebook.LabelPrefix { // it tests a label's id, and people read its name
+		return !s.DeclaredBoards
+	}
 	return s.Connection || (p.Topic != phrasebook.OwnPullTopic && !slices.Contains(trackerPhrases, p.ID))
 }
 

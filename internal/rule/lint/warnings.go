@@ -74,6 +74,8 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	warnOfLabelPatterns(&w, s)
 	warnOfAddedLabels(&w, s)
 	warnOfTimes(&w, s)
+	warnOfDues(&w, s)
+	r.warnOfLabelTexts(&w, s)
 	warnOfRecurringLinks(&w, s)
 	r.warnOfTexts(&w, s)
 	warnOfJoinedMentions(&w, s)

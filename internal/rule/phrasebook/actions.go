@@ -68,8 +68,27 @@ func placeholders(zone string) map[string]string {
 
 		"‹card›": "card.display_name", "‹board›": "card.board_title", "‹name of who did it›": "actor.display_name",
 		"‹label names›": `card.label_names.join(", ")`, "‹assignee names›": `card.assignee_names.join(", ")`,
+		"‹author’s name›": "card.author_name", "‹all ungrouped labels›": "card.ungrouped_labels",
 	}
 }
+
+// UngroupedLabels is the entry of do.remove_labels that says "remove all labels".
+const UngroupedLabels = "${card.ungrouped_labels}"
+
+// SparingGroups returns a typed list whose placeholder for all labels leaves out those in groups.
+func SparingGroups(typed string) string {
+	return strings.ReplaceAll(typed, "‹all labels›", "‹all ungrouped labels›")
+}
+
+// forPeople replaces the placeholders that yield an application's ids. A mention in Slack's notation needs the id.
+var forPeople = strings.NewReplacer(
+	"<@‹author›", "<@‹author›", "<@‹who did it›", "<@‹who did it›",
+	"‹author›", "‹author’s name›", "‹who did it›", "‹name of who did it›", "‹card name›", "‹card›", "‹column›", "‹column name›",
+	"‹labels›", "‹label names›", "‹assignees›", "‹assignee names›",
+)
+
+// ForPeople returns a typed text whose placeholders yield display names.
+func ForPeople(typed string) string { return forPeople.Replace(typed) }
 
 // Shorten returns a text with placeholders for its common expressions: "Look at ‹title›". zone is the trigger's.
 func Shorten(text, zone string) string {

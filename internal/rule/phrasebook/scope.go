@@ -25,6 +25,7 @@ const (
 	removesLabels
 	addsPeople
 	removesPeople
+	edit
 
 	// Everything allows each phrase.
 	Everything = ^Scope(0)
@@ -69,6 +70,7 @@ func ScopeAs(t ruletype.Type, s *trigger.SubscriptionSpec) Scope {
 		}
 	}
 	grant(body, every(func(k tracker.Kind) bool { return k == tracker.KindCreated || k == tracker.KindEdited }))
+	grant(edit, every(func(k tracker.Kind) bool { return k == tracker.KindEdited }))
 	grant(files, every(func(k tracker.Kind) bool { return k == tracker.KindPushed }))
 	grant(comment, some(tracker.KindCommented))
 	grant(actor, every(func(k tracker.Kind) bool { return trigger.SourceOf(k) == trigger.SourceBoard }))

@@ -26,6 +26,7 @@ const (
 	DueWithin    ID = "due-within"
 	DueIn        ID = "due-in"
 	AnyDue       ID = "any-due"
+	DueChanged   ID = "due-changed"
 	Older        ID = "older"
 	Finished     ID = "finished"
 	OpenPull     ID = "open-pull"
@@ -185,6 +186,11 @@ var table = []Phrase{
 	{
 		ID: AnyDue, Topic: "dates", ListedNot: true, needs: card, source: `has(card.due)`,
 		Clause: Words{"it has a due date", "it has no due date"}, Attribute: Words{"with a due date", "without a due date"},
+	},
+	{
+		ID: DueChanged, Topic: "dates", Listed: true, needs: edit, source: `card.due != event.before.due`, negation: `card.due == event.before.due`,
+		simpler: `event.before.due != card.due`,
+		Clause:  Words{"its due date changes", "its due date stays the same"}, Attribute: Words{"with a changed due date", "with an unchanged due date"},
 	},
 	{
 		ID: Older, Topic: "dates", Takes: Days, Listed: true, needs: clock, source: `card.created_at < event.at - duration(HOURS)`,

@@ -122,5 +122,10 @@ func (r *Rule) dueZone() Phrase {
 	if r.Type.Scheduled() || !r.Clauses.Has(rule.Zone) {
 		return nil
 	}
+	if do := r.spec.Do; do != nil && do.Create == nil {
+		if _, postpones := phrasebook.ReadPostponed(do.Due); postpones { // it counts from the card's date
+			return nil
+		}
+	}
 	return plain("; due dates follow the time in " + zoneName(r.spec.On.Zone))
 }

@@ -19,6 +19,6 @@ func TestAuditShowsATriggersOldValues(t *testing.T) {
 		{Kind: "subscription", Name: "paused", Before: after, After: after},
 	}})
 	require.Equal(t, []string{
-		"ship (What the bot receives: changed; Move to: review → doing; Has the label: a, b → a; Title: none → Ship it)", "created", "paused",
+		"ship (What it sends: changed; Move to: review → doing; Has the label: a, b → a; Title: none → Ship it)", "created", "paused",
 	}, row.Of)
 }

@@ -19,7 +19,10 @@ import (
 
 // This file creates the bot for an address that was typed into a trigger's sentence, or into a template.
 
-// botAt returns a bot for an address, with a name that is free.
+// botNameMax leaves room for the members' prefix and a number.
+const botNameMax = 50
+
+// botAt returns a bot for an address, with a name that is free. That is made of the form's, if the visitor gave one.
 func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api.Bot, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
@@ -36,7 +39,11 @@ func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api
 	} else {
 		name = siteName(u.Hostname())
 		bot.URL = address
+		bot.Names = true
 		bot.Replay = trigger.ReplayUnsafe // nothing says that the receiver detects a repeat
+	}
+	if typed := tracker.NameFor(c.PostForm.Get(editor.AddressNameField)); typed != "" && typed != "new" {
+		name = strings.TrimRight(typed[:min(len(typed), botNameMax)], "-")
 	}
 	name = c.ownName(name)
 	bot.Name = name
@@ -48,10 +55,9 @@ func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api
 
 // siteName returns a name for the service at a host: zapier for hooks.zapier.com.
 func siteName(host string) string {
-	const longest = 50
 	labels := strings.Split(host, ".")
 	name := tracker.NameFor(labels[max(0, len(labels)-2)])
-	isUsable := len(name) > 2 && len(name) < longest && name != "new" && strings.ContainsAny(name, "abcdefghijklmnopqrstuvwxyz")
+	isUsable := len(name) > 2 && len(name) < botNameMax && name != "new" && strings.ContainsAny(name, "abcdefghijklmnopqrstuvwxyz")
 	if !isUsable {
 		return "webhook"
 	}

@@ -60,9 +60,11 @@ func (c *call) directory(boards []api.Board, list string) (editor.Directory, err
 		return cached, nil
 	}
 	complete := len(declared) == len(boards)
-	var options []editor.Option
+	var lists []editor.BoardList
+	total := 0
+	titles := (&editor.Vocabulary{Boards: declared}).BoardOptions()
 	for i := range declared {
-		if len(options) >= directoryEntriesMax {
+		if total >= directoryEntriesMax {
 			complete = false
 			break
 		}
@@ -71,11 +73,14 @@ func (c *call) directory(boards []api.Board, list string) (editor.Directory, err
 			return editor.Directory{}, err
 		}
 		complete = complete && len(entries) > 0
+		ofBoard := editor.BoardList{Board: declared[i].Name, Title: titles[i].Text}
 		for _, e := range entries {
-			options = append(options, editor.Option{Value: e.ID, Text: entryName(e)})
+			ofBoard.Entries = append(ofBoard.Entries, editor.Option{Value: e.ID, Text: entryName(e)})
 		}
+		lists = append(lists, ofBoard)
+		total += len(entries)
 	}
-	directory := editor.Directory{Picker: editor.NewPicker(options), Complete: complete}
+	directory := editor.NewDirectory(lists, complete)
 	c.directories.Put(key, directory, pickersMax)
 	return directory, nil
 }

@@ -32,6 +32,9 @@ const (
 	eventLabeled = "labeled"
 )
 
+// shortcuts are the entries of the menu "What happens" that also add a line, which stays.
+var shortcuts = []string{"undescribed", "due-changed", "overdue"}
+
 // editorPage is the trigger editor in a browser. It knows only the page's HTML.
 type editorPage struct {
 	t    *testing.T
@@ -41,6 +44,8 @@ type editorPage struct {
 	form *html.Node
 	// did has the steps so far, for the message of a failure.
 	did []string
+	// name is sent by a member's page, which has no input for it, so that a test can find the trigger.
+	name string
 }
 
 func (v *visitor) edit(t *testing.T, path string) *editorPage {
@@ -101,7 +106,7 @@ func (e *editorPage) controls() (found []*html.Node) {
 func (e *editorPage) shown() url.Values {
 	values := url.Values{}
 	for pair := range slices.Chunk(formValues(e.form), 2) {
-		if pair[1] != "" && !slices.Contains([]string{"base", "etag", "as", "name", "template"}, pair[0]) {
+		if pair[1] != "" && !slices.Contains([]string{"base", "etag", "as", "name", "template", "answered_on"}, pair[0]) {
 			values.Add(pair[0], pair[1])
 		}
 	}
@@ -152,6 +157,9 @@ func (e *editorPage) enter(n *html.Node, value string) {
 
 func (e *editorPage) send(suffix string, more ...string) seen {
 	action, _ := attrOf(e.form, "action")
+	if e.name != "" {
+		more = append(more, "name", e.name)
+	}
 	return e.v.post(e.t, action+suffix, append(formValues(e.form), more...)...)
 }
 
@@ -164,6 +172,10 @@ func (e *editorPage) preview(more ...string) {
 func (e *editorPage) set(pairs ...string) *editorPage {
 	e.t.Helper()
 	for pair := range slices.Chunk(pairs, 2) {
+		if pair[0] == "name" && len(e.all("name", "name")) == 0 {
+			e.name = pair[1]
+			continue
+		}
 		require.NotEmpty(e.t, e.all("name", pair[0]), "no %s after %q", pair[0], e.did)
 		e.enter(e.all("name", pair[0])[0], pair[1])
 		e.preview()
@@ -185,7 +197,7 @@ func (e *editorPage) save() bool {
 var typedInto = map[string][]string{
 	"on.command": {"/go"}, "on.kinds": {"ci.failed", "a.b, c.d"}, "on.actors": {"mona", "mona, bot:coder"}, "on.schedule": {"*/10 * * * *"},
 	"on.zone": {"Asia/Tokyo"}, "time": {"07:30"}, "minute": {"15"}, "for": {"2h"}, "idle": {"5d"}, "due": {"3d"}, "when": {`card.title != "a"`},
-	"max_per_card": {"0", "7"}, "max_per_minute": {"30"}, "rank": {"2"}, "rounds": {"4"}, "column": {"‹column›"}, "days": {"2"},
+	"max_per_card": {"0", "7"}, "max_per_minute": {"30"}, "rank": {"2"}, "rounds": {"4"}, "column": {"‹column›"}, "days": {"2"}, "postpone": {"3 days"},
 	"comment": {"One\ntwo"}, "body": {"Text"}, "value": {"\nFix it\n"},
 }
 
@@ -214,7 +226,7 @@ func (e *editorPage) changeAny(r *rand.Rand, mayAdd bool) {
 
 // complete fills in the blanks of a step or an event that was just chosen.
 func (e *editorPage) complete() {
-	blanks := []string{"idle", "5d", "do.due", "3d", "do.comment", "c", "do.add_labels", "a", "do.remove_labels", "r", "do.assign", "a", "do.unassign", "u", "do.create.title", "T", "do.turns", "a, b"}
+	blanks := []string{"idle", "5d", "do.due", "3d", "do.comment", "c", "do.add_labels", "a", "do.remove_labels", "r", "do.assign", "a", "do.unassign", "u", "do.create.title", "T", "do.turns", "a, b", "do.postpone", "2 days"}
 	for i := range 10 {
 		blanks = append(blanks, fmt.Sprint("phrase.", i, ".text"), "Word", fmt.Sprint("phrase.", i, ".days"), "3")
 	}
@@ -233,7 +245,7 @@ func (e *editorPage) lookThroughMenu(r *rand.Rand) {
 		return
 	}
 	for range 2 {
-		others := slices.DeleteFunc(choices(e.all("name", name)[0]), func(value string) bool { return value == "" })
+		others := slices.DeleteFunc(choices(e.all("name", name)[0]), func(value string) bool { return value == "" || slices.Contains(shortcuts, value) })
 		e.set(name, others[r.IntN(len(others))])
 	}
 	e.set(name, was)
@@ -322,7 +334,8 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 		e.changeAny(r, false)
 		displayed = ""
 	}
-	if strings.HasPrefix(e.did[len(e.did)-1], "people_only") { // the checkbox stands for a line of the sentence
+	// The checkbox stands for a line of the sentence, and "someone" checks it.
+	if last := e.did[len(e.did)-1]; strings.HasPrefix(last, "people_only") || last == "event=commented" {
 		e.preview()
 	}
 	shown := e.shown()

@@ -15,11 +15,13 @@ import (
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // templatePage is a template with the tenant's values, and the questions for those that triggerd can't know.
@@ -47,36 +49,68 @@ type templatePage struct {
 
 	words *editor.Vocabulary
 	form  url.Values
+	// typing has the questions whose answers end in the part of a name.
+	typing []string
 	// hooks are the board's connections.
 	hooks []api.Hook
 }
 
 // Sentence says what one of the triggers does.
 func (d *templatePage) Sentence(s *apply.Subscription) template.HTML {
-	spec := s.SubscriptionSpec
-	if d.Lacking != nil {
-		spec.BotID = "a new " + d.Lacking.Noun
+	if i := slices.IndexFunc(d.Questions, func(q editor.Control) bool { return q.Options != nil && q.Value == "" }); i >= 0 {
+		return template.HTML(template.HTMLEscapeString("Choose “" + d.Questions[i].Label + "” first.")) //nolint:gosec // it is escaped
 	}
+	spec := s.SubscriptionSpec
 	words := *d.words
+	if d.Lacking != nil { // the sentence is that of a members' bot with the default name
+		var bot api.Bot
+		bot.ByMember = true
+		bot.Name = "webhook"
+		if d.Lacking.IsChannel() {
+			bot.Name = "slack"
+			bot.Kind = trigger.BotSlack
+		}
+		spec.BotID = bot.Name
+		words.Bots = []api.Bot{bot}
+		words.ByMember = true
+	}
 	if words.Names != nil {
-		words.Names = unchosenLabels{words.Names}
+		words.Names = unchosen{words.Names}
 	}
 	return styled(words.Rule(&spec).Sentence()).html()
 }
 
-// unchosenLabels leaves a gap for a template's example label that the board lacks, which would read as deleted.
-type unchosenLabels struct{ tracker.NameSource }
+// unchosen leaves a gap for a template's example label or person that the board lacks, which would read as deleted.
+type unchosen struct{ tracker.NameSource }
+
+const unchosenGap = "…"
 
 // LabelName implements tracker.NameSource.
-func (n unchosenLabels) LabelName(boardID, id string) (string, bool) {
+func (n unchosen) LabelName(boardID, id string) (string, bool) {
 	if name, ok := n.NameSource.LabelName(boardID, id); ok {
 		return name, true
 	}
-	return "…", true
+	return unchosenGap, true
 }
 
-// TitleOf returns the title of one of the tenant's triggers, if it has one.
-func (d *templatePage) TitleOf(name string) string { return d.words.TitleOf(name) }
+// PersonName implements tracker.NameSource.
+func (n unchosen) PersonName(boardID, id string) (string, bool) {
+	if name, ok := n.NameSource.PersonName(boardID, id); ok {
+		return name, true
+	}
+	return unchosenGap, true
+}
+
+// ShownQuestions returns the questions without the errors of answers that are empty, or that the visitor is still typing.
+func (d *templatePage) ShownQuestions() []editor.Control {
+	shown := slices.Clone(d.Questions)
+	for i, q := range shown {
+		if q.Value == "" || (d.form.Has("live") && slices.Contains(d.typing, q.Name)) {
+			shown[i].Wrong = ""
+		}
+	}
+	return shown
+}
 
 // ask adds a question, whose value is its default, and returns its answer so far.
 func (d *templatePage) ask(question editor.Control) string {
@@ -100,6 +134,9 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	board := c.currentBoard(d.words.Boards)
 	_ = c.ParseForm() // an answer that can't be read is asked for again
 	d.form = c.Form
+	if named := d.form.Get("board"); c.Method == http.MethodPost && named != "" && named != board.Name {
+		return nil, &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "the board no longer exists: choose the template again"}
+	}
 	d.Board = board.Name
 	d.Declared = board.Declared
 	if d.AsksBoard() {
@@ -162,6 +199,9 @@ func (d *templatePage) answerByName(ask gallery.Ask, list string) string {
 		id, found := directory.ID(entry)
 		if !found {
 			d.Questions[len(d.Questions)-1].Wrong = directory.Why(editor.Nouns[list], entry)
+			if directory.Suggests(entry) {
+				d.typing = append(d.typing, question.Name)
+			}
 			return ""
 		}
 		entries[i] = id
@@ -190,6 +230,9 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 				certain = append(certain, c.ID)
 			}
 		}
+		if d.form.Has(question.Name) {
+			return d.askColumnAgain(question)
+		}
 		if len(certain) == 1 {
 			return certain[0]
 		}
@@ -202,6 +245,21 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 	return answer
 }
 
+// askColumnAgain adds a question whose answer may be for another board, or may have been deleted since. The column of
+// that name replaces it. Without one, the question has no answer.
+func (d *templatePage) askColumnAgain(question editor.Control) string {
+	question.Value = d.form.Get(question.Name)
+	if answeredOn := d.form.Get("answered_on"); answeredOn != "" && answeredOn != d.Board {
+		question.Value = d.words.Namesake(answeredOn, d.Board, question.Value)
+	}
+	if !editor.Offers(question.Options, question.Value) {
+		question.Value = ""
+		question.Options = append([]editor.Option{{Text: "which column?"}}, question.Options...)
+	}
+	d.Questions = append(d.Questions, question)
+	return question.Value
+}
+
 func (d *templatePage) chooseBot(use *editor.BotUse) {
 	switch names := d.words.BotsFor(use); {
 	case len(names) == 0:
@@ -211,7 +269,7 @@ func (d *templatePage) chooseBot(use *editor.BotUse) {
 	default:
 		question := menuOf("bot", "Which "+use.Noun, names)
 		for i, name := range names {
-			question.Options[i].Text = d.words.Unprefixed(name)
+			question.Options[i].Text = d.words.Called.Bot(name)
 		}
 		question.Options = append(question.Options, editor.Option{Value: use.Placeholder(), Text: "another " + use.Noun})
 		d.Bot = d.ask(question)
@@ -220,6 +278,7 @@ func (d *templatePage) chooseBot(use *editor.BotUse) {
 		d.Lacking = use
 		d.Bot = ""
 		d.ask(use.AddressControl())
+		d.ask(use.NameControl())
 	}
 }
 
@@ -274,7 +333,8 @@ func (d *templatePage) chooseNames() {
 // unfinished says what the visitor has to do before the template can be added, if anything.
 func (d *templatePage) unfinished() string {
 	for _, q := range d.Questions {
-		if strings.Trim(q.Value, ", ") == "" && q.Name != "zone" {
+		isOptional := q.Name == "zone" || q.Name == editor.AddressNameField
+		if strings.Trim(q.Value, ", ") == "" && !isOptional {
 			return "fill in “" + q.Label + "” first"
 		}
 		if q.Wrong != "" {
@@ -386,9 +446,13 @@ func (d *templatePage) add(c *call) (string, error) {
 		outboxNotes = append(outboxNotes, outboxNote(&saved))
 	}
 	if len(names) == 1 {
-		return c.triggerSaved(&saved, "Created "+c.shownName(&saved)+"."), nil
+		return c.triggerSaved(&saved, "Created "+c.savedName(&saved)+"."), nil
 	}
-	c.say("Created " + strings.Join(c.titles().ofEach(names), ", ") + "." + cmp.Or(outboxNotes...))
+	created := strings.Join(c.titles().ofEach(names), ", ")
+	if c.isMember() { // their sentences would fill the page
+		created = wording.Plural(len(names), "trigger")
+	}
+	c.say("Created " + created + "." + cmp.Or(outboxNotes...))
 	return c.to("triggers"), nil
 }
 

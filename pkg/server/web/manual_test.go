@@ -218,7 +218,7 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 	require.Equal(t, []string{manual.Address("docs/triggers.md#actors")}, manualLinks(t, between("Warning about", "</p>")))
 	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
 	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/many-cards.md#forecast"))
-	require.Contains(t, manualLinks(t, between("Require approval for each launch", "</details>")), manual.Address("docs/launch-control.md#limits"))
+	require.Contains(t, manualLinks(t, between("Require approval each time", "</details>")), manual.Address("docs/launch-control.md#limits"))
 	require.Equal(t, []string{manual.Address("docs/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
 	parts := strings.Split(between(`id="actions"`, `class="yaml"`), `<details id="row-`)[1:]
 	require.Greater(t, len(parts), 5)

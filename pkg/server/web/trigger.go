@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
@@ -35,6 +36,8 @@ type triggerPage struct {
 	ETag, Base string
 	// Edited says that the page has changes that are not saved.
 	Edited bool
+	// Heading is what the visitor calls the stored trigger.
+	Heading string
 	// At is the address of the trigger. A preview has another one.
 	At    string
 	YAML  string
@@ -80,8 +83,11 @@ func (d *triggerPage) PausedWords() string {
 	if d.Stored.PausedBy == trigger.StormGuard && d.Restricted() {
 		return "It fired too often, so it was paused."
 	}
+	if d.Stored.PausedBy == trigger.StormGuard && d.ByMember {
+		return "It fired too often, so it was paused. If such bursts are normal, set “Times per minute” to 0."
+	}
 	if d.Stored.PausedBy == trigger.StormGuard {
-		return "It fired too often, so it was paused. If such bursts are normal, set “Firings per minute” to 0, and give an HTTP bot a rate."
+		return "It fired too often, so it was paused. If such bursts are normal, set “Times per minute” to 0, and give an HTTP bot a rate."
 	}
 	return wording.WhoOn(who(d.Stored.PausedBy), display.On(d.Names, d.Stored.On.BoardID)) + " paused it" + wording.Colon(d.Stored.PausedWhy) + "."
 }
@@ -115,7 +121,8 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Base = string(base)
-	pg := &page{Template: "trigger", Title: cmp.Or(c.shownName(d.Stored), "New trigger"), Tab: "triggers", Scripts: []string{"trigger.js"}, Data: d}
+	d.Heading = cmp.Or(c.shownName(d.Stored), "New trigger")
+	pg := &page{Template: "trigger", Title: d.Heading, Tab: "triggers", Scripts: []string{"trigger.js"}, Data: d}
 	if d.Note(c.form.fields, true); len(c.form.fields) > 0 {
 		c.form.Problem = "" // each stands at its field
 	}
@@ -201,8 +208,10 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		var original api.Subscription
 		_, err = c.api.Get(c.Context(), c.path("subscriptions", query.Get("notify")), nil, &original)
 		d.Draft = d.Notification(&original.SubscriptionSpec)
+		d.Draft.MarkStored()
 		d.Follows = original.Name
 	case query.Has("event"):
+		d.Draft.Chosen.BoardID = board.Name
 		return query, nil
 	case d.Template != nil:
 		filled, err := c.fillTemplate(d.Template.Name)
@@ -300,7 +309,15 @@ func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.triggerSaved(&saved, "Saved "+c.shownName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
+	return c.triggerSaved(&saved, "Saved "+c.savedName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
+}
+
+// savedName returns what a confirmation calls a trigger. A member's may be a sentence, which needs quotation marks.
+func (c *call) savedName(s *api.Subscription) string {
+	if c.isMember() && s.Title == "" {
+		return c.called().MentionOf(storedTrigger(s))
+	}
+	return c.shownName(s)
 }
 
 // outboxNote returns the warning of a save that has left earlier changes behind, as a further sentence. The trigger's
@@ -319,7 +336,7 @@ func (c *call) triggerSaved(s *api.Subscription, message string) string {
 	second := c.to("triggers", "new") + "?notify=" + s.Name
 	message += outboxNote(s)
 	if onPage := slices.DeleteFunc(slices.Clone(s.Warnings), outboxwait.IsWarning); len(onPage) > 0 {
-		c.say("Saved " + c.shownName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes) + outboxNote(s))
+		c.say("Saved " + c.savedName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes) + outboxNote(s))
 		if notifies {
 			c.said.Link = second
 			c.said.Label = "Continue with the notification"
@@ -352,6 +369,19 @@ func startedByWords(names []string) string {
 	return " Other triggers can start it: " + strings.Join(names, ", ") + "."
 }
 
+// numberedNamesMax is the highest number that is tried after a name which is taken.
+const numberedNamesMax = 9
+
+// numberedName returns the n-th name that begins like another. A member has no field for the name, so after the numbers
+// comes an ending that is almost certainly free.
+func numberedName(name string, n int) string {
+	const stemMax = 52
+	if n <= numberedNamesMax {
+		return fmt.Sprintf("%s-%d", name, n)
+	}
+	return strings.TrimRight(name[:min(len(name), stemMax)], "-") + "-" + strings.ToLower(rand.Text()[:8])
+}
+
 // triggerCreate creates a trigger. Without a name it gets one that is free.
 func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (string, error) {
 	typed := c.ownName(typedName(c.PostForm.Get("name")))
@@ -362,14 +392,14 @@ func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (s
 	for i := 2; ; i++ {
 		var saved api.Subscription
 		err := c.api.Create(c.Context(), c.path("subscriptions"), s, &saved)
-		if typed == "" && isStatus(err, http.StatusConflict) && i < 10 {
-			s.Name = fmt.Sprintf("%s-%d", suggested, i)
+		if typed == "" && isStatus(err, http.StatusConflict) && i <= numberedNamesMax+1 {
+			s.Name = numberedName(suggested, i)
 			continue
 		}
 		if err != nil {
 			return "", err
 		}
-		message := "Created " + c.shownName(&saved) + "."
+		message := "Created " + c.savedName(&saved) + "."
 		if !coversExistingCards(&s.SubscriptionSpec) {
 			message += " It fires for changes from now on."
 		}

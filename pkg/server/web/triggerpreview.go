@@ -146,7 +146,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		w.Forecast = d.ForVisitor(dry.Forecast)
 	}
 	if s.Alerts() {
-		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
+		w.Hint = "It fires once for each problem, such as a failing webhook. Your first such trigger also announces the problems that are open now."
 		return w, nil
 	}
 	if dry.Matching != nil {
@@ -171,7 +171,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		}
 		switch missing := v.Unmet(); {
 		case v.Outsider != "" && !v.LoopCut:
-			card.Why = outsiderWhy(v.Outsider)
+			card.Why = c.outsiderWhy(v.Outsider)
 			w.Fires = append(w.Fires, card)
 		case v.Failure != "":
 			card.Why = wouldFail + v.Failure
@@ -234,16 +234,19 @@ func (w *would) listMatching(c *call, matching *ops.Matching) {
 			card.Why = wouldFail + m.Failure
 		}
 		if m.Outsider != "" {
-			card.Why = outsiderWhy(m.Outsider)
+			card.Why = c.outsiderWhy(m.Outsider)
 		}
 		w.Fires = append(w.Fires, card)
 	}
 	w.MoreFires = matching.Total + matching.Errors - len(w.Fires)
 }
 
-const wouldFail = "The launch would fail: "
+const wouldFail = "It would fail: "
 
-func outsiderWhy(o trigger.Outsiders) string {
+func (c *call) outsiderWhy(o trigger.Outsiders) string {
+	if c.isMember() && o == trigger.OutsidersHold {
+		return "An outsider did this or wrote the card: it would wait for approval"
+	}
 	return "An outsider did this or wrote the card: " + strings.ToLower(editor.OutsidersWords[o])
 }
 

@@ -29,7 +29,7 @@ func TestEditorSavesWhatItShows(t *testing.T) {
 	p.Fill("Label that it must not have", "")
 	require.True(t, p.AsksBeforeLeaving())
 
-	const steps = 16 // from "a card enters" to "another system sends the event"
+	const steps = 19 // from "a card enters" to "another system sends the event"
 	p.TabTo(`[name="event"]`, "")
 	p.Press(slices.Repeat([]string{"Down"}, steps)...)
 	p.See("#wrong a", "Get an address")
@@ -42,7 +42,7 @@ func TestEditorSavesWhatItShows(t *testing.T) {
 	p.Press(slices.Repeat([]string{"Up"}, steps)...)
 	p.See(`[name="on.to"]`, "")
 
-	p.Click("summary", "What the bot receives")
+	p.Click("summary", "What it sends")
 	p.Fill("Argument name", "task")
 	p.Press("Tab")
 	p.Type("Ship")

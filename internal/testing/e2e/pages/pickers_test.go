@@ -97,13 +97,14 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 	p.Click("button", "Send a test")
 	p.See("#tested", "delivered")
 	check()
-	p.Allow("409")
-	p.Fill("Name", "review-assign")
+	p.Fill("Name of the Slack channel", "#team-news")
+	p.Fill("Message", "${card.titel}")
 	p.Click("button.main", "Save")
-	p.See("body", "already has a trigger of this name")
-	p.Fill("Name", "tell")
+	p.See("body", "titel'")
+	p.Fill("Message", "Done")
 	p.Click("button.main", "Save") // the address is still there
 	p.At("/w/acme/triggers")
+	p.See("main", "team news")
 
 	p.Go(s.URL + "/w/acme/templates/deploy")
 	p.Fill("Webhook address", receiver.URL+"/catch")

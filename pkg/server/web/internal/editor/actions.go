@@ -74,8 +74,10 @@ func (b *Builder) actionSlots() (slots []actionSlot) {
 			reports = b.Bots[i].KnowsRuns()
 		}
 	}
+	// A member's webhook or offered action has no run to follow.
+	followsRuns := s.Launches() && !b.isChannel(s.BotID) && (reports || !b.ByMember)
 	for _, m := range trigger.Moments() {
-		if at := s.Then.At(m); *at != nil || (s.Launches() && !b.isChannel(s.BotID) && (reports || !m.NeedsReports())) {
+		if at := s.Then.At(m); *at != nil || (followsRuns && (reports || !m.NeedsReports())) {
 			slots = append(slots, actionSlot{"then." + string(m), wording.Capital(wording.Moments[m]), at})
 		}
 	}
@@ -103,6 +105,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 			f.Options = b.withValue(f.Options, f.Value)
 		} else if name != "create.repository" {
 			f.Path = f.Name
+			f.Plain = strings.HasSuffix(name, "due") // no variable is a date to choose
 			f.Value = b.shorten(f.Value)
 		}
 		f.Wrong = b.Error(f.Name)
@@ -232,7 +235,7 @@ func (b *Builder) fillActions(edited url.Values) {
 			if !edited.Has(f.Name) {
 				continue
 			}
-			f.set(b.Draft.expand(edited.Get(f.Name)))
+			f.set(b.expandFor(&f, edited.Get(f.Name)))
 			if path == "do" {
 				b.Draft.addStep(stepOf(f.Name))
 			}
@@ -257,7 +260,6 @@ func (b *Builder) applyActions() {
 			a.Create.Issue = false
 			a.Create.Repository = ""
 		}
-		a.Move = b.onBoard(a.Move)
 	})
 	if b.Draft.acts() && s.Do == nil {
 		s.Do = &trigger.CardAction{}

@@ -9,12 +9,20 @@ import (
 // AddressField names that field.
 const AddressField = "address"
 
+// AddressNameField names the optional field for what the bot is called.
+const AddressNameField = "address_name"
+
 // PressTest is the value of the button that sends a test launch to the address.
 const PressTest = "test"
 
 // AddressControl returns the field for the address of such a bot. The use must have TakesAddress.
 func (u *BotUse) AddressControl() Control {
 	return Control{Name: AddressField, Label: u.addressLabel, Hint: u.addressHint, Secret: true}
+}
+
+// NameControl returns the field for the name of such a bot.
+func (u *BotUse) NameControl() Control {
+	return Control{Name: AddressNameField, Label: "Name of the " + u.Noun, Hint: u.nameHint}
 }
 
 // TakesAddress reports whether an address is all that such a bot needs.
@@ -35,6 +43,12 @@ func (b *Builder) addressControl() Control {
 	c := b.NewBot().AddressControl()
 	c.Value = b.Address
 	c.Wrong = b.Wrong[AddressField]
+	return c
+}
+
+func (b *Builder) addressNameControl() Control {
+	c := b.NewBot().NameControl()
+	c.Value = b.AddressName
 	return c
 }
 

@@ -32,6 +32,10 @@ type Builder struct {
 	SavedAs string
 	// Address is that of a new bot. It may have a secret, so the draft does not keep it.
 	Address string
+	// AddressName is what the visitor calls that bot. It may be empty.
+	AddressName string
+	// narrowedBy is what has given the trigger a board in place of any board.
+	narrowedBy string
 	// addsColumn gives the sentence another menu of columns.
 	addsColumn bool
 	// Unseen says that the form's menus have changed the trigger in a way that its page did not show.
@@ -51,10 +55,10 @@ var starts = []struct {
 	{eventRelabeled, "a label is added to an existing card", []tracker.Kind{tracker.KindLabeled}},
 	{"unlabeled", "a card loses a label", []tracker.Kind{tracker.KindUnlabeled}},
 	{"assigned", "a card gets an assignee", []tracker.Kind{tracker.KindAssigned}},
-	{"edited", "a card is edited", []tracker.Kind{tracker.KindEdited}},
+	{eventEdited, "a card is edited", []tracker.Kind{tracker.KindEdited}},
 	{eventActivity, "a card has any activity", []tracker.Kind{tracker.KindActivity}},
 	{eventIdle, "nothing happens to a card", nil},
-	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
+	{eventCommented, "someone comments", []tracker.Kind{tracker.KindCommented}},
 	{eventCommand, "someone gives the command", nil},
 	{eventPushed, "a pull request is opened or gets a push", []tracker.Kind{tracker.KindPushed}},
 	{"linked", "a pull request is linked", []tracker.Kind{tracker.KindPullLinked}},
@@ -93,6 +97,8 @@ const (
 
 	eventLabeled   = "labeled"
 	eventRelabeled = "relabeled"
+	eventEdited    = "edited"
+	eventCommented = "commented"
 	eventActivity  = "activity"
 	eventPushed    = "pushed"
 	eventIdle      = "idle"
@@ -161,7 +167,7 @@ func EventOf(s *trigger.SubscriptionSpec) string {
 // aboutCards reports whether a sentence with this start is about a card in a column.
 func aboutCards(event string) bool {
 	return slices.Contains([]string{
-		"is", "created", eventLabeled, eventRelabeled, "unlabeled", "assigned", "edited", eventIdle, eventSweep, "commented", eventCommand, "linked", "merged",
+		"is", "created", eventLabeled, eventRelabeled, "unlabeled", "assigned", eventEdited, eventIdle, eventSweep, eventCommented, eventCommand, "linked", "merged",
 	}, event)
 }
 
@@ -269,6 +275,7 @@ func (d *Draft) bound() {
 	}
 	d.Whole = d.Whole[:min(len(d.Whole), entriesMax)]
 	d.Stored = d.Stored[:min(len(d.Stored), entriesMax)]
+	d.Postpone = tracker.Clip(d.Postpone, tracker.LabelMaxBytes)
 	d.Turns.Typed = tracker.Clip(d.Turns.Typed, listMaxBytes)
 	d.Phrases = slices.DeleteFunc(d.Phrases[:min(len(d.Phrases), phrasesMax+1)], func(p phrase) bool { return p.row() == nil })
 	for i := range d.Phrases {
@@ -308,6 +315,12 @@ func (b *Builder) Kept() (out []string) {
 	otherwise := []string{"on.kinds", "on.board", "on.schedule", "consume", "disabled", "do", "feed"} // menus and notices show them
 	if shown.Has("do." + stepTurns) {
 		otherwise = append(otherwise, "do.assign")
+	}
+	if b.isChosen(stepPostpone) {
+		otherwise = append(otherwise, "do.due", "on.zone")
+	}
+	if b.isChosen(stepClear) {
+		otherwise = append(otherwise, "do.remove_labels")
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		control := strings.Replace(name, ".lock_reason", ".lock", 1) // one menu sets both

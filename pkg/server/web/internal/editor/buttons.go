@@ -16,6 +16,7 @@ const (
 	pressRemove   = "remove." // followed by the index of a phrase
 	pressRepair   = "repair." // followed by a warning
 	pressSweep    = "sweep"
+	pressNoClear  = "keep-labels"
 	pressAnyLabel = "any-label"
 )
 
@@ -29,6 +30,15 @@ type Advice struct {
 
 // Suggestions returns the notes below the sentence, with the changes that they offer.
 func (b *Builder) Suggestions() (out []Advice) {
+	if b.narrowedBy != "" {
+		out = append(out, b.narrowedAdvice())
+	}
+	if b.isChosen(stepPostpone) {
+		out = append(out, Advice{Text: "A card without a due date stays without one."})
+	}
+	if b.isChosen(stepClear) && b.Has().DeclaredBoards {
+		out = append(out, Advice{Text: "Labels in a group, such as a priority, stay on the card."})
+	}
 	if slices.ContainsFunc(b.phrases(), func(p phrase) bool { return b.needsSweep(p.row()) }) {
 		const text = "Time passes without a change of the card, so this condition needs a schedule. The trigger then acts each day on every card that matches."
 		out = append(out, Advice{Text: text, Button: &Option{pressSweep, "Check the cards every day"}})
@@ -60,7 +70,8 @@ func (b *Builder) press(value string) {
 	case value == pressSweep:
 		d.Event = eventSweep
 		d.Days = everyDay
-		d.Reshaped = true
+	case value == pressNoClear:
+		d.Steps = only(d.Steps, func(step string) bool { return step != stepClear })
 	case value == pressAnyLabel && b.listsRequiredLabels():
 		d.If.LabelsAny = b.Spec.If.LabelsAll
 		d.If.LabelsAll = nil
@@ -80,6 +91,8 @@ func (b *Builder) repair(warning string) {
 	b.Draft.Outsiders = old.Outsiders // the spec may have the suggestion
 	b.Draft.CopyOf = old.CopyOf
 	b.Draft.OpenSuggested = old.OpenSuggested
+	b.Draft.BoardOffered = old.BoardOffered
+	b.Draft.Stored = old.Stored
 }
 
 func (b *Builder) repairs() []lint.Repair {

@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -29,6 +30,49 @@ type Directory struct {
 	*Picker
 	// Complete is false if rules may also use others.
 	Complete bool
+	// owners has the boards of each folded id, and listed counts the boards that have a list.
+	owners map[string][]string
+	listed int
+}
+
+// BoardList is one board's people or labels, with an id as each Value.
+type BoardList struct {
+	Board, Title string
+	Entries      []Option
+}
+
+// NewDirectory joins the lists of some boards. complete says that the rules can meet no other entries.
+func NewDirectory(lists []BoardList, complete bool) Directory {
+	d := Directory{Complete: complete, owners: make(map[string][]string)}
+	var entries []Option
+	places := make(map[string]string)
+	for _, l := range lists {
+		entries = append(entries, l.Entries...)
+		if len(l.Entries) > 0 {
+			d.listed++
+		}
+		for _, e := range l.Entries {
+			id := tracker.Fold(e.Value)
+			d.owners[id] = append(d.owners[id], l.Board)
+			places[id] = cmp.Or(places[id], l.Title)
+		}
+	}
+	d.Picker = newPicker(entries, places)
+	return d
+}
+
+// onlyOn returns the boards that have an id; nil if all or none have it. A board without a list is taken to have the
+// ids that are names, such as bug.
+func (d Directory) onlyOn(id string) []string {
+	owners := d.owners[tracker.Fold(id)]
+	if len(owners) == 0 {
+		return nil
+	}
+	fitsUnlisted := d.Complete || tracker.Fold(d.name(id)) == tracker.Fold(id)
+	if len(owners) == d.listed && fitsUnlisted {
+		return nil
+	}
+	return owners
 }
 
 // Directory returns one of a board's lists, or for "" that of all boards.
@@ -41,13 +85,13 @@ func (v *Vocabulary) Directory(board, list string) Directory {
 
 // board returns the board that the sentence is about; "" for any board.
 func (b *Builder) board() string {
+	if chosen := *b.Draft.board(); chosen != "" && b.Draft.Event != eventSchedule {
+		return chosen
+	}
 	if len(b.Boards) == 1 {
 		return b.Boards[0].Name
 	}
-	if b.Draft.Event == eventSchedule {
-		return ""
-	}
-	return *b.Draft.board()
+	return ""
 }
 
 // removedEntry stands for an id of the opened trigger that its board no longer has.
@@ -85,6 +129,11 @@ func (b *Builder) nameOf(directory Directory, entry string) string {
 
 // named returns the text of an input with names for ids.
 func (b *Builder) named(board, list, text string) string {
+	return b.eachEntry(board, list, text, b.nameOf)
+}
+
+// eachEntry replaces the entries in the text of an input, if the board has such a list.
+func (b *Builder) eachEntry(board, list, text string, replace func(Directory, string) string) string {
 	if Nouns[list] == "" || text == "" {
 		return text
 	}
@@ -95,7 +144,7 @@ func (b *Builder) named(board, list, text string) string {
 	entries := splitEntries(text, b.Draft.Whole)
 	names := make([]string, len(entries))
 	for i, entry := range entries {
-		names[i] = b.nameOf(directory, entry)
+		names[i] = replace(directory, entry)
 	}
 	if slices.Equal(names, entries) {
 		return text
@@ -160,10 +209,13 @@ func (d *Draft) namesOf(s *trigger.SubscriptionSpec, phrases []phrase, withTurns
 	return lists
 }
 
-// MarkStored records that the draft's people and labels are the ids of a stored trigger.
+// MarkStored records that the draft's people, labels and due dates are those of a stored trigger.
 func (d *Draft) MarkStored() {
 	for _, l := range d.namesOf(&d.SubscriptionSpec, d.Phrases, true) {
 		d.Stored = append(d.Stored, *l.entries...)
+	}
+	for _, due := range duesIn(&d.SubscriptionSpec) {
+		d.Stored = append(d.Stored, due.text)
 	}
 	for _, pair := range d.Pairs {
 		if len(pair.Value) <= idMaxBytes {
@@ -175,32 +227,20 @@ func (d *Draft) MarkStored() {
 // idMaxBytes is more than the length of any id of a person or a label.
 const idMaxBytes = 256
 
-// leaveBoard replaces the draft's ids by their names, because the next board may have other ids for those.
-func (b *Builder) leaveBoard() {
-	d := &b.Draft
-	d.Do = d.Do.Clone()
-	for _, l := range slices.Concat(conditionNames(&d.SubscriptionSpec), actorNames(&d.Chosen), actionNames(&d.SubscriptionSpec)) {
-		*l.entries = slices.Clone(*l.entries)
-		for i, entry := range *l.entries {
-			(*l.entries)[i] = b.named(b.board(), l.list, entry)
-		}
-	}
-	for i, p := range d.Phrases {
-		d.Phrases[i].Typed = b.named(b.board(), listOf(p.row()), p.Typed)
-	}
-	d.Turns.Typed = b.named(b.board(), PeopleList, d.Turns.Typed)
-}
-
-// codeUnknownName marks the fault of a person or a label, whose message is a whole sentence.
-const codeUnknownName = "unknown-name"
+// The codes of a person's or a label's fault, whose message is a whole sentence.
+const (
+	codeUnknownName = "unknown-name"
+	// codePartOfName is for a text that the visitor may still be typing.
+	codePartOfName = "part-of-name"
+)
 
 // nameFaults returns the people and labels that the board does not have.
 func (b *Builder) nameFaults() (wrong []client.Field) {
 	takesTurns := b.Draft.acts() && b.hasStep(stepTurns)
 	for _, l := range b.Draft.namesOf(&b.Spec, b.phrases(), takesTurns) {
 		for _, entry := range only(*l.entries, isLiteral) {
-			if why := b.whyUnknown(b.board(), l.list, entry); why != "" {
-				wrong = append(wrong, client.Field{Field: l.field, Code: codeUnknownName, Message: why})
+			if fault := b.nameFault(l.field, b.board(), l.list, entry); fault != nil {
+				wrong = append(wrong, *fault)
 				break
 			}
 		}
@@ -208,16 +248,20 @@ func (b *Builder) nameFaults() (wrong []client.Field) {
 	return wrong
 }
 
-// whyUnknown returns "" if a rule on the board may use an entry.
-func (b *Builder) whyUnknown(board, list, entry string) string {
+// nameFault returns nil if a rule on the board may use an entry.
+func (b *Builder) nameFault(field, board, list, entry string) *client.Field {
 	directory := b.Directory(board, list)
+	if b.nameOf(directory, entry) == removedEntry { // also on a board that accepts any text
+		return &client.Field{Field: field, Code: codeUnknownName, Message: "A " + Nouns[list] + " of this trigger was removed from the board. Choose another."}
+	}
 	if _, known := directory.ID(entry); known || !directory.Complete {
-		return ""
+		return nil
 	}
-	if b.nameOf(directory, entry) == removedEntry {
-		return "A " + Nouns[list] + " of this trigger was removed from the board. Choose another."
+	fault := &client.Field{Field: field, Code: codeUnknownName, Message: directory.Why(Nouns[list], entry)}
+	if directory.Suggests(entry) {
+		fault.Code = codePartOfName
 	}
-	return directory.Why(Nouns[list], entry)
+	return fault
 }
 
 // ActorsControl returns the input for the people who can start the trigger.

@@ -61,11 +61,18 @@ type Draft struct {
 	Zoned bool `json:"zoned"`
 	// OwnZone says that the stored trigger or the visitor has chosen the zone, so that the board's does not replace it.
 	OwnZone bool `json:"own_zone,omitempty"`
-	// Reshaped says that another event or board was chosen, so columns may be of another board.
-	Reshaped bool `json:"reshaped"`
+	// Home is the board that the draft's columns belong to. It stays while the sentence has no board.
+	Home string `json:"home"`
+	// BoardOffered says that the draft has been shown with a board, so that an empty one is a choice.
+	BoardOffered bool `json:"board_offered"`
+	// Postpone replaces Do.Due. It has the days as they were typed.
+	Postpone string `json:"postpone"`
+	// PersonSuggested says that the editor has added "a person did it", and PersonDeclined that the visitor has removed it.
+	PersonSuggested bool `json:"person_suggested"`
+	PersonDeclined  bool `json:"person_declined"`
 	// OpenSuggested says that the editor has added the line "it is open", which the visitor may have removed since.
 	OpenSuggested bool `json:"open_suggested"`
-	// Stored has the people and labels of the stored trigger that the draft began with. They are ids.
+	// Stored has the people, labels and due dates of the stored trigger that the draft began with.
 	Stored []string `json:"stored"`
 	// CopyOf is the trigger that a new one duplicates.
 	CopyOf string `json:"copy_of"`
@@ -87,9 +94,10 @@ const (
 func DraftFrom(s trigger.SubscriptionSpec) Draft {
 	d := Draft{SubscriptionSpec: s, Event: EventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.Type() == ruletype.Timer}
 	d.Opened = d.Event
+	d.Home = s.On.BoardID
 	if s.Do != nil {
-		takesTurns := d.openTurns()
-		steps := stepsOf(d.Do, takesTurns)
+		own := map[string]bool{stepTurns: d.openTurns(), stepPostpone: d.openPostpone(), stepClear: d.openClear()}
+		steps := stepsOf(d.Do, own)
 		d.Bot = noBot + first(steps)
 		for _, step := range steps {
 			d.addStep(step)
@@ -164,6 +172,7 @@ func (d *Draft) schedule() (schedule string, ok bool) {
 
 // apply sets Spec to the part of the draft that applies to its event, board and bot.
 func (b *Builder) apply() {
+	b.pinBoard()
 	d, s := &b.Draft, &b.Spec
 	*s = d.SubscriptionSpec
 	b.Event = d.Event
@@ -188,6 +197,8 @@ func (b *Builder) apply() {
 	b.applyActions()
 	b.resolveAll(actionNames(s))
 	b.applyTurns()
+	b.applyPostpone()
+	b.applyClear()
 	b.applyBoard()
 	b.applyOutsiders()
 	s.On.Zone = ""
@@ -251,12 +262,12 @@ func (b *Builder) applyEvent() {
 	case EventCustom:
 		s.On.Kinds = d.Chosen.Kinds
 	case eventMoves:
-		s.On.From = b.onBoard(d.Chosen.From)
+		s.On.From = d.Chosen.From
 	}
 	if d.namesTarget() {
-		s.On.To = b.onBoard(d.Chosen.To)
+		s.On.To = d.Chosen.To
 	} else if opened || aboutCards(d.Event) {
-		s.If.Columns = only(d.Columns, func(id string) bool { return b.onBoard(id) != "" })
+		s.If.Columns = filled(d.Columns)
 	}
 	switch { // without kinds, the columns alone say which event it is
 	case len(s.On.Kinds) > 0:
@@ -388,14 +399,6 @@ func (b *Builder) applyBoard() {
 	}
 }
 
-// onBoard returns the column, or "" if it was chosen for another board. A deleted column stays.
-func (b *Builder) onBoard(id string) string {
-	if b.Draft.Reshaped && b.isColumn(id) && !Offers(b.columnMenu(""), id) {
-		return ""
-	}
-	return id
-}
-
 // only returns a new list with the entries to keep, or nil.
 func only(list []string, keep func(string) bool) (out []string) {
 	for _, entry := range list {
@@ -429,8 +432,9 @@ func BaseOf(form url.Values) (d Draft, err error) {
 		return d, &client.Error{Status: http.StatusBadRequest, Problem: true, Detail: "the form is invalid: reload the page"}
 	}
 	d.Opened = cmp.Or(d.Opened, EventOf(&d.SubscriptionSpec)) // a form of an earlier version lacks it
+	d.Home = cmp.Or(d.Home, d.Chosen.BoardID)
 	if d.Bot == noBot && d.Do != nil {
-		d.Steps = stepsOf(d.Do, false)
+		d.Steps = stepsOf(d.Do, nil)
 	}
 	if d.When != "" && d.Written == "" { // such a form also lacks the phrases
 		d.Code = d.When

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,10 +35,12 @@ var actionSteps = []actionStep{
 	{"move", "move it", "to", "which column?"},
 	{"add_labels", "label it", "", "which labels?"},
 	{"remove_labels", "remove the label", "", "which?"},
+	{stepClear, "remove all labels", "", ""},
 	{"assign", "assign", "", "whom?"},
 	{stepTurns, "spread among", "", "ana, bo, …"},
 	{"unassign", "unassign", "", "whom?"},
 	{"due", "set its due date", "to", "3d, a date, or none"},
+	{stepPostpone, "postpone the due date by", "", "such as 7 days"},
 	{"comment", "comment", "", "such as: Please have a look"},
 	{stepLock, "lock or unlock it", "so that it is", "which?"},
 	{stepCreate, "create a card", "titled", "what?"},
@@ -52,9 +55,10 @@ func stepOf(field string) string {
 	return field
 }
 
-// stepsOf returns the steps that an action has, in the order of the menu.
-func stepsOf(a *trigger.CardAction, takesTurns bool) (steps []string) {
-	has := map[string]bool{stepCreate: a.Create != nil, stepTurns: takesTurns, stepLock: a.Lock != nil}
+// stepsOf returns the steps that an action has, in the order of the menu. own has those that the draft keeps apart.
+func stepsOf(a *trigger.CardAction, own map[string]bool) (steps []string) {
+	has := map[string]bool{stepCreate: a.Create != nil, stepLock: a.Lock != nil}
+	maps.Copy(has, own)
 	for field := range a.Texts() {
 		has[stepOf(field)] = true
 	}
@@ -107,6 +111,8 @@ type BotUse struct {
 	verb, lacking, another string
 	// addressLabel and addressHint describe the field for a new bot's address, if the sentence has one.
 	addressLabel, addressHint string
+	// nameHint stands in the field for its name.
+	nameHint string
 	// Noun names such a bot, and Query opens its form.
 	Noun, Query string
 }
@@ -114,11 +120,11 @@ type BotUse struct {
 var (
 	useNotify = &BotUse{
 		name: "notify", verb: "notify ", lacking: "notify a Slack channel", another: "notify another Slack channel",
-		addressLabel: "Slack webhook address", addressHint: "https://hooks.slack.com/services/…", Noun: "Slack channel",
+		addressLabel: "Slack webhook address", addressHint: "https://hooks.slack.com/services/…", nameHint: "optional, such as #team-news", Noun: "Slack channel",
 	}
 	useCall = &BotUse{
 		name: "call", verb: "call a webhook: ", lacking: "call a webhook", another: "call another webhook",
-		addressLabel: "Webhook address", addressHint: "https://…", Noun: "webhook", Query: "?kind=http",
+		addressLabel: "Webhook address", addressHint: "https://…", nameHint: "optional, such as Billing", Noun: "webhook", Query: "?kind=http",
 	}
 	useLaunch = &BotUse{name: "launch", verb: "launch ", lacking: "launch an agent or a script", Noun: "agent or script"}
 	// useOffered is for a bot with a title, which the menu lists among the actions.
@@ -179,7 +185,7 @@ func (b *Builder) effectMenu() (menu []Option) {
 		}
 		bots := b.BotsFor(use)
 		for _, name := range bots {
-			menu = append(menu, Option{name, verb + b.Unprefixed(name)})
+			menu = append(menu, Option{name, b.botEntry(verb, name)})
 		}
 		mayAdd := !b.ByMember || use != useLaunch
 		if len(bots) > 0 && use.TakesAddress() {
@@ -189,6 +195,14 @@ func (b *Builder) effectMenu() (menu []Option) {
 		}
 	}
 	return menu
+}
+
+// botEntry returns the menu's words for a bot. Members read what its sentence says.
+func (b *Builder) botEntry(verb, name string) string {
+	if b.ByMember {
+		return b.Rule(&trigger.SubscriptionSpec{BotID: name}).Effect().String()
+	}
+	return verb + name
 }
 
 // isChosen reports whether the action has a step.
@@ -207,6 +221,7 @@ func (b *Builder) effectLines() []line {
 	out[0].Parts = append([]Control{menu}, out[0].Parts...)
 	if b.NewBot() != nil {
 		out = append(out, line{Word: "at", Parts: []Control{b.addressControl()}})
+		out = append(out, line{Word: "named", Parts: []Control{b.addressNameControl()}})
 	}
 	if last := &out[len(out)-1]; b.isChannel(b.Draft.Bot) && len(b.inputs()) == 0 {
 		last.Parts = append(last.Parts, b.messageControl())
@@ -217,7 +232,7 @@ func (b *Builder) effectLines() []line {
 	if hasLabel && chosen && b.mayConsume() && b.HasCard() {
 		out = append(out, line{Word: "and", Parts: []Control{b.spendControl()}})
 	}
-	if !b.Scheduled() && b.Spec.SetsDue() {
+	if !b.Scheduled() && b.countsDays() {
 		zone := b.zoneControl()
 		zone.Before = "the time zone"
 		out = append(out, line{Word: "in", Parts: []Control{zone}})
@@ -228,10 +243,17 @@ func (b *Builder) effectLines() []line {
 // stepLines returns a line for each step of `do`. The menu supplies the words of the first.
 func (b *Builder) stepLines() (out []line) {
 	do := editable(b.Spec.Do)
-	do.Assign = editable(b.Draft.Do).Assign // without the entry of stepTurns
+	typed := editable(b.Draft.Do) // without what the steps with their own lines add
+	do.Assign = typed.Assign
+	do.RemoveLabels = typed.RemoveLabels
+	do.Due = typed.Due
 	edits, creates := b.actionFields("do", do)
-	fields := slices.Concat(edits, creates, []actionField{{Control: b.turnsControl()}})
+	fields := slices.Concat(edits, creates, []actionField{{Control: b.turnsControl()}, {Control: b.postponeControl()}})
 	for i, step := range b.steps() {
+		if step.field == stepClear {
+			out = append(out, clearLine(step, i == 0))
+			continue
+		}
 		c := fields[slices.IndexFunc(fields, func(f actionField) bool { return f.Name == "do."+step.field })].Control
 		c.Hint = step.hint
 		c.Before = step.before
@@ -253,6 +275,14 @@ func (b *Builder) stepLines() (out []line) {
 		}
 	}
 	return out
+}
+
+// clearLine returns the line of a step that has no input, and so needs a button that removes it.
+func clearLine(step actionStep, isFirst bool) line {
+	if isFirst {
+		return line{}
+	}
+	return line{Word: "and", Parts: []Control{{Before: step.words}}, Remove: &Option{pressNoClear, "Keep the labels"}}
 }
 
 // messageArg is the argument that a Slack bot sends instead of its default message.

@@ -13,19 +13,24 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
+// sentenceCodes mark the faults whose messages need no label.
+var sentenceCodes = []string{codeUnfinished, codeUnknownName, codePartOfName, codeMissingPlace, codeBadDue}
+
 // explain says what is wrong with a field. unfinished reports that the visitor only has yet to fill it in.
 func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	s := &b.Spec
 	_, badDuration := s.Delay()
 	switch name := f.Field; {
-	case strings.HasPrefix(name, phraseField), name == AddressField, f.Code == codeUnfinished, f.Code == codeUnknownName:
-		return f.Message, f.Code == codeUnfinished
+	case strings.HasPrefix(name, phraseField), name == AddressField, slices.Contains(sentenceCodes, f.Code):
+		return f.Message, f.Code == codeUnfinished || f.Code == codePartOfName
 	case name == "on, if":
 		return "Choose a column or a label.", true
 	case name == "bot" && b.Lacking() != nil:
 		return "Add the " + b.Lacking().Noun + ".", true
 	case name == "bot" && s.BotID == "" && s.Feed:
 		return "Choose a service.", true
+	case name == "bot" && s.BotID == "" && b.ByMember:
+		return "Choose an action.", true
 	case name == "bot" && s.BotID == "":
 		return "Choose an action or a bot.", true
 	case strings.HasPrefix(name, "args.") && b.isInput(strings.TrimPrefix(name, "args.")):
@@ -48,7 +53,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	case strings.HasSuffix(name, ".unassign"):
 		return "The same person can’t be assigned and unassigned.", false
 	case name != "" && name == actionPath.FindString(name):
-		return "This never happens, because " + b.Unprefixed(s.BotID) + " does not report its runs. Empty these fields, or choose another bot.", false
+		return "This never happens, because " + b.Called.BotMention(s.BotID) + " does not report its runs. Empty these fields, or choose another action.", false
 	case name == "for" && badDuration == nil:
 		return "A duration needs a state that lasts, such as a column or a label. It can’t depend on where the card came from, or on who changed it.", false
 	case name == "name" || name == "etag": // the page says what they are about
@@ -63,9 +68,12 @@ func (b *Builder) Note(fields []client.Field, saving bool) (hint string) {
 	for _, f := range fields {
 		f.Field = strings.TrimPrefix(f.Field, "body.")
 		text, unfinished := b.explain(f)
-		if unfinished {
+		switch {
+		case f.Code == codePartOfName && !saving:
+			hint = cmp.Or(hint, "Choose a name from the list to see what the trigger would do.")
+		case unfinished:
 			hint = cmp.Or(hint, strings.TrimSuffix(text, ".")+" to see what the trigger would do.")
-		} else {
+		default:
 			hint = "Correct the marked field first."
 		}
 		if saving || !unfinished {

@@ -34,6 +34,16 @@ func (b *Builder) offersStep(field string) bool {
 	return true
 }
 
+// UsesMoreOptions reports whether a member has to see the rows that are otherwise folded together.
+func (b *Builder) UsesMoreOptions() bool {
+	s := &b.Spec
+	_, args := b.splitPairs()
+	hasLimit := s.MaxPerCard != nil || s.MaxPerMinute != nil
+	hasChoice := s.Approve || s.Rank != 0 || s.Order != "" || s.OnLeave != ""
+	isWrong := slices.ContainsFunc([]string{"max_per_card", "max_per_minute", "args", "when", "rank"}, func(field string) bool { return b.Error(field) != "" })
+	return hasLimit || hasChoice || isWrong || b.code() != "" || (b.Shows("args") && len(args) > 0)
+}
+
 // Offers is Shows without the rows that are of no use to the visitor. The trigger keeps their fields.
 func (b *Builder) Offers(field string) bool {
 	s := &b.Spec
@@ -42,6 +52,8 @@ func (b *Builder) Offers(field string) bool {
 		return false
 	case field == "outsiders":
 		return b.Has().Connection
+	case field == "wait_for_blockers": // an application's cards have none
+		return s.WaitForBlockers || b.Has().MayConnect()
 	case !b.ByMember:
 		return true
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,7 +45,9 @@ func (b *Builder) Values() url.Values {
 	}
 	for _, l := range b.Lines() {
 		for _, p := range l.Parts {
-			v.Add(p.Name, p.Value)
+			if p.Name != "" {
+				v.Add(p.Name, p.Value)
+			}
 		}
 	}
 	for name, n := range map[string]*int{"max_per_card": s.MaxPerCard, "max_per_minute": s.MaxPerMinute} {
@@ -100,11 +103,13 @@ func unixLines(texts []string) (out []string) {
 // Without a form it sets Spec, and returns what the board or the bot no longer has.
 func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	b.Draft.bound()
-	b.apply()
+	b.settle()
 	if len(form) == 0 {
 		b.suggestOpen()
-		return append(b.nameFaults(), b.inputFaults()...)
+		return slices.Concat(b.nameFaults(), b.inputFaults(), b.placeFaults())
 	}
+	b.AddressName = strings.TrimSpace(form.Get(AddressNameField))
+	inputBoard := b.inputBoard()
 	b.Address = strings.TrimSpace(form.Get(AddressField))
 	edited := edits(b.Values(), form)
 	togglesPeopleOnly := b.OffersPeopleOnly() && form.Has(peopleOnly) != b.PeopleOnly()
@@ -121,6 +126,8 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	b.apply()
 	before := b.summary()
 	b.reshape(edited)
+	b.settle()
+	b.followInputBoard(inputBoard, edited)
 	b.apply()
 	b.Unseen = form.Has("base") && differsUnseen(before, b.summary(), form)
 	if edited.Has("press") {
@@ -129,8 +136,10 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	if togglesPeopleOnly { // last, because it moves the lines that other fields name by their index
 		b.Draft.setPeopleOnly(form.Has(peopleOnly))
 	}
-	b.apply()
+	b.settle()
+	b.Unseen = b.Unseen || (form.Has("base") && b.narrowedBy != "")
 	b.suggestOpen()
+	b.suggestPerson()
 	return append(wrong, b.faults()...)
 }
 
@@ -140,7 +149,7 @@ func (b *Builder) fill(edited url.Values) (wrong []client.Field) {
 	texts := textFields(&d.SubscriptionSpec)
 	maps.Copy(texts, map[string]*string{
 		"on.command": &d.Chosen.Command, "on.from": &d.Chosen.From, "on.to": &d.Chosen.To, "on.schedule": &d.Chosen.Schedule, "on.zone": &d.Chosen.Zone,
-		"time": &d.Time, "minute": &d.Minute, "spend": &d.Spend, "when": &d.Code, "do." + stepTurns: &d.Turns.Typed,
+		"time": &d.Time, "minute": &d.Minute, "spend": &d.Spend, "when": &d.Code, "do." + stepTurns: &d.Turns.Typed, "do." + stepPostpone: &d.Postpone,
 	})
 	for name, text := range texts {
 		if edited.Has(name) {
@@ -171,7 +180,7 @@ func (b *Builder) fill(edited url.Values) (wrong []client.Field) {
 	}
 	b.fillArgs(edited)
 	if edited.Has("message") {
-		d.setArg(messageArg, d.expand(edited.Get("message")))
+		d.setArg(messageArg, b.expandText(edited.Get("message")))
 	}
 	b.fillInputs(edited)
 	b.fillActions(edited)
@@ -227,10 +236,10 @@ func (b *Builder) fillArgs(edited url.Values) {
 // reshape applies the menus that decide which other fields the page has, and the menu "and…".
 func (b *Builder) reshape(edited url.Values) {
 	d := &b.Draft
+	left := b.board()
+	testedOverdue := b.hasPhrase(phrasebook.Overdue, false)
 	if edited.Has("on.board") {
-		b.leaveBoard()
 		*d.board() = edited.Get("on.board")
-		d.Reshaped = true
 	}
 	if edited.Has(cardsField) {
 		d.Chosen.Cards = trigger.Cards(edited.Get(cardsField))
@@ -244,8 +253,11 @@ func (b *Builder) reshape(edited url.Values) {
 	d.choose(edited, dayMenu)
 	d.reshapePhrases(edited)
 	if Offers(b.startMenu(), edited.Get("event")) {
-		d.Event = edited.Get("event")
-		d.Reshaped = true
+		d.chooseStart(edited.Get("event"))
+	}
+	b.followBoard(left, edited)
+	if !testedOverdue && slices.ContainsFunc(d.Phrases, func(p phrase) bool { return p.ID == phrasebook.Overdue && !p.Not }) {
+		b.skipCompleted()
 	}
 	if newlyScheduled := d.Event == eventSchedule && d.Opened != eventSchedule; newlyScheduled && d.acts() && !b.offersStep(stepCreate) { // no step goes with it
 		d.Bot = ""
@@ -274,6 +286,7 @@ func (b *Builder) summary() url.Values {
 	v := b.Values()
 	v["kept"] = b.Kept()
 	v["spend"] = b.Spec.Consume
+	v.Del(AddressNameField) // a menu only adds or removes its input
 	return v
 }
 
@@ -315,5 +328,5 @@ func (b *Builder) faults() (wrong []client.Field) {
 	if b.Spec.Do == nil && len(used) > len(argsOf(used)) {
 		add("args", "must have different names")
 	}
-	return slices.Concat(wrong, b.phraseFaults(), b.nameFaults(), b.inputFaults(), b.addressFaults())
+	return slices.Concat(wrong, b.phraseFaults(), b.nameFaults(), b.inputFaults(), b.placeFaults(), b.dueFaults(), b.addressFaults())
 }

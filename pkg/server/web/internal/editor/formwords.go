@@ -15,8 +15,8 @@ var fieldLabels = map[string]string{
 	"on": "What happens", "on.kinds": "What happens", "on.board": "Board", "on.from": "From column", "on.to": "To column", "on.command": "Command",
 	"on.schedule": "Schedule", "on.zone": "Time zone", "on.actors": "Who can start it", "if": "Conditions", "if.columns": "Column",
 	"if.labels_all": "Has the label", "if.labels_any": "Has one of the labels", "if.labels_none": "But not", "if.assignees": "Assigned to",
-	"when": "Extra condition", "for": "Duration", "consume": "The label", "args": "What the bot receives", "to_column": "Column of the assigned card",
-	"on_leave": "If the card is taken back", "max_per_card": "Launches per card per day", "max_per_minute": "Firings per minute",
+	"when": "Extra condition", "for": "Duration", "consume": "The label", "args": "What it sends", "to_column": "Column of the assigned card",
+	"on_leave": "If the card is taken back", "max_per_card": "Times per card per day", "max_per_minute": "Times per minute",
 	cardsField: "Which cards", "idle": "Time without activity", "args.text": "Message", "outsiders": "If an outsider starts it",
 
 	"do": "Action", "do.move": "Move to", "do.add_labels": "Add labels", "do.remove_labels": "Remove labels", "do.assign": "Assign",

@@ -67,9 +67,31 @@ func (b *Builder) fillInputs(edited url.Values) {
 		}
 		text := edited.Get(inputField + in.Name)
 		if isText(in) {
-			b.Draft.setArg(in.Name, b.Draft.expand(text))
+			b.Draft.setArg(in.Name, b.expandText(text))
 		} else {
 			b.Draft.setArg(in.Name, strings.TrimSpace(text))
+		}
+	}
+}
+
+// followInputBoard carries the inputs' columns, labels and people from the board that they referred to. A column that
+// is missing becomes an empty input if that asks for a value.
+func (b *Builder) followInputBoard(left string, edited url.Values) {
+	board := b.inputBoard()
+	if board == left || left == "" || board == "" {
+		return
+	}
+	for _, in := range b.inputs() {
+		value := b.Draft.arg(in.Name)
+		isOfNewBoard := edited.Has(inputField+in.Name) && !Offers(b.columnsOf(left), value)
+		switch {
+		case in.Type != trigger.InputColumn:
+			b.Draft.setArg(in.Name, b.carried(left, board, inputLists[in.Type], value))
+		case isOfNewBoard:
+		case in.Optional:
+			b.Draft.setArg(in.Name, b.carryColumn(left, board, value))
+		default:
+			b.Draft.setArg(in.Name, b.Namesake(left, board, value))
 		}
 	}
 }
@@ -156,9 +178,11 @@ func (b *Builder) inputFaults() (wrong []client.Field) {
 		switch value, list := b.Spec.Args[in.Name], inputLists[in.Type]; {
 		case value == "" && !in.Optional && b.ByMember:
 			wrong = append(wrong, client.Field{Field: field, Code: codeUnfinished, Message: "Fill in “" + inputTitle(in) + "”."})
+		case in.Type == trigger.InputColumn && strings.HasPrefix(value, missingColumn):
+			wrong = append(wrong, b.missingColumnFault(field, b.inputBoard(), value))
 		case value != "" && list != "" && isLiteral(value):
-			if why := b.whyUnknown(b.inputBoard(), list, value); why != "" {
-				wrong = append(wrong, client.Field{Field: field, Code: codeUnknownName, Message: why})
+			if fault := b.nameFault(field, b.inputBoard(), list, value); fault != nil {
+				wrong = append(wrong, *fault)
 			}
 		}
 	}

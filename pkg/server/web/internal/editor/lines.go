@@ -33,7 +33,7 @@ type line struct {
 // Option is an entry of a menu.
 type Option struct{ Value, Text string }
 
-// Control is a menu, or an input if it has no options.
+// Control is a menu, or an input if it has no options. Without a name, it has only its words.
 type Control struct {
 	// Before and After are the words around it.
 	Before, After string
@@ -47,6 +47,8 @@ type Control struct {
 	Multiline, Captioned bool
 	// Secret marks the address of a new bot. No page repeats its value, and a button tests it.
 	Secret bool
+	// Plain says that the input has no menu of variables, although it takes expressions.
+	Plain bool
 	// Path is the trigger's field, if that takes expressions.
 	Path  string
 	scope scope
@@ -91,10 +93,7 @@ func (b *Builder) lines() []line {
 	case aboutCards(b.Event) || len(s.If.Columns) > 0:
 		when.Parts = append(when.Parts, b.columnControls()...)
 	}
-	// The only board goes without saying, unless it excludes events.
-	board := s.On.BoardID
-	excludes := board != "" && (cardless(b.Event) || !Offers(b.boardMenu(""), board))
-	if len(b.Boards) > 1 || excludes {
+	if board := s.On.BoardID; b.showsBoard() {
 		out = append(out, line{Word: "On", Parts: []Control{{Name: "on.board", Label: "Board", Value: board, Options: b.withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
 		out = append(out, b.cardsLines("for")...)
 	} else {
@@ -262,7 +261,8 @@ func (b *Builder) startMenu() []Option {
 		}
 		offered := b.Has().HasKinds(s.kinds) && !slices.Contains(formerStarts, s.value)
 		if offered || s.value == b.Draft.Opened || s.value == b.Draft.Event {
-			out = append(out, Option{s.value, b.withNoun(s.words)})
+			out = append(out, Option{s.value, b.withNoun(b.startWords(s.value, s.words))})
+			out = append(out, b.shortcutsTo(s.value)...)
 		}
 	}
 	if on := &b.Draft.On; b.Draft.Opened == eventOther {
@@ -272,17 +272,21 @@ func (b *Builder) startMenu() []Option {
 	return out
 }
 
+// startWords returns the words of a start as the visitor reads them.
+func (b *Builder) startWords(start, words string) string {
+	if b.ByMember && start == eventAsks {
+		return "a run has a question, or waits for approval"
+	}
+	return words
+}
+
 func (b *Builder) column(name, before, label, value string, i int) Control {
 	return Control{Before: before, Name: name, Label: label, Value: value, Options: b.withValue(b.columnMenu("any column"), value), Wrong: b.wrong(name, i)}
 }
 
 // columnMenu returns the columns of the trigger's board.
 func (b *Builder) columnMenu(none string) []Option {
-	board := *b.Draft.board()
-	if len(b.Boards) == 1 {
-		board = b.Boards[0].Name
-	}
-	return append([]Option{{"", none}}, b.columnsOf(board)...)
+	return append([]Option{{"", none}}, b.columnsOf(b.board())...)
 }
 
 func (b *Builder) boardMenu(none string) []Option {
@@ -302,7 +306,10 @@ func (b *Builder) withValue(menu []Option, value string) []Option {
 	if match.HasExpression(value) {
 		return append(menu, Option{value, value})
 	}
-	if b.Features.DeclaredBoards { // their ids mean nothing to people
+	if strings.HasPrefix(value, missingColumn) {
+		return append(menu, Option{value, "choose a column"})
+	}
+	if b.Features.DeclaredBoards || b.Called.ForMembers() { // their ids mean nothing to people
 		return append(menu, Option{value, removedEntry})
 	}
 	return append(menu, Option{value, value + " (deleted)"})

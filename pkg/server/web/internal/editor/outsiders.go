@@ -37,7 +37,9 @@ func (b *Builder) applyOutsiders() {
 // outsidersText says what a value of `outsiders` means for this trigger.
 func (b *Builder) outsidersText(o trigger.Outsiders) string {
 	switch {
-	case b.ordinary() && o == trigger.OutsidersAllow:
+	case b.ByMember && o == trigger.OutsidersHold:
+		return "Wait for approval"
+	case (b.ordinary() || b.ByMember) && o == trigger.OutsidersAllow:
 		return "Allow it"
 	case b.ordinary() && o == trigger.OutsidersHold:
 		return "Hold it for approval"
@@ -59,13 +61,16 @@ func (b *Builder) OutsidersWords() string {
 	onGitHub := m.OutsidersFor(&event, kind)
 	event.Account.ChoosesColumn = true
 	if m.OutsidersFor(&event, kind) != onGitHub {
+		if b.ByMember {
+			return "Allow it on GitHub, and wait for approval on other trackers"
+		}
 		return "Launch on GitHub, and hold the launch on other trackers"
 	}
 	return b.outsidersText(onGitHub)
 }
 
 // onComments reports whether only comments fire the trigger.
-func (b *Builder) onComments() bool { return b.Event == eventCommand || b.Event == "commented" }
+func (b *Builder) onComments() bool { return b.Event == eventCommand || b.Event == eventCommented }
 
 // outsidersChoice is a radio button.
 type outsidersChoice struct {

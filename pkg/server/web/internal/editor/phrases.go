@@ -162,6 +162,9 @@ func (b *Builder) offers(row *phrasebook.Phrase) bool {
 	if !b.Has().HasPhrase(row) || (row.ID == phrasebook.Repository && len(b.Hooks) == 0) {
 		return false
 	}
+	if row.ID == phrasebook.FromRun && b.ByMember { // members have no agents
+		return false
+	}
 	return b.allows(row) || b.needsSweep(row)
 }
 
@@ -174,6 +177,9 @@ func (b *Builder) phraseMenu() []Option {
 			continue
 		}
 		p := phrase{ID: row.ID, Not: row.ListedNot}
+		if b.saysSomeone(p) && b.PeopleOnly() {
+			continue
+		}
 		entry := Option{phraseField + p.choice(), p.words("…")}
 		if row.Topic == phrasebook.OwnPullTopic && b.Spec.On.Cards == trigger.CardsPullRequests {
 			first = append(first, entry)
@@ -203,6 +209,9 @@ var textHints = map[phrasebook.ID]string{phrasebook.Base: "main, release/*", phr
 // phraseLines returns the lines for `when`. first is the word that begins the first.
 func (b *Builder) phraseLines(first string) (out []line) {
 	for i, p := range b.phrases() {
+		if b.saysSomeone(p) {
+			continue
+		}
 		name := phraseName(i)
 		label := fmt.Sprint("Condition ", i+1)
 		parts := []Control{{Name: name, Label: label, Value: p.choice(), Options: b.variants(p)}}
@@ -294,11 +303,15 @@ func (d *Draft) reshapePhrases(edited url.Values) {
 // phraseFaults returns the lines that are incomplete, or that don't go with the trigger's event. Such a line stays
 // and prevents a save, because the trigger would fire for more cards without it.
 func (b *Builder) phraseFaults() (wrong []client.Field) {
+	opened := b.Draft.On.BoardID
+	isNewHere := b.IsNew || (opened != "" && opened != b.Spec.On.BoardID)
 	for i, p := range b.phrases() {
 		_, fault := b.Draft.term(p)
 		switch {
 		case b.needsSweep(p.row()):
 			fault = &client.Field{Code: codeUnfinished, Message: "Choose the daily check."}
+		case p.ID == phrasebook.LabelPrefix && !b.Has().HasPhrase(p.row()) && isNewHere:
+			fault = &client.Field{Message: "The condition “" + p.words("…") + "” does not work on this board. Remove it, and choose the labels."}
 		case !b.allows(p.row()):
 			fault = &client.Field{Message: "The condition “" + p.words("…") + "” does not go with what starts this trigger. Remove it, or choose another start."}
 		}

@@ -175,6 +175,8 @@ func TestPhrases_ReadBackAndMeanWhatTheySay(t *testing.T) {
 		require.NoError(t, err)
 		b := opened(testWords(), trigger.SubscriptionSpec{BotID: "fixer", On: onEvents{BoardID: "plan", Cards: trigger.CardsAll}})
 		b.send(t, "event", rapid.SampledFrom(events).Draw(t, "event"), "here", zoneName, "idle", "1d")
+		b.Draft.setPeopleOnly(false) // "someone" is no line
+		b.send(t)
 		var lines []chosen
 		var values []string
 		for range rapid.IntRange(1, 4).Draw(t, "phrases") {
@@ -241,7 +243,7 @@ func TestPhrases_DaysAreThoseOfTheCalendar(t *testing.T) {
 func TestPhrases_OnlyThoseThatTheTriggerAllowsAreOffered(t *testing.T) {
 	t.Parallel()
 	for event, want := range map[string]string{
-		"is": "overdue", eventIdle: "", eventSweep: "body overdue", "created": "body overdue person", "commented": "comment overdue person",
+		"is": "overdue", eventIdle: "", eventSweep: "body overdue", "created": "body overdue person", "commented": "comment overdue",
 		"unlabeled": "removed-label overdue person", "failed": "overdue",
 	} {
 		b := opened(testWords(), trigger.SubscriptionSpec{BotID: "fixer"})

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,8 @@ type Picker struct {
 	options []Option
 	// texts and ids are keyed by the folded id and the folded text.
 	texts, ids map[string]string
+	// names has the texts without their tags, by the folded id.
+	names map[string]string
 	// repeated has the folded names that several entries share.
 	repeated map[string]bool
 }
@@ -27,7 +30,10 @@ var inputSyntax = strings.NewReplacer(",", " ", "${", "$ {", "‹", "<", "›", 
 
 // NewPicker returns a picker for entries that have an id as their Value, and a name as their Text. It returns nil
 // if there are none. An id may occur several times.
-func NewPicker(entries []Option) *Picker {
+func NewPicker(entries []Option) *Picker { return newPicker(entries, nil) }
+
+// newPicker is NewPicker for entries of several boards. places has a board's title for each folded id.
+func newPicker(entries []Option, places map[string]string) *Picker {
 	if len(entries) == 0 {
 		return nil
 	}
@@ -46,11 +52,22 @@ func NewPicker(entries []Option) *Picker {
 		p.options = append(p.options, Option{e.Value, name})
 		uses[tracker.Fold(name)]++
 	}
+	p.names = maps.Clone(p.texts)
+	placed := func(o Option) string { return o.Text + " (" + typable(places[tracker.Fold(o.Value)]) + ")" }
+	usesPlaced := make(map[string]int)
+	for _, o := range p.options {
+		usesPlaced[tracker.Fold(placed(o))]++
+	}
 	for i := range p.options {
 		o := &p.options[i]
 		if name := tracker.Fold(o.Text); uses[name] > 1 || p.isOthersID(o.Text, o.Value) {
 			p.repeated[name] = true
-			o.Text = p.tagged(*o, uses)
+			text := placed(*o)
+			boardTells := places != nil && uses[name] > 1 && usesPlaced[tracker.Fold(text)] == 1
+			if !boardTells || uses[tracker.Fold(text)] > 0 || p.has(text) {
+				text = p.tagged(*o, uses)
+			}
+			o.Text = text
 			uses[tracker.Fold(o.Text)]++
 		}
 		p.texts[tracker.Fold(o.Value)] = o.Text
@@ -91,6 +108,15 @@ func (p *Picker) tagged(o Option, uses map[string]int) string {
 func (p *Picker) has(id string) bool {
 	_, found := p.texts[tracker.Fold(id)]
 	return found
+}
+
+// name returns the name of one of the picker's ids, which others may share.
+func (p *Picker) name(id string) string { return p.names[tracker.Fold(id)] }
+
+// Suggests reports whether an input with this text has a suggestion.
+func (p *Picker) Suggests(text string) bool {
+	typed := tracker.Fold(typable(text))
+	return p != nil && slices.ContainsFunc(p.options, func(o Option) bool { return strings.Contains(tracker.Fold(o.Text), typed) })
 }
 
 // Options returns the ids with their texts.

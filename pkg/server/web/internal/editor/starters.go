@@ -27,9 +27,13 @@ func (b *Builder) Starters() string {
 	case b.hasPhrase(phrasebook.Person, false):
 		who = "Only people"
 	case len(on.Kinds) > 0 && !slices.ContainsFunc(on.Kinds, byAction):
-		who = "People and bots"
+		machines := "bots"
+		if b.ByMember {
+			machines = "programs"
+		}
+		who = "People and " + machines
 		if b.hasPhrase(phrasebook.Person, true) {
-			who = "Only bots"
+			who = "Only " + machines
 		}
 	case b.hasPhrase(phrasebook.Person, true):
 		who = "Only other triggers"
@@ -56,6 +60,29 @@ func (d *Draft) setPeopleOnly(checked bool) {
 	if checked {
 		d.Phrases = append(d.Phrases, phrase{ID: phrasebook.Person})
 	}
+}
+
+// suggestPerson makes "someone comments" mean a person, unless the trigger says who may comment. Other triggers'
+// comments would fire it otherwise. Once the visitor has cleared the checkbox, the phrase does not return.
+func (b *Builder) suggestPerson() {
+	d := &b.Draft
+	person := phrase{ID: phrasebook.Person}
+	if d.PersonSuggested {
+		d.PersonDeclined = !slices.Contains(d.Phrases, person)
+		d.setPeopleOnly(false)
+	}
+	namesWho := len(d.Chosen.Actors) > 0 || exprtext.ReadsAny(d.Code, "actor") ||
+		slices.ContainsFunc(d.Phrases, func(p phrase) bool { return p.row().Topic == person.row().Topic })
+	d.PersonSuggested = d.Event == eventCommented && d.Opened != eventCommented && !namesWho && !d.PersonDeclined
+	if d.PersonSuggested {
+		d.setPeopleOnly(true)
+	}
+	b.apply()
+}
+
+// saysSomeone reports whether the start of the sentence already says a phrase, which then has no line.
+func (b *Builder) saysSomeone(p phrase) bool {
+	return b.Event == eventCommented && p.ID == phrasebook.Person && !p.Not
 }
 
 // planner returns a planner that knows which labels stand for columns.

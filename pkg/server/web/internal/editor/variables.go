@@ -65,6 +65,7 @@ func (b *Builder) cardVariables() (out []variable) {
 	if has.DeclaredBoards {
 		offer("Name", "card.display_name", inText)
 		offer("Board", "card.board_title", inText)
+		offer("Author", "card.author_name", inText)
 		offer("Author", "card.author", inList, inWhen)
 	} else {
 		offer("Name", "card.name", inText, inList)
@@ -89,7 +90,12 @@ func (b *Builder) cardVariables() (out []variable) {
 		offer("Head branch", "card.pull_request.head", inText, inWhen)
 	}
 	offer("Time of creation", "card.created_at", inWhen)
-	offer("Labels", "card.labels", inList, inWhen)
+	if has.DeclaredBoards {
+		offer("Labels", "card.labels", inWhen)
+		offer("Labels", "card.ungrouped_labels", inList)
+	} else {
+		offer("Labels", "card.labels", inList, inWhen)
+	}
 	offer("Assignees", "card.assignees", inList, inWhen)
 	if has.DeclaredBoards {
 		offer("Labels", `card.label_names.join(", ")`, inText)
@@ -129,6 +135,10 @@ func (b *Builder) eventVariables() (out []variable) {
 		offer("The problem", "event.problem.summary")
 		offer("The problem’s link", "event.problem.url")
 	case slices.ContainsFunc(kinds, trigger.IsEffectEvent):
+		if b.ByMember {
+			offer("What the run reported", "event.effect.text")
+			break
+		}
 		offer("The bot", "event.effect.bot")
 		offer("What the bot said", "event.effect.text")
 	}
@@ -145,7 +155,11 @@ func (a arg) Control() Control {
 
 // WhenControl returns the input for the extra condition.
 func (b *Builder) WhenControl() Control {
-	return Control{Name: "when", Label: "In CEL", Value: b.code(), Hint: `such as: card.title.startsWith("Fix")`, Multiline: true, Path: "when", scope: inWhen}
+	label := "In CEL"
+	if b.ByMember {
+		label = "As an expression"
+	}
+	return Control{Name: "when", Label: label, Value: b.code(), Hint: `such as: card.title.startsWith("Fix")`, Multiline: true, Path: "when", scope: inWhen}
 }
 
 // Placeholder returns what the menu inserts for a variable into an action's text or a message.
@@ -156,6 +170,25 @@ func (b *Builder) shorten(text string) string { return phrasebook.Shorten(text, 
 
 // expand returns what the draft keeps for such an input. Its dates have the zone that the trigger was opened with.
 func (d *Draft) expand(typed string) string { return phrasebook.Expand(typed, d.On.Zone) }
+
+// expandText is expand for a text that people read. On a declared board, its placeholders yield names in place of ids.
+func (b *Builder) expandText(typed string) string {
+	if b.Has().DeclaredBoards {
+		typed = phrasebook.ForPeople(typed)
+	}
+	return b.Draft.expand(typed)
+}
+
+// expandFor is expand for a field of an action.
+func (b *Builder) expandFor(f *actionField, typed string) string {
+	switch {
+	case f.Multiline, strings.HasSuffix(f.Name, stepCreate):
+		return b.expandText(typed)
+	case strings.HasSuffix(f.Name, "remove_labels") && b.Has().DeclaredBoards:
+		typed = phrasebook.SparingGroups(typed)
+	}
+	return b.Draft.expand(typed)
+}
 
 // applyZone gives the dates in Spec's texts the trigger's zone, if the visitor has changed that.
 func (b *Builder) applyZone() {
