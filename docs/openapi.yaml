@@ -468,7 +468,7 @@ components:
           format: date-time
           type: string
         display_name:
-          description: what people call a keyed card in its application, such as NW-103. It finds no card
+          description: what people call a keyed card in its application, such as NW-103
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -1110,6 +1110,9 @@ components:
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
+        names:
+          description: "with the kind http and the default body: the body also has names, with the card's link and the display names of the card, its board, and the body's columns, labels and people"
+          type: boolean
         rate:
           description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
           maxLength: 63
@@ -1394,6 +1397,9 @@ components:
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
+        names:
+          description: "with the kind http and the default body: the body also has names, with the card's link and the display names of the card, its board, and the body's columns, labels and people"
+          type: boolean
         rate:
           description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
           maxLength: 63
@@ -2006,7 +2012,7 @@ components:
           format: date-time
           type: string
         display_name:
-          description: what people call a keyed card in its application, such as NW-103. It finds no card
+          description: what people call a keyed card in its application, such as NW-103
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -2277,7 +2283,7 @@ components:
           description: deletes the card at any higher version
           type: boolean
         display_name:
-          description: what people call the card, such as NW-103. It finds no card
+          description: what people call the card, such as NW-103
           maxLength: 8388608
           oneOf:
             - type: string
@@ -2415,7 +2421,7 @@ components:
           maxLength: 1000
           type: string
         display_name:
-          description: what people call the card, such as NW-103. It finds no card
+          description: what people call the card, such as NW-103
           maxLength: 8388608
           oneOf:
             - type: string
@@ -2513,7 +2519,7 @@ components:
           format: date-time
           type: string
         display_name:
-          description: what people call a keyed card in its application, such as NW-103. It finds no card
+          description: what people call a keyed card in its application, such as NW-103
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -3727,6 +3733,9 @@ components:
         feed:
           description: it is a launch of the feed
           type: boolean
+        for_member:
+          description: the caller is a member, so its texts have members' words
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -4016,6 +4025,9 @@ components:
           type: array
         feed:
           description: it is a launch of the feed
+          type: boolean
+        for_member:
+          description: the caller is a member, so its texts have members' words
           type: boolean
         generation:
           format: int64
@@ -4942,6 +4954,9 @@ components:
           type: boolean
         feed:
           description: it is a launch of the feed
+          type: boolean
+        for_member:
+          description: the caller is a member, so its texts have members' words
           type: boolean
         generation:
           format: int64
@@ -6024,6 +6039,8 @@ components:
           type: string
         event:
           $ref: "#/components/schemas/LaunchEvent"
+        names:
+          $ref: "#/components/schemas/ProtocolBodyNames"
         report_url:
           type: string
         slack_text:
@@ -6509,7 +6526,7 @@ components:
           format: date-time
           type: string
         display_name:
-          description: what people call a keyed card in its application, such as NW-103. It finds no card
+          description: what people call a keyed card in its application, such as NW-103
           type: string
         due:
           description: the due date, such as 2027-03-31
@@ -8480,6 +8497,40 @@ components:
         outsider:
           type: boolean
       type: object
+    ProtocolBodyNames:
+      properties:
+        board:
+          description: the board's title. Empty without a board
+          type: string
+        card:
+          description: the card's display name, or else its title. Empty without a card
+          type: string
+        columns:
+          additionalProperties:
+            type: string
+          description: the names of the body's columns, by id
+          type: object
+        labels:
+          additionalProperties:
+            type: string
+          description: the names of the body's labels, by id
+          type: object
+        people:
+          additionalProperties:
+            type: string
+          description: the names of the body's people, by id
+          type: object
+        url:
+          description: where people see the card. Empty without a card, or if the card was deleted
+          type: string
+      required:
+        - card
+        - url
+        - board
+        - columns
+        - labels
+        - people
+      type: object
     ProtocolCause:
       properties:
         chain:
@@ -9873,6 +9924,9 @@ components:
           type: boolean
         feed:
           description: it is a launch of the feed
+          type: boolean
+        for_member:
+          description: the caller is a member, so its texts have members' words
           type: boolean
         generation:
           format: int64
@@ -11334,6 +11388,9 @@ components:
           type: boolean
         feed:
           description: it is a launch of the feed
+          type: boolean
+        for_member:
+          description: the caller is a member, so its texts have members' words
           type: boolean
         generation:
           format: int64

@@ -34,5 +34,5 @@ func deferredEntry(row *trigger.Effect) Entry {
 
 // DeferredWait returns the wait of a deferred launch.
 func DeferredWait(row *trigger.Effect) Wait {
-	return Wait{WaitDeferred, deferredEntry(row).filled(rowArgs(row))}
+	return waitOf(WaitDeferred, deferredEntry(row), rowArgs(row))
 }

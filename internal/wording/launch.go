@@ -14,7 +14,7 @@ import (
 
 // Of returns the texts of a row, without More.
 func Of(row *trigger.Effect) Entry {
-	e := lookUp(row)
+	e := lookUp(row).forReaderOf(row)
 	e.Text = withWait(row, fill(e.Text, rowArgs(row))) + ignoredBlockers(row)
 	e.More = ""
 	return e
@@ -36,8 +36,8 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 			e = causeEntry(trigger.ReasonPaused)
 		}
 	}
-	args := append(rowArgs(row), "paused_by", Who(sub.PausedBy), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
-	e = e.filled(args)
+	args := append(rowArgs(row), "paused_by", WhoOn(sub.PausedBy, display.On(row.Event.Names, row.Event.BoardID)), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
+	e = e.forReaderOf(row).filled(args)
 	e.Text += ignoredBlockers(row)
 	return e
 }
@@ -49,9 +49,13 @@ var heldByEdit = map[trigger.Reason]string{
 	trigger.ReasonChanged:  "the event no longer matches the trigger",
 }
 
+func heldByEditEntry(reason trigger.Reason) Entry {
+	return Entry{Held, "held_by_pause", heldByEdit[reason], decide, ""}
+}
+
 // ignoredBlockers returns the end of the text of a row that has ignored blockers, or "".
 func ignoredBlockers(row *trigger.Effect) string {
-	if len(row.IgnoredBlockers) == 0 {
+	if len(row.IgnoredBlockers) == 0 || row.ForMember {
 		return ""
 	}
 	return " (ignored blockers without a card: " + strings.Join(row.IgnoredBlockers, ", ") + ")"
@@ -108,11 +112,7 @@ func LeftOut(l *trigger.BulkLeftOut) string {
 }
 
 // Unfired returns the texts of an answer of explain for which there is no row.
-func Unfired(answer string) Entry {
-	e := unfired[answer]
-	e.Answer = answer
-	return e
-}
+func Unfired(answer string) Entry { return UnfiredFor(answer, false) }
 
 // String returns the clause, followed by the details.
 func (e Entry) String() string {
@@ -134,7 +134,7 @@ func lookUp(row *trigger.Effect) Entry {
 	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason.AwaitsTime():
 		return idleTimer
 	case row.State == trigger.StateHeld && heldByEdit[row.Reason] != "" && !row.ConsumeMarked:
-		return Entry{Held, "held_by_pause", heldByEdit[row.Reason], decide, ""}
+		return heldByEditEntry(row.Reason)
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
 		return takenBack
@@ -142,10 +142,11 @@ func lookUp(row *trigger.Effect) Entry {
 		return stoppedLeft
 	}
 	if e, ok := outcomes[row.Outcome]; ok && row.State == trigger.StateDone {
-		return withSkipped(e, row)
+		return withSkipped(e.forReaderOf(row), row)
 	}
 	if e, ok := reasonEntry(row.Reason); ok && (row.State == trigger.StateFailed || row.State == trigger.StateHeld || row.State == trigger.StateWaiting) {
 		if row.State == trigger.StateFailed && !row.NeedsRetry() {
+			e = e.forReaderOf(row)
 			e.Text += " (" + MadeGood + ")"
 			e.More = "It needs no attention."
 		}

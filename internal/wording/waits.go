@@ -30,18 +30,25 @@ const (
 type Wait struct {
 	Code WaitCode
 	Entry
+
+	// member has the texts for members, which For selects.
+	member Entry
 }
 
 // NewWait returns a wait. args are pairs of a placeholder's name and its value.
 func NewWait[Code ~string](code Code, args ...string) Wait {
-	return Wait{WaitCode(code), causeEntry(code).filled(args)}
+	return waitOf(WaitCode(code), causeEntry(code), args)
+}
+
+func waitOf(code WaitCode, e Entry, args []string) Wait {
+	return Wait{code, e.filled(args), e.forMembers().filled(args)}
 }
 
 // WaitOf returns the wait that ops.NameWaits has found for a row, or that of a waiting row's reason.
 func WaitOf(row *trigger.Effect) (w Wait) {
 	switch named := row.WaitsFor; {
 	case named != nil:
-		w = NewWait(named.Code)
+		w = NewWait(named.Code).For(row)
 		w.Text = named.Text
 		w.More = named.Next
 	case row.State == trigger.StateWaiting:
@@ -88,6 +95,9 @@ func Tile(row *trigger.Effect, bot, repository string) string {
 	default:
 		return ""
 	}
+	if row.ForMember {
+		return strings.TrimPrefix(bot+Colon(text), ": ")
+	}
 	if cause.Tile == "" {
 		return strings.TrimPrefix(bot+Colon(cmp.Or(cause.PlainText, text)), ": ")
 	}
@@ -113,9 +123,9 @@ var Absent = causeEntry(waitcause.RunnerAbsent)
 
 // AbsentWait returns the wait of a run whose runner is absent.
 func AbsentWait(runner string) Wait {
-	e := Absent
-	e.Text = "its runner " + runner + " has stopped reporting"
-	return Wait{WaitRunnerAbsent, e}
+	w := NewWait(waitcause.RunnerAbsent)
+	w.Text = "its runner " + runner + " has stopped reporting"
+	return w
 }
 
 // reasonEntry returns the texts of the reason of a failed, held or waiting row.

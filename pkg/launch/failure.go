@@ -38,7 +38,7 @@ func (h *HTTP) failure(ctx, requestCtx context.Context, err error) string {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(ctx.Err(), context.Canceled):
-		return "the launch was cancelled before a response arrived"
+		return "the request was cancelled before a response arrived"
 	case ctx.Err() != nil:
 		return "no response before the attempt's deadline"
 	case requestCtx.Err() != nil:
@@ -49,6 +49,8 @@ func (h *HTTP) failure(ctx, requestCtx context.Context, err error) string {
 		return "the host name could not be resolved"
 	case isTimeout(err):
 		return fmt.Sprintf("no connection within %s", min(connectTimeout, h.timeout))
+	case errors.As(err, new(x509.UnknownAuthorityError)) && h.forMembers:
+		return "TLS: the certificate is signed by an unknown authority"
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "TLS: the certificate is signed by an unknown authority; for a private CA, start triggerd with SSL_CERT_FILE set to its PEM file"
 	case errors.As(err, new(x509.HostnameError)):
@@ -58,7 +60,7 @@ func (h *HTTP) failure(ctx, requestCtx context.Context, err error) string {
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		return "TLS: the certificate is not valid"
 	case errors.As(err, new(tls.RecordHeaderError)):
-		return "TLS: the server did not respond with TLS; does the bot's URL have to begin with http://?"
+		return "TLS: the server did not respond with TLS; does the URL have to begin with http://?"
 	case strings.HasPrefix(err.Error(), "tls: "), errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error"):
 		return "TLS: the handshake failed"
 	case errors.As(err, &op) && op.Op == "dial":

@@ -197,7 +197,7 @@ func (h *HTTP) deliver(ctx context.Context, req *http.Request, r *trigger.Launch
 	defer cancel()
 	resp, failed := h.senderFor(&r.Bot).send(req.WithContext(ctx))
 	if failed != nil {
-		failed.Message = fmt.Sprintf("bot at %s: %s", req.URL.Host, failed.Message)
+		failed.Message = receiverAt(&r.Bot, req.URL.Host) + ": " + failed.Message
 		return delivery{failed: failed}
 	}
 	defer func() { _ = resp.Body.Close() }()
@@ -221,7 +221,7 @@ func (h *HTTP) deliver(ctx context.Context, req *http.Request, r *trigger.Launch
 	if unclear != nil && len(body) == successMaxBytes {
 		unclear = fmt.Errorf("only the first %d MiB of the response are read, and %w", successMaxBytes>>20, unclear)
 	}
-	refused := h.answerError(req.URL.Host, resp, counts, unclear)
+	refused := h.answerError(receiverAt(&r.Bot, req.URL.Host), resp, counts, unclear)
 	refused.MemberMessage = memberMessage(resp.StatusCode, body, r)
 	refused.Said = cmp.Or(said(resp.Header, body, r), refused.MemberMessage)
 	if !counts && resp.StatusCode/100 == 3 {
@@ -372,11 +372,11 @@ func judge(status int, body []byte, r *trigger.LaunchRequest) (accepted bool, ru
 // the 5xx statuses only 503 means that the bot did not accept the launch: a 502 or 504 comes
 // from a gateway that may have forwarded it (W8, unsafe bots). counts is set for a status that
 // counts like 2xx, and unclear if such a response can't be understood.
-func (h *HTTP) answerError(host string, resp *http.Response, counts bool, unclear error) *trigger.LaunchError {
+func (h *HTTP) answerError(receiver string, resp *http.Response, counts bool, unclear error) *trigger.LaunchError {
 	code := resp.StatusCode
 	le := &trigger.LaunchError{
 		// StatusText is Go's text. The answer's own reason phrase could contain anything.
-		Message:  strings.TrimSpace(fmt.Sprintf("bot at %s returned %d %s", host, code, http.StatusText(code))),
+		Message:  strings.TrimSpace(fmt.Sprintf("%s returned %d %s", receiver, code, http.StatusText(code))),
 		Definite: code/100 == 4 || code == http.StatusServiceUnavailable,
 		Status:   code,
 	}
@@ -389,7 +389,7 @@ func (h *HTTP) answerError(host string, resp *http.Response, counts bool, unclea
 		le.Message += ", but answer.accepted is false for this response"
 	case code/100 == 3:
 		le.Permanent = true
-		le.Message += ": redirects are not followed; correct the bot's URL"
+		le.Message += ": redirects are not followed; correct the URL"
 	case code/100 == 4 && code != http.StatusRequestTimeout && code != http.StatusTooEarly && code != http.StatusTooManyRequests:
 		le.Permanent = true
 	default:

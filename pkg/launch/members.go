@@ -7,7 +7,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const memberNetworkDenied = "a member's bot needs a public address, or one in the server's --member-networks"
+const memberNetworkDenied = "the address can't be reached from the internet: use a public one"
+
+// receiverAt returns what an error calls a bot at a host. Members know no bots.
+func receiverAt(bot *trigger.BotSpec, host string) string {
+	if bot.OfMembers() {
+		return host
+	}
+	return "bot at " + host
+}
 
 // senderFor returns the sender with the networks that a bot may reach (T13, members).
 func (h *HTTP) senderFor(bot *trigger.BotSpec) *HTTP {

@@ -135,6 +135,8 @@ type Effect struct {
 	Postponed *Postponement `json:"postponed,omitempty"`
 	WaitsFor  *Wait         `json:"-"`
 	Members   MemberUse     `json:"members,omitempty"` // set on the rows of members' triggers
+	// ForMember is set on the copy of any row that a member reads, so that its texts have members' words. It is not stored.
+	ForMember bool `json:"-"`
 	// MemberPoison is set on a poison row if only conditions of members' triggers have failed. Members don't see the row.
 	MemberPoison bool     `json:"member_poison,omitempty"`
 	Metered      Metering `json:"metered,omitempty"`

@@ -32,10 +32,7 @@ type Stored struct {
 
 // InStore returns the resources of a tenant.
 func InStore(ctx context.Context, tables Tables, tenantID string) *Stored {
-	return &Stored{
-		ctx: ctx, tables: tables, tenantID: tenantID,
-		triggers: make(map[string]*trigger.Subscription), bots: make(map[string]*trigger.Bot),
-	}
+	return &Stored{ctx: ctx, tables: tables, tenantID: tenantID}
 }
 
 // Err returns the first error of a read.
@@ -43,11 +40,11 @@ func (s *Stored) Err() error { return s.err }
 
 // Trigger implements Config.
 func (s *Stored) Trigger(id string) *trigger.Subscription {
-	return readOnce(s, s.tables.Subscriptions(), s.triggers, id)
+	return readOnce(s, s.tables.Subscriptions(), &s.triggers, id)
 }
 
 // Bot implements Config.
-func (s *Stored) Bot(id string) *trigger.Bot { return readOnce(s, s.tables.Bots(), s.bots, id) }
+func (s *Stored) Bot(id string) *trigger.Bot { return readOnce(s, s.tables.Bots(), &s.bots, id) }
 
 // HasOneBoard implements Config.
 func (s *Stored) HasOneBoard() bool {
@@ -60,13 +57,16 @@ func (s *Stored) HasOneBoard() bool {
 	return *s.oneBoard
 }
 
-func readOnce[T any](s *Stored, table trigger.Table[T], known map[string]*T, id string) *T {
-	found, asked := known[id]
+func readOnce[T any](s *Stored, table trigger.Table[T], known *map[string]*T, id string) *T {
+	if *known == nil {
+		*known = make(map[string]*T)
+	}
+	found, asked := (*known)[id]
 	if !asked {
 		var err error
 		found, err = table.Get(s.ctx, s.tenantID, id)
 		s.note(err)
-		known[id] = found
+		(*known)[id] = found
 	}
 	return found
 }

@@ -21,6 +21,14 @@ type Receiver struct {
 // Mention returns what a sentence calls the bot: "the webhook “zapier”", or "Slack channel 2".
 func (r Receiver) Mention() string { return r.mention.String() }
 
+// Does says what a trigger does with the bot: "notify Slack".
+func (r Receiver) Does() string {
+	if len(r.deed) == 1 && r.deed[0].Style == Name { // the title of an action
+		return "run " + r.Mention()
+	}
+	return r.deed.String()
+}
+
 // ReceiverOf returns what members call a bot. The bot is nil if it was deleted.
 func ReceiverOf(bot *trigger.Bot) Receiver {
 	if bot == nil {

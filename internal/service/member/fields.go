@@ -88,7 +88,7 @@ func shownPause(p *trigger.Pause) trigger.Pause {
 	out := trigger.Pause{TenantID: p.TenantID, BotID: p.BotID, By: p.By, At: p.At, Until: p.Until, Revision: p.Revision, AdminOnly: p.AdminOnly, Cause: p.Cause}
 	switch {
 	case p.By == trigger.PausedByTriggerd:
-		out.Note = "it accepts no launches at the moment"
+		out.Note = "it accepts no requests at the moment"
 	case MayEnd(p.By):
 		out.Note = p.Note
 	}
@@ -101,9 +101,13 @@ func SeesAll(row *trigger.Effect) bool { return row.Members == trigger.MemberOwn
 // Row returns a row as members see it.
 func Row(r *trigger.Effect) trigger.Effect {
 	if SeesAll(r) {
-		return *r
+		out := *r
+		out.ForMember = true
+		return out
 	}
 	out := trigger.Effect{
+		ForMember: true,
+
 		ID: r.ID, TenantID: r.TenantID, Key: r.Key, Kind: r.Kind, Lane: r.Lane, Members: r.Members, Feed: r.Feed, Bulk: r.Bulk, Person: r.Person,
 		SubscriptionID: r.SubscriptionID, SubscriptionRevision: r.SubscriptionRevision, BotID: r.BotID,
 		ProjectionID: r.ProjectionID, HookID: r.HookID, LaunchID: r.LaunchID, HasThen: r.HasThen,

@@ -19,7 +19,7 @@ func (e DeniedError) Error() string { return string(e) }
 
 // The reasons for which a member's call is denied.
 const (
-	ErrNotTheirs    DeniedError = "a member may do this only with the triggers and bots that members have created, and their launches: ask an editor"
+	ErrNotTheirs    DeniedError = "a member may do this only with the triggers and webhooks that members have created, and their runs: ask an editor"
 	ErrEditorsPause DeniedError = "an editor has paused it, and only an editor can resume it"
 	ErrKeyedCard    DeniedError = "a member can't edit a card with a key: change it in its application"
 	ErrReactions    DeniedError = "a member can't undo the reactions of other triggers: omit reactions"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -11,10 +12,10 @@ import (
 
 // Sources is what the additions are taken from. Card is nil if the launch has none.
 type Sources struct {
-	Row      *trigger.Effect
-	Trigger  *trigger.Subscription
-	Card     *tracker.Card
-	Triggers trigger.Table[trigger.Subscription]
+	Row     *trigger.Effect
+	Trigger *trigger.Subscription
+	Card    *tracker.Card
+	Tables  naming.Tables
 }
 
 // Complete adds what only the wording of a message needs: the card's link, the time that the trigger has waited,

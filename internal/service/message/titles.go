@@ -4,34 +4,31 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 
-	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // addTitles adds the titles of the launch's trigger, and of the one whose action or launch the event is about.
-// A members' trigger without a title gets its name without the prefix.
+// In the message of a members' trigger, a trigger without a title gets its sentence.
 func addTitles(ctx context.Context, event *trigger.LaunchEvent, from Sources) error {
-	named := []*trigger.Subscription{from.Trigger}
-	if id := otherTrigger(&event.Event); id != "" {
-		other, err := from.Triggers.Get(ctx, from.Row.TenantID, id)
-		if err == nil {
-			named = append(named, other)
-		} else if !errors.Is(err, tracker.ErrNotFound) {
-			return err
-		}
-	}
+	stored := naming.InStore(ctx, from.Tables, event.TenantID)
 	event.TriggerTitles = make(map[string]string)
-	for _, s := range named {
-		if s.Title != "" {
-			event.TriggerTitles[s.Name()] = s.Title
-		} else if shown := member.ShownName(s.Name()); s.ByMember && shown != s.Name() {
-			event.TriggerTitles[s.Name()] = shown
+	add := func(id, title string) {
+		if name := tracker.NameOf(id); title != name {
+			event.TriggerTitles[name] = title
 		}
 	}
-	return nil
+	called := naming.New(stored, event.Names, from.Trigger.ByMember)
+	add(from.Trigger.ID, called.Of(from.Trigger))
+	if id := otherTrigger(&event.Event); id != "" {
+		if other := stored.Trigger(id); other != nil && other.ByMember {
+			called = naming.New(stored, event.Names, true)
+		}
+		add(id, called.Trigger(id))
+	}
+	return stored.Err()
 }
 
 // otherTrigger returns the id of the trigger that made a change, or whose row an event reports; "" if there is none.

@@ -13,6 +13,8 @@ var (
 	ObjectID = regexp.MustCompile(`[0-9a-f]{24}`)
 	// CommandLine matches a command, a flag or a variable for operators.
 	CommandLine = regexp.MustCompile(`(^|[\s\x60])--[a-z]{3}|(^|\x60|[rR]un )triggerd [a-z]|make start|TRIGGERD_`)
+	// OurWords matches the terms of the engine, which an application's customer doesn't know.
+	OurWords = regexp.MustCompile(`(?i)\b(launch(es|ed|ing)?|bots?|held|releas(es?|ed|ing)|unconfirmed|sweeps?|blockers?|endpoints?|tenants?|actors?|CEL)\b`)
 	// MemberPrefix matches the stored name of a member's trigger or bot.
 	MemberPrefix = regexp.MustCompile(`(^|[^\w/-])[mM]-[a-z]`)
 )

@@ -152,7 +152,7 @@ func (a *API) botTry(ctx context.Context, bot *trigger.Bot) (*one[BotTest], erro
 	if refused, ok := errors.AsType[*trigger.LaunchError](err); ok {
 		out.Status, out.Answer, out.Error = refused.Status, refused.Said, refused.Message
 	} else if err != nil {
-		out.Error = "the launch failed"
+		out.Error = "the request failed"
 	}
 	run = run.Clean()
 	out.Accepted, out.RunID, out.URL = err == nil, run.RunID, run.URL
@@ -167,6 +167,10 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		TenantID: bot.TenantID, ID: uuid.NewString(), BoardID: "test", ColumnID: "ready", Number: 1, Rev: 1, CreatedAt: now, UpdatedAt: now,
 		Title: "A test launch", Body: "This card does not exist. Somebody tries whether the bot answers.", Labels: []string{"test"},
 		OpenedBy: actor(ctx).Login(),
+	}
+	if bot.OfMembers() {
+		card.Title = "A test"
+		card.Body = "This card does not exist. Somebody is testing the address."
 	}
 	sub := &trigger.Subscription{ID: "test", Revision: 1}
 	subs, err := a.Store.Subscriptions().List(ctx, bot.TenantID)
@@ -207,7 +211,7 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 		Bot:          trigger.LaunchBot{ID: bot.ID, Name: bot.Name()}, Args: args, Vars: vars,
 	}
 	if isWorded := bot.KindOf() == trigger.BotSlack || bot.Body != ""; isWorded && card.OnDeclaredBoard {
-		if err := message.Complete(ctx, &body, message.Sources{Row: &trigger.Effect{}, Trigger: sub, Card: card, Triggers: a.Store.Subscriptions()}); err != nil {
+		if err := message.Complete(ctx, &body, message.Sources{Row: &trigger.Effect{}, Trigger: sub, Card: card, Tables: a.Store}); err != nil {
 			return nil, err
 		}
 	}

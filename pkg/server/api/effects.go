@@ -72,6 +72,7 @@ type Effect struct {
 	Corrected bool `json:"corrected,omitempty" doc:"failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"`
 	ByMember  bool `json:"by_member,omitempty" doc:"it is from a member's trigger, so members may decide about it"`
 	Feed      bool `json:"feed,omitempty" doc:"it is a launch of the feed"`
+	ForMember bool `json:"for_member,omitempty" doc:"the caller is a member, so its texts have members' words"`
 
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
@@ -89,6 +90,7 @@ func newEffect(row *trigger.Effect) Effect {
 		Attempts: row.Attempts, Generation: row.Generation, RunID: row.RunID, Run: row.Run, Worker: row.Worker, Errors: row.Errors, Decided: ops.LatestDecision(row),
 		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, IgnoredBlockers: row.IgnoredBlockers, Left: row.Left, Retries: row.Retries,
 		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle, WaitsFor: row.WaitsFor, ByMember: row.Members != "", Feed: row.Feed,
+		ForMember: row.ForMember,
 	}
 	if w := row.WaitsFor; w != nil {
 		e.RunnerAbsent = w.Code == string(waitcause.RunnerAbsent)
@@ -140,6 +142,7 @@ func (e *Effect) Job() trigger.Job {
 // Row returns the fields of the effect that describe its progress, in their stored form.
 func (e *Effect) Row() *trigger.Effect {
 	row := &trigger.Effect{Kind: e.Kind, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Attempts: e.Attempts, RunID: e.RunID, Run: e.Run, Errors: e.Errors, Skipped: e.Skipped}
+	row.ForMember = e.ForMember
 	row.Undeclared = e.Undeclared
 	row.Blockers = e.Blockers
 	row.IgnoredBlockers = e.IgnoredBlockers

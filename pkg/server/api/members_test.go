@@ -235,13 +235,13 @@ func TestT13_NoTestOrLaunchReachesBotNetworks(t *testing.T) {
 	s := newCustomerScene(t)
 	draft := `{"name":"draft","url":"` + s.customer.URL + `"}`
 	assert.Contains(t, s.byEditor("POST bots/draft/test", draft), "own-error")
-	assert.Contains(t, s.ok("POST bots/draft/test", draft), "--member-networks")
-	assert.Contains(t, s.byEditor("POST bots/own/test", ""), "--member-networks")
-	assert.Contains(t, s.ok("POST bots", draft), "--member-networks", "a warning")
+	assert.Contains(t, s.ok("POST bots/draft/test", draft), "can't be reached from the internet")
+	assert.Contains(t, s.byEditor("POST bots/own/test", ""), "can't be reached from the internet")
+	assert.Contains(t, s.ok("POST bots", draft), "can't be reached from the internet", "a warning")
 	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))
 	s.addCard()
 	wait.Receive(t, "a launch", s.Settled)
-	assert.Contains(t, s.ok("GET effects", ""), "--member-networks")
+	assert.Contains(t, s.ok("GET effects", ""), "can't be reached from the internet")
 	assert.Len(t, s.customer.bodies, 1)
 }
 

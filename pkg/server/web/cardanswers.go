@@ -7,6 +7,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -15,7 +16,7 @@ import (
 func (q *whyNot) status() wording.Status {
 	switch {
 	case q.x.Wait != "":
-		return wording.NewWait(wording.WaitCode(q.x.Wait)).Status
+		return wording.NewWait(wording.WaitCode(q.x.Wait)).For(&trigger.Effect{ForMember: q.isMember()}).Status
 	case q.x.Row != nil:
 		return wording.Of(q.effect().Row()).Status
 	}
@@ -51,7 +52,11 @@ func (q *whyNot) words() phrase {
 
 // plain returns the answer and its next step, without ids and the names of fields.
 func (q *whyNot) plain() wording.Entry {
-	return wording.Plain(cmp.Or(q.x.Wait, string(q.x.Answer)), wording.Entry{Text: q.x.Short, More: q.x.Next})
+	answer := wording.Entry{Text: q.x.Short, More: q.x.Next}
+	if q.isMember() { // the API's texts for members are plain already
+		return answer
+	}
+	return wording.Plain(cmp.Or(q.x.Wait, string(q.x.Answer)), answer)
 }
 
 // fixes returns the buttons that lead to a launch, other than the decisions about an existing one.
@@ -85,10 +90,22 @@ func (q *whyNot) fixes() []fix {
 
 // runNow launches whatever the conditions say.
 func runNow(q *whyNot) []fix {
+	text := "Launch now"
+	if q.isMember() {
+		text = "Run now"
+	}
 	return []fix{{
-		Text: "Launch now", To: q.to("triggers", q.s.Name, "run"), Name: "card", Value: q.d.ID,
-		Note: phrase{"This starts ", strong(q.unprefixed(cmp.Or(q.s.BotID, q.s.Name))), ", even if the conditions are not met."}.html(),
+		Text: text, To: q.to("triggers", q.s.Name, "run"), Name: "card", Value: q.d.ID,
+		Note: phrase{"This starts ", q.started(), ", even if the conditions are not met."}.html(),
 	}}
+}
+
+// started returns what a button starts: the trigger's bot, or the trigger.
+func (q *whyNot) started() phrase {
+	if q.isMember() {
+		return phrase{"the trigger"}
+	}
+	return phrase{strong(cmp.Or(q.s.BotID, q.s.Name))}
 }
 
 // again makes the label set anew, so that it can start something once more. Without a label it
@@ -101,7 +118,7 @@ func again(q *whyNot) []fix {
 	}
 	return []fix{{
 		Text: "Add " + q.d.Names.Label(labels[i]) + " again", To: q.d.At + "/relabel", Name: "label", Value: labels[i], Main: true,
-		Note: phrase{"This removes the label and adds it again, which starts ", strong(q.unprefixed(cmp.Or(q.s.BotID, q.s.Name))), "."}.html(),
+		Note: phrase{"This removes the label and adds it again, which starts ", q.started(), "."}.html(),
 	}}
 }
 
@@ -116,5 +133,5 @@ func (q *whyNot) effect() *api.Effect {
 	if i := slices.IndexFunc(q.d.Effects, func(e api.Effect) bool { return e.ID == row.ID }); i >= 0 {
 		return &q.d.Effects[i]
 	}
-	return &api.Effect{ID: row.ID, State: row.State, Outcome: row.Outcome, Reason: row.Reason}
+	return &api.Effect{ID: row.ID, State: row.State, Outcome: row.Outcome, Reason: row.Reason, ForMember: q.isMember()}
 }

@@ -328,7 +328,9 @@ func (t *told) missing(list []ops.Missing) phrase {
 		if sub := t.triggers[m.Subscription]; sub != nil {
 			required = t.words.Rule(&sub.SubscriptionSpec).Needed(&m.Condition)
 		}
-		m.Bot = cmp.Or(t.call.unprefixed(m.Bot), t.titles.of(m.Subscription))
+		if m.Bot == "" || t.call.isMember() {
+			m.Bot = t.titles.of(m.Subscription)
+		}
 		switch {
 		case len(m.Lacks) == 1:
 			none = append(none, phrase{"no ", label{text: t.Names.Label(m.Lacks[0])}})
@@ -348,7 +350,7 @@ func (t *told) missing(list []ops.Missing) phrase {
 func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	switch job := e.Job(); {
 	case slices.Contains(t.replaced, e.ID):
-		return []came{{Class: "waits", Icon: "waits", What: phrase{strong(t.titles.of(e.Subscription)), " was held, and has fired again since"}.html()}}
+		return []came{{Class: "waits", Icon: "waits", What: phrase{strong(t.titles.of(e.Subscription)), " " + replacedWords(e.ForMember)}.html()}}
 	case job.IsAction() && t.leads(e.ID):
 		return nil
 	case job.IsAction():
@@ -361,7 +363,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), Effect: &e.Effect}}
 	}
 	to := func(kind, name string) template.HTML {
-		text := t.call.unprefixed(name)
+		text := t.call.called().Bot(name)
 		if kind == "triggers" {
 			text = t.titles.of(name)
 		}
@@ -369,21 +371,28 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	}
 	if isTimer(&e.Effect) {
 		line := t.outcome(&e.Effect)
-		line.What = phrase{to("triggers", e.Subscription), " will launch ", to("bots", e.Bot), ". ", latestWords(&e.Effect)}.html()
+		will := phrase{" will launch ", to("bots", e.Bot)}
+		if e.ForMember {
+			will = phrase{" will fire"}
+		}
+		line.What = phrase{to("triggers", e.Subscription), will, ". ", latestWords(&e.Effect)}.html()
 		return []came{line}
 	}
-	bot := t.call.unprefixed(e.Bot)
+	bot := t.call.called().Bot(e.Bot)
 	fires := phrase{to("triggers", e.Subscription), " fired"}
 	if e.Consumed {
 		fires = append(fires, " and consumed ", join(each(t.Names.Labels(e.Consume), spentLabel), "and"))
 	}
 	launched := e.AcceptedAt != nil || e.Outcome.Launched()
-	if launched && len(e.Errors) == 0 && !e.Consumed {
+	if launched && len(e.Errors) == 0 && !e.Consumed && !e.ForMember {
 		fires = append(fires, " and launched ", to("bots", e.Bot))
 	}
 	out = []came{{Icon: "trigger", What: fires.html()}}
 	if launched && (len(e.Errors) > 0 || e.Consumed) {
 		line := phrase{"Launched ", to("bots", e.Bot)}
+		if e.ForMember {
+			line = phrase{"Sent"}
+		}
 		if n := len(e.Errors); n > 0 {
 			last := &e.Errors[n-1]
 			line = append(line, " on attempt ", last.Attempt+1, ". The previous attempt failed: ", timed(last.Text()))
@@ -397,7 +406,7 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	}
 	out = append(out, earlierResults(t.titles.inRow(&e.Effect))...)
 	if d := e.Decided; d != nil && d.Action != trigger.ActionDiscard { // the outcome says that
-		out = append(out, came{Icon: "arrow", What: phrase{strong(cmp.Or(d.ByName, who(d.By))), " " + wording.Actions[d.Action].Past}.html(), Of: bot, At: d.At})
+		out = append(out, came{Icon: "arrow", What: phrase{strong(cmp.Or(d.ByName, who(d.By))), " " + wording.ActionFor(d.Action, e.ForMember).Past}.html(), Of: bot, At: d.At})
 	}
 	if t.leads(e.ID) {
 		return out
@@ -407,34 +416,6 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 		outcome.Of = bot
 	}
 	return append(out, outcome)
-}
-
-// earlierResults tells how the runs before a retry or a rerun ended. A launch keeps only their summaries.
-func earlierResults(e *api.Effect) (out []came) {
-	for _, step := range e.Row().LatestRun().Steps {
-		status, ended := map[trigger.RunState]wording.Status{trigger.RunSucceeded: wording.Done, trigger.RunFailed: wording.Failed}[step.State]
-		if ended && step.Generation < e.Generation && step.Text != "" {
-			out = append(out, came{Icon: status.Class, What: phrase{status.Word, " in an earlier run: ", quoted(message(step.Text))}.html(), Of: e.Bot, At: step.At})
-		}
-	}
-	return out
-}
-
-// wrote tells what was written to the tracker. How a launch goes is told there as here, so it is only said if
-// that fails.
-func wrote(e *api.Effect, source string) []came {
-	line := came{Icon: "arrow", What: phrase{"Wrote to " + source}.html()}
-	switch {
-	case e.State == trigger.StateFailed:
-		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("A write to " + source + " failed: "), latestWords(e)}.html(), Effect: e}
-	case e.State == trigger.StatePending && len(e.Errors) > 0 && e.Attempts > 0:
-		line.What = phrase{"Not written to " + source + " yet: ", timed(wording.LastError(e.Errors).Text())}.html()
-	case e.Outcome == trigger.OutcomePartlyWritten:
-		line.What = phrase{"Wrote a part to " + source}.html()
-	case e.Job() == trigger.JobProgress || e.Outcome != trigger.OutcomeWritten:
-		return nil
-	}
-	return []came{line}
 }
 
 // outcome says how a launch is, or how it ended.
@@ -475,7 +456,7 @@ func (t *told) outcome(e *api.Effect) came {
 		}
 	case !e.State.Over():
 		if wording.Delayed(e.Row()) {
-			latest = phrase{waitWords(e.WaitsFor.Code, wording.WaitOf(e.Row()).String())}
+			latest = phrase{t.call.waitWords(e.WaitsFor.Code, wording.WaitOf(e.Row()).String())}
 		}
 		words = append(words, ": ", latest)
 	case e.State == trigger.StateDiscarded, !e.Outcome.Launched(), e.Outcome == trigger.OutcomeStopped && e.Left != nil:

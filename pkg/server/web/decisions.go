@@ -46,7 +46,7 @@ func becameOf(e *api.Effect, question string, since time.Time) string {
 	}
 	switch {
 	case e.Decided != nil && !e.Decided.At.Before(since):
-		return cmp.Or(e.Decided.ByName, who(e.Decided.By)) + " " + wording.Actions[e.Decided.Action].Past
+		return cmp.Or(e.Decided.ByName, who(e.Decided.By)) + " " + wording.ActionFor(e.Decided.Action, e.ForMember).Past
 	case e.State == trigger.StateHeld:
 		return "Changed since"
 	case row.Question() == "":
@@ -131,7 +131,7 @@ func progressLine(run *trigger.Run, text string) string {
 
 // resultOf says what a decision has made of a launch.
 func resultOf(action trigger.Action, e *api.Effect) string {
-	result := wording.Actions[action].Result
+	result := wording.ActionFor(action, e.ForMember).Result
 	switch {
 	case e.State == trigger.StateHeld:
 		return wording.Of(e.Row()).Sentences()

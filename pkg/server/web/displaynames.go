@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/apinames"
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -94,23 +95,32 @@ func namedChange(e *ops.TimelineEntry, names display.Names) *ops.TimelineEntry {
 
 // namePreview replaces the ids of the labels, and the stored names, that a preview's verdict shows.
 func (c *call) namePreview(p *ops.Preview, names display.Names) {
-	for _, list := range [][]ops.Foreseen{p.Starts, p.Waits} {
-		for i := range list {
-			f := &list[i]
-			f.Bot = c.unprefixed(f.Bot)
-			f.Title = cmp.Or(f.Title, c.unprefixed(f.Subscription))
-		}
-	}
-	for i := range p.Ends {
-		e := &p.Ends[i]
-		e.Bot = c.unprefixed(e.Bot)
-		e.Title = cmp.Or(e.Title, c.unprefixed(e.Subscription))
+	if c.isMember() {
+		c.previewForMember(p)
 	}
 	for i := range p.Starts {
 		p.Starts[i].Spends = names.Labels(p.Starts[i].Spends)
 	}
 	for i := range p.Lacks {
 		p.Lacks[i].Condition.Lacks = names.Labels(p.Lacks[i].Condition.Lacks)
+	}
+}
+
+// previewForMember has a preview say what a trigger does with its bot, instead of naming a launch.
+func (c *call) previewForMember(p *ops.Preview) {
+	for _, list := range [][]ops.Foreseen{p.Starts, p.Waits} {
+		for i := range list {
+			f := &list[i]
+			f.Title = c.called().Mention(f.Subscription)
+			f.Wait = "" // Short is plain already
+			if f.Does == "" {
+				f.Does = words.ReceiverOf(calledConfig{c}.Bot(f.Bot)).Does()
+			}
+		}
+	}
+	for i := range p.Ends {
+		p.Ends[i].Bot = ""
+		p.Ends[i].Title = c.called().Mention(p.Ends[i].Subscription)
 	}
 }
 

@@ -25,8 +25,8 @@ func TestMessagesLeaveOutThePrefixOfMembersTriggers(t *testing.T) {
 
 		theirs := s.take("chat")
 		require.Len(t, theirs, 1)
-		assert.Regexp(t, `^\*weekly\*: 1 card\n`, chat.Slack(&theirs[0]))
-		assert.Regexp(t, `^weekly: 1 card\n`, chat.Plain(&theirs[0]))
+		assert.Regexp(t, `^\*On the cron schedule .*, send the Slack channel “chat” a digest of the cards on Website\*: 1 card\n`, chat.Slack(&theirs[0]))
+		assert.Regexp(t, `^On the cron schedule .* on Website: 1 card\n`, chat.Plain(&theirs[0]))
 		assert.Equal(t, "m-weekly", theirs[0].Subscription.Name)
 		operators := s.take("ops")
 		require.Len(t, operators, 1)
@@ -65,6 +65,6 @@ func TestATextNamesAMembersTriggerWithoutThePrefix(t *testing.T) {
 		s.post(s.member, "/subscriptions", `{"name":"m-finish","on":{"board":"$site","kinds":["card.created"]},"do":{"move":"$done"}}`)
 		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$done"},"bot":"chat","args":{"text":"${actor.display_name} did it"}}`)
 		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
-		assert.Equal(t, []string{"finish did it"}, s.slack())
+		assert.Equal(t, []string{"When a card on Website is created, move the card to Done did it"}, s.slack())
 	})
 }

@@ -145,7 +145,7 @@ func TestNoWaitSpeaksToMachines(t *testing.T) {
 		checkPlain(t, string(code), string(waitWords(string(code), w.String())))
 		_, words := waitVerdict(&ops.Foreseen{Why: ops.Answer(w.Answer), Wait: string(code), Short: w.Text})
 		checkPlain(t, string(code), string(words.html()))
-		answer := (&whyNot{x: &ops.Explanation{Answer: ops.Answer(w.Answer), Wait: string(code), Short: w.Text, Next: w.More}}).plain()
+		answer := (&whyNot{call: &call{}, x: &ops.Explanation{Answer: ops.Answer(w.Answer), Wait: string(code), Short: w.Text, Next: w.More}}).plain()
 		checkPlain(t, string(code), string(coded(answer.String())))
 	}
 }

@@ -26,15 +26,15 @@ func (c *call) remedy(code string, e *api.Effect) *fix {
 	case waitcause.AtOverview:
 		return link("Open the overview", "overview")
 	case waitcause.AtBot:
-		return link("Open "+c.unprefixed(e.Bot), "bots", e.Bot)
+		return link("Open "+c.called().BotMention(e.Bot), "bots", e.Bot)
 	case waitcause.AtBotSettings:
-		return link("Edit "+c.unprefixed(e.Bot), "bots", e.Bot, "edit")
+		return link("Edit "+c.called().BotMention(e.Bot), "bots", e.Bot, "edit")
 	case waitcause.AtTrigger:
 		return link("Open the trigger", "triggers", e.Subscription)
 	case waitcause.AtCard:
 		return link("Open the card", "cards", e.CardID)
 	case waitcause.AtEarlierLaunch:
-		return link("Open the earlier launch", "runs", trigger.ShortID(e.Behind))
+		return link("Open the earlier "+c.launchNoun(), "runs", trigger.ShortID(e.Behind))
 	case waitcause.AtConnections:
 		return link("Connect a tracker", "connect")
 	}
@@ -44,4 +44,12 @@ func (c *call) remedy(code string, e *api.Effect) *fix {
 // AwaitsRetry reports whether resuming the bot would close its circuit breaker, or retry its launches early.
 func (b *botRow) AwaitsRetry() bool {
 	return b.Health.NextTry != nil && b.Health.State != ops.BotPaused
+}
+
+// launchNoun returns what the visitor calls a launch.
+func (c *call) launchNoun() string {
+	if c.isMember() {
+		return "request"
+	}
+	return "launch"
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -59,10 +60,16 @@ func (c *call) linkRun(e *api.Effect) {
 func (c *call) sayEffects(text string, effects []api.Effect) {
 	var starts, queued, acts, unchanged, asks, waits, later, failed, unconfirmed, spent []phrase
 	titles := sync.OnceValue(c.titles)
+	held := "held"
+	if c.isMember() {
+		held = "waiting"
+	}
 	for i := range effects {
 		e := &effects[i]
 		bot := phrase{e.Bot}
-		if e.Bot == "" && e.Subscription != "" {
+		if c.isMember() {
+			bot = phrase{wording.Capital(c.called().Mention(e.Subscription))}
+		} else if e.Bot == "" && e.Subscription != "" {
 			bot = phrase{titles().of(e.Subscription)}
 		}
 		switch {
@@ -108,7 +115,7 @@ func (c *call) sayEffects(text string, effects []api.Effect) {
 		{acts, " applies its action.", " apply their actions."},
 		{unchanged, " changed nothing.", " changed nothing."},
 		{asks, " needs approval.", " need approval."},
-		{waits, " is held.", " are held."},
+		{waits, " is " + held + ".", " are " + held + "."},
 		{later, " is waiting.", " are waiting."},
 	} {
 		switch len(part.bots) {

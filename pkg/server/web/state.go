@@ -35,7 +35,7 @@ func latestWords(e *api.Effect) phrase {
 	case e.Undelivered:
 		return phrase{wording.Capital(e.Changed)}
 	case e.RunnerAbsent:
-		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
+		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).For(e.Row()).String())}
 	case wording.Delayed(e.Row()) && e.Row().Deferred():
 		deferred := *e
 		deferred.WaitsFor = nil
@@ -43,6 +43,8 @@ func latestWords(e *api.Effect) phrase {
 		return append(phrase{wording.Sentence(text), " "}, latestWords(&deferred)...)
 	case wording.Delayed(e.Row()):
 		return timed(wording.Capital(text))
+	case e.Row().Deferred() && e.ForMember:
+		return phrase{"Resumes at ", at(e.NotBefore)}
 	case e.Row().AwaitsBase() && !e.NotBefore.After(time.Now()):
 		return phrase{"The base branch failed its check. The work is checked again when a runner is free"}
 	case e.Row().AwaitsBase():
@@ -65,7 +67,7 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{"Due ", at(e.NotBefore), wording.UnlessActive}
 	case e.State == trigger.StateWaiting && e.NotBefore != nil:
 		return phrase{"Due ", at(e.NotBefore)}
-	case e.Job() == trigger.JobProgress && e.State.Live():
+	case e.Job() == trigger.JobProgress && e.State.Live() && !e.ForMember:
 		return phrase{"Reports the launch’s progress on the issue"}
 	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(time.Now()):
 		return phrase{"Starts at ", at(e.NotBefore)}
@@ -77,7 +79,8 @@ func latestWords(e *api.Effect) phrase {
 func clause(e *api.Effect) string {
 	row := e.Row()
 	row.RunID = ""
-	if row.State != trigger.StateHeld && row.State != trigger.StateWaiting {
+	waits := row.State == trigger.StateHeld || row.State == trigger.StateWaiting
+	if !waits || e.ForMember {
 		return wording.Of(row).Text
 	}
 	return wording.Plain(row.Reason, wording.Of(row)).Text
@@ -87,6 +90,17 @@ func clause(e *api.Effect) string {
 func waitWords(code, text string) template.HTML {
 	return coded(wording.Plain(code, wording.Entry{Text: text}).String())
 }
+
+// waitWords is the function waitWords for the visitor. The API's texts for members are plain already.
+func (c *call) waitWords(code, text string) template.HTML {
+	if c.isMember() {
+		return coded(text)
+	}
+	return waitWords(code, text)
+}
+
+// Waits says what a launch waits for. text is the API's for the wait's code.
+func (v *view) Waits(code, text string) template.HTML { return v.call.waitWords(code, text) }
 
 // leftOut says why a bulk decision skips a launch.
 func leftOut(l *trigger.BulkLeftOut) string {

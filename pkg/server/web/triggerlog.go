@@ -29,7 +29,7 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 	for i := range log.Items {
 		e := &log.Items[i]
 		deed := triggerDeed{
-			state: stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Undelivered: e.Undelivered}),
+			state: stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Undelivered: e.Undelivered, ForMember: c.isMember()}),
 			Title: cmp.Or(e.Title, e.Card, "No card"), Card: e.Card, What: deedText(cmp.Or(e.Changed, e.Short), e.Write),
 			Link: c.to("runs", trigger.ShortID(e.ID)), At: e.UpdatedAt,
 		}

@@ -44,9 +44,12 @@ func verdict(p *ops.Preview, here bool) template.HTML {
 func endVerdict(ends []ops.Ending, separator string) string {
 	var parts []string
 	for _, e := range ends {
-		part := "cancels the launch of " + cmp.Or(e.Bot, e.Title, e.Subscription)
-		if e.Stops {
-			part = "stops the run of " + e.Bot
+		part := "cancels the launch of " + e.Bot
+		switch {
+		case e.Stops:
+			part = "stops the run of " + cmp.Or(e.Bot, e.Title, e.Subscription)
+		case e.Bot == "":
+			part = "cancels " + cmp.Or(e.Title, e.Subscription)
 		}
 		if !slices.Contains(parts, part) {
 			parts = append(parts, part)
@@ -95,7 +98,7 @@ func waitVerdict(f *ops.Foreseen) (class string, words phrase) {
 	case f.Why == ops.AnswerApproval:
 		return "fires", phrase{wording.Capital(startsWords(*f)) + " after approval"}
 	case f.Place > 0:
-		return "fires", phrase{fmt.Sprintf("Launches %s when a slot is free, number %d in line", f.Bot, f.Place)}
+		return "fires", phrase{fmt.Sprintf("%s when a slot is free, number %d in line", wording.Capital(startsWords(*f)), f.Place)}
 	case f.Why == ops.AnswerWaits, f.Why == ops.AnswerNotDue, f.Why == ops.AnswerBlocked:
 		return "fires", phrase{wording.Capital(startsWords(*f)) + " later: ", why}
 	case f.Why == ops.AnswerHeldByPause, f.Why == ops.AnswerHeldByGuard, f.Why == ops.AnswerLaunchesPaused:

@@ -37,7 +37,7 @@ func changeWords(launch *api.EffectDetail, names display.Names, titles titles) p
 		change.Notices = []tracker.Notice{*e.Notice}
 	}
 	if report := (trigger.EffectReport{}); trigger.IsEffectEvent(e.Kind) && json.Unmarshal([]byte(e.Payload), &report) == nil {
-		change.Report = &ops.TimelineReported{Bot: titles.call.unprefixed(tracker.NameOf(report.Bot))}
+		change.Report = &ops.TimelineReported{Bot: titles.call.called().Bot(report.Bot)}
 	}
 	if names.Other(e.FromBoardID()).Declared() {
 		change.FromBoard = tracker.NameOf(e.FromBoardID())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/restored"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -189,7 +190,8 @@ func (v *Evaluator) card(ctx context.Context, row *trigger.Effect) (*tracker.Car
 // while the row is claimed (W2, fencing). After a crash at any point, the next attempt
 // finds what this one has done.
 func (v *Evaluator) Evaluate(ctx context.Context, row *trigger.Effect) Evaluation {
-	row.Event.Names = declared.NewNames(ctx, v.Config.Boards(), v.capabilities().tables, row.TenantID)
+	names := declared.NewNames(ctx, v.Config.Boards(), v.capabilities().tables, row.TenantID)
+	row.Event.Names = naming.WithTriggers(ctx, names, v.Config, row.TenantID)
 	defer func() { row.Event.Names = nil }() // it belongs to this attempt
 	ev := v.evaluate(tracker.WithTraceParent(ctx, row.Event.TraceParent), row)
 	if lookup := (*rows.LookupError)(nil); errors.As(ev.Err, &lookup) {

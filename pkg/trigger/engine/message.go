@@ -11,7 +11,7 @@ import (
 
 // completeMessage adds to a launch's body what the wording of a message needs.
 func (v *Evaluator) completeMessage(ctx context.Context, body *trigger.LaunchBody, row *trigger.Effect, s *trigger.Subscription, l *match.Launch) error {
-	return rows.Lookup(message.Complete(ctx, body, message.Sources{Row: row, Trigger: s, Card: l.Card, Triggers: v.Config.Subscriptions()}))
+	return rows.Lookup(message.Complete(ctx, body, message.Sources{Row: row, Trigger: s, Card: l.Card, Tables: v.Config}))
 }
 
 // plainMessage returns the value of ${message} for a launch.

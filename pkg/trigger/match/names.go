@@ -48,9 +48,17 @@ func actorDisplayName(e *trigger.Event) string {
 	actor := names.Actor(e.Actor)
 	byTrigger := e.Action != nil && actor.Kind == tracker.ActorSystem
 	if byTrigger && names.Declared() {
-		actor.Name = display.Unprefixed(actor.Name)
+		actor.Name = triggerName(e)
 	}
 	return cmp.Or(actor.Name, actor.Login(), tracker.NameOf(actor.ID))
+}
+
+// triggerName returns what an application's customers call the trigger whose action made a change.
+func triggerName(e *trigger.Event) string {
+	if source, ok := e.Names.(interface{ TriggerName(id string) string }); ok {
+		return source.TriggerName(e.Actor.ID)
+	}
+	return "a trigger"
 }
 
 // mentioned returns the names with which a text for people mentions a list of assignees. One without a name is left out.

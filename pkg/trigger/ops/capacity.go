@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/limits"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/rate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -205,7 +206,7 @@ func pauseWait(pauses []trigger.Pause, row *trigger.Effect) wording.Wait {
 	}
 	p := &pauses[i]
 	cause := waitcause.OfPause(p.TenantID, p.BotID, p.Until)
-	return wording.NewWait(cause, "by", wording.Who(p.By), "note", p.Note, "until", wording.Time(p.Until))
+	return wording.NewWait(cause, "by", wording.WhoOn(p.By, display.On(row.Event.Names, row.Event.BoardID)), "note", p.Note, "until", wording.Time(p.Until))
 }
 
 // cardWait says whether a pull bot has another launch for the row's card.

@@ -117,7 +117,7 @@ func (q *question) answer(ctx context.Context) error {
 
 func (q *question) say(a Answer, format string, args ...any) {
 	q.out.Answer = a
-	q.out.Short = wording.Unfired(string(a)).Text
+	q.out.Short = wording.UnfiredFor(string(a), isMemberView(q.store)).Text
 	q.out.Sentence = fmt.Sprintf(format, args...)
 }
 

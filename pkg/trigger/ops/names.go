@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -43,4 +44,10 @@ func nameRows(ctx context.Context, store trigger.Tables, tenantID string, rows [
 			row.Left = &left
 		}
 	}
+}
+
+// isMemberView reports whether a member reads what is computed from a store.
+func isMemberView(store trigger.Tables) bool {
+	_, is := store.(member.View)
+	return is
 }

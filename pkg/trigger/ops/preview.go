@@ -195,6 +195,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 			seen = m.Seen(facts).Event()
 		}
 		row := engine.NewRow(s, seen, f.store)
+		row.ForMember = isMemberView(f.store)
 		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: newForeseen(s)}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			r.delay(wording.Unfired(string(AnswerEvaluation)))
@@ -277,7 +278,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	}
 	switch {
 	case obstacle == nil && !labelsLeft: // also if it waits for its bot first
-		r.delay(wording.Outcome(trigger.OutcomeOneShotSpent))
+		r.delay(wording.Of(&trigger.Effect{State: trigger.StateDone, Outcome: trigger.OutcomeOneShotSpent, ForMember: row.ForMember}))
 		return nil
 	case obstacle == nil && claimable(row) && r.failure.Answer != "":
 		r.delay(r.failure)
@@ -286,7 +287,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	if obstacle != nil {
 		q.postponed = obstacle.Postponed
 	}
-	w := c.wait(row, q)
+	w := c.wait(row, q).For(row)
 	r.delay(w.Entry)
 	r.Wait = string(w.Code)
 	if w.Code != wording.WaitBotFull && w.Code != wording.WaitCode(waitcause.SlotsInDoubt) {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/display"
@@ -57,7 +58,7 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 	if x.PagesURL != nil {
 		event.PagesURL = x.PagesURL()
 	}
-	event.Names = declared.NewNames(ctx, x.store.Boards(), x.store, s.TenantID)
+	event.Names = naming.WithTriggers(ctx, declared.NewNames(ctx, x.store.Boards(), x.store, s.TenantID), x.store, s.TenantID)
 	out := &Sample{Results: []SampleResult{}}
 	if card != nil {
 		out.Card = card.Name()

@@ -148,6 +148,7 @@ func postponedWait(p *trigger.Postponement) wording.Wait {
 
 func setWait(row *trigger.Effect, wait wording.Wait) {
 	row.WaitsFor = nil
+	wait = wait.For(row)
 	if wait.Code != "" {
 		row.WaitsFor = &trigger.Wait{Code: string(wait.Code), Text: wait.Text, Next: wait.More}
 	}
