@@ -37,6 +37,13 @@ func TestTablesShowDeclaredNames(t *testing.T) {
 		assert.NotContains(t, table, "65f1e2b9")
 	}
 	assert.Contains(t, do("cards", "ls", "--board", site, "-o", "wide"), bug)
+	assert.Contains(t, do("cards", "ls", "--text", "nw-1"), "Door")
+	assert.Contains(t, do("cards", "show", "NW-1"), "Door")
+	assert.Contains(t, do("triggers", "explain", "--card", "NW-1"), "triage")
+	do("bots", "create", "crm", "--url", "https://crm.example", "--names")
+	assert.Contains(t, do("bots", "show", "crm", "-o", "yaml"), "names: true")
+	do("bots", "edit", "crm", "--no-names")
+	assert.NotContains(t, do("bots", "show", "crm", "-o", "yaml"), "names:")
 
 	row := trigger.Effect{
 		ID: trigger.EffectID(trigger.EventID("acme", 1), greetID), TenantID: "acme", Kind: trigger.KindLaunch, Lane: trigger.LaneBot(fixerID),

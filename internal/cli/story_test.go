@@ -212,7 +212,7 @@ func TestFlagsOfCommands(t *testing.T) {
 	o.ok(t, in("cards", "move", card, "--to", "b")...)
 	require.Contains(t, o.ok(t, in("resume", "--bot", "fixer")...), "bot fixer of tenant acme is resumed")
 	for _, args := range [][]string{{"cards", "show", "work#x"}, {"cards", "move", card, "work#x", "--to", "b"}, {"subs", "explain", "--card", "work#x"}, {"subs", "dry-run", "ship", "--card", "work#x"}} {
-		require.Equal(t, "triggerd: work#x is not a card name: use the form work-7 or octo/hello#12\n", o.refused(t, in(args...)...))
+		require.Contains(t, o.refused(t, in(args...)...), "a board and the card's number (work-7), a display name, or a card's id")
 	}
 	require.Equal(t, "triggerd: --column needs --board\n", o.refused(t, in("cards", "ls", "--column", "a")...))
 	for says, args := range map[string][]string{

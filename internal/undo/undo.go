@@ -41,7 +41,7 @@ type Options struct {
 	Comment   string `json:"comment,omitempty" maxLength:"2000" format:"multiline" doc:"a correction to post once on each reopened issue, and wherever the trigger's comment was posted and the undo leaves no value"`
 	// Cards has names in a request, and ids in an Undo.
 	Cards  []string `json:"cards,omitempty" minItems:"1" maxItems:"100" doc:"undo only the changes of these cards, such as octo/hello#12. The trigger's work on other cards stays held"`
-	Labels []string `json:"labels,omitempty" minItems:"1" maxItems:"20" doc:"undo only the changes of cards that have one of these labels now, or had it after the change. With cards, both must hold"`
+	Labels []string `json:"labels,omitempty" minItems:"1" maxItems:"20" doc:"undo only the changes of cards that have one of these labels now, or had it after the change. On a declared board, give the id or the name. With cards, both must hold"`
 }
 
 // Request is the body of the API's calls.

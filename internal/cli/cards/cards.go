@@ -48,7 +48,7 @@ type CardsLsCmd struct {
 	Column   string `env:"-" help:"Only cards of this column of the board." placeholder:"COLUMN"`
 	Bot      string `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
 	Label    string `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
-	Text     string `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
+	Text     string `env:"-" help:"Only cards with this text in the title or the display name." placeholder:"TEXT"`
 	Assignee string `env:"-" help:"Only cards assigned to this person." placeholder:"ID"`
 	call.ListFlags
 	call.APIFlags

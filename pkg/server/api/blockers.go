@@ -40,7 +40,7 @@ func (a *API) blocking(tenantID string, e tracker.Edit, names *[]CardText) edit 
 		return editing(e)
 	}
 	return func(ctx context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
-		ids, err := tracker.CardIDs(ctx, cardFinder{a.Store}, tenantID, "blocked_by", texts[string](*names))
+		ids, err := a.cardsOf(tenantID).ids(ctx, "blocked_by", texts[string](*names))
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -105,12 +104,9 @@ func (a *API) registerBulkCards(api *routeTable) {
 
 // ids returns the cards' ids.
 func (a *API) ids(ctx context.Context, tenantID string, b *BulkCards) ([]string, error) {
-	for i, text := range b.Cards {
-		if _, _, ok := tracker.ParseCard(string(text)); !ok {
-			return nil, tracker.Fieldf(fmt.Sprintf("cards[%d]", i), "must be %s", tracker.CardNameHelp)
-		}
-	}
-	return tracker.CardIDs(ctx, cardFinder{a.Store}, tenantID, "cards", texts[string](b.Cards))
+	lookup := a.cardsOf(tenantID)
+	lookup.indexed = true
+	return lookup.ids(ctx, "cards", texts[string](b.Cards))
 }
 
 // bulkCards allows a body with 500 ids.

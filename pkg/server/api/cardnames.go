@@ -6,10 +6,12 @@ import (
 	"math"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/cardname"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -81,21 +83,26 @@ type CardText string
 // Schema implements huma.SchemaProvider.
 func (CardText) Schema(huma.Registry) *huma.Schema {
 	most := tracker.CardTextMaxBytes
-	return &huma.Schema{Type: huma.TypeString, MaxLength: &most, Description: tracker.CardNameHelp}
+	return &huma.Schema{Type: huma.TypeString, MaxLength: &most, Description: cardname.Help}
 }
 
 // cardID returns the id of the card that a field names, or "" for "". A name of no card is returned as it
 // is, unless there is another to suggest.
 func (a *API) cardID(ctx context.Context, tenantID, field string, text CardText) (string, error) {
+	return a.cardIDBy(ctx, a.cardsOf(tenantID), field, text)
+}
+
+// cardIDBy is cardID with a given lookup.
+func (a *API) cardIDBy(ctx context.Context, lookup cardLookup, field string, text CardText) (string, error) {
 	if text == "" {
 		return "", nil
 	}
-	ids, err := tracker.CardIDs(ctx, cardFinder{a.Store}, tenantID, field, []string{string(text)})
+	ids, err := lookup.ids(ctx, field, []string{string(text)})
 	if err != nil {
 		return "", err
 	}
 	if ids[0] == string(text) {
-		if why := a.misnamed(ctx, tenantID, ids[0]); why != "" {
+		if why := a.misnamed(ctx, lookup.tenantID, ids[0]); why != "" {
 			return "", &tracker.FieldError{Field: field, Want: why, Code: tracker.CodeNotFound}
 		}
 	}
@@ -109,6 +116,9 @@ func (a *API) misnamed(ctx context.Context, tenantID, text string) string {
 		return ""
 	}
 	suggestion, err := tracker.SuggestCards(ctx, a.Store, tenantID, text)
+	if err == nil && suggestion == "" {
+		suggestion, err = a.suggestDisplayName(ctx, tenantID, text)
+	}
 	if err != nil || suggestion == "" {
 		return ""
 	}
@@ -116,6 +126,18 @@ func (a *API) misnamed(ctx context.Context, tenantID, text string) string {
 		return ""
 	}
 	return "no card has exactly this name: " + suggestion
+}
+
+// suggestDisplayName returns "did you mean #7?" for the text 7, if a card has that display name; otherwise "".
+func (a *API) suggestDisplayName(ctx context.Context, tenantID, text string) (string, error) {
+	if isNumber := strings.Trim(text, "0123456789") == ""; !isNumber {
+		return "", nil
+	}
+	cards, err := a.cardsOf(tenantID).displayed(ctx, "#"+text)
+	if len(cards) == 0 {
+		return "", err
+	}
+	return "did you mean #" + text + "?", nil
 }
 
 // cardFinder implements tracker.KeyFinder and tracker.BoardHistory.

@@ -139,7 +139,7 @@ type CardFilterInput struct {
 	Column string `query:"column" maxLength:"64" doc:"only cards of this column, by id or name; requires board"`
 	Bot    string `query:"bot" maxLength:"120" pattern:"^[A-Za-z0-9~-]*$" doc:"only cards that a trigger promoted to this bot"`
 	Label  string `query:"label" maxLength:"255" doc:"only cards with this label; case is ignored"`
-	Text   string `query:"text" maxLength:"255" doc:"only cards with this text in the title; case is ignored"`
+	Text   string `query:"text" maxLength:"255" doc:"only cards with this text in the title or the display name; case is ignored"`
 	After  string `query:"after" maxLength:"1000" doc:"the field next of the previous page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 }
@@ -175,7 +175,7 @@ func (a *API) registerCards(api *routeTable) {
 		TenantInput
 		CardFilterInput
 		Assignee string `query:"assignee" maxLength:"255" doc:"only cards with this assignee; case is ignored"`
-		Search   string `query:"search" maxLength:"255" doc:"only cards with each of these words in the title, the name, a label or an assignee; case is ignored"`
+		Search   string `query:"search" maxLength:"255" doc:"only cards with each of these words in the title, the name, the display name, a label or an assignee; case is ignored"`
 	},
 	) (*one[Page[ListedCard]], error) {
 		p, err := in.params(in.Tenant)

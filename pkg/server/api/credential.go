@@ -89,7 +89,7 @@ func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, e
 		return notOwn, nil
 	}
 	var card *tracker.Card
-	ids, err := tracker.CardIDs(ctx.Context(), cardFinder{a.Store}, row.TenantID, cardParam, []string{ctx.Param(cardParam)})
+	ids, err := a.cardsOf(row.TenantID).ids(ctx.Context(), cardParam, []string{ctx.Param(cardParam)})
 	if err == nil {
 		card, err = a.Board.CardGet(ctx.Context(), row.TenantID, ids[0])
 	}

@@ -31,7 +31,7 @@ func (a *API) registerRun(api *routeTable) {
 		id, _ := newID(ctx)
 		p := ops.RunParams{TenantID: in.Tenant, SubscriptionID: in.Name, Actor: actor(ctx), ID: id, Asked: madeAt(id)}
 		if in.Body != nil {
-			card, err := a.cardID(ctx, in.Tenant, "body.card", in.Body.Card)
+			card, err := a.cardIDBy(ctx, a.cardsOf(in.Tenant).forTrigger(in.Name), "body.card", in.Body.Card)
 			if err != nil {
 				return nil, a.fail(err)
 			}

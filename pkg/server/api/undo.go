@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -81,16 +82,26 @@ func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summa
 	return out, err
 }
 
-// resolveRestriction checks the undo's labels, and replaces the names of its cards with their ids.
+// resolveRestriction checks the undo's labels, and replaces the names of its labels and cards with their ids.
 func (a *API) resolveRestriction(ctx context.Context, u *undo.Undo) error {
 	for i, label := range u.Labels {
 		if u.Labels[i] = strings.TrimSpace(label); u.Labels[i] == "" {
 			return tracker.Fieldf(fieldpath.Index("body.labels", i), "must not be blank")
 		}
 	}
+	lookup := a.cardsOf(u.TenantID).forTrigger(u.Trigger)
+	if len(u.Labels) > 0 {
+		boardID, err := lookup.boardID(ctx)
+		if err != nil {
+			return err
+		}
+		if u.Labels, err = declared.LabelIDs(ctx, a.Store, u.TenantID, boardID, u.Labels); err != nil {
+			return err
+		}
+	}
 	for i, name := range u.Cards {
 		field := fieldpath.Index("body.cards", i)
-		id, err := a.cardID(ctx, u.TenantID, field, CardText(name))
+		id, err := a.cardIDBy(ctx, lookup, field, CardText(name))
 		if err != nil {
 			return err
 		}

@@ -112,6 +112,7 @@ func readBot(form url.Values, b *api.Bot) error {
 	}
 	readRights(form, &b.BotSpec)
 	readRecord(form, &b.BotSpec)
+	readNames(form, &b.BotSpec)
 	var errs []error
 	number := func(name string) int {
 		text := strings.TrimSpace(form.Get(name))
@@ -194,6 +195,9 @@ func (p *Pages) botSave(c *call) (string, error) {
 	if err := readBot(c.PostForm, &b); err != nil {
 		first, _ := errors.AsType[*client.Error](err)
 		return "", first
+	}
+	if c.isMember() {
+		chooseNames(&b.BotSpec, isNew)
 	}
 	if c.PostForm.Get("do") == "test" {
 		var out api.BotTest

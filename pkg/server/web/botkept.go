@@ -12,7 +12,7 @@ import (
 
 // botInputs has the fields that the form shows for each kind of bot, apart from runInputs.
 var botInputs = map[trigger.BotKind][]string{
-	trigger.BotHTTP:   {"method", "url", "replay", "reports", "may", "headers", "retry_for", "rate", "record", "body", "answer"},
+	trigger.BotHTTP:   {"method", "url", "replay", "reports", "may", "headers", "retry_for", "rate", "record", "names", "body", "answer"},
 	trigger.BotSlack:  {"url", "record"},
 	trigger.BotPull:   {"route", "may"},
 	trigger.BotAMQP:   {"url", "reports", "amqp"},

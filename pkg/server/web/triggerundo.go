@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/cardname"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -90,7 +91,7 @@ func (d *undoPage) add(step *undo.Summary) {
 
 // restrict selects cards by a list of their names, and by one label.
 func (d *undoPage) restrict(cards, label string) {
-	d.Options.Cards = strings.Fields(strings.ReplaceAll(cards, ",", " "))
+	d.Options.Cards = cardname.Split(cards)
 	d.OnlyCards = strings.Join(d.Options.Cards, ", ")
 	d.OnlyLabel = strings.TrimSpace(label)
 	if d.OnlyLabel != "" {

@@ -32,13 +32,9 @@ func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
 	}
 	query := c.URL.Query()
 	w := &triggerWhy{Text: strings.TrimSpace(query.Get("find"))}
-	var found api.Page[api.ListedCard]
-	search := url.Values{"board": {s.On.BoardID}, "text": {w.Text}, "limit": {strconv.Itoa(whyCardsMax)}}
-	if _, err := c.api.Get(c.Context(), c.path("cards"), search, &found); err != nil && !isRejection(err) {
+	if err := w.search(c, s.On.BoardID); err != nil {
 		return nil, err
 	}
-	w.Cards = found.Items
-	w.More = found.Next != ""
 	chosen := query.Get("why")
 	if w.Text != "" && len(w.Cards) == 1 {
 		chosen = w.Cards[0].ID
@@ -52,6 +48,29 @@ func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
 		return w, nil
 	}
 	return w, err
+}
+
+// search finds the card that Text names, or else the cards that contain Text. board is empty for all boards.
+func (w *triggerWhy) search(c *call, board string) error {
+	if mayBeName := strings.Trim(w.Text, "./") != ""; mayBeName { // a list reads only the first cards of a large board
+		var card api.ListedCard
+		_, err := c.api.Get(c.Context(), c.path("cards", w.Text), nil, &card)
+		if err != nil && !isRejection(err) {
+			return err
+		}
+		if err == nil && (board == "" || card.Board == board) {
+			w.Cards = []api.ListedCard{card}
+			return nil
+		}
+	}
+	var found api.Page[api.ListedCard]
+	query := url.Values{"board": {board}, "text": {w.Text}, "limit": {strconv.Itoa(whyCardsMax)}}
+	if _, err := c.api.Get(c.Context(), c.path("cards"), query, &found); err != nil && !isRejection(err) {
+		return err
+	}
+	w.Cards = found.Items
+	w.More = found.Next != ""
+	return nil
 }
 
 // isRejection reports whether the API does not know what a request names, or can't accept the name.

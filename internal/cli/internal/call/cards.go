@@ -7,13 +7,13 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// CheckCards returns an error if one of the texts is not a card's name.
+// CheckCards returns an error if one of the texts can't be a card's name. Any short text may be a display name.
 func CheckCards(texts ...string) error {
 	for _, text := range texts {
 		if text == "" {
 			return errors.New("the card's name is empty: use the form work-7 or octo/hello#12. In a run without a card, " + CardEnv + " is empty")
 		}
-		if _, _, ok := tracker.ParseCard(text); !ok {
+		if len(text) > tracker.CardTextMaxBytes {
 			return fmt.Errorf("%s is not a card name: use the form work-7 or octo/hello#12", text)
 		}
 	}
