@@ -189,9 +189,10 @@ lint: conditions $(LINTER) ## Lint, and hold the import direction
 	$(FAST) cd internal/tools/wholepath && $(CURDIR)/$(LINTER) run --allow-parallel-runners
 
 .PHONY: lint-client
-lint-client: ## Lint the npm package in clients/node, and check its types
+lint-client: ## Lint the npm package in clients/node and the page of the kanban example, and check the package's types
 	@scripts/install-tools npm && scripts/install-client-packages
 	cd clients/node && npm run --silent lint
+	cd docs/examples/kanban/page && ../../../../clients/node/node_modules/.bin/biome check --error-on-warnings --config-path ../../../../clients/node .
 
 .PHONY: conditions
 conditions: ## The part of lint that rejects && mixed with || without parentheses, in lines added after 0.4.0

@@ -10,5 +10,5 @@ import "embed"
 //
 //go:embed *.md ops/*.md reference/*.md pictures/*.webp openapi.yaml triggers.schema.json ops/alerts.yaml
 //go:embed examples/bot.py examples/triggers.yaml examples/*/*.go examples/kanban/*.js examples/kanban/index.html examples/kanban/package*.json
-//go:embed examples/kanban-postgres/*.sql
+//go:embed examples/kanban/page/*.js examples/kanban/page/*.css examples/kanban-postgres/*.sql
 var Files embed.FS

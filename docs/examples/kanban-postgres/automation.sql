@@ -1,6 +1,7 @@
 -- Describes the application's data to triggerd. Run it with psql, and pass the application's address as app_url.
 
 -- triggerd has no custom fields, so the priority and the flag "completed" are labels there.
+-- A rule that removes all labels spares those with a group.
 select triggerd.define('boards', format($$
   select b.id, b.team_id as tenant, b.title, team.time_zone,
     %L || '/?team=' || team.id || '&card=${card.key}' as card_url,
@@ -12,7 +13,7 @@ select triggerd.define('boards', format($$
           from label where board_id = b.id order by name, id)
       || array(select jsonb_build_object('id', priority, 'name', priority, 'group', 'Priority')
                from unnest(array['low', 'medium', 'high']) priority)
-      || jsonb_build_object('id', 'completed', 'name', 'Completed') as labels
+      || jsonb_build_object('id', 'completed', 'name', 'Completed', 'group', 'Completion') as labels
   from board b join team on team.id = b.team_id $$, :'app_url'));
 
 select triggerd.define('cards', $$

@@ -20,7 +20,8 @@ import (
 
 type app struct {
 	db *pgxpool.Pool
-	// page is the path of the file index.html, which this application shares with the one in Node.js.
+	// page is the path of the file index.html, which this application shares with the one in Node.js. Its
+	// scripts and styles are in the directory page, beside that file.
 	page string
 	url  string
 

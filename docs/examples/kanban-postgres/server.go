@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log"
 	"net/http"
+	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -21,6 +22,7 @@ var pageQuery string
 func (a *app) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, a.page) })
+	mux.Handle("GET /page/", http.StripPrefix("/page/", http.FileServer(http.Dir(filepath.Join(filepath.Dir(a.page), "page")))))
 	mux.Handle("GET /teams", handler(a.listTeams))
 	mux.Handle("GET /teams/{team}", handler(a.showTeam))
 	mux.Handle("PUT /teams/{team}/boards/{board}", a.asUser(putBoard))

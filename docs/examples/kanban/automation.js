@@ -6,9 +6,10 @@ const { Team, Board, Card, Comment, priorities } = require("./models.js");
 const { ObjectId } = mongoose.Types;
 
 // triggerd has no custom fields, so the priority and the flag "completed" are labels there.
+// A rule that removes all labels spares those with a group.
 const fieldLabels = [
   ...priorities.map((id) => ({ id, name: id, group: "Priority" })),
-  { id: "completed", name: "Completed" },
+  { id: "completed", name: "Completed", group: "Completion" },
 ];
 
 const named = ({ _id, name }) => ({ id: _id, name });

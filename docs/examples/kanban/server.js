@@ -19,6 +19,7 @@ app.post("/actions/:tenant", express.raw({ type: "application/json", limit: "4mb
 });
 app.use(express.json({ limit: "1mb" }));
 app.get("/", (req, res) => res.sendFile("index.html", { root: __dirname }));
+app.use("/page", express.static(`${__dirname}/page`));
 app.get("/teams", async (req, res) => res.json(await Team.find()));
 
 app.post("/teams", async (req, res) => {

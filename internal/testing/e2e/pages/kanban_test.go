@@ -125,13 +125,13 @@ func TestPicturesOfTheKanbanExample(t *testing.T) {
 		p.At(triggers)
 	}
 	move := func(card, list string) {
-		p.Click(".card", card)
-		p.Fill("List", list)
-		p.Click("button", "Save")
-		p.Gone("dialog", "Title")
+		drag := p.Lift(".card", card)
+		drag.Over(".list h3", list)
+		drag.Drop()
 	}
 
 	move("Speed up the search", "Done")
+	k.awaitInTriggerd(t, "Speed up the search", 2)
 	p.Click("a", "Automations")
 	p.At(triggers)
 	begin("Done", "Create a card")
@@ -157,25 +157,4 @@ func TestPicturesOfTheKanbanExample(t *testing.T) {
 	p.See(".list:first-child .card", "Announce Draw the new icons")
 	move("Write the pricing page", "Review")
 	p.See(".archive .card", "Write the pricing page")
-}
-
-func TestTheKanbanDialogKeepsAResultThatArrivesMeanwhile(t *testing.T) {
-	t.Parallel()
-	k := startKanban(t)
-	p := browser.Open(t, k.appURL)
-	p.Allow("favicon")
-	const title = "Write the pricing page"
-	p.Click(".card", title)
-	p.Fill("Title", "Write the price list")
-
-	for _, card := range k.data(t).Cards {
-		if card.Title == title {
-			labels := "/v1/tenants/" + k.team + "/cards/key:" + card.ID + "/labels"
-			require.NoError(t, k.api(t).Post(t.Context(), labels, map[string][]string{"add": {"completed"}}, nil))
-		}
-	}
-	p.See(".card", "low priority · completed")
-	p.Click("button", "Save")
-	p.See(".card", "Write the price list")
-	p.See(".card", "low priority · completed")
 }

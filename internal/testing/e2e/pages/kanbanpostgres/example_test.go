@@ -55,7 +55,7 @@ func start(t *testing.T) *example {
 	t.Helper()
 	tier.Needs(t, "PostgreSQL")
 	inputs.GoSources(t)
-	inputs.Files(t, "scripts/kanban-postgres")
+	inputs.Files(t, "scripts/kanban-postgres", "docs/examples/kanban")
 	chaos.DependOnBinary(t)
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", bin, "./docs/examples/kanban-postgres", "./internal/testing/testpg/start")

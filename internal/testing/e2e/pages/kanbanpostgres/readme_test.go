@@ -83,17 +83,16 @@ func (e *example) saveRules(p *browser.Page) {
 }
 
 func (e *example) checkResults(p *browser.Page) {
-	move := func(list string) {
-		p.Click(".card", "Write the pricing page")
-		p.Fill("List", list)
-		p.Click("button", "Save")
-		p.Gone("dialog", "Title")
-	}
-	move("Doing")
+	p.Click(".card", "Write the pricing page")
+	p.Fill("List", "Doing")
+	p.Click("button", "Save")
+	p.Gone("dialog", "Title")
 	e.awaitRows("select label_id from card_label where card_id = 'c2'", "design")
 	e.awaitRows("select card_id || ': ' || body from comment", "c2: Work has begun")
-	p.See(".card", "Design · low priority")
-	move("Review")
+	p.See(".card", "Design Low priority")
+	drag := p.Lift(".card", "Write the pricing page")
+	drag.Over(".list h3", "Review")
+	drag.Drop()
 	p.See(".archive .card", "Write the pricing page")
 	e.awaitRows("select id from card where archived", "c2")
 
@@ -132,6 +131,7 @@ func (e *example) checkProblem(p *browser.Page) {
 	// A rule names the list Review.
 	e.write(http.MethodPut, "boards/website", `{"lists": [`+others+`]}`)
 	p.See(".problem", "no longer exists")
+	p.See(".problem a[href^='/teams/northwind/automations']", "Open the automations")
 	e.write(http.MethodPut, "boards/website", `{"lists": [`+others+`, {"_id": "review", "name": "Review"}]}`)
 	p.Gone(".problem", "no longer exists")
 }
