@@ -124,6 +124,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 			*text = redact.Controls(*text)
 			continue
 		}
+		f.after.inMarkdown = isMarkdown(field)
 		if insertsItems(field, *text) {
 			if itemsOf[text], err = t.items(f, listsPeople(field)); err != nil {
 				return nil, fmt.Errorf("%s: %w", field, err)
@@ -146,7 +147,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 			return nil, fmt.Errorf("%s: %w", field, err)
 		}
 		rendered = strings.TrimSpace(redact.Controls(rendered))
-		if field != "comment" && field != "create.body" {
+		if !isMarkdown(field) {
 			rendered = oneLine(rendered)
 		}
 		if field == "comment" && strings.TrimSpace(t[0].text) == "" && tracker.ParseCommand(rendered).Name != "" {

@@ -55,17 +55,17 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
 		"url":   textField(func(c *cardFacts) string { return c.names().CardURL(c.now, c.event.PagesURL) }),
 
-		"column_name":    textField((*cardFacts).columnName),
-		"board_title":    textField(func(c *cardFacts) string { return c.names().Board() }),
-		"display_name":   textField(func(c *cardFacts) string { return c.names().CardOrTitle(c.now) }),
-		"label_names":    namesField(func(s *tracker.Snapshot) []string { return s.Labels }, display.Names.Labels),
-		"assignee_names": namesField(func(s *tracker.Snapshot) []string { return s.Assignees }, display.Names.People),
-		"author_name":    textField(func(c *cardFacts) string { return c.names().Person(c.s.Author) }),
+		"column_name":    nameField(textField((*cardFacts).columnName)),
+		"board_title":    nameField(textField(func(c *cardFacts) string { return c.names().Board() })),
+		"display_name":   nameField(textField(func(c *cardFacts) string { return c.names().CardOrTitle(c.now) })),
+		"label_names":    nameField(namesField(func(s *tracker.Snapshot) []string { return s.Labels }, display.Names.Labels)),
+		"assignee_names": nameField(namesField(func(s *tracker.Snapshot) []string { return s.Assignees }, display.Names.People)),
+		"author_name":    nameField(textField(func(c *cardFacts) string { return c.names().Person(c.s.Author) })),
 
 		"ungrouped_labels": ungroupedLabelsField(),
 	},
 	launchedActor: { // and the fields of Actor
-		"display_name": textField(actorDisplayName),
+		"display_name": nameField(textField(func(f *Facts) string { return actorDisplayName(f.e) })),
 	},
 	conditionCard: { // and the fields of Card
 		"body":     {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
@@ -172,11 +172,11 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"url":    textField(func(r *trigger.RunFacts) string { return r.URL }),
 	},
 	"Actor": {
-		"login":   textField(func(e *trigger.Event) string { return e.Actor.Login() }),
-		"kind":    textField(func(e *trigger.Event) string { return string(e.Actor.Kind) }),
-		"id":      textField(func(e *trigger.Event) string { return tracker.NameOf(e.Actor.ID) }),
-		"name":    textField(func(e *trigger.Event) string { return e.Actor.Name }),
-		"trusted": field(cel.BoolType, func(e *trigger.Event) any { return types.Bool(byTrusted(e)) }, byTrusted),
+		"login":   textField(func(f *Facts) string { return f.e.Actor.Login() }),
+		"kind":    textField(func(f *Facts) string { return string(f.e.Actor.Kind) }),
+		"id":      textField(func(f *Facts) string { return tracker.NameOf(f.e.Actor.ID) }),
+		"name":    textField(func(f *Facts) string { return f.e.Actor.Name }),
+		"trusted": boolField(func(f *Facts) bool { return byTrusted(f.e) }),
 	},
 }
 

@@ -61,6 +61,8 @@ type cardFacts struct {
 	seesCR   bool
 	finished bool
 	files    *tracker.PullFiles
+	// inMarkdown is set while a text is rendered in which names must be disarmed.
+	inMarkdown bool
 	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts

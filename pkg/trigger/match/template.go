@@ -223,7 +223,7 @@ func (t template) render(f *Facts, limit int, escape func(string) string) (strin
 				return "", err
 			}
 			if p.mentions && f.forPeople {
-				v = mentioned(v, f.after.names())
+				v = f.after.asText(mentioned(v, f.after.names()))
 			}
 			if text, err = p.format(v, escape); err != nil {
 				return "", err

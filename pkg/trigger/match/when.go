@@ -432,7 +432,7 @@ func (v *exprVars) ResolveName(name string) (any, bool) {
 	case "event":
 		return v.f, true
 	case "actor":
-		return v.f.e, true
+		return v.f, true
 	case "data":
 		return v.f.data(), true
 	case "headers":
