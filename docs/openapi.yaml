@@ -1878,7 +1878,7 @@ components:
         cards:
           description: without duplicates
           items:
-            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
+            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), a display name, or a card's id
             maxLength: 255
             type: string
           maxItems: 500
@@ -1937,7 +1937,7 @@ components:
         cards:
           description: without duplicates
           items:
-            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
+            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), a display name, or a card's id
             maxLength: 255
             type: string
           maxItems: 500
@@ -2162,7 +2162,7 @@ components:
         blocked_by:
           description: the cards that have to be finished first
           items:
-            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
+            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), a display name, or a card's id
             maxLength: 255
             type: string
           maxItems: 50
@@ -2625,7 +2625,7 @@ components:
         blocked_by:
           description: replaces the blockers that were set here; those from the external tracker stay
           items:
-            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
+            description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), a display name, or a card's id
             maxLength: 255
             type: string
           maxItems: 50
@@ -9441,7 +9441,7 @@ components:
           description: apply the trigger to all cards that meet its conditions now. It approves no text, and holds and max_per_card apply. A schedule with a board needs neither card nor all
           type: boolean
         card:
-          description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
+          description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), a display name, or a card's id
           maxLength: 255
           type: string
       type: object
@@ -12000,7 +12000,7 @@ components:
           maxLength: 2000
           type: string
         labels:
-          description: undo only the changes of cards that have one of these labels now, or had it after the change. With cards, both must hold
+          description: undo only the changes of cards that have one of these labels now, or had it after the change. On a declared board, give the id or the name. With cards, both must hold
           items:
             maxLength: 1000
             type: string
@@ -14877,12 +14877,12 @@ paths:
             description: only cards with this label; case is ignored
             maxLength: 255
             type: string
-        - description: only cards with this text in the title; case is ignored
+        - description: only cards with this text in the title or the display name; case is ignored
           explode: false
           in: query
           name: text
           schema:
-            description: only cards with this text in the title; case is ignored
+            description: only cards with this text in the title or the display name; case is ignored
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -14910,12 +14910,12 @@ paths:
             description: only cards with this assignee; case is ignored
             maxLength: 255
             type: string
-        - description: only cards with each of these words in the title, the name, a label or an assignee; case is ignored
+        - description: only cards with each of these words in the title, the name, the display name, a label or an assignee; case is ignored
           explode: false
           in: query
           name: search
           schema:
-            description: only cards with each of these words in the title, the name, a label or an assignee; case is ignored
+            description: only cards with each of these words in the title, the name, the display name, a label or an assignee; case is ignored
             maxLength: 255
             type: string
       responses:
