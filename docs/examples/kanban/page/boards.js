@@ -5,6 +5,7 @@ import { addCard, addList, editBoard, editList } from "./edit-board.js";
 import { commentsOf, saveCard, state, withId } from "./team.js";
 
 const boards = byId("boards");
+const nodeOf = (card) => byId(`card-${card._id}`)?.parentElement;
 
 // dragged is the card in the user's hand. Drawing the boards would end the drag, so that waits.
 let dragged;
@@ -42,7 +43,7 @@ boards.addEventListener("dragstart", (event) => {
 boards.addEventListener("dragend", endDrag);
 
 boards.addEventListener("keydown", (event) => {
-  const card = withId(state.cards, event.target.dataset.card);
+  const card = withId(state.cards, event.target.closest(".card")?.dataset.card);
   const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
   if (!card || card.archived || !step || !event.shiftKey) return;
   event.preventDefault();
@@ -50,7 +51,7 @@ boards.addEventListener("keydown", (event) => {
   const next = lists[lists.findIndex(({ _id }) => _id === card.list) + step];
   if (!next) return;
   move(card, { list: next._id });
-  byId(`card-${card._id}`).scrollIntoView({ block: "nearest", inline: "nearest" });
+  nodeOf(card).scrollIntoView({ block: "nearest", inline: "nearest" });
 });
 
 // acceptDrops gives a card of the board these fields when it is dropped on the node.
@@ -119,10 +120,10 @@ function placeOf(card) {
 // markChanges highlights each card that differs from the last drawing, and tells a screen reader.
 function markChanges() {
   const before = drawn;
-  const shownOf = (card) => `${placeOf(card)} ${commentsOf(card).length} ${byId(`card-${card._id}`)?.textContent}`;
+  const shownOf = (card) => `${placeOf(card)} ${commentsOf(card).length} ${nodeOf(card)?.textContent}`;
   drawn = new Map(state.cards.map((card) => [card._id, shownOf(card)]));
   const changed = state.cards.filter(({ _id }) => before && before.get(_id) !== drawn.get(_id));
-  for (const card of changed) byId(`card-${card._id}`)?.classList.add("changed");
+  for (const card of changed) nodeOf(card)?.classList.add("changed");
   if (changed.length === 1) byId("news").textContent = `Updated: ${changed[0].title}, in ${placeOf(changed[0])}`;
   if (changed.length > 1) byId("news").textContent = `Updated: ${changed.length} cards`;
 }

@@ -34,21 +34,20 @@ export function cardView(board, card) {
     card.dueAt && `Due ${days.format(new Date(card.dueAt))}`,
     comments > 0 && `${comments} ${comments === 1 ? "comment" : "comments"}`,
   ].filter(Boolean);
-  const onkeydown = (event) => {
-    if (event.key !== "Enter" && event.key !== " ") return;
-    event.preventDefault();
+  // The title's button is for the keyboard. Its click reaches the card.
+  const title = element("button", { id: `card-${card._id}`, type: "button", className: "title" }, card.title);
+  title.setAttribute("aria-describedby", "how-to-move");
+  const onclick = () => {
+    title.focus({ preventScroll: true });
     editCard(card);
   };
-  // Firefox can't drag a button element.
   const node = element(
     "div",
-    { id: `card-${card._id}`, className: "card", role: "button", tabIndex: 0, draggable: true, onkeydown },
-    span("title", card.title),
+    { className: "card", draggable: true, onclick },
+    title,
     tags.length > 0 && span("tags", tags),
     span("facts", span("", facts.join(" · ")), withIds(state.members, card.assignees).map(personView)),
   );
-  node.onclick = () => editCard(card);
   node.dataset.card = card._id;
-  node.setAttribute("aria-describedby", "how-to-move");
   return node;
 }

@@ -73,7 +73,8 @@ export function editCard(card) {
     const fields = Object.fromEntries(Object.entries(values()).filter(([name, value]) => value !== opened[name]));
     fields.labels = labels.applyTo(latest.labels);
     fields.assignees = assignees.applyTo(latest.assignees);
-    return saveCard(latest, fields);
+    const isChanged = Object.values(fields).some((value) => value !== undefined);
+    return isChanged && saveCard(latest, fields);
   };
   const flags = [tick("Completed", completed), tick("Locked", locked), tick("Archived", archived)];
   const remove = () => write("DELETE", `/cards/${card._id}`);

@@ -104,10 +104,10 @@ func TestTheKanbanPageShowsResultsWithoutDisturbingItsUser(t *testing.T) {
 	p.See(inToDo, "Write the price list Bug Design Low priority Completed")
 
 	// The keyboard moves a card too.
-	p.Focused(".card", "Write the price list")
+	p.Focused(".card button", "Write the price list")
 	for _, list := range []string{inDoing, inReview} {
 		p.Eval(`document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "ArrowRight", shiftKey: true, bubbles: true}))`)
-		p.Focused(list, "Write the price list")
+		p.Focused(list+" button", "Write the price list")
 	}
 	p.Press("Enter")
 	p.Fill("Your comment", "Looks good")
