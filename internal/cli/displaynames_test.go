@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -40,10 +41,6 @@ func TestTablesShowDeclaredNames(t *testing.T) {
 	assert.Contains(t, do("cards", "ls", "--text", "nw-1"), "Door")
 	assert.Contains(t, do("cards", "show", "NW-1"), "Door")
 	assert.Contains(t, do("triggers", "explain", "--card", "NW-1"), "triage")
-	do("bots", "create", "crm", "--url", "https://crm.example", "--names")
-	assert.Contains(t, do("bots", "show", "crm", "-o", "yaml"), "names: true")
-	do("bots", "edit", "crm", "--no-names")
-	assert.NotContains(t, do("bots", "show", "crm", "-o", "yaml"), "names:")
 
 	row := trigger.Effect{
 		ID: trigger.EffectID(trigger.EventID("acme", 1), greetID), TenantID: "acme", Kind: trigger.KindLaunch, Lane: trigger.LaneBot(fixerID),
@@ -57,4 +54,17 @@ func TestTablesShowDeclaredNames(t *testing.T) {
 		assert.Regexp(t, `1/greet +NW-1 `, table)
 	}
 	assert.Contains(t, do("runs", "ls", "--all", "-o", "json"), made.Card.Name())
+}
+
+func TestNamesFlag(t *testing.T) {
+	t.Parallel()
+	s := newWaitScene(t)
+	s.bot.Secret = "sealed"
+	s.start()
+	edit := func(flag string) api.Bot {
+		return parsed[api.Bot](t, s.cli.ok(t, "bots", "edit", "crm", flag, "-o", "json"))
+	}
+	assert.True(t, edit("--names").Names)
+	assert.Contains(t, s.cli.run(t, "bots", "edit", "crm", "--method", "GET").err, "names")
+	assert.False(t, edit("--no-names").Names)
 }
