@@ -166,6 +166,7 @@ func (a *API) register(api *routeTable) {
 	a.registerFleetBulk(api)
 	a.registerFailures(api)
 	a.registerInbox(api)
+	a.registerMemberProblems(api)
 	a.registerMemberUsage(api)
 	a.registerCauses(api)
 	a.registerPauses(api)

@@ -71,6 +71,7 @@ var memberOperations = map[string]memberOperation{
 	"get-subscription":           {},
 	"get-subscription-cards":     {forecasts: true},
 	"get-subscription-progress":  {},
+	"get-subscription-impact":    {guard: theirTrigger},
 	"log-subscription":           {},
 	"log-subscriptions":          {},
 	"dry-run-draft":              {forecasts: true},
@@ -109,6 +110,9 @@ var memberOperations = map[string]memberOperation{
 	"count-causes": {source: fromTheirs},
 	"get-failures": {source: fromTheirs},
 	"get-inbox":    {source: fromTheirs},
+
+	// The check reads the whole tenant, and the response has only what the members' alerts have.
+	"list-member-problems": {source: fromStore},
 
 	// member.CheckDecision checks each row, also of a bulk decision.
 	"replay-effect":  {source: fromStore},

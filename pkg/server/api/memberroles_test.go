@@ -34,7 +34,7 @@ func TestT13_TheRoleMatrix(t *testing.T) {
 		create-card edit-card move-card reorder-card label-card assign-card delete-card bulk-label-cards bulk-move-cards
 		list-subscriptions list-subscription-stats get-subscription get-subscription-cards get-subscription-progress log-subscription log-subscriptions
 		list-bots get-bot get-bot-health get-bots-health create-bot
-		list-effects get-effect get-causes get-failures count-causes get-inbox prepare-bulk dry-run-bulk`)
+		list-effects get-effect get-causes get-failures count-causes get-inbox list-member-problems prepare-bulk dry-run-bulk`)
 	namesClosedBot := []string{"create-subscription", "dry-run-draft"}
 	check := func(b *bundle, table map[string]call) {
 		token := b.role(t, trigger.RoleMember, "acme", "m")

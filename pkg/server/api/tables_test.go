@@ -39,6 +39,8 @@ func calls() map[string]string {
 		"get-usage":     "/v1/tenants/acme/usage",
 		"get-progress":  "/v1/tenants/acme/progress",
 
+		"list-member-problems": "/v1/tenants/acme/member-problems",
+
 		"get-bots-health": "/v1/tenants/acme/bot-health",
 		"get-bot-health":  "/v1/tenants/acme/bots/" + servertest.BotID + "/health",
 		"check-hook":      "/v1/tenants/acme/hooks/" + servertest.HookID + "/check",
@@ -62,6 +64,7 @@ func calls() map[string]string {
 
 		"get-subscription-cards":    "/v1/tenants/acme/subscriptions/greet/cards",
 		"get-subscription-progress": "/v1/tenants/acme/subscriptions/greet/progress",
+		"get-subscription-impact":   "/v1/tenants/acme/subscriptions/greet/impact",
 		"list-subscription-stats":   "/v1/tenants/acme/stats/subscriptions",
 	})
 	for op, c := range boardReads() {
@@ -321,6 +324,9 @@ func badParameters() []badParameter {
 		{"get-subscription-cards", "all", "/v1/tenants/acme/subscriptions/greet/cards?all=maybe", "query.all"},
 		{"get-subscription-cards", "name", "/v1/tenants/acme/subscriptions/" + at + "/cards", "path.name"},
 		{"get-subscription-progress", "name", "/v1/tenants/acme/subscriptions/" + at + "/progress", "path.name"},
+		{"get-subscription-impact", "tenant", "/v1/tenants/" + at + "/subscriptions/x/impact", "path.tenant"},
+		{"get-subscription-impact", "name", "/v1/tenants/acme/subscriptions/" + at + "/impact", "path.name"},
+		{"list-member-problems", "tenant", "/v1/tenants/" + at + "/member-problems", "path.tenant"},
 		{"log-subscription", "tenant", "/v1/tenants/" + at + "/subscriptions/x/log", "path.tenant"},
 		{"log-subscription", "name", "/v1/tenants/acme/subscriptions/" + at + "/log", "path.name"},
 		{"log-subscription", "after", "/v1/tenants/acme/subscriptions/x/log?after=" + in, "query.after"},
