@@ -54,10 +54,6 @@ type waiting struct {
 	Outbox []ops.Trouble
 	// Other has the remaining problems, such as a paused bot.
 	Other []otherProblem
-	// RunLimit tells a member that their triggers fire nothing. The others find that in Other.
-	RunLimit string
-	// Stalled has a member's bots that fail or are paused. The others find those in Late and Other.
-	Stalled []*botRow
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
 	// Failed is how many failed launches match the filter.
@@ -132,6 +128,9 @@ func waitKindOf(state trigger.State) waitKind {
 func (c *call) waitFilter() filter { return c.filter("kind", "bot", "since", "text", "only", "person") }
 
 func (p *Pages) attention(c *call) (*page, error) {
+	if c.isMember() {
+		return p.memberAttention(c)
+	}
 	q := c.URL.Query()
 	data := &waiting{Filter: c.waitFilter(), Sinces: sinces, Chosen: make(map[string]bool), Login: c.login()}
 	data.Mine = c.mine(data.Login)
@@ -175,12 +174,12 @@ func (p *Pages) attention(c *call) (*page, error) {
 			if t.Kind == ops.TroubleReference && t.Subscription != "" { // its cause is the path of a field
 				t.Cause = "Choose another value for “" + editor.FieldLabel(t.Cause) + "”."
 			}
-			data.Other = append(data.Other, otherProblem{t, wording.Capital(c.unprefixedIn(t.Title()))})
+			data.Other = append(data.Other, otherProblem{t, wording.Capital(t.Title())})
 		}
 		for _, t := range list.Late {
 			late := lateLaunches{Trouble: t}
 			late.Subscription = data.titles.of(t.Subscription)
-			late.Bot = c.unprefixed(t.Bot)
+			late.Bot = c.called().Bot(t.Bot)
 			if t.Severity == ops.SeverityInfo {
 				e := c.waitOf(&api.Effect{ID: t.Effect})
 				if late.Wait = e.Wait; e.Row().Deferred() {
@@ -193,17 +192,8 @@ func (p *Pages) attention(c *call) (*page, error) {
 			}
 		}
 	}
-	if data.RunLimit, err = c.membersRunLimit(); err != nil {
-		return nil, err
-	}
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
-	}
-	if len(data.Filter) == 0 {
-		if data.Stalled, err = c.membersStalledBots(data.Bots); err != nil {
-			return nil, err
-		}
-		data.All.Count += len(data.Stalled)
 	}
 	if data.Ask, err = c.ask(data, list.Causes); err != nil {
 		return nil, err
@@ -246,7 +236,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 		item.Trigger = w.titles.of(item.Trigger)
 		byCause := item.Kind == ops.InboxStranded || item.Kind == ops.InboxTrouble && w.Filter["person"] == ""
 		if !byCause && item.matches(w.Filter) && w.count(item.Status().Class, 1, false) {
-			item.Bot = w.titles.call.unprefixed(item.Bot) // the filter has the stored name
+			item.Bot = w.titles.call.called().Bot(item.Bot) // the filter has the stored name
 			w.Items = append(w.Items, item)
 			ofCause[item.Cause]++
 		}
@@ -289,7 +279,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 func (w *waiting) causeTitle(cause *ops.EffectCause) string {
 	shown := *cause
 	shown.Subscription = w.titles.of(cause.Subscription)
-	shown.Bot = w.titles.call.unprefixed(cause.Bot)
+	shown.Bot = w.titles.call.called().Bot(cause.Bot)
 	shown.Triggers = strings.Join(w.titles.ofEach(strings.Split(cause.Triggers, ", ")), ", ")
 	if cause.State == trigger.StateHeld {
 		return shown.Subscription + ": " + listing.HoldText(cause.Reason)

@@ -162,7 +162,7 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	if len(body.IDs) > 0 {
 		a.Bot = ""
 	}
-	a.Bot = c.unprefixed(a.Bot)
+	a.Bot = c.called().Bot(a.Bot)
 	return a, c.previewBulk(a, body)
 }
 
@@ -214,16 +214,26 @@ func (p *Pages) attentionAct(c *call) (string, error) {
 	if id := c.URL.Query().Get("bulk"); id != "" {
 		return c.continueBulk(id, back)
 	}
-	var list ops.CauseList
-	f := c.waitFilter()
-	if _, err := c.api.Get(c.Context(), c.path("effects", "causes"), url.Values{"cause": {f["only"]}, "bot": {f["bot"]}, "newer_than": {f["since"]}, "text": {f["text"]}, "effects": {"0"}, "shared": {"true"}}, &list); err != nil {
+	causes, err := c.decidableCauses()
+	if err != nil {
 		return "", err
 	}
-	body, _ := c.wanted(list.Causes)
+	body, _ := c.wanted(causes)
 	if body == nil {
 		return back, nil
 	}
 	return c.decideBulk(body, back)
+}
+
+// decidableCauses returns the causes that an address may name. A member's problems name causes that are not shared.
+func (c *call) decidableCauses() ([]ops.EffectCause, error) {
+	f := c.waitFilter()
+	var list ops.CauseList
+	_, err := c.api.Get(c.Context(), c.path("effects", "causes"), url.Values{
+		"cause": {f["only"]}, "bot": {f["bot"]}, "newer_than": {f["since"]}, "text": {f["text"]}, "effects": {"0"},
+		"shared": {strconv.FormatBool(!c.URL.Query().Has(exactCauses))},
+	}, &list)
+	return list.Causes, err
 }
 
 // continueBulk continues or stops a bulk decision.
@@ -292,9 +302,15 @@ func (c *call) runBulk(b *api.Bulk, back string) (string, error) {
 	if b.Action == trigger.ActionDiscard {
 		done = "discarded"
 	}
-	text := wording.Plural(b.Applied-b.Held, thingOf(b)) + " " + done + "."
+	thing := thingOf(b)
+	held := wording.BulkHeld(b.Held)
+	if c.isMember() {
+		thing = "run"
+		held = "You have to approve " + wording.Plural(b.Held, "run") + " first."
+	}
+	text := wording.Plural(b.Applied-b.Held, thing) + " " + done + "."
 	if b.Held > 0 {
-		text += " " + wording.BulkHeld(b.Held)
+		text += " " + held
 	}
 	if b.Refused > 0 {
 		text += fmt.Sprintf(" Skipped %d that changed in the meantime.", b.Refused)

@@ -41,9 +41,9 @@ func (f *botForm) Most() string {
 }
 
 func (p *Pages) botFormPage(c *call, data *botForm) *page {
-	title := "New bot"
+	title := c.inWords("New bot", "New webhook")
 	if !data.New {
-		title = "Edit " + c.unprefixed(data.Name)
+		title = "Edit " + c.called().Bot(data.Name)
 	}
 	if data.Kind == "" {
 		data.Kind = trigger.BotHTTP
@@ -57,6 +57,7 @@ func (p *Pages) botFormPage(c *call, data *botForm) *page {
 func (p *Pages) botNew(c *call) (*page, error) {
 	data := &botForm{New: true}
 	data.Kind = trigger.BotPull
+	data.Replay = trigger.ReplayUnsafe // only its owner knows whether the receiver detects a repeat
 	if c.isMember() {
 		data.Kind = trigger.BotHTTP
 	}
@@ -214,15 +215,15 @@ func (p *Pages) botSave(c *call) (string, error) {
 	}
 	if !isNew {
 		_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.botPath(), Body: b, IfMatch: c.PostForm.Get("etag")}, nil)
-		c.say(name + " was saved.")
-		return c.botPage(), err
+		c.say(c.botAtStart(name) + " was saved.")
+		return cmp.Or(c.cameFrom(), c.botPage()), err
 	}
 	var made api.Bot
 	if err := c.api.Create(c.Context(), c.path("bots"), b, &made); err != nil {
 		return "", err
 	}
 	if made.Secret == "" {
-		c.say(name + " was created.")
+		c.say(c.botAtStart(name) + " was created.")
 		return c.to("bots", name), nil
 	}
 	var err error

@@ -26,13 +26,13 @@ func (p *Pages) botRoutes() {
 	p.form("/w/{tenant}/bots/{name}/edit", p.botEdit, p.botSave)
 	p.act("/w/{tenant}/bots/{name}/test", p.botTest)
 	p.act("/w/{tenant}/bots/{name}/pause", func(c *call) (string, error) {
-		return c.botPage(), c.send(http.MethodPut, c.botPath("pause"), api.NoteBody{Note: c.PostForm.Get("note")}, c.PathValue("name")+" is paused. Its launches wait.")
+		return c.botPage(), c.send(http.MethodPut, c.botPath("pause"), api.NoteBody{Note: c.PostForm.Get("note")}, c.botAtStart(c.PathValue("name"))+" is paused. Its "+c.inWords("launches", "requests")+" wait.")
 	})
 	p.act("/w/{tenant}/bots/{name}/resume", func(c *call) (string, error) {
-		return c.botPage(), c.send(http.MethodDelete, c.botPath("pause"), nil, c.PathValue("name")+" was resumed.")
+		return c.botPage(), c.send(http.MethodDelete, c.botPath("pause"), nil, c.botAtStart(c.PathValue("name"))+" was resumed.")
 	})
 	p.act("/w/{tenant}/bots/{name}/delete", func(c *call) (string, error) {
-		return c.to("bots"), c.deleteResource(c.botPath(), c.unprefixed(c.PathValue("name"))+" was deleted.")
+		return c.to("bots"), c.deleteResource(c.botPath(), c.botAtStart(c.PathValue("name"))+" was deleted.")
 	})
 	p.form("/w/{tenant}/bots/{name}/secret", p.bot, p.botSecret)
 }
@@ -42,6 +42,11 @@ func (c *call) send(method, path string, body any, message string) error {
 	c.say(message)
 	_, err := c.api.Do(c.Context(), client.Request{Method: method, Path: path, Body: body}, nil)
 	return err
+}
+
+// botAtStart returns what the visitor calls a bot at the start of a sentence. Operators read its exact name.
+func (c *call) botAtStart(name string) string {
+	return c.inWords(name, wording.Capital(c.called().BotMention(name)))
 }
 
 func (c *call) botPath(more ...string) string {
@@ -167,6 +172,9 @@ func (c *call) botRows(bots []api.Bot) (rows []*botRow, _ error) {
 }
 
 func (p *Pages) bots(c *call) (*page, error) {
+	if c.isMember() {
+		return p.leadToTriggers(c), nil
+	}
 	bots, err := c.bots()
 	if err != nil {
 		return nil, err
@@ -239,7 +247,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}, Names: c.names()}
+	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}, Names: c.names(), ByMember: c.isMember(), Called: c.called()}
 	subs, err := c.triggers()
 	if err != nil {
 		return nil, err
@@ -260,7 +268,7 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 		}
 		data.Workers = workers.Items
 	}
-	return &page{Template: "bot", Title: c.unprefixed(name), Tab: "bots", Data: data}, nil
+	return &page{Template: "bot", Title: c.called().Bot(name), Tab: "bots", Data: data}, nil
 }
 
 // botTest sends a test launch to a bot, and says what it answered.

@@ -44,16 +44,20 @@ type call struct {
 	shown *apinames.Source
 	// known is filled by boards, bots and triggers.
 	known knownConfig
-	// problems and feeds are shared by all calls.
-	problems *recentProblems
-	feeds    *cache.Map[string, feedState]
+	// problems, feeds and memberBadges are shared by all calls.
+	problems     *recentProblems
+	feeds        *cache.Map[string, feedState]
+	memberBadges *cache.Expiring[string, badge]
 	// directories is likewise shared. directoryErr is the first error of reading one.
 	directories  *directoryCache
 	directoryErr error
 }
 
 func (p *Pages) newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems, feeds: &p.feeds, directories: &p.directories}
+	return &call{
+		Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"),
+		problems: &p.problems, feeds: &p.feeds, memberBadges: &p.memberBadges, directories: &p.directories,
+	}
 }
 
 // client returns a client of the API with a visitor's token.

@@ -6,15 +6,22 @@ import "net/http"
 // address.
 type confirmation struct {
 	Question string
+	// Subject is the name of what the question is about, unless the question has it.
+	Subject string
 	// Effects say what is lost, and what stays.
 	Effects []string
 	// Button is the label of the button that does it; "" if Effects say why that is not possible.
 	Button string
+	// Choices are further buttons, which send a field.
+	Choices []confirmChoice
 	// Hidden are the form's fields.
 	Hidden map[string]string
 	// Back is the page to which Cancel leads.
 	Back string
 }
+
+// confirmChoice is one of several ways to confirm.
+type confirmChoice struct{ Label, Name, Value string }
 
 func (c *call) confirm(ask *confirmation) *page {
 	if !c.canEdit() {

@@ -116,6 +116,9 @@ func (c *call) badge() (badge, error) {
 	if c.Me == nil || c.Tenant == "" {
 		return badge{}, nil
 	}
+	if c.isMember() {
+		return c.memberBadge()
+	}
 	inbox, err := c.inbox(false)
 	count := len(inbox.Items) + len(inbox.Problems)
 	if err != nil || count == 0 {
@@ -166,8 +169,8 @@ func (p *Pages) serveNotifications(c *call) {
 			to = p.public.Add(to)
 		}
 		if item.matches(c.filter("person")) {
-			item.Bot = c.unprefixed(item.Bot)
-			item.Trigger = c.unprefixed(item.Trigger)
+			item.Bot = c.called().Bot(item.Bot)
+			item.Trigger = c.called().Trigger(item.Trigger)
 			out = append(out, notification{item.ID, item.Name(), item.Says(), to})
 		}
 	}

@@ -26,8 +26,8 @@ func TestAMemberIsToldThatADeletionDiscardsFailures(t *testing.T) {
 		})
 
 		const note = "This change discards 1 failed launch, which ends that problem."
-		assert.Contains(t, customer.get(t, "/w/acme/triggers/m-tell").Body, note)
-		assert.Contains(t, customer.get(t, "/w/acme/bots/m-hook").Body, "The failed launches of its deleted triggers are discarded.")
+		assert.Contains(t, customer.get(t, "/w/acme/triggers/m-tell/delete").Body, note)
+		assert.Contains(t, customer.get(t, "/w/acme/bots/m-hook").Body, "The failed requests of its deleted triggers are discarded.")
 		assert.Contains(t, customer.post(t, "/w/acme/triggers/m-tell/delete").Body, note)
 		assert.Equal(t, trigger.StateDiscarded, s.state(t, id))
 	})

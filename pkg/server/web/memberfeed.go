@@ -47,7 +47,7 @@ type feedState struct {
 const (
 	feedStateKeptFor = 10 * time.Second
 	feedLateAfter    = time.Minute
-	// feedFailureShownFor is how long a launch that has failed for good keeps the banner.
+	// feedFailureShownFor is how long a launch that has failed for good counts as a problem.
 	feedFailureShownFor = 24 * time.Hour
 )
 
@@ -95,13 +95,4 @@ func (c *call) isLate(feed string) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-// resultsAreLate reports whether a member's page shows the banner. Without an answer, it doesn't.
-func (c *call) resultsAreLate() bool {
-	if !c.isMember() || c.Tenant == "" {
-		return false
-	}
-	feed, _ := c.feed()
-	return feed.late
 }

@@ -117,7 +117,7 @@ func TestMembers_SeeNoFeedCommandOrJargon(t *testing.T) {
 	browser := s.visit(t)
 	browser.enter(t, "u1")
 	pages := browser.walkPages(t, "/w/acme/triggers")
-	assert.Subset(t, slices.Collect(maps.Keys(pages)), []string{"/w/acme/triggers/greet", "/w/acme/bots/own/edit", "/w/acme/attention", "/w/acme/runs/1,tell"})
+	assert.Subset(t, slices.Collect(maps.Keys(pages)), []string{"/w/acme/triggers/greet", "/w/acme/bots/own/edit", "/w/acme/runs/1,tell"})
 	// Of the product's 20 terms, members read only bot, launch, run, fire, held, unconfirmed, discard and sweep.
 	unwanted := regexp.MustCompile(`(?i).{0,40}(plumbing|\bfeed\b| --[a-z]|\bcurl\b|\b(triggerd|keyed|outsiders?|write-backs?|slots?|idempotency|tokens?|recipes?|issues?|(un)?lock(s|ed)?|agents?|members?)\b).{0,40}`)
 	headers := regexp.MustCompile(`Triggerd-\w+|Idempotency-Key`) // what a webhook receives keeps its names

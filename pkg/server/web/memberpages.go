@@ -34,6 +34,20 @@ func forMembers(pattern string) bool {
 
 func (c *call) isMember() bool { return c.Me != nil && c.Me.Role == trigger.RoleMember }
 
+// inWords returns the text for the visitor's role.
+func (c *call) inWords(forOperators, forMembers string) string {
+	if c.isMember() {
+		return forMembers
+	}
+	return forOperators
+}
+
+// HasOwnBoard reports whether the tenant has a board that no application shows. After an error, it has none.
+func (v *view) HasOwnBoard() bool {
+	boards, _ := v.call.boards()
+	return slices.ContainsFunc(boards, func(b api.Board) bool { return !b.Declared })
+}
+
 // setSubject says whether members may change what the page is about. If not, it is read-only for them.
 func (c *call) setSubject(openToMembers bool) { c.readOnly = c.isMember() && !openToMembers }
 

@@ -55,8 +55,6 @@ type view struct {
 	Form Form
 	// Attention is how many things wait for a person.
 	Attention badge
-	// Late says that results of a member's triggers have not reached the application.
-	Late bool
 
 	call *call
 }
@@ -84,7 +82,6 @@ func (p *Pages) respond(c *call, pg *page) {
 		v.Theme = cookie.Value
 	}
 	v.Attention, _ = c.badge() // none without an answer
-	v.Late = c.resultsAreLate()
 	status := cmp.Or(pg.Status, http.StatusOK)
 	if pg.Status == 0 && c.form.Values != nil {
 		status = http.StatusUnprocessableEntity
@@ -130,7 +127,7 @@ func (p *Pages) render(file, name string, data any) (string, error) {
 }
 
 // linkAttributes are the HTML attributes that may contain a path of this server.
-var linkAttributes = []string{"href", "src", "action", "formaction", "data-root", "data-stream", "data-at", "data-from", "data-preview"}
+var linkAttributes = []string{"href", "src", "action", "formaction", "data-root", "data-stream", "data-at", "data-from", "data-preview", "data-inbox"}
 
 // linkReplacer adds a prefix to the paths in linkAttributes. Users' text never matches, because its
 // quotation marks are escaped.
@@ -160,24 +157,37 @@ var files embed.FS
 // page, because that takes as long as the rest of a command's start.
 var templates = sync.OnceValue(func() map[string]*template.Template { return parseTemplates() })
 
-// memberTemplates is templates for members, whose own definitions replace others.
+// memberTemplates is templates for members. Their definitions in member/ replace others on every page, and those in
+// member/pages/ on the page of the same name.
 var memberTemplates = sync.OnceValue(func() map[string]*template.Template {
-	return parseTemplates("templates/member/*.html")
+	sets := parseTemplates("templates/member/*.html")
+	for name, own := range pageFiles("templates/member/pages") {
+		template.Must(sets[name].ParseFS(files, own))
+	}
+	return sets
 })
 
 // parseTemplates parses each page with the shared templates, and then with the files that match the patterns.
 func parseTemplates(patterns ...string) map[string]*template.Template {
 	shared := template.Must(template.New("").Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
 	out := make(map[string]*template.Template)
-	names, err := fs.Glob(files, "templates/*.html")
+	for name, file := range pageFiles("templates") {
+		out[name] = template.Must(template.Must(shared.Clone()).ParseFS(files, append([]string{file}, patterns...)...))
+	}
+	return out
+}
+
+// pageFiles returns the paths of a directory's templates, by the names of their pages.
+func pageFiles(dir string) map[string]string {
+	paths, err := fs.Glob(files, dir+"/*.html")
 	if err != nil {
 		panic(err)
 	}
-	for _, name := range names {
-		set := template.Must(template.Must(shared.Clone()).ParseFS(files, append([]string{name}, patterns...)...))
-		out[strings.TrimSuffix(path.Base(name), ".html")] = set
+	byName := make(map[string]string)
+	for _, file := range paths {
+		byName[strings.TrimSuffix(path.Base(file), ".html")] = file
 	}
-	return out
+	return byName
 }
 
 // version identifies the assets, so that browsers may keep them for ever.

@@ -19,6 +19,8 @@ type runList struct {
 	Sinces   []option
 	Bots     []api.Bot
 	Triggers []api.Subscription
+	// TriggerOptions has the triggers as a menu calls them.
+	TriggerOptions []option
 	// Problem says what is wrong with the filter.
 	Problem string
 }
@@ -26,12 +28,18 @@ type runList struct {
 func (p *Pages) runs(c *call) (*page, error) {
 	f := c.filter("state", "bot", "trigger", "card", "since", "all")
 	data := &runList{Filter: f, Tabs: listing.RunStates, Sinces: sinces}
+	if c.isMember() {
+		data.Tabs = memberRunStates(f["state"])
+	}
 	var err error
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
 	}
 	if data.Triggers, err = c.triggersByTitle(); err != nil {
 		return nil, err
+	}
+	for i := range data.Triggers {
+		data.TriggerOptions = append(data.TriggerOptions, option{data.Triggers[i].Name, c.shownName(&data.Triggers[i])})
 	}
 	data.Runs, err = listing.ReadRuns(c.Context(), c.api, &listing.RunFilter{
 		Tenant: c.Tenant, Bot: f["bot"], Trigger: f["trigger"],
@@ -49,7 +57,24 @@ func (p *Pages) runs(c *call) (*page, error) {
 	for i := range data.Rows {
 		data.Rows[i] = *titles.inRow(&data.Rows[i]) // no row links to its trigger or its bot
 	}
-	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
+	return &page{Template: "runs", Title: c.inWords("Runs", "History"), Tab: "runs", Data: data}, err
+}
+
+// memberRunStates returns the states in a member's menu. A former address may have chosen another one.
+func memberRunStates(chosen string) (states []listing.RunState) {
+	for _, s := range []struct {
+		key, word string
+		always    bool
+	}{
+		{"done", "Done", true}, {"failed", "Failed", true}, {"unclear", "No response", true}, {"held", "Waiting for you", true}, {"waiting", "Scheduled", true},
+		{"queued", "Queued", false}, {"running", "Running", false}, {"asks", "Needs input", false},
+	} {
+		if state := listing.RunStateNamed(s.key); s.always || s.key == chosen {
+			state.Word = s.word
+			states = append(states, state)
+		}
+	}
+	return states
 }
 
 // Changed says what a row's action has changed, in the words of its trigger's log; "" if that is unknown.

@@ -10,13 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 func (p *Pages) runRoutes() {
@@ -45,7 +43,9 @@ type runPage struct {
 	About string // what the run is of
 	// Trigger is what pages call its trigger.
 	Trigger string
-	Log     []logItem
+	// HasTrigger and HasBot are false once those are deleted.
+	HasTrigger, HasBot bool
+	Log                []logItem
 	// Now is what an agent has last begun, which its log has only once that has ended.
 	Now      string
 	Happened []happened
@@ -90,7 +90,6 @@ func (p *Pages) run(c *call) (*page, error) {
 	names := c.names().On(e.Event.BoardID)
 	e.Consume = names.Labels(e.Consume)
 	nameDeciders(&e, c)
-	nameBotsPauser(&e, c)
 	titles := c.titles()
 	shown := titles.inRow(&e.Effect)
 	data := &runPage{
@@ -113,11 +112,36 @@ func (p *Pages) run(c *call) (*page, error) {
 	}
 	data.Requests = requestsOf(e.Exchanges)
 	data.Remedy = c.remedy(cmp.Or(e.Wait, string(e.Reason)), &e.Effect)
-	title := data.About
+	data.dropDeadLinks(c)
+	title := c.inWords(data.About, "Run")
 	if e.Card != "" {
 		title += " on " + cardNumber(c.cardName(e.Card))
 	}
 	return &page{Template: "run", Title: title, Tab: "runs", Data: data}, nil
+}
+
+// dropDeadLinks keeps the page from linking to a trigger or a bot that has no page.
+func (d *runPage) dropDeadLinks(c *call) {
+	var s api.Subscription
+	d.HasTrigger = c.exists("subscriptions", d.Subscription, &s) && !c.hides(&s)
+	d.HasBot = c.exists("bots", d.Bot, &api.Bot{})
+	if d.Remedy == nil {
+		return
+	}
+	toDeletedTrigger := !d.HasTrigger && d.Remedy.To == c.to("triggers", d.Subscription)
+	toDeletedBot := !d.HasBot && strings.HasPrefix(d.Remedy.To, c.to("bots", d.Bot))
+	if toDeletedTrigger || toDeletedBot {
+		d.Remedy = nil
+	}
+}
+
+// exists reads a resource of the tenant, and reports whether that has worked.
+func (c *call) exists(list, name string, resource any) bool {
+	if name == "" {
+		return false
+	}
+	_, err := c.api.Get(c.Context(), c.path(list, name), nil, resource)
+	return err == nil
 }
 
 // nameDeciders replaces those who have decided about a launch by their display names.
@@ -128,17 +152,6 @@ func nameDeciders(e *api.EffectDetail, c *call) {
 	}
 	if e.Run != nil && e.Run.StopBy != "" {
 		e.Run.StopBy = named(e.Run.StopBy)
-	}
-}
-
-// nameBotsPauser replaces the person who has paused a launch's bot by their display name. After an error, the id stays.
-func nameBotsPauser(e *api.EffectDetail, c *call) {
-	if e.Wait != string(waitcause.BotPaused) {
-		return
-	}
-	var health ops.BotHealth
-	if _, err := c.api.Get(c.Context(), c.path("bots", e.Bot, "health"), nil, &health); err == nil && health.By != "" {
-		e.Waits = strings.Replace(e.Waits, wording.Who(health.By), c.who(health.By), 1)
 	}
 }
 
@@ -220,6 +233,10 @@ func lineOf(lines []trigger.RunLine, text string) int {
 
 // attempts returns how the launch was tried, and what people did about it.
 func attempts(e *api.EffectDetail) (out []happened) {
+	started := "Started"
+	if e.ForMember {
+		started = "Sent"
+	}
 	for i := range e.Errors {
 		a := &e.Errors[i]
 		text := phrase{strong(fmt.Sprintf("Attempt %d", a.Attempt)), ": ", timed(a.Text())}
@@ -229,7 +246,7 @@ func attempts(e *api.EffectDetail) (out []happened) {
 		out = append(out, happened{"waits", text, a.At})
 	}
 	for _, h := range e.History {
-		text := phrase{strong(who(h.By)), " " + wording.Actions[h.Action].Past}
+		text := phrase{strong(who(h.By)), " " + wording.ActionFor(h.Action, e.ForMember).Past}
 		if h.Note != "" {
 			text = append(text, ": “"+h.Note+"”")
 		}
@@ -239,12 +256,12 @@ func attempts(e *api.EffectDetail) (out []happened) {
 	for _, step := range e.Row().LatestRun().Steps {
 		isEarlier := step.Generation < e.Generation || e.AcceptedAt == nil
 		if step.Generation != generation && isEarlier {
-			out = append(out, happened{"done", phrase{strong("Started")}, step.At})
+			out = append(out, happened{"done", phrase{strong(started)}, step.At})
 		}
 		generation = step.Generation
 	}
 	if e.AcceptedAt != nil {
-		text := phrase{strong("Started")}
+		text := phrase{strong(started)}
 		if e.Attempts > 1 {
 			text = append(text, fmt.Sprintf(" on attempt %d", e.Attempts))
 		}
@@ -281,11 +298,11 @@ func (p *Pages) runAct(c *call) (string, error) {
 		}
 		switch {
 		case out.State.Over():
-			c.say("The run of " + out.Bot + " was stopped.")
+			c.say("The run of " + c.called().BotMention(out.Bot) + " was stopped.")
 		case out.Told:
-			c.say(out.Bot + " was asked to stop.")
+			c.say(c.botAtStart(out.Bot) + " was asked to stop.")
 		default:
-			c.say(out.Bot + " will be asked to stop when it next reports.")
+			c.say(c.botAtStart(out.Bot) + " will be asked to stop when it next reports.")
 		}
 		return "", nil
 	case "confirmed", "send-again":

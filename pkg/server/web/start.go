@@ -50,10 +50,13 @@ func (p *Pages) startAnew(c *call) (string, error) {
 	return p.choose(c)
 }
 
-// choose makes the practice board, and goes there, or leads to GitHub.
+// choose makes the practice board, and goes there, or leads to the page that the visitor has chosen.
 func (p *Pages) choose(c *call) (string, error) {
-	if c.PostForm.Get("do") == "connect" {
+	switch c.PostForm.Get("do") {
+	case "connect":
 		return c.to("connect"), nil
+	case "board":
+		return c.to("new-board"), nil
 	}
 	return makePractice(c.Context(), c.api, c.Tenant)
 }

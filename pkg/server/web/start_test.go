@@ -20,9 +20,9 @@ func TestStart(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// An admin of a new server gets a workspace with the first board.
-func TestStartAnew(t *testing.T) {
-	t.Parallel()
+// emptySite has no tenant.
+func emptySite(t *testing.T) *site {
+	t.Helper()
 	s := setup(t)
 	for _, id := range []string{"acme", "other"} {
 		require.NoError(t, s.Mem.Tenants().Delete(t.Context(), "", id, 1))
@@ -32,7 +32,13 @@ func TestStartAnew(t *testing.T) {
 			require.NoError(t, err)
 		}
 	}
-	v := s.as(t, trigger.RoleAdmin)
+	return s
+}
+
+// An admin of a new server gets a workspace with the first board.
+func TestStartAnew(t *testing.T) {
+	t.Parallel()
+	v := emptySite(t).as(t, trigger.RoleAdmin)
 	got := v.get(t, "/")
 	require.Equal(t, "/start", got.Path)
 	require.Equal(t, "/w/home/boards/practice", v.post(t, "/start").Path)

@@ -25,7 +25,7 @@ func (c *call) sweeps(board string) (*sweeps, error) {
 	s := &sweeps{Tenant: c.Tenant, Board: board, CanEdit: c.canEdit() && !c.isMember()}
 	_, err := c.api.Get(c.Context(), c.path("progress"), nil, &s.BulkProgress)
 	for i := range s.Items {
-		s.Items[i].Title = cmp.Or(s.Items[i].Title, c.unprefixed(s.Items[i].Subscription))
+		s.Items[i].Title = cmp.Or(s.Items[i].Title, c.called().Trigger(s.Items[i].Subscription))
 	}
 	if board != "" {
 		s.Items = slices.DeleteFunc(s.Items, func(p ops.Progress) bool {

@@ -21,7 +21,11 @@ type templateMenu struct {
 	At, Gallery, Workflow string
 }
 
+// templateMenu returns nil without a board, because each template needs one.
 func (c *call) templateMenu(v *editor.Vocabulary) *templateMenu {
+	if len(v.Boards) == 0 {
+		return nil
+	}
 	if v.ReadDirectory == nil {
 		_ = c.describe(v) // after an error, the menu has the templates that need nothing
 	}

@@ -28,6 +28,7 @@ func (p *Pages) triggerRoutes() {
 	p.form("/w/{tenant}/triggers/{name}/undo", p.undoStep, p.undoPost)
 	p.form("/w/{tenant}/templates/{name}", p.template, p.templateAdd)
 	p.preview("/w/{tenant}/templates/{name}/preview", p.template)
+	p.get("/w/{tenant}/triggers/{name}/{change}", p.triggerQuestion)
 	p.act("/w/{tenant}/triggers/{name}/{change}", p.triggerChange)
 	p.act("/w/{tenant}/policies/{name}/{change}", p.policyChange)
 }
@@ -60,8 +61,10 @@ type triggerRow struct {
 	Status   triggerStatus
 	// Change is what the button does: pause or resume.
 	Change string
-	// ByMember is set if a member has created it, and OpenToMembers if members may use the button.
-	ByMember, OpenToMembers bool
+	// ByMember is set if a member has created it.
+	ByMember bool
+	// Stored is the trigger, for a member's switch.
+	Stored *api.Subscription
 }
 
 // triggerStatus says how a trigger is.
@@ -87,7 +90,9 @@ type triggerList struct {
 	Templates *templateMenu
 	Offer     runOffer
 	Usage     *monthUsage
-	policies  map[string]policyCounts
+	// Customer has the rest of a member's page.
+	Customer *customerOverview
+	policies map[string]policyCounts
 }
 
 // triggers lists the triggers.
@@ -124,7 +129,12 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	if hasNone && len(list.Filter) == 0 {
 		list.Templates = c.templateMenu(words)
 	}
-	return &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}, nil
+	pg := &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}
+	if c.isMember() {
+		pg.Scripts = []string{"attention.js"}
+		list.Customer, err = p.customerOverview(c, words.Bots)
+	}
+	return pg, err
 }
 
 // foundTrigger is a trigger with the cursor of its page in the API. Its statistics are on the same page of their list.
@@ -197,7 +207,6 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		row.Managed = s.ManagedByFile
 		row.Policy = s.Policy
 		row.ByMember = s.ByMember
-		row.OpenToMembers = startableByMembers(s)
 		row.Marks = found[i].marks
 		if s.Paused {
 			row.Change = "resume"
@@ -208,8 +217,9 @@ func (l *triggerList) addRows(c *call, found []foundTrigger) error {
 		}
 		row.Week = atLeast(week, row.Stats.AtLeast)
 		row.Status = statusOf(s, &row.Stats, week)
-		if c.isMember() && !s.ByMember { // Needs attention lists only their own
-			row.Status.Attention = false
+		row.Stored = s
+		if c.isMember() {
+			row.Status = memberStatusOf(s, &row.Stats, week)
 		}
 		l.Rows = append(l.Rows, row)
 	}
@@ -279,6 +289,9 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 	if _, err := c.api.Get(c.Context(), at(), nil, &s); err != nil {
 		return "", err
 	}
+	if c.isMember() && isSwitching(change) {
+		return c.switchTrigger(&s, change)
+	}
 	shown := c.shownName(&s)
 	switch change {
 	case "pause", "disable", "enable":
@@ -310,7 +323,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		if err := c.api.Create(c.Context(), at("run"), api.RunBody{Card: api.CardText(c.PostForm.Get("card"))}, &started); err != nil {
 			return "", err
 		}
-		c.say("Launching now.")
+		c.say(c.inWords("Launching now.", "It runs now."))
 		if started.Effect != "" {
 			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
 		}

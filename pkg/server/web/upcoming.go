@@ -65,6 +65,11 @@ type stepKind struct {
 	Cards int
 }
 
+// ForMembers is the tab's text in a member's words.
+func (k stepKind) ForMembers() string {
+	return cmp.Or(map[string]string{"launches": "Requests", "stuck": "Waiting or failing"}[k.Value], k.Text)
+}
+
 func stepKinds() []stepKind {
 	return []stepKind{
 		{option: option{"", "All"}, has: func(*plan.CardStep) bool { return true }},

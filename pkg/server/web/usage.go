@@ -43,15 +43,3 @@ func (c *call) monthUsage(hasTheirs bool) (*monthUsage, error) {
 	}
 	return out, nil
 }
-
-// membersRunLimit returns the text of the usage if the visitor is a member whose triggers fire nothing, or else "".
-func (c *call) membersRunLimit() (string, error) {
-	if !c.isMember() {
-		return "", nil
-	}
-	usage, err := c.monthUsage(true)
-	if usage == nil || !usage.Reached {
-		return "", err
-	}
-	return usage.Text, nil
-}

@@ -36,11 +36,8 @@ func TestT14_TriggersShowsTheUsage(t *testing.T) {
 	ofEditor := s.as(t, trigger.RoleEditor).get(t, "/w/acme/triggers")
 	assert.Contains(t, html.UnescapeString(ofEditor.Body), "Members' triggers have used 2 of 1,000 runs this month.")
 
-	assert.NotContains(t, shown("/w/acme/attention"), "runs this month")
-
 	limit(2)
 	assert.Contains(t, shown("/w/acme/attention"), "2 of 2 runs this month", "the problem links to this page")
-	assert.NotContains(t, shown("/w/acme/attention"), "Nothing needs attention")
 	assert.Regexp(t, `2 of 2 runs this month. They don't run again until \w+ 1 \(UTC\)`, shown("/w/acme/triggers"))
 	limit(0)
 	assert.Contains(t, shown("/w/acme/triggers"), "Your triggers are suspended")

@@ -58,6 +58,8 @@ type Pages struct {
 	problems recentProblems
 	// feeds has the state of each tenant's feed, for members.
 	feeds cache.Map[string, feedState]
+	// memberBadges has the number of each tenant's problems, as its members see them.
+	memberBadges cache.Expiring[string, badge]
 	// directories has the people and labels of declared boards, for the editor.
 	directories directoryCache
 }

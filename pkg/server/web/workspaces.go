@@ -14,7 +14,7 @@ import (
 
 func (p *Pages) workspaceRoutes() {
 	p.get("/{$}", p.home)
-	p.get("/w/{tenant}", func(c *call) (*page, error) { return redirect(c.to("boards")), nil })
+	p.get("/w/{tenant}", p.tenantHome)
 	p.form("/workspaces", p.workspaces, p.workspacesAct)
 }
 
@@ -34,6 +34,14 @@ func (p *Pages) home(c *call) (*page, error) {
 		return redirect(pageURL(list.Items[0].TenantID)), nil
 	}
 	return redirect("/workspaces"), err
+}
+
+// tenantHome leads to the first page of a workspace.
+func (p *Pages) tenantHome(c *call) (*page, error) {
+	if c.isMember() {
+		return redirect(c.to("triggers")), nil
+	}
+	return redirect(c.to("boards")), nil
 }
 
 func (c *call) workspaces() (list api.Page[ops.TenantStatus], err error) {

@@ -2,7 +2,7 @@
 // notifications of new ones. live.js calls attention() with what its stream says.
 'use strict'
 
-const inbox = document.getElementById('attention').closest('a').pathname
+const inbox = document.body.dataset.inbox
 let inboxDigest
 
 function showCount(count) {
