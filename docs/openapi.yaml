@@ -3579,6 +3579,9 @@ components:
         matching:
           $ref: "#/components/schemas/Matching"
           description: "for idle, and for a schedule with a board: the cards that it would fire for, and when"
+        month:
+          $ref: "#/components/schemas/MonthlyRuns"
+          description: "for a members' trigger: the runs of a month. A trigger on events needs since"
         near:
           description: "with since: how many more cards missed by one condition"
           format: int64
@@ -6976,11 +6979,28 @@ components:
         - found
         - held
       type: object
+    MonthlyRuns:
+      additionalProperties: false
+      properties:
+        exceeds:
+          description: these runs alone are more than runs_per_month
+          type: boolean
+        runs:
+          description: "in 30 days: for the cards as they are now, or at the pace of the past events"
+          format: int64
+          type: integer
+        text:
+          description: the same as a line of the forecast
+          type: string
+      required:
+        - runs
+        - text
+      type: object
     MonthlyUsage:
       additionalProperties: false
       properties:
         member_runs:
-          description: the firings of members' triggers, and members' test launches and reruns
+          description: the firings of members' triggers without cut loops, and members' test launches and reruns
           format: int64
           type: integer
         month:
@@ -8190,6 +8210,9 @@ components:
         board:
           description: the trigger's board, if it names one
           type: string
+        by_member:
+          description: the trigger is the members'
+          type: boolean
         done:
           description: how many cards got their action or launch; 0 with hook
           format: int64
@@ -11182,6 +11205,10 @@ components:
         member_limits:
           $ref: "#/components/schemas/MemberLimits"
           description: the limits that an admin has set for the tenant's members
+        member_runs:
+          description: the runs of its members in this calendar month (UTC)
+          format: int64
+          type: integer
         name:
           type: string
         open_holes:
@@ -11254,6 +11281,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        usage:
+          $ref: "#/components/schemas/TenantUsage"
+          description: "only in the response to a deletion: the members' runs, which are deleted with the tenant"
       required:
         - id
         - name
@@ -13193,7 +13223,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: List the tenants and the state of their logs. For admins.
+      summary: List the tenants, the state of their logs, and this month's runs of their members. For admins.
       tags:
         - tenants
       x-roles:

@@ -4,10 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	await "github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -69,4 +72,30 @@ func TestDoctorWarnsOfMembersWithoutLimits(t *testing.T) {
 	replica := &trigger.Replica{Name: "a", Revision: 1, At: time.Now(), MemberLimits: trigger.MemberLimits{RunsPerMonth: "9"}}
 	require.NoError(t, store.Replicas().Save(ctx, replica))
 	assert.NotContains(t, command(t, flags...).out, "without limits")
+}
+
+func TestT14_TheCommandsShowUsageAndSkippedTimes(t *testing.T) {
+	t.Parallel()
+	await.OneMonth(t)
+	o := newOps(t)
+	now := o.store.Now().UTC()
+	lastMonth := now.AddDate(0, 0, -now.Day())
+	for at, runs := range map[time.Time]int{now: 1412, lastMonth: 7} {
+		member.AddUsage(t.Context(), new(zerolog.Nop()), o.store, o.store, "acme", member.Runs(runs, at))
+	}
+	assert.Regexp(t, `RUNS THIS MONTH.*\nacme .* 1412\b`, o.ok(t, "tenants", "ls"))
+
+	nightly := &trigger.Subscription{TenantID: "acme", ID: "nightly", ByMember: true}
+	nightly.BotID = fixerID
+	nightly.On.Schedule = "0 0 * * *"
+	nightly.Edited(now)
+	nightly.Schedule.Skipped = trigger.Skipped{From: lastMonth, To: lastMonth, Why: trigger.SkipRunLimit}
+	require.NoError(t, o.store.Subscriptions().Save(t.Context(), nightly))
+	for _, command := range []string{"show", "log"} {
+		got := o.run(t, "triggers", command, "nightly", "--tenant", "acme")
+		assert.Contains(t, got.out+got.err, nightly.Schedule.Skipped.Text(), command)
+	}
+
+	want := "1,412 runs in " + trigger.MonthOf(now) + ", 7 runs in " + trigger.MonthOf(lastMonth) + "\n"
+	assert.Contains(t, o.ok(t, "tenants", "delete", "acme"), want)
 }

@@ -85,6 +85,16 @@ func TestStatusShowsProgress(t *testing.T) {
 	require.Equal(t, "greet: 20 of 1,020 cards, about 17 hours left\nNo problems in tenant acme.\n", o.ok(t, "status", "--tenant", "acme"))
 	require.Contains(t, o.ok(t, "pause", "--fleet"), "writes to trackers continue")
 	require.Contains(t, o.run(t, "status").out, "acme: greet: 20 of 1,020 cards\n")
+
+	greet, err := o.store.Subscriptions().Get(t.Context(), "acme", greetID)
+	require.NoError(t, err)
+	greet.ByMember = true
+	greet.Revision++
+	require.NoError(t, o.store.Subscriptions().Save(t.Context(), greet))
+	ofFleet := o.run(t, "status", "--fleet").out
+	require.Contains(t, ofFleet, "Members have bulk work of 1 trigger in 1 tenant")
+	require.NotContains(t, ofFleet, "greet")
+	require.Contains(t, o.run(t, "status", "--tenant", "acme").out, "greet: 20 of 1,020 cards")
 }
 
 func TestStatusSaysWhenAPauseEnds(t *testing.T) {

@@ -22,6 +22,8 @@ const firingRoundsMax = 20
 type Firing struct {
 	engine.Selected
 	DueAt time.Time
+	// Skipped is set if a members' sweep leaves out the card, because the action would not change it.
+	Skipped bool
 
 	play *play
 	row  *trigger.Effect
@@ -75,13 +77,19 @@ func Swept(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *tr
 		r.hadTimer = nil
 	}
 	return engine.SelectCards(ctx, store, m, sweep, func(s *engine.Selected) {
-		visit(&Firing{Selected: *s, DueAt: sweep.At, play: t.newPlay(&seed{card: s.Card, logEnd: logEnd}, sweep.At)})
+		f := &Firing{Selected: *s, DueAt: sweep.At, play: t.newPlay(&seed{card: s.Card, logEnd: logEnd}, sweep.At)}
+		isDecided := len(t.rules) > 0 && s.Err == nil && !s.Undecided
+		f.Skipped = isDecided && f.play.leavesUnchanged(ctx, t.rules[0], &s.Event)
+		visit(f)
 	})
 }
 
 // Play executes the firing at its due time, and nothing that follows from it.
 func (f *Firing) Play(ctx context.Context) (*FirstStep, error) {
 	p := f.play
+	if f.Skipped {
+		return &FirstStep{Outcome: trigger.OutcomeUnchanged, After: p.box.card}, nil
+	}
 	sub := p.rules[0].played
 	p.box.now = duration.Later(p.box.now, f.DueAt)
 	p.steps = nil // other rows of the card may have added holds
@@ -100,6 +108,15 @@ func (f *Firing) Play(ctx context.Context) (*FirstStep, error) {
 		first.Answered = first.Trigger != sub.Name()
 	}
 	return first, p.box.sourceErr
+}
+
+// FiresAgain reports whether a scheduled sweep at a later time would fire for the card, as Play has left it.
+func (f *Firing) FiresAgain(ctx context.Context, at time.Time) bool {
+	p := f.play
+	r := p.rules[0]
+	event := r.m.SweepEvent(new(r.played.ScheduledSweep(at)), p.box.card)
+	selects, err := r.m.Selects(&event, p.box.card)
+	return selects && err == nil && !p.leavesUnchanged(ctx, r, &event)
 }
 
 // advance works on one row until it has ended, or waits for anything but time.

@@ -233,7 +233,7 @@ func (p *play) attempt(ctx context.Context, row *trigger.Effect) error {
 	changes := len(p.box.log)
 	p.evaluations += attemptCost
 	p.box.now = p.box.now.Add(attemptTime)
-	p.box.readsPast = p.dependsOnPast(r, row)
+	p.box.readsPast = p.dependsOnPast(ctx, r, row)
 	row.State = trigger.StateClaimed
 	row.ClaimedAt = p.box.now
 	result := p.engine.Attempt(ctx, new(*row), r.m)
@@ -276,11 +276,11 @@ func (p *play) isStored(row *trigger.Effect) bool { return row.EventSeq <= p.log
 
 // dependsOnPast reports whether an attempt can depend on the card's stored events or finished rows. Reading those for
 // each attempt would cost several commands for each card.
-func (p *play) dependsOnPast(r *rule, row *trigger.Effect) bool {
+func (p *play) dependsOnPast(ctx context.Context, r *rule, row *trigger.Effect) bool {
 	queued := p.isStored(row) && !row.DueAt.After(p.now)
 	needsApproval := row.Job().ForBot() && !p.card.TextAuthor().IsZero()
 	countsEarlier := r.saved.PerCard() > 0 && row.CreatedAt.Sub(p.now) < duration.Day
-	return queued || needsApproval || countsEarlier || p.mayBeAnswered(r)
+	return queued || needsApproval || p.mayBeAnswered(r) || (countsEarlier && p.mayReachCardLimit(ctx, r))
 }
 
 // mayBeAnswered reports whether a trigger may close the card's issue on a warning that a stored event answers.

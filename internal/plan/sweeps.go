@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -73,9 +74,9 @@ func (p *play) startSweeps(ctx context.Context) {
 			return
 		}
 		if active := &r.saved.Schedule.Sweep; active.Active() && p.awaits(r, active) {
-			p.fire(r, active)
+			p.fire(ctx, r, active)
 		} else if r.schedule != nil && !r.schedule.missed.IsZero() {
-			p.fire(r, new(r.played.ScheduledSweep(r.schedule.missed)))
+			p.fire(ctx, r, new(r.played.ScheduledSweep(r.schedule.missed)))
 		}
 		if r.schedule != nil {
 			p.sweeps = append(p.sweeps, sweep{rule: r})
@@ -89,8 +90,13 @@ func (p *play) awaits(r *rule, active *trigger.Sweep) bool {
 	if slices.ContainsFunc(p.unmatched, func(e trigger.Event) bool { return e.Fires == r.saved.ID && e.Bulk == active.ID }) {
 		return false
 	}
+	isCard := func(d trigger.DeferredCard) bool { return d.Key == p.card.AppKey }
+	if active.Deferred != nil && slices.ContainsFunc(active.Deferred.Cards, isCard) {
+		return true
+	}
+	reached := active.Reached()
 	order := func(k *tracker.CardKey) []string { return []string{k.BoardID, k.ColumnID, k.Position, k.ID} }
-	return slices.Compare(order(p.card.Key()), order(&active.Progress.After)) > 0
+	return !reached.Done && slices.Compare(order(p.card.Key()), order(&reached.After)) > 0
 }
 
 // scheduleSweeps sets each sweep's first time after another at which it may select the card as it is now.
@@ -147,10 +153,15 @@ func (p *play) fireSweeps(ctx context.Context) {
 			s.next = s.schedule.next(at)
 			continue
 		}
-		fired, busy := p.fire(s.rule, new(s.played.ScheduledSweep(at)))
-		mayActLater := fired || s.schedule.timedConditions
-		if busy {
+		mayActLater := s.schedule.timedConditions
+		switch p.fire(ctx, s.rule, new(s.played.ScheduledSweep(at))) {
+		case cardFired:
+			mayActLater = true
+		case cardBusy:
 			mayActLater = p.awaitsTime(s.rule)
+		case cardUnchanged:
+			mayActLater = s.schedule.timedAction
+		case cardUnmatched:
 		}
 		s.next = time.Time{}
 		if mayActLater {
@@ -167,12 +178,27 @@ func (p *play) awaitsTime(r *rule) bool {
 	})
 }
 
-// fire emits a sweep's event if the scheduler would. busy is set if an earlier row prevents that.
-func (p *play) fire(r *rule, pass *trigger.Sweep) (fired, busy bool) {
+// sweptCard is what a sweep does with a card.
+type sweptCard int
+
+const (
+	cardUnmatched sweptCard = iota
+	cardUnchanged
+	// cardBusy means that an earlier row prevents the firing.
+	cardBusy
+	cardFired
+)
+
+// fire emits a sweep's event if the scheduler would.
+func (p *play) fire(ctx context.Context, r *rule, pass *trigger.Sweep) sweptCard {
 	p.evaluations++
 	event := r.m.SweepEvent(pass, p.box.card)
-	if selects, err := r.m.Selects(&event, p.box.card); !selects && err == nil { // the attempt reports an error
-		return false, false
+	selects, err := r.m.Selects(&event, p.box.card)
+	if !selects && err == nil { // the attempt reports an error
+		return cardUnmatched
+	}
+	if err == nil && p.leavesUnchanged(ctx, r, &event) {
+		return cardUnchanged
 	}
 	var selected engine.Selected
 	for _, row := range p.box.rows {
@@ -181,10 +207,19 @@ func (p *play) fire(r *rule, pass *trigger.Sweep) (fired, busy bool) {
 		}
 	}
 	if selected.Busy(r.played) {
-		return false, true
+		return cardBusy
 	}
 	p.box.emit(event)
-	return true, false
+	return cardFired
+}
+
+// leavesUnchanged reports whether the scheduler would skip the card, because the action would not change it.
+func (p *play) leavesUnchanged(ctx context.Context, r *rule, e *trigger.Event) bool {
+	if !writestate.SkipsUnchanged(r.saved) { // the played trigger creates no card
+		return false
+	}
+	unchanged, err := writestate.LeavesUnchanged(ctx, p.box, p.planner, r.m, e, p.box.card)
+	return p.box.failed(err) == nil && unchanged
 }
 
 // sweptInVain skips the further times of a sweep whose row has failed or done nothing, until the card changes.

@@ -50,6 +50,8 @@ type rule struct {
 	whole *match.Matcher
 	// hadTimer is set while the scheduler has yet to start the timers of existing cards.
 	hadTimer func(*tracker.Card) bool
+	// lastDay is nil until an attempt has needed it for max_per_card.
+	lastDay *dayRows
 	// schedule is nil unless the trigger is a sweep.
 	schedule *schedule
 }

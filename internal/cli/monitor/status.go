@@ -111,14 +111,8 @@ func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.Heal
 	if err != nil {
 		return err
 	}
-	for _, p := range report.Progress {
-		name := cmp.Or(p.Title, p.Subscription, "connection "+p.Hook)
-		if p.Tenant != c.Tenant {
-			name = p.Tenant + ": " + name
-		}
-		if err := a.Say("%s: %s", name, p.String()); err != nil {
-			return err
-		}
+	if err := c.sayProgress(a, report.Progress); err != nil {
+		return err
 	}
 	c.noteBacklogs(a, report)
 	others, err := c.sayInboxes(ctx, a, rest)

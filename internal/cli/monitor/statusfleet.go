@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -29,6 +30,31 @@ func sayMembers(a *call.APIClient, members *ops.MemberProblems) error {
 		return nil
 	}
 	return a.Say("%s: `triggerd status --tenant ID` and `triggerd launches causes --all-tenants` list them.", members)
+}
+
+// sayProgress prints a line for each bulk work. For a fleet, one line counts that of members.
+func (c *StatusCmd) sayProgress(a *call.APIClient, all []ops.Progress) error {
+	ofMembers := 0
+	tenants := make(map[string]bool)
+	for _, p := range all {
+		if p.ByMember && c.coversFleet() {
+			ofMembers++
+			tenants[p.Tenant] = true
+			continue
+		}
+		name := cmp.Or(p.Title, p.Subscription, "connection "+p.Hook)
+		if p.Tenant != c.Tenant {
+			name = p.Tenant + ": " + name
+		}
+		if err := a.Say("%s: %s", name, p.String()); err != nil {
+			return err
+		}
+	}
+	if ofMembers == 0 {
+		return nil
+	}
+	return a.Say("Members have bulk work of %s in %s: `triggerd status --tenant ID` shows its progress.",
+		wording.Many(ofMembers, "trigger"), wording.Many(len(tenants), "tenant"))
 }
 
 // sayUrgent prints the fleet's causes, critical problems and warnings, so that they precede the inboxes of all tenants.

@@ -17,13 +17,14 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // TenantsCmd is `triggerd tenants`.
 type TenantsCmd struct {
-	Ls     tenantsLsCmd     `cmd:"" help:"List the tenants, and how far their events are processed."`
+	Ls     tenantsLsCmd     `cmd:"" help:"List the tenants, how far their events are processed, and this month's runs of their members."`
 	Show   tenantsShowCmd   `cmd:"" help:"Show one tenant."`
 	Usage  tenantsUsageCmd  `cmd:"" help:"Show how often members' triggers have run, by month."`
 	Create tenantsCreateCmd `cmd:"" help:"Create a tenant."`
@@ -31,7 +32,7 @@ type TenantsCmd struct {
 	Rename tenantsRenameCmd `cmd:"" hidden:"" help:"Deprecated: use tenants edit --name."`
 	Pause  tenantsPauseCmd  `cmd:"" help:"Pause a tenant's launches."`
 	Resume tenantsResumeCmd `cmd:"" help:"Resume a tenant's launches."`
-	Delete tenantsDeleteCmd `cmd:"" help:"Delete a tenant and all its data. This can't be undone."`
+	Delete tenantsDeleteCmd `cmd:"" help:"Delete a tenant and all its data, and print its usage a last time. This can't be undone."`
 }
 
 const adminForTenants = "an admin's token is required to manage tenants"
@@ -205,13 +206,17 @@ func (c *tenantsDeleteCmd) Run(ctx context.Context, std output.Streams) error {
 		if c.Discard {
 			r.Query = url.Values{"discard": {"true"}}
 		}
-		if _, err := a.Do(ctx, r, nil); err != nil {
+		var deleted api.TenantView
+		if _, err := a.Do(ctx, r, &deleted); err != nil {
 			if call.IsStatus(err, http.StatusConflict) && !c.Discard {
 				return fmt.Errorf("%w: `triggerd launches ls --tenant %s` lists them", call.Flagged(err, []*kong.Flag{{Value: &kong.Value{Name: "discard"}}}), c.ID)
 			}
 			return err
 		}
 		a.Note("A replica deletes its data within minutes; `triggerd tenants show %s` exits with %d when it is gone.", c.ID, exit.Missing)
-		return a.Say("tenant %s is being deleted", c.ID)
+		if err := a.Say("tenant %s is being deleted", c.ID); err != nil {
+			return err
+		}
+		return sayLastUsage(a, deleted.Usage)
 	})
 }

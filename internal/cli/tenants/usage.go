@@ -3,11 +3,13 @@ package tenants
 import (
 	"context"
 	"encoding/json"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 var usageColumns = []output.Column{{Head: "MONTH", Path: "month"}, {Head: "MEMBER RUNS", Path: "member_runs"}}
@@ -35,4 +37,18 @@ func (c *tenantsUsageCmd) Run(ctx context.Context, std output.Streams) error {
 		}
 		return c.PrintItems(a, usageColumns, &client.Page{Items: usage.Items})
 	})
+}
+
+// sayLastUsage prints this month and each earlier one with runs, for a deleted tenant. An earlier release sends no usage.
+func sayLastUsage(a *call.APIClient, usage *api.TenantUsage) error {
+	if usage == nil {
+		return nil
+	}
+	var months []string
+	for i, month := range usage.Items {
+		if i == 0 || month.MemberRuns > 0 {
+			months = append(months, wording.Many(month.MemberRuns, "run")+" in "+month.Month)
+		}
+	}
+	return a.Say("its members' usage, which is deleted too: %s", strings.Join(months, ", "))
 }

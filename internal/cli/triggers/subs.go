@@ -191,13 +191,16 @@ func (c *subsLogCmd) Run(ctx context.Context, std output.Streams) error {
 	}
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var sub api.Subscription
-		if c.ForPeople() && !c.All {
+		if c.ForPeople() {
 			// A deleted trigger can still have a log.
 			if _, err := a.Get(ctx, path, nil, &sub); err != nil && !call.IsStatus(err, http.StatusNotFound) {
 				return err
 			}
 		}
-		if sub.For == "" && sub.Idle == "" {
+		if skipped := sub.Skipped; skipped.Why != "" { // such times have no row
+			a.Note("Skipped: %s.", skipped.Text())
+		}
+		if c.All || (sub.For == "" && sub.Idle == "") {
 			return c.List(ctx, a, path+"/log", nil, view.EffectColumns)
 		}
 		if err := c.List(ctx, a, path+"/log", url.Values{"no_timers": {"true"}}, view.EffectColumns); err != nil {

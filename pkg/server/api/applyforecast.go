@@ -62,6 +62,7 @@ func (a *API) addForecasts(ctx context.Context, policy string, result *apply.Res
 		}
 		store := stores[c.change.Tenant]
 		explainer := ops.NewExplainer(store)
+		explainer.MemberLimits = a.MemberLimits
 		explainer.Time = forecastTime / time.Duration(len(onEvents)+1)
 		if c.trigger.Timed() {
 			explainer.Time = 0 // its forecast needs no past events

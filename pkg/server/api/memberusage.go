@@ -21,27 +21,35 @@ type TenantUsage struct {
 // MonthlyUsage is the usage of one month.
 type MonthlyUsage struct {
 	Month      string `json:"month" doc:"a calendar month in UTC, such as 2027-01"`
-	MemberRuns int    `json:"member_runs" doc:"the firings of members' triggers, and members' test launches and reruns"`
+	MemberRuns int    `json:"member_runs" doc:"the firings of members' triggers without cut loops, and members' test launches and reruns"`
 }
 
 func (a *API) registerMemberUsage(api *routeTable) {
 	onGet(api, "/v1/tenants/{tenant}/usage", func(ctx context.Context, in *struct{ TenantInput }) (*one[TenantUsage], error) {
-		allowance, err := a.allowance(ctx, in.Tenant)
+		usage, err := a.usage(ctx, in.Tenant)
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		var out TenantUsage
-		if limit, limited := allowance.Limit.Count(); limited {
-			out.RunsPerMonth = &limit
-		}
-		now := a.Store.Now().UTC()
-		firstDay := now.AddDate(0, 0, 1-now.Day())
-		for back := range trigger.UsageMonths {
-			month := trigger.MonthOf(firstDay.AddDate(0, -back, 0))
-			out.Items = append(out.Items, MonthlyUsage{Month: month, MemberRuns: allowance.Usage.Of(month).Runs})
-		}
-		return &one[TenantUsage]{out}, nil
+		return &one[TenantUsage]{*usage}, nil
 	}, named("get-usage", "Count the runs of members' triggers by month, for billing and for runs_per_month."), whileDeleting)
+}
+
+func (a *API) usage(ctx context.Context, tenantID string) (*TenantUsage, error) {
+	allowance, err := a.allowance(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	var out TenantUsage
+	if limit, limited := allowance.Limit.Count(); limited {
+		out.RunsPerMonth = &limit
+	}
+	now := a.Store.Now().UTC()
+	firstDay := now.AddDate(0, 0, 1-now.Day())
+	for back := range trigger.UsageMonths {
+		month := trigger.MonthOf(firstDay.AddDate(0, -back, 0))
+		out.Items = append(out.Items, MonthlyUsage{Month: month, MemberRuns: allowance.Usage.Of(month).Runs})
+	}
+	return &out, nil
 }
 
 func (a *API) allowance(ctx context.Context, tenantID string) (member.Allowance, error) {

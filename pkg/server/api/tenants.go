@@ -38,6 +38,7 @@ type TenantView struct {
 	DeletingAt *time.Time `json:"deleting_at,omitempty" doc:"when the deletion began"`
 
 	MemberLimits trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"the limits that an admin has set for the tenant's members"`
+	Usage        *TenantUsage         `json:"usage,omitempty" doc:"only in the response to a deletion: the members' runs, which are deleted with the tenant"`
 }
 
 func newTenant(t *trigger.Tenant) TenantView {
@@ -83,7 +84,7 @@ func (a *API) registerTenants(api *routeTable) {
 	},
 	) (*one[Page[ops.TenantStatus]], error) {
 		return a.tenantPage(ctx, in.After, in.Limit)
-	}, named("list-tenants", "List the tenants and the state of their logs. For admins."), forAdmins)
+	}, named("list-tenants", "List the tenants, the state of their logs, and this month's runs of their members. For admins."), forAdmins)
 
 	onGet(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct{ TenantInput }) (*tagged[ops.TenantStatus], error) {
 		tenant, err := a.Store.Tenants().Get(ctx, "", in.Tenant)
@@ -164,7 +165,11 @@ func (a *API) registerTenants(api *routeTable) {
 		if err != nil {
 			return nil, err
 		}
-		return &tagged[TenantView]{ETag: etag(t.Revision), Body: newTenant(t)}, nil
+		deleted := newTenant(t)
+		if deleted.Usage, err = a.usage(ctx, in.Tenant); err != nil {
+			return nil, a.fail(err)
+		}
+		return &tagged[TenantView]{ETag: etag(t.Revision), Body: deleted}, nil
 	}, named("delete-tenant", "Delete the tenant with all its data. It stops immediately; the data is deleted within minutes. For admins."),
 		forAdmins, inFleetAudit, whileDeleting, func(o *huma.Operation) { o.DefaultStatus = http.StatusAccepted })
 }

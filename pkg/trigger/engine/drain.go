@@ -164,6 +164,7 @@ func (t *Tail) match(ctx context.Context, b *tailBatch) (err error) {
 	if b.metered, err = t.runMeter.Batch(ctx, b.head, &b.rows); err != nil {
 		return matchAgainAfterConflict(err)
 	}
+	b.forgetUnwrittenPoison()
 	if err := t.deliverComments(ctx, b.events, &b.matchedBatch); err != nil {
 		return err
 	}

@@ -63,6 +63,22 @@ func (t *Tail) poison(out *matchedBatch, e *trigger.Event, why error) {
 	out.rows, out.poison = append(out.rows, row), append(out.poison, row)
 }
 
+// forgetUnwrittenPoison drops the failures whose rows the meter has removed. They are not logged, and pause no trigger.
+func (b *matchedBatch) forgetUnwrittenPoison() {
+	failures := len(b.poison)
+	if failures == 0 {
+		return
+	}
+	written := make(map[string]bool, len(b.rows))
+	for i := range b.rows {
+		written[b.rows[i].ID] = true
+	}
+	b.poison = slices.DeleteFunc(b.poison, func(row trigger.Effect) bool { return !written[row.ID] })
+	if len(b.poison) < failures {
+		b.failing = slices.DeleteFunc(b.failing, func(f failing) bool { return f.m.Subscription().ByMember })
+	}
+}
+
 // countFailure counts a failure of the event after the cursor, and reports whether the
 // event is poison now (T5, poison events). The count is kept on the head: writing it
 // needs a store that answers, so an outage of the store makes no poison. Failures that

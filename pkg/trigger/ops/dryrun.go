@@ -66,6 +66,8 @@ type DryRun struct {
 	Caveats    []string `json:"caveats,omitempty" doc:"those parts of the forecast that say which cards, fields or events it lacks"`
 	Incomplete []string `json:"incomplete,omitempty" doc:"those caveats that are not about the age of the log"`
 	CanFire    []string `json:"can_fire,omitempty" doc:"the other triggers that its actions can fire"`
+	// Month is also the last line of Forecast.
+	Month *MonthlyRuns `json:"month,omitempty" doc:"for a members' trigger: the runs of a month. A trigger on events needs since"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// IfSaved and IfDeleted are set by the API, for a draft with the name of a stored trigger.
@@ -75,6 +77,9 @@ type DryRun struct {
 	Difference string `json:"difference,omitempty" doc:"with compare: what saving the draft changes in the plan of the next 30 days, if anything"`
 	// Sample is set by the API, on request.
 	Sample *Sample `json:"sample,omitempty"`
+
+	// firings counts the past events that would have been runs. It is set with Since, for a members' trigger.
+	firings int
 }
 
 // DryRunVerdict is what the subscription makes of one event.
@@ -154,6 +159,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	count.until = time.Now().Add(cmp.Or(p.CountTime, countTime))
+	count.runs = newRunCount(&draft, x.store.Now())
 	if p.All {
 		count.listMax = allCardsMax
 	}
@@ -179,10 +185,13 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	leadWith(lines)
 	until := time.Now().Add(x.Time)
 	if draft.Sweeps() {
-		out.Fired = out.Matching.Total
+		out.Fired = out.Matching.Total - count.skipped
 		out.Notes = append(out.Notes, "These cards would match at its next scheduled time, if none of them changes.")
 		if draft.Type() == ruletype.Digest {
 			out.Notes = append(out.Notes, "One launch lists them. Without any card, nothing is sent.")
+		}
+		if err := x.addMonthlyRuns(ctx, count.runs, p, out); err != nil {
+			return nil, wrap(err)
 		}
 		return out, nil
 	}
@@ -207,6 +216,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	}
 	if p.Since > 0 && !draft.Timed() && !draft.Type().Scheduled() {
 		leadWith(pastLines(out, p.Since, x.store.Now(), count.hooks))
+	}
+	if err := x.addMonthlyRuns(ctx, count.runs, p, out); err != nil {
+		return nil, wrap(err)
 	}
 	if err := x.foreseeURLs(ctx, sim.m, bot, out.Verdicts); err != nil {
 		return nil, wrap(err)

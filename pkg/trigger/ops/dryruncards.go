@@ -52,6 +52,9 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 				break
 			}
 			sim.approach(cards, &events[i])
+			if sim.isRun(&events[i]) {
+				out.firings++
+			}
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -83,6 +86,16 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 		out.Verdicts = append(out.Verdicts, c.DryRunVerdict)
 	}
 	return nil
+}
+
+// isRun reports whether the meter would count the event for a members' trigger on events.
+func (sim simulator) isRun(e *trigger.Event) bool {
+	s := sim.m.Subscription()
+	if !s.ByMember || s.Timed() || e.Source == trigger.SourceVoid || e.Fires != "" {
+		return false
+	}
+	fires, err := recovered(func() (bool, error) { return sim.m.Fires(match.NewFacts(e)) })
+	return fires && err == nil && !engine.ChainEnds(s.CauseFor(e), s.ID, e.CardID)
 }
 
 // approach keeps the event's verdict if its card came nearer than with later events.

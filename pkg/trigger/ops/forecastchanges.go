@@ -71,6 +71,10 @@ type changeCount struct {
 	until    time.Time
 	unplayed int
 	played   int
+	// skipped is how many of the cards a members' sweep leaves out as unchanged.
+	skipped int
+	// runs is nil unless the runs of a month are wanted.
+	runs *runCount
 	// names has the display names for the counts.
 	names tracker.NameSource
 	// listMax is how many of the cards Matching lists.
@@ -102,7 +106,12 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	if c.Undecided {
 		t.undecided++
 	}
+	if c.Skipped {
+		t.skipped++
+	}
 	var changes []cardChange
+	var step *plan.FirstStep
+	defer func() { t.runs.addCard(ctx, c.Firing, step != nil) }()
 	switch s := t.m.Subscription(); {
 	case c.Err != nil:
 		changes = []cardChange{{rankNothing, "can't be evaluated for", " more"}}
@@ -115,7 +124,6 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 		return false
 	default:
 		t.played++
-		var step *plan.FirstStep
 		if step, t.err = c.Play(ctx); t.err != nil {
 			return false
 		}
@@ -185,17 +193,10 @@ func tryDo(planner *editplan.Planner, declared editplan.Declared, m *match.Match
 	s := m.Subscription()
 	board := planner.Boards[card.BoardID]
 	row.Event.CurrentBoard = board
-	action, err := m.Action(s.Do, &row.Event, card, nil)
-	if err == nil {
-		err = s.ResolveDue(action, row, card)
-	}
+	action, allowed, err := declared.EvaluateDo(m, row, card)
 	if err != nil {
 		return nil, err
 	}
-	allowed := declared.Allow(card, s.Do, action, row.Event.Actor)
-	fitting, skipped := editplan.WithinRoom(s, card, allowed.CardAction, allowed.Undeclared)
-	allowed.CardAction = declared.WithoutSplitGroups(allowed.CardAction, fitting)
-	allowed.Undeclared = skipped
 	if action.Create != nil {
 		if err := editplan.CheckCreation(planner.Boards[cmp.Or(action.Create.BoardID, s.On.BoardID)]); err != nil {
 			return nil, err

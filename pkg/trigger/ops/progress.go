@@ -43,6 +43,7 @@ type Progress struct {
 	Skipped      int    `json:"skipped,omitempty" doc:"how many of the cards were canceled, or no longer matched"`
 	Failed       int    `json:"failed,omitempty" doc:"for how many of the cards the action or launch has failed, or is unconfirmed"`
 	Stopped      bool   `json:"stopped,omitempty" doc:"the trigger is paused, disabled or deleted"`
+	ByMember     bool   `json:"by_member,omitempty" doc:"the trigger is the members'"`
 	DoneAtLeast  bool   `json:"done_at_least,omitempty" doc:"more cards may be done than were counted"`
 	TotalAtLeast bool   `json:"total_at_least,omitempty" doc:"there may be more cards than were counted"`
 }
@@ -139,6 +140,7 @@ func readProgress(ctx context.Context, store trigger.Store, tenantID string, lim
 		job := found.jobs[id]
 		hookID := bulkwork.ParseLane(job.lane).HookID
 		busy[hookID] = true
+		job.ByMember = job.sub.ByMember
 		job.Total = job.Done + job.Skipped + job.Failed + job.left.N
 		job.TotalAtLeast = job.DoneAtLeast || job.left.AtLeast
 		if !job.Stopped && !job.left.AtLeast && !trigger.CoveredBy(pauses)(tenantID, job.lane) {

@@ -42,7 +42,8 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 			return runDigest(ctx, store, relay, m, &sweep, p.Asked)
 		}
 		repeated := sub.Schedule.Sweep.ID == sweep.ID
-		if sub.Schedule.Sweep.Active() && !repeated {
+		// The new sweep takes over the cards of one that only awaits their changes.
+		if sub.Schedule.Sweep.Active() && !sub.Schedule.Sweep.Reached().Done && !repeated {
 			return RanAll{}, refuseSecondRun(sub)
 		}
 		found, err := countMatching(ctx, store, m, &sweep)

@@ -93,7 +93,9 @@ func (f *forecast) meter(p *Preview, rows []*fired, now time.Time) []*fired {
 			return true
 		case r.row.Timer == "":
 			r.row.Metered = f.allowance.Metering()
-			left--
+			if r.row.Outcome != trigger.OutcomeLoopCut {
+				left--
+			}
 		}
 		return false
 	})

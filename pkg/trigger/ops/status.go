@@ -36,6 +36,8 @@ type TenantStatus struct {
 	// MemberLimits are the tenant's own. EffectiveMemberLimits add the server's defaults.
 	MemberLimits          trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"the limits that an admin has set for the tenant's members"`
 	EffectiveMemberLimits trigger.MemberLimits `json:"effective_member_limits,omitzero" required:"false" doc:"member_limits, with the server's default for each field that they lack"`
+	// MemberRuns is this month's part of the tenant's usage.
+	MemberRuns int `json:"member_runs" required:"false" doc:"the runs of its members in this calendar month (UTC)"`
 	// RetryAt is when the log is read again, after an error.
 	RetryAt *time.Time `json:"retry_at,omitempty"`
 }
@@ -43,10 +45,11 @@ type TenantStatus struct {
 // Status returns the status of a tenant's log, given its head.
 func Status(ctx context.Context, log trigger.EventLog, clock trigger.Clock, h *trigger.Head) (TenantStatus, error) {
 	s := TenantStatus{TenantID: h.TenantID, Seq: h.Seq, Cursor: h.Cursor, LagEvents: max(h.Seq-h.Cursor, 0)}
+	now := clock.Now()
+	s.MemberRuns = h.MemberUsage.Of(trigger.MonthOf(now)).Runs
 	if s.LagEvents == 0 {
 		return s, nil
 	}
-	now := clock.Now()
 	upTo := min(h.Seq, h.Cursor+statusWindow)
 	taken, err := log.EventRefs(ctx, h.TenantID, h.Cursor, upTo, statusWindow)
 	if err != nil {

@@ -2,8 +2,10 @@ package ops
 
 import (
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -108,6 +110,10 @@ func (q *question) bySweep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	unchanged, err := q.sweepLeavesUnchanged(ctx, &event)
+	if err != nil {
+		return err
+	}
 	answer := AnswerSchedule
 	next := wording.NextSweep(&q.sub.SubscriptionSpec, sweep.At)
 	skips := "its next run, at " + wording.Time(sweep.At) + ", skips the card"
@@ -120,6 +126,8 @@ func (q *question) bySweep(ctx context.Context) error {
 		next = "its conditions can't be evaluated for the card: " + verdict.Error
 	case len(unmet) > 0:
 		next = skips + ": " + q.words().Lacked(&unmet[0])
+	case unchanged:
+		next = skips + ", because the action would change nothing"
 	case row != nil && (&engine.Selected{Rows: []trigger.Effect{*row}}).Busy(q.sub):
 		next = skips + ", unless this launch has ended by then"
 	case outsiders == trigger.OutsidersIgnore:
@@ -142,6 +150,18 @@ func (q *question) bySweep(ctx context.Context) error {
 	return nil
 }
 
+// sweepLeavesUnchanged reports whether the sweep of an event would skip the card as unchanged.
+func (q *question) sweepLeavesUnchanged(ctx context.Context, e *trigger.Event) (bool, error) {
+	if !writestate.SkipsUnchanged(q.sub) {
+		return false, nil
+	}
+	planner, err := writestate.ReadPlanner(ctx, q.store, q.sub.TenantID, q.sub.On.BoardID, maps.Clone(q.h.boards))
+	if err != nil {
+		return false, err
+	}
+	return writestate.LeavesUnchanged(ctx, q.store, planner, q.sim.m, e, q.h.card)
+}
+
 // addSweep adds a schedule over cards to a preview, if the event would make the card match at its next time.
 func (f *forecast) addSweep(ctx context.Context, p *Preview, m compiled, e *trigger.Event) error {
 	sweep := nextSweep(m.sub, f.store.Now())
@@ -150,6 +170,9 @@ func (f *forecast) addSweep(ctx context.Context, p *Preview, m compiled, e *trig
 	event := m.SweepEvent(sweep, after)
 	if is, _ := m.Selects(&event, after); was || !is {
 		return nil
+	}
+	if unchanged, err := writestate.LeavesUnchanged(ctx, f.store, f.planner, m.Matcher, &event, after); unchanged || err != nil {
+		return err
 	}
 	r := &fired{row: new(engine.NewRow(m.sub, &event, f.store)), compiled: m, Foreseen: newForeseen(m.sub)}
 	if err := f.foreseeActions(ctx, r); err != nil {

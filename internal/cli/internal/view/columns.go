@@ -392,6 +392,7 @@ var TenantColumns = []output.Column{
 		}
 		return wording.Span(time.Duration(s * float64(time.Second)))
 	}},
+	{Head: "RUNS THIS MONTH", Show: func(i output.Item) string { return strings.TrimPrefix(i.Str("member_runs"), "0") }},
 	{Head: "MEMBER LIMITS", Show: func(i output.Item) string {
 		var limits trigger.MemberLimits
 		for _, f := range member.LimitFields(&limits) {

@@ -23,6 +23,7 @@ type Meter struct {
 		trigger.Heads
 		trigger.EffectOutbox
 		trigger.Clock
+		Subscriptions() trigger.Table[trigger.Subscription]
 	}
 	// Tenant may return a tenant that is a few seconds old.
 	Tenant   func(ctx context.Context, id string) (*trigger.Tenant, error)

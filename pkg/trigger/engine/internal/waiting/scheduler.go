@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
@@ -133,7 +134,8 @@ func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now 
 		to.DueAt = now
 	}
 	moved, err := moveSchedule(ctx, s.Store, sub, to)
-	if moved && to.Skipped.From != sub.Schedule.Skipped.From { // not again for those that follow
+	beginsToSkip := to.Skipped.From != sub.Schedule.Skipped.From // the times that follow are not logged again
+	if moved && beginsToSkip && to.Skipped.Why != trigger.SkipRunLimit {
 		s.Logger.Warn().Str("tenant", sub.TenantID).Str("subscription", sub.ID).Time("from", to.Skipped.From).Time("to", to.Skipped.To).
 			Str("why", string(to.Skipped.Why)).Msg("scheduler: scheduled times were skipped")
 	}
@@ -144,8 +146,8 @@ func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now 
 	return err
 }
 
-// fire appends the one event of a scheduled time, unless an earlier launch is in progress or a digest has no cards.
-// It returns how far the schedule is then.
+// fire appends the one event of a scheduled time, unless an earlier launch is in progress, a digest has no cards, or
+// the members have no runs left. It returns how far the schedule is then.
 func (s *Scheduler) fire(ctx context.Context, sub *trigger.Subscription, step *trigger.ScheduleStep, read time.Time) (trigger.ScheduleStatus, error) {
 	to := step.To
 	event := trigger.ScheduleEvent(sub, step.At)
@@ -160,6 +162,10 @@ func (s *Scheduler) fire(ctx context.Context, sub *trigger.Subscription, step *t
 		if event, total, err = DigestEvent(ctx, s.waits.Store, s.waits.Matchers.Of(sub), new(sub.ScheduledSweep(step.At))); err != nil || total == 0 {
 			return to, err
 		}
+	}
+	if stopped, err := s.waits.Meter.Stops(ctx, sub); stopped || err != nil { // the tail would drop the event's row
+		to.Skipped = meter.Skipping(sub, to.Skipped, step.At)
+		return to, err
 	}
 	to.LastSeq, _, err = s.Relay.AppendNew(ctx, event, read)
 	return to, err

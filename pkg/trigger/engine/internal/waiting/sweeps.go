@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -67,6 +68,10 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 	if waits, err := w.postponeForPaths(ctx, sub, m); waits || err != nil {
 		return err
 	}
+	sieve, err := w.newSieve(ctx, m, boards)
+	if err != nil {
+		return err
+	}
 	progress := *sub // the matcher is shared, and keeps sub
 	sweep := sub.Schedule.Sweep
 	for page := 0; sweep.Active() && page < backfillPages; page++ {
@@ -77,7 +82,14 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 		if turn.size == 0 {
 			return w.awaitTurn(ctx, sub, progress.WithSweep(sweep, w.Store.Now()), turn)
 		}
-		if sweep.Progress, err = w.sweepPage(ctx, m, &sweep, turn); err != nil {
+		stopped, err := w.Meter.Stops(ctx, sub)
+		if err != nil {
+			return err
+		}
+		if stopped { // the tail would drop the events' rows
+			w.endTurn(sub, turn, 0)
+			sweep = stopAtLimit(&progress, sweep)
+		} else if sweep, err = w.sweepPage(ctx, m, sieve, sweep, turn); err != nil {
 			return fmt.Errorf("fire for the matching cards: %w", err)
 		}
 		if sweep.Progress.Done {
@@ -85,23 +97,37 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 				return err
 			}
 		}
-		if moved, err := moveSchedule(ctx, w.Store, sub, progress.WithSweep(sweep, w.Store.Now())); !moved {
+		status := progress.WithSweep(sweep, w.Store.Now())
+		if onlyWaits(&sweep) {
+			status.DueAt = nextLook(&sweep, w.Store.Now())
+		}
+		if moved, err := moveSchedule(ctx, w.Store, sub, status); !moved || onlyWaits(&sweep) {
 			return err
 		}
 	}
 	return nil
 }
 
-// sweepPage appends the events of the next page, and returns how far the sweep has come.
-func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep, turn pageTurn) (trigger.Backfill, error) {
-	if stopped, err := w.Meter.Stops(ctx, m.Subscription()); stopped || err != nil { // the tail would drop the events' rows
-		w.endTurn(m.Subscription(), turn, 0)
-		return trigger.Backfill{Done: stopped}, err
+// stopAtLimit ends a sweep for which the members have no runs left, and records a scheduled one as skipped.
+func stopAtLimit(sub *trigger.Subscription, sweep trigger.Sweep) trigger.Sweep {
+	if isScheduled := sweep.ID == sub.ScheduledSweep(sweep.At).ID; isScheduled {
+		sub.Schedule.Skipped = meter.Skipping(sub, sub.Schedule.Skipped, sweep.At)
 	}
+	return advanced(sweep, trigger.Backfill{Done: true}, nil)
+}
+
+// sweepPage appends the events of the next page, and returns the sweep after that. sieve may be nil.
+func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sieve *sieve, sweep trigger.Sweep, turn pageTurn) (trigger.Sweep, error) {
 	read := loop.WallTime()
-	selected, next, err := selectPage(ctx, w.Store, m, sweep, turn.size, undecidedFunc(ctx, w.Store, m))
+	var selected []Selected
+	var err error
+	if sieve != nil {
+		selected, sweep, err = sieve.page(ctx, sweep, turn.size)
+	} else {
+		selected, sweep.Progress, err = selectPage(ctx, w.Store, m, &sweep, turn.size, undecidedFunc(ctx, w.Store, m))
+	}
 	if err != nil {
-		return next, err
+		return sweep, err
 	}
 	var events []trigger.Event
 	for i := range selected {
@@ -112,35 +138,48 @@ func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.
 	w.endTurn(m.Subscription(), turn, len(events))
 	for some := range slices.Chunk(events, rows.PageSize) {
 		if _, err := w.Relay.AppendAllNew(ctx, some[0].TenantID, some, read); err != nil {
-			return next, err
+			return sweep, err
 		}
 	}
-	return next, nil
+	return sweep, nil
 }
 
 // selectPage returns the matching cards of a sweep's next page, in the order of their board. It includes the
 // cards for whose events undecided is true.
 func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, size int, undecided func(*trigger.Event) bool) (selected []Selected, next trigger.Backfill, err error) {
-	sub := m.Subscription()
 	cards, next, err := nextCards(ctx, store, m, sweep.Progress, size)
 	if err != nil {
 		return nil, next, err
 	}
+	selected = selectAmong(m, sweep, cards, undecided)
+	return selected, next, readRows(ctx, store, m.Subscription(), selected)
+}
+
+// selectAmong is selectPage for some cards. It leaves out their rows.
+func selectAmong(m *match.Matcher, sweep *trigger.Sweep, cards []*tracker.Card, undecided func(*trigger.Event) bool) (selected []Selected) {
+	sub := m.Subscription()
 	slices.SortFunc(cards, func(a, b *tracker.Card) int {
 		return cmp.Or(cmp.Compare(a.BoardID, b.BoardID), cmp.Compare(a.ColumnID, b.ColumnID), cmp.Compare(a.Position, b.Position), cmp.Compare(a.ID, b.ID))
 	})
-	q := trigger.EffectQuery{TenantID: sub.TenantID, States: rows.Unfinished}
 	for _, card := range cards {
 		e := m.SweepEvent(sweep, card)
 		selects, err := m.Selects(&e, card)
 		asks := sub.Type() != ruletype.Digest && undecided(&e)
 		if selects || err != nil || asks {
 			selected = append(selected, Selected{Card: card, Event: e, Err: err, Undecided: asks})
-			q.CardIDs = append(q.CardIDs, card.ID)
 		}
 	}
+	return selected
+}
+
+// readRows sets the Rows of the selected cards.
+func readRows(ctx context.Context, store trigger.Store, sub *trigger.Subscription, selected []Selected) error {
 	if len(selected) == 0 || sub.Type() == ruletype.Digest {
-		return selected, next, nil
+		return nil
+	}
+	q := trigger.EffectQuery{TenantID: sub.TenantID, States: rows.Unfinished}
+	for i := range selected {
+		q.CardIDs = append(q.CardIDs, selected[i].Card.ID)
 	}
 	byCard, err := rows.ByCard(ctx, store, q.Select(trigger.ViewSummary))
 	for i := range selected {
@@ -148,7 +187,7 @@ func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, swee
 			return row.SubscriptionID != sub.ID || row.State.Over()
 		})
 	}
-	return selected, next, err
+	return err
 }
 
 // SelectAll calls visit once for each card that meets the conditions of a new sweep.

@@ -12,12 +12,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// firedByMonth counts the firings of members' triggers from their rows, without the meter's marks.
+// firedByMonth counts the firings of members' triggers, apart from cut loops, from their rows and without the meter's marks.
 func firedByMonth(rows []trigger.Effect) map[string]int {
 	fired := make(map[string]int)
 	for i := range rows {
 		switch row := &rows[i]; {
-		case row.Members == "":
+		case row.Members == "", row.Outcome == trigger.OutcomeLoopCut:
 		case row.Timer == "":
 			fired[trigger.MonthOf(row.Event.LoggedAt)]++
 		case row.State == trigger.StatePending:
