@@ -32,6 +32,8 @@ type would struct {
 	Fired int
 	// Timed is set if the cards would only have started the time of `for`.
 	Timed bool
+	// RunLimit warns that the trigger needs more runs than the month allows.
+	RunLimit string
 	// Warnings has the conditions that can't hold.
 	Warnings []editor.Advice
 	// StartedBy names the other triggers that can fire it.
@@ -145,6 +147,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
 		w.Forecast = d.ForVisitor(dry.Forecast)
 	}
+	w.addMonth(dry.Month)
 	if s.Alerts() {
 		w.Hint = "It fires once for each problem, such as a failing webhook. Your first such trigger also announces the problems that are open now."
 		return w, nil
@@ -260,6 +263,9 @@ func (c *call) times(d *triggerPage, w *would) error {
 		why := "The server was down, or the trigger was paused"
 		if skipped.Why == trigger.SkipOverlap {
 			why = "The previous run was still in progress"
+		}
+		if skipped.Why == trigger.SkipRunLimit {
+			why = skippedAtLimit(skipped)
 		}
 		w.Last = append(w.Last, lastTime{state: state{"waits", "Skipped"}, At: skipped.To, Why: why})
 	}

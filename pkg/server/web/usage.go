@@ -1,10 +1,13 @@
 package web
 
 import (
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // monthUsage is the line about members' runs on the list of triggers.
@@ -42,4 +45,27 @@ func (c *call) monthUsage(hasTheirs bool) (*monthUsage, error) {
 		out.Text += " They don't run again until " + start.AddDate(0, 1, 0).Format("January 2") + " (UTC), unless the limit is raised."
 	}
 	return out, nil
+}
+
+// addMonth puts the runs of a month into a preview: as a warning if they exceed the limit, and otherwise into its forecast.
+func (w *would) addMonth(month *ops.MonthlyRuns) {
+	if month == nil {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(w.Forecast), func(line string) bool { return line == month.Text })
+	if month.Exceeds {
+		w.RunLimit = "This trigger " + month.Text + "."
+		w.Forecast = others
+	} else {
+		w.Forecast = append(others, month.Text)
+	}
+}
+
+// skippedAtLimit says why a schedule has skipped times, and since when.
+func skippedAtLimit(skipped trigger.Skipped) string {
+	const why = "The month's runs were used up"
+	if skipped.From.Equal(skipped.To) {
+		return why
+	}
+	return why + ", for each time since " + skipped.From.Format("Monday, 2 January, 15:04")
 }

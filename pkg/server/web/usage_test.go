@@ -4,6 +4,7 @@ import (
 	"html"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -46,4 +47,36 @@ func TestT14_TriggersShowsTheUsage(t *testing.T) {
 		`{"name":"nightly","on":{"board":"work","schedule":"0 0 * * *"},"do":{"comment":"Any news?"}}`)
 	require.Equal(t, http.StatusCreated, got.Status, got.Body)
 	assert.Contains(t, shown("/w/acme/triggers/nightly?why=work-1"), "he monthly limit is 0 runs")
+}
+
+func TestT14_ATriggersPageShowsItsRunsAndSkippedTimes(t *testing.T) {
+	t.Parallel()
+	s := customerSite(t)
+	customer := s.as(t, trigger.RoleMember)
+	shown := func(name string) string { return html.UnescapeString(customer.get(t, "/w/acme/triggers/"+name).Body) }
+	for _, rule := range []string{
+		`{"name":"nightly","on":{"board":"work","schedule":"0 0 * * *"},"do":{"comment":"Any news?"}}`,
+		`{"name":"report","on":{"schedule":"0 0 * * *"},"do":{"create":{"board":"work","title":"Report"}}}`,
+		`{"name":"greet","on":{"board":"work","kinds":["card.created"]},"do":{"comment":"Hello"}}`,
+	} {
+		got := s.Send(t, s.token(t, trigger.RoleMember), http.MethodPost, "/v1/tenants/acme/subscriptions", "", rule)
+		require.Equal(t, http.StatusCreated, got.Status, got.Body)
+	}
+	for _, name := range []string{"nightly", "report", "greet"} {
+		assert.Regexp(t, `Would use about \d+ runs a month`, shown(name), name)
+	}
+
+	tenant, err := s.Mem.Tenants().Get(t.Context(), "", "acme")
+	require.NoError(t, err)
+	tenant.MemberLimits.RunsPerMonth = trigger.LimitOf(20)
+	tenant.Revision++
+	require.NoError(t, s.Mem.Tenants().Save(t.Context(), tenant))
+	report, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "report")
+	require.NoError(t, err)
+	first := time.Date(2026, time.December, 30, 0, 0, 0, 0, time.UTC)
+	report.Schedule.Skipped = trigger.Skipped{From: first, To: first.AddDate(0, 0, 1), Why: trigger.SkipRunLimit}
+	report.Revision++
+	require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), report))
+	assert.Contains(t, shown("report"), "This trigger would use about 30 runs a month, which exceeds the monthly limit of 20 runs.")
+	assert.Contains(t, shown("report"), "The month's runs were used up, for each time since Wednesday, 30 December, 00:00")
 }
