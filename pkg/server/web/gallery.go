@@ -305,24 +305,16 @@ func menuOf(name, label string, values []string) editor.Control {
 	return menu
 }
 
-// chooseNames gives each trigger a name that is free. A member's only trigger also gets the template's title, because
-// its name describes the example. A digest doesn't, because a title would head its message.
+// chooseNames gives each trigger a name that is free.
 func (d *templatePage) chooseNames() {
-	isTitled := d.words.ByMember && len(d.Triggers) == 1 && !d.Triggers[0].Digest
 	for i := range d.Triggers {
 		s := &d.Triggers[i]
 		if d.words.ByMember {
 			s.Name = member.Name(s.Name)
 		}
 		wanted := s.Name
-		if isTitled {
-			s.Title = d.Title
-		}
 		for n := 2; slices.ContainsFunc(d.words.Triggers, func(other api.Subscription) bool { return other.Name == s.Name }); n++ {
 			s.Name = fmt.Sprintf("%s-%d", wanted, n)
-			if isTitled {
-				s.Title = fmt.Sprintf("%s %d", d.Title, n)
-			}
 		}
 		if s.Name != wanted {
 			d.Taken = append(d.Taken, wanted)

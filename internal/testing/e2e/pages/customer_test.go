@@ -110,7 +110,7 @@ func TestACustomerCreatesEightAutomationsInFiftySteps(t *testing.T) {
 	c.fill("Label", "Bug")
 	c.fill("Move it to", "Triage")
 	c.save("Triage")
-	c.See("tbody .named", "Move on a label")
+	c.See("tbody .named", "move the card to Triage")
 
 	c.openTemplate("Call a webhook")
 	c.fill("Webhook address", n.Home+zapierPath)
