@@ -87,7 +87,7 @@ func calls(now time.Time) map[string][][]any {
 	return map[string][][]any{
 		"CardsGet":          {{tenant, []string{card}}},
 		"CardsWrite":        {{tracker.CardWrite{Next: &tracker.Card{TenantID: tenant, ID: "new", Rev: 1, Number: 5000, BoardID: "other"}}}},
-		"CardsNamed":        {{tenant, []tracker.CardName{{Number: 3}, {Address: "o/r#4"}}}},
+		"CardsNamed":        {{tenant, []tracker.CardName{{Number: 3}, {Address: "o/r#4"}, {DisplayName: "NW-1"}}}},
 		"CardsBlockedBy":    {{tenant, []string{card}}},
 		"CardsLinked":       {{tenant, card}},
 		"CardsPending":      {{now, 10}, {now.Add(2 * time.Hour), 3}},
