@@ -341,7 +341,8 @@ func TestIndexesAreUsed(t *testing.T) {
 			return err
 		}},
 		{"CardsNamed, by display name", "cards", []string{"tenant_display_name"}, func() error {
-			_, err := store.CardsNamed(ctx, tenant, []tracker.CardName{{DisplayName: "NW-8"}, {DisplayName: "#8"}})
+			found, err := store.CardsNamed(ctx, tenant, []tracker.CardName{{DisplayName: "NW-8"}, {DisplayName: "#8"}})
+			require.Len(t, found, 1)
 			return err
 		}},
 		{"CardComments", "cards", []string{"_id_"}, func() error { _, err := store.CardComments(ctx, tenant, "c7"); return err }},
@@ -612,6 +613,7 @@ func seedForIndexes(t *testing.T, store *boardmongo.Store, now time.Time) {
 		token := fmt.Sprintf("%05d", i)
 		add("api_tokens", keyed("/"+token, trigger.Token{ID: token, Hash: "hash-" + token}))
 		card := tracker.Card{TenantID: tn(i % 20), ID: fmt.Sprint("c", i), Rev: 1, Title: "A card", Number: int64(i + 1), BoardID: fmt.Sprint("b", i%3), ColumnID: fmt.Sprint("k", i%4)}
+		card.DisplayName = fmt.Sprint("NW-", card.Number)
 		card.Position = tracker.PositionAt(now.Add(time.Duration(i) * time.Second))
 		if i%100 == 0 {
 			card.PendingAt, card.Pending = old, []tracker.BoardEvent{{EID: fmt.Sprint("board:pending-", i)}}
