@@ -167,7 +167,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		p.Last = allCardsMax
 	}
 	var fires []string
-	if out.CanFire, fires, err = x.canFire(ctx, &draft, count.planner); err != nil {
+	if out.CanFire, fires, err = x.canFire(ctx, &draft, count); err != nil {
 		return nil, wrap(err)
 	}
 	out.Forecast = append(boardOnlyLines(count.planner, &draft), fires...)
@@ -241,7 +241,11 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 			return nil, err
 		}
 		out.Matching = found
-		line, err = x.sweepLine(ctx, "next sweep ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", found, t)
+		lead := "next sweep"
+		if t.called.ForMembers() {
+			lead = "next check"
+		}
+		line, err = x.sweepLine(ctx, lead+" ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", found, t)
 	case s.Timed():
 		if found, err = timerCards(ctx, x.store, t, cardID); err != nil {
 			return nil, err

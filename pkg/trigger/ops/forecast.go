@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
@@ -170,7 +169,7 @@ func (x *Explainer) scopeOf(ctx context.Context, t *changeCount) (string, error)
 const canFireMax = 20
 
 // canFire returns the names of the other triggers that the trigger's actions can fire, and the line that lists them.
-func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, planner *editplan.Planner) (names, line []string, _ error) {
+func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, t *changeCount) (names, line []string, _ error) {
 	if s.Do == nil && s.Then.IsZero() {
 		return nil, nil, nil
 	}
@@ -187,8 +186,8 @@ func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, planne
 	var finder chain.Finder
 	mentions := make(map[string]string) // by name
 	for _, action := range s.Actions() {
-		for _, fired := range finder.FiredBy(planner, chain.Action{CardAction: action, Of: s}, others) {
-			mentions[fired.Name()] = wording.Trigger(fired.Name(), fired.Title)
+		for _, fired := range finder.FiredBy(t.planner, chain.Action{CardAction: action, Of: s}, others) {
+			mentions[fired.Name()] = t.called.MentionOf(fired)
 		}
 	}
 	return slices.Sorted(maps.Keys(mentions)), canFireLine(slices.Sorted(maps.Values(mentions))), nil

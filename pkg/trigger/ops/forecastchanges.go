@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -77,6 +78,8 @@ type changeCount struct {
 	runs *runCount
 	// names has the display names for the counts.
 	names tracker.NameSource
+	// called has the names of triggers, and says whether a member reads the forecast.
+	called naming.Names
 	// listMax is how many of the cards Matching lists.
 	listMax int
 	// err is the first error of add.
@@ -94,9 +97,10 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 		return nil, err
 	}
 	hooks, err := plan.ReadConnections(ctx, store, planner.Hooks, s.On.BoardID)
+	names := declared.NamesOf(ctx, store, s.TenantID, boards)
 	return &changeCount{
 		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, until: time.Now().Add(countTime), listMax: matchingMax,
-		names:  declared.NamesOf(ctx, store, s.TenantID, boards),
+		names: names, called: naming.New(naming.InStore(ctx, store, s.TenantID), names, isMemberView(store)),
 		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err
 }
@@ -115,10 +119,12 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	switch s := t.m.Subscription(); {
 	case c.Err != nil:
 		changes = []cardChange{{rankNothing, "can't be evaluated for", " more"}}
+	case s.Type() == ruletype.Digest && t.called.ForMembers():
+		changes = []cardChange{{rankOther, "lists", " in one message"}}
 	case s.Type() == ruletype.Digest:
 		changes = []cardChange{{rankOther, "lists", " in one launch of " + tracker.NameOf(s.BotID)}}
 	case s.Feed:
-		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
+		changes = []cardChange{t.launches(tracker.NameOf(s.BotID))}
 	case t.err != nil || (t.played >= playedMin && time.Now().After(t.until)):
 		t.unplayed++
 		return false
@@ -153,6 +159,8 @@ func (t *changeCount) changesOf(c *dueCard, step *plan.FirstStep) []cardChange {
 	case hold == trigger.ReasonOutsider || hold == trigger.ReasonOutsiderEdit:
 		c.outsiders = trigger.OutsidersHold
 		return []cardChange{{rankNothing, "holds", " because of an outsider"}}
+	case hold != "" && t.called.ForMembers():
+		return []cardChange{{rankNothing, "keeps", " waiting"}}
 	case hold != "":
 		return []cardChange{{rankNothing, "holds", " (" + strings.ReplaceAll(step.Hold, "_", " ") + ")"}}
 	case step.Answered:
@@ -160,9 +168,9 @@ func (t *changeCount) changesOf(c *dueCard, step *plan.FirstStep) []cardChange {
 	case step.Error != "":
 		return []cardChange{{rankNothing, "fails for", ""}}
 	case step.Promote != "":
-		return []cardChange{{rankOther, "promotes", " to " + step.Promote}}
+		return []cardChange{{rankOther, "promotes", " to " + t.called.BotMention(step.Promote)}}
 	case step.Launch != "":
-		return []cardChange{{rankOther, "launches " + step.Launch + " for", ""}}
+		return []cardChange{t.launches(step.Launch)}
 	case step.Text == "" && c.Undecided:
 		return []cardChange{{rankOther, "may act on", ""}}
 	case step.Text == "" || t.m.Subscription().Do == nil:
@@ -177,6 +185,14 @@ func (t *changeCount) changesOf(c *dueCard, step *plan.FirstStep) []cardChange {
 		return changes
 	}
 	return []cardChange{leavesAlone}
+}
+
+// launches words the launches of a bot. A member has just read the bot in the trigger's sentence.
+func (t *changeCount) launches(bot string) cardChange {
+	if t.called.ForMembers() {
+		return cardChange{rankOther, "fires for", ""}
+	}
+	return cardChange{rankOther, "launches " + bot + " for", ""}
 }
 
 // triedDo is what a trigger's `do` would do to one card.

@@ -81,7 +81,7 @@ func (x *Explainer) matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	_, fires, err := x.canFire(ctx, sub, t.planner)
+	_, fires, err := x.canFire(ctx, sub, t)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -115,6 +117,22 @@ func TestT14_AForecastNamesTheRunsOfAMonth(t *testing.T) {
 			require.Equal(t, name == "sweep", dry.Month.Exceeds, name)
 		}
 		require.Nil(t, w.forecast(w.store, "operator").Month)
+	})
+}
+
+func TestAMembersForecastHasTheirWords(t *testing.T) {
+	play(t, func(t *testing.T, w *world) {
+		w.create(2, "go")
+		w.save("m-send", "go", daily)
+		w.save("m-list", "go", daily, func(s *trigger.Subscription) { s.Digest = true })
+		w.save("m-label", "go", daily, does(trigger.CardAction{AddLabels: []string{"late"}}))
+		w.save("m-reacts", "late", does(trigger.CardAction{Comment: "Late"}))
+		for name, want := range map[string]string{"m-send": "fires for 2", "m-list": "lists 2 in one message", "m-label": "can fire: “"} {
+			text := strings.Join(w.forecast(member.View{Store: w.store}, name).Forecast, "\n")
+			require.Contains(t, text, "next check (")
+			require.Contains(t, text, want)
+			require.NotRegexp(t, `launch|bot|sweep|theirs|m-`, text)
+		}
 	})
 }
 
