@@ -6911,6 +6911,43 @@ components:
               type: string
           description: the maximum number of members' triggers
       type: object
+    MemberProblem:
+      additionalProperties: false
+      properties:
+        bot:
+          description: the bot that is broken
+          type: string
+        by_member:
+          description: a members' trigger or bot is broken, so the members can fix it
+          type: boolean
+        count:
+          description: how many launches or other things are affected; at least 1
+          format: int64
+          type: integer
+        effect:
+          description: the latest of its effects, if it has any
+          type: string
+        id:
+          description: the same for each opening and clearing with this cause
+          type: string
+        kind:
+          description: as in get-status, or more if the limit of openings was reached
+          type: string
+        subscription:
+          description: the trigger that is broken
+          type: string
+        summary:
+          description: what is wrong and why, on one line
+          type: string
+        url:
+          description: the page that shows it
+          type: string
+      required:
+        - id
+        - kind
+        - summary
+        - count
+      type: object
     MemberProblems:
       additionalProperties: false
       properties:
@@ -7551,6 +7588,18 @@ components:
         items:
           items:
             $ref: "#/components/schemas/LogEntry"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
+    PageMemberProblem:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/MemberProblem"
           type: array
         next:
           type: string
@@ -10328,6 +10377,20 @@ components:
       required:
         - status
         - name
+      type: object
+    SubscriptionImpact:
+      additionalProperties: false
+      properties:
+        if_deleted:
+          description: what deleting the trigger does
+          items:
+            type: string
+          type: array
+        if_disabled:
+          description: what disabling the trigger does, in one clause for each kind
+          items:
+            type: string
+          type: array
       type: object
     SubscriptionPause:
       additionalProperties: false
@@ -17891,6 +17954,38 @@ paths:
         - editor
         - member
         - viewer
+  /v1/tenants/{tenant}/member-problems:
+    get:
+      operationId: list-member-problems
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageMemberProblem"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the problems of the members' triggers and bots, with the ids and summaries of their alerts.
+      tags:
+        - member-problems
+      x-roles:
+        - admin
+        - editor
+        - member
+        - viewer
   /v1/tenants/{tenant}/overview:
     get:
       operationId: get-overview
@@ -19516,6 +19611,45 @@ paths:
         - admin
         - editor
         - member
+  /v1/tenants/{tenant}/subscriptions/{name}/impact:
+    get:
+      operationId: get-subscription-impact
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 64
+            pattern: ^[A-Za-z0-9_-]+$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SubscriptionImpact"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Say how many timers and unfinished launches end if the trigger is disabled or deleted.
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+        - member
+        - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/log:
     get:
       operationId: log-subscription
@@ -20132,6 +20266,7 @@ tags:
   - name: inbox
   - name: invitation
   - name: me
+  - name: member-problems
   - name: overview
   - name: pauses
   - name: people
