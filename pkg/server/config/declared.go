@@ -2,10 +2,12 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/rule/listed"
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -82,14 +84,36 @@ func (r *References) declaredMarks(v any) (fields []string) {
 	if !ok {
 		return fields
 	}
-	entries := listed.Entries(&s.SubscriptionSpec)
+	entries := append(listed.Entries(&s.SubscriptionSpec), phrased(&s.SubscriptionSpec)...)
 	missing := r.lists.Missing(s.On.BoardID, listed.Everywhere, listed.Names(entries))
 	for _, e := range entries {
-		if _, is := missing[e.Name]; is {
+		if _, is := missing[e.Name]; is && !slices.Contains(fields, e.Field) {
 			fields = append(fields, e.Field)
 		}
 	}
 	return fields
+}
+
+// phrased returns the people and labels that the editor's phrases have written into a trigger's expressions.
+func phrased(s *trigger.SubscriptionSpec) (entries []listed.Entry) {
+	add := func(field string, kind listed.Kind, texts []string) {
+		for _, text := range texts {
+			entries = append(entries, listed.Entry{Name: listed.Name{Kind: kind, Text: text}, Field: field})
+		}
+	}
+	for _, term := range phrasebook.Read(s.When, phrasebook.ScopeOf(s)).Terms {
+		if takes := term.Phrase().Takes; takes == phrasebook.Labels {
+			add("when", listed.Label, term.Values)
+		} else if takes == phrasebook.People {
+			add("when", listed.Person, term.Values)
+		}
+	}
+	for path, action := range s.Actions() {
+		for i, text := range action.Assign {
+			add(fmt.Sprintf("%s.assign[%d]", path, i), listed.Person, phrasebook.ReadTurns(text))
+		}
+	}
+	return entries
 }
 
 // formerColumn returns the retired column that a text names, or nil. An id wins over the name of a current column, so

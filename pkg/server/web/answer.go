@@ -16,6 +16,6 @@ func (p *Pages) runAnswer(c *call) (string, error) {
 	if err := c.api.Create(c.Context(), c.path("effects", effect, "answer"), body, &out); err != nil {
 		return "", err
 	}
-	c.say(wording.Answered(out.Effect.Bot, out.Effect.Row(), out.ID) + ".")
+	c.say(wording.Answered(c.called().Bot(out.Effect.Bot), out.Effect.Row(), out.ID) + ".")
 	return "", nil
 }

@@ -173,7 +173,7 @@ func (c *call) botRows(bots []api.Bot) (rows []*botRow, _ error) {
 
 func (p *Pages) bots(c *call) (*page, error) {
 	if c.isMember() {
-		return p.leadToTriggers(c), nil
+		return redirect(c.to("triggers")), nil
 	}
 	bots, err := c.bots()
 	if err != nil {

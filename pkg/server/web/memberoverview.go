@@ -34,7 +34,7 @@ func (o *customerOverview) ShowsRunLimit() bool {
 // IsRunLimit reports whether the problem is the monthly limit.
 func (p memberProblem) IsRunLimit() bool { return p.kind == ops.TroubleRunLimit }
 
-func (p *Pages) customerOverview(c *call, bots []api.Bot) (*customerOverview, error) {
+func (c *call) customerOverview(bots []api.Bot) (*customerOverview, error) {
 	o := &customerOverview{}
 	var err error
 	if o.Problems, err = c.memberProblems(); err != nil {
@@ -63,6 +63,17 @@ func (p *Pages) customerOverview(c *call, bots []api.Bot) (*customerOverview, er
 	return o, err
 }
 
+// markSkipping keeps a trigger whose runs skip a name from looking as if it worked.
+func (l *triggerList) markSkipping() {
+	for i := range l.Rows {
+		row := &l.Rows[i]
+		skips := slices.ContainsFunc(l.Customer.Problems, func(p memberProblem) bool { return p.skipping == row.Name })
+		if skips && !row.Stored.Paused {
+			row.Status = triggerStatus{state: state{"failed", "Skips a change"}}
+		}
+	}
+}
+
 // asksForDecision reports whether the address is that of a bulk decision's question or progress.
 func (c *call) asksForDecision() bool {
 	isAttention := c.URL.EscapedPath() == c.to("attention")
@@ -74,11 +85,8 @@ func (p *Pages) memberAttention(c *call) (*page, error) {
 	if c.asksForDecision() {
 		return p.triggers(c)
 	}
-	return p.leadToTriggers(c), nil
+	return redirect(c.to("triggers")), nil
 }
-
-// leadToTriggers serves the address of a page that members don't have.
-func (*Pages) leadToTriggers(c *call) *page { return redirect(c.to("triggers")) }
 
 // MemberTitle is Title in a member's words.
 func (a *ask) MemberTitle() string {

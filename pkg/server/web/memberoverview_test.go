@@ -4,6 +4,7 @@ import (
 	"html"
 	"net/http"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -49,7 +51,7 @@ func TestAMemberHasTwoTabs_AndFormerAddressesWork(t *testing.T) {
 	})
 }
 
-func TestAMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
+func TestT13_AMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newHexSite(t)
@@ -58,6 +60,8 @@ func TestAMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
 			"column": `"on":{"board":"$site","to":"$ice"},"do":{"comment":"Cold"}`,
 			"label":  `"on":{"board":"$site","to":"$done"},"do":{"add_labels":["$old"]}`,
 			"person": `"on":{"board":"$site","to":"$done"},"do":{"assign":["$left"]}`,
+			"phrase": `"on":{"board":"$site","kinds":["card.unlabeled"]},"when":"\"$old\" in event.removed","do":{"comment":"Gone"}`,
+			"turns":  `"on":{"board":"$site","to":"$done"},"do":{"assign":[` + strconv.Quote(phrasebook.Turns([]string{"$mona", "$left"})) + `]}`,
 			"fail":   `"on":{"board":"$site","kinds":["card.created"]},"bot":"m-broken"`,
 		} {
 			s.post(s.member, "/subscriptions", `{"name":"m-`+name+`",`+spec+`}`)
@@ -81,10 +85,10 @@ func TestAMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
 				banners++
 			}
 		}
-		assert.Equal(t, 4, banners)
+		assert.Equal(t, 6, banners)
 		assert.Equal(t, banners, strings.Count(problems, `class="problem"`))
 		assert.Contains(t, problems, `href="/w/acme/triggers/m-label"`)
-		assert.Contains(t, customer.get(t, "/w/acme/attention/count").Body, `"count":"4"`)
+		assert.Contains(t, customer.get(t, "/w/acme/attention/count").Body, `"count":"6"`)
 
 		discard := regexp.MustCompile(`/w/acme/attention\?discard=[^"]+`).FindString(problems)
 		panel := customer.get(t, discard).Body
@@ -92,7 +96,25 @@ func TestAMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
 		done := customer.post(t, discard, "digest", between(t, panel, `name="digest" value="`, `"`))
 		assert.Equal(t, memberList, done.Path)
 		assert.Contains(t, done.Body, "1 run discarded.")
-		assert.Equal(t, 3, strings.Count(shown(), `class="problem"`))
+		assert.Equal(t, 5, strings.Count(shown(), `class="problem"`))
+	})
+}
+
+func TestATriggerThatAlwaysSkipsALabelIsAProblem(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		customer := s.signedIn(s.member)
+		s.post(s.member, "/subscriptions", `{"name":"m-tag","on":{"board":"$site","kinds":["card.created"]},"do":{"add_labels":["${card.title}"]}}`)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"January"}`)
+		list := customer.get(t, memberList).Body
+		assert.Contains(t, list, "keeps skipping a label that the board doesn’t have")
+		assert.NotContains(t, list, "Working")
+
+		s.change("$two", `"create":{"board":"$site","column":"$todo","title":"$bug"}`)
+		list = customer.get(t, memberList).Body
+		assert.NotContains(t, list, "keeps skipping")
+		assert.Contains(t, list, "Working")
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -30,6 +31,8 @@ type memberProblem struct {
 	Resumes string
 
 	kind ops.TroubleKind
+	// skipping is the trigger, if the problem is that its runs skip labels or people.
+	skipping string
 }
 
 // problemButton leads to a page or a question.
@@ -72,6 +75,9 @@ func (c *call) memberProblems() ([]memberProblem, error) {
 	}
 	for len(r.causes) > 0 {
 		r.addUnannounced(r.takeAlike(r.causes[0]))
+	}
+	if err := r.addSkipping(); err != nil {
+		return nil, err
 	}
 	if err := r.addStalled(announced.Items); err != nil {
 		return nil, err
@@ -242,6 +248,42 @@ func (r *problemReader) addOwner(problem *memberProblem, subscription, bot strin
 	case slices.ContainsFunc(r.bots, func(b api.Bot) bool { return b.Name == bot && b.ByMember }):
 		problem.Buttons = append(problem.Buttons, problemButton{"Open the webhook", r.to("bots", bot)})
 	}
+}
+
+// addSkipping adds the members' triggers whose latest runs have all skipped a label or a person that the board lacks.
+// Only a computed name can do that unnoticed, because any other marks its trigger.
+func (r *problemReader) addSkipping() error {
+	for i := range r.triggers {
+		s := &r.triggers[i]
+		if !s.ByMember || s.Disabled || len(s.Dangling) > 0 || !computesNames(s.Do) {
+			continue
+		}
+		var rows api.Page[api.Effect]
+		query := url.Values{"subscription": {s.Name}, "state": {string(trigger.StateDone)}, "limit": {"5"}}
+		if _, err := r.api.Get(r.Context(), r.path("effects"), query, &rows); err != nil {
+			return err
+		}
+		latest := slices.DeleteFunc(rows.Items, func(e api.Effect) bool { return !e.Outcome.Applied() || e.UpdatedAt.Before(s.ChangedAt) })
+		skipsNothing := func(e api.Effect) bool {
+			return e.Undeclared == nil || len(e.Undeclared.Labels)+len(e.Undeclared.People) == 0
+		}
+		if len(latest) == 0 || slices.ContainsFunc(latest, skipsNothing) {
+			continue
+		}
+		what := "a person who is not on the board"
+		if len(latest[0].Undeclared.Labels) > 0 {
+			what = "a label that the board doesn’t have"
+		}
+		problem := memberProblem{Class: "failed", Title: wording.Capital(r.called().Mention(s.Name)) + " keeps skipping " + what, skipping: s.Name}
+		r.addOwner(&problem, s.Name, "")
+		r.found = append(r.found, problem)
+	}
+	return nil
+}
+
+// computesNames reports whether an action adds labels or assignees that an expression yields.
+func computesNames(do *trigger.CardAction) bool {
+	return do != nil && slices.ContainsFunc(slices.Concat(do.AddLabels, do.Assign), match.HasExpression)
 }
 
 // addStalled adds the members' bots whose requests wait because the bot fails or is paused. An alert follows only later.

@@ -236,6 +236,13 @@ func memberStatusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int)
 	if status.Class == "done" && status.Next.IsZero() {
 		status.Word = "Working"
 	}
+	if status.Class == "queued" && stats.Waiting == 0 && s.Timed() {
+		status.Icon = "clock"
+		status.Word = "Watching " + wording.Plural(stats.Later, "card")
+		if stats.AtLeast {
+			status.Word = "Watching many cards"
+		}
+	}
 	if status.Class == "waits" {
 		status.Word = "No runs this week"
 	}

@@ -132,9 +132,12 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	pg := &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}
 	if c.isMember() {
 		pg.Scripts = []string{"attention.js"}
-		list.Customer, err = p.customerOverview(c, words.Bots)
+		if list.Customer, err = c.customerOverview(words.Bots); err != nil {
+			return nil, err
+		}
+		list.markSkipping()
 	}
-	return pg, err
+	return pg, nil
 }
 
 // foundTrigger is a trigger with the cursor of its page in the API. Its statistics are on the same page of their list.
@@ -328,7 +331,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
 		}
 	case "delete":
-		return c.to("triggers"), c.deleteResource(at(), "Deleted "+shown+"."+revertedNote(&s))
+		return c.to("triggers"), c.deleteResource(at(), "Deleted "+c.inWords(shown, c.called().MentionOf(storedTrigger(&s)))+"."+revertedNote(&s))
 	default:
 		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
 	}
