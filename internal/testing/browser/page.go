@@ -289,6 +289,16 @@ func (p *Page) CheckWidth() {
 	}
 }
 
+// CheckOverlap fails the test if two texts cover each other on a desktop or a phone.
+func (p *Page) CheckOverlap() {
+	p.t.Helper()
+	for _, look := range []Look{Phone, Light} {
+		p.Look(look)
+		overlaps := until(p, func(pairs *[]string) bool { return pairs != nil }, "overlaps")
+		require.Empty(p.t, *overlaps, "texts overlap (%s)", look.Name)
+	}
+}
+
 type point struct{ X, Y float64 }
 
 // point waits until the element stands still and nothing covers it.

@@ -23,6 +23,28 @@
     text: selector => words(document.querySelector(selector)?.innerText),
     count: selector => [...document.querySelectorAll(selector)].filter(visible).length,
     overflow: () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
+    // The pairs of texts in the page's main part whose lines cover each other. A panel or a toast may cover the page.
+    overlaps: () => {
+      if (document.fonts.status !== 'loaded') return null
+      const lines = [], found = []
+      const texts = document.createTreeWalker(document.querySelector('main'), NodeFilter.SHOW_TEXT)
+      while (texts.nextNode()) {
+        const node = texts.currentNode, parent = node.parentElement
+        const isUnseen = !visible(parent) || parent.closest('.sr, .toast, .panel, thead, option, textarea')
+        if (isUnseen || !words(node.data)) continue
+        const range = new Range()
+        range.selectNode(node)
+        for (const box of range.getClientRects()) lines.push({ node, box })
+      }
+      const shared = (a, b, from, to) => Math.min(a[to], b[to]) - Math.max(a[from], b[from])
+      lines.forEach((a, i) => {
+        for (const b of lines.slice(i + 1)) {
+          const covers = shared(a.box, b.box, 'left', 'right') > 1 && shared(a.box, b.box, 'top', 'bottom') > 1
+          if (covers && a.node !== b.node) found.push(`“${words(a.node.data)}” and “${words(b.node.data)}”`)
+        }
+      })
+      return found
+    },
     point: (selector, text) => point(find(selector, text)),
     // Like point, once the page has its final layout and has noticed the pointer on the element.
     hovered: (selector, text) => {

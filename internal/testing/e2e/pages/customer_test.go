@@ -2,6 +2,8 @@ package pages_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -9,7 +11,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // customer uses a member's pages, and counts the steps: each click, choice and typed field.
@@ -71,10 +76,11 @@ func (c *customer) runNow(sentence string) {
 	c.See("#say", "Running")
 }
 
-// check fails the test if the page shows an id, is too wide or is not accessible.
+// check fails the test if the page shows an id, is too wide, has texts that overlap or is not accessible.
 func (c *customer) check() {
 	c.Gone("body", idPrefix[:6])
 	c.CheckWidth()
+	c.CheckOverlap()
 	c.CheckAccessible()
 }
 
@@ -179,14 +185,14 @@ func TestACustomerCreatesEightAutomationsInFiftySteps(t *testing.T) {
 	assert.Equal(t, "Any news? @Mona Lind", nudge.Comment.Text)
 	assert.Equal(t, []string{monaID}, nudge.Comment.Mentions)
 
-	c.Click("nav a", "Runs")
+	c.Count(2, ".top nav a")
+	c.Click("nav a", "History")
 	c.See("tbody tr", "Update the prices")
 	c.check()
-	for _, tab := range []string{"Board", "Upcoming", "attention", "Bots"} {
-		c.Click("nav a", tab)
-		c.See("nav [aria-current]", tab)
-		c.check()
-	}
+	c.Click("nav a", "Triggers")
+	c.Click("tbody a", "Any news?")
+	c.See("#upcoming + table", "Write the imprint")
+	c.check()
 }
 
 func TestACustomerMeetsNoDeadEnd(t *testing.T) {
@@ -270,8 +276,7 @@ func TestACustomerLearnsWhatBroke(t *testing.T) {
 
 	n.change(101, `"move":"`+doneColumn+`"`)
 	c.See("#attention", "1")
-	c.Click("nav a", "attention")
-	c.See(".cause h2", "404")
+	c.See(".problem h2", "404")
 	c.check()
 
 	// Zoë leaves the company, and Review gets another name.
@@ -282,8 +287,78 @@ func TestACustomerLearnsWhatBroke(t *testing.T) {
 	n.declare(board)
 	c.Click("nav a", "Triggers")
 	c.See("tbody tr", "Refers to something deleted")
+	c.Count(2, ".problem")
 	c.check()
 	c.Click("tbody a", "enters Approval")
 	c.See("#wrong", "removed from the board")
 	c.check()
+}
+
+func TestACustomerSwitchesAndDeletes(t *testing.T) {
+	t.Parallel()
+	n := startNorthwind(t)
+	n.importCard(101, "Fix the login")
+	c := n.enter()
+	c.click(".head a", "New trigger")
+	c.fill("What happens", "nothing happens to a card")
+	c.fill("Time without activity", "7 days")
+	c.fill("What it does", "comment")
+	c.fill("Comment", "Any news?")
+	c.save("Any news?")
+	n.awaitRow("waiting")
+
+	c.Click("[role=switch]", "Any news?")
+	c.See("main", "ends 1 timer")
+	c.check()
+	c.Click("button", "Switch off")
+	c.See("tr.off [aria-checked=false]", "Any news?")
+	c.CheckAccessibleInEachLook()
+
+	c.Click("tbody a", "Any news?")
+	c.Click("[role=switch]", "This trigger is on")
+	c.See("main", "Its timers start for 1 card")
+	c.Click("button", "Switch on")
+	c.See(".head [aria-checked=true]", "")
+	c.Click("a", "Delete this trigger")
+	c.See("h1", "Delete this trigger?")
+	c.Click("button", "Delete")
+	c.See("h2", "Start with a template")
+}
+
+func TestNoTextsOverlapOnTheFirstPages(t *testing.T) {
+	t.Parallel()
+	operator := start(t).open(t, "/start")
+	operator.See("h1", "triggerd lets the users of your application")
+	operator.CheckOverlap()
+	operator.CheckAccessible()
+
+	n := startNorthwind(t)
+	c := n.enter()
+	c.See("h2", "Start with a template")
+	c.Gone("#usage", "")
+	c.CheckOverlap()
+	for limit, text := range map[int]string{10_000: "0 of 10,000 runs", 0: "suspended"} {
+		n.limitRuns(limit)
+		c.Go(n.URL + "/w/acme/triggers")
+		c.See("#usage", text)
+		c.CheckOverlap()
+	}
+}
+
+// limitRuns sets the customer's monthly limit.
+func (n *northwind) limitRuns(limit int) {
+	n.t.Helper()
+	body := map[string]any{"member_limits": map[string]int{"runs_per_month": limit}}
+	_, err := n.api(n.t).Do(n.t.Context(), client.Request{Method: http.MethodPut, Path: "/v1/tenants/acme", Body: body, IfMatch: "*"}, nil)
+	require.NoError(n.t, err)
+}
+
+// awaitRow waits until the tenant has a row in a state.
+func (n *northwind) awaitRow(state string) {
+	n.t.Helper()
+	wait.Until(n.t, "a row that is "+state, func() bool {
+		var rows api.Page[api.Effect]
+		_, err := n.api(n.t).Get(n.t.Context(), "/v1/tenants/acme/effects", url.Values{"state": {state}}, &rows)
+		return err == nil && len(rows.Items) > 0
+	})
 }

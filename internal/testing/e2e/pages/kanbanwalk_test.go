@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -175,12 +176,13 @@ func (k *kanban) runTriggers(t *testing.T, card string) (comments, messages int)
 	return comments, messages
 }
 
-// assertReadable checks that texts have no command, and no id outside a card's address.
+// assertReadable checks that texts have no command, none of our terms, and no id outside a card's address.
 func (k *kanban) assertReadable(t *testing.T, where string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		text = k.cardAddress.ReplaceAllString(text, "")
-		if pagetext.ObjectID.MatchString(text) || pagetext.CommandLine.MatchString(text) || pagetext.MemberPrefix.MatchString(text) {
+		unwanted := []*regexp.Regexp{pagetext.ObjectID, pagetext.CommandLine, pagetext.MemberPrefix, pagetext.OurWords}
+		if slices.ContainsFunc(unwanted, func(pattern *regexp.Regexp) bool { return pattern.MatchString(text) }) {
 			t.Errorf("%s shows %.200q", where, text)
 		}
 	}
@@ -264,7 +266,7 @@ func TestAMemberOfTheKanbanExampleReadsNoIDsOrCommands(t *testing.T) {
 
 	paths := k.walk(t, m, first)
 	t.Log(len(paths), "pages")
-	for _, section := range []string{"attention", "boards/", "bots/", "runs/", "templates/", "triggers/new", "upcoming"} {
+	for _, section := range []string{"attention", "bots/", "runs/", "templates/", "triggers/new", "upcoming"} {
 		assert.Contains(t, strings.Join(paths, " "), "/w/"+k.team+"/"+section)
 	}
 }
