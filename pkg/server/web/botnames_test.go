@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"html"
 	"net/http"
+	"regexp"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -118,5 +120,24 @@ func TestTheFormSetsNames(t *testing.T) {
 		assert.Contains(t, rejected.Body, "is only for the default body")
 		save(editor, "crm/edit", "etag", "*", "names", "")
 		assert.False(t, hasNames("crm"))
+	})
+}
+
+func TestAMemberSeesAWebhooksSecretOnceByReplacingIt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.member, "/bots", `{"name":"m-hook","url":"https://customer.example","names":true}`)
+		v := s.signedIn(s.member)
+		const page = "/w/acme/bots/m-hook"
+		shown := regexp.MustCompile(`id="new-secret">([^<]+)<`).FindStringSubmatch(v.post(t, page+"/secret").Body)
+		require.NotNil(t, shown)
+		assert.NotContains(t, v.get(t, page).Body, shown[1])
+
+		v.post(t, page+"/secret", "do", "finish")
+		s.post(s.member, "/bots/m-hook/test", "")
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		assert.Equal(t, html.UnescapeString(shown[1]), string(s.launches[len(s.launches)-1].Secret))
 	})
 }
