@@ -113,10 +113,10 @@ func (p *Picker) has(id string) bool {
 // name returns the name of one of the picker's ids, which others may share.
 func (p *Picker) name(id string) string { return p.names[tracker.Fold(id)] }
 
-// Suggests reports whether an input with this text has a suggestion.
+// Suggests reports whether a text is a part of an entry. A whole name that several entries share is none.
 func (p *Picker) Suggests(text string) bool {
 	typed := tracker.Fold(typable(text))
-	return p != nil && slices.ContainsFunc(p.options, func(o Option) bool { return strings.Contains(tracker.Fold(o.Text), typed) })
+	return p != nil && !p.repeated[typed] && slices.ContainsFunc(p.options, func(o Option) bool { return strings.Contains(tracker.Fold(o.Text), typed) })
 }
 
 // Options returns the ids with their texts.
