@@ -32,8 +32,8 @@ const (
 	eventLabeled = "labeled"
 )
 
-// shortcuts are the entries of the menu "What happens" that also add a line, which stays.
-var shortcuts = []string{"undescribed", "due-changed", "overdue"}
+// shortcuts has the start for each entry of the menu "What happens" that also adds a line.
+var shortcuts = map[string]string{"undescribed": "created", "due-changed": "edited", "overdue": eventSweep}
 
 // editorPage is the trigger editor in a browser. It knows only the page's HTML.
 type editorPage struct {
@@ -245,7 +245,7 @@ func (e *editorPage) lookThroughMenu(r *rand.Rand) {
 		return
 	}
 	for range 2 {
-		others := slices.DeleteFunc(choices(e.all("name", name)[0]), func(value string) bool { return value == "" || slices.Contains(shortcuts, value) })
+		others := slices.DeleteFunc(choices(e.all("name", name)[0]), func(value string) bool { return value == "" })
 		e.set(name, others[r.IntN(len(others))])
 	}
 	e.set(name, was)
@@ -362,6 +362,9 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 		require.Equal(e.t, shown.Get("on.schedule"), spec.On.Schedule, e.did)
 	}
 	again := e.v.edit(e.t, name).shown()
+	if start := shortcuts[shown.Get("event")]; start != "" {
+		shown.Set("event", start)
+	}
 	// These choices have several spellings, or an empty one that stands for an automatic value.
 	other := shown.Get("days") == otherTimes
 	for field, skip := range map[string]bool{

@@ -29,7 +29,7 @@ func TestEditorSavesWhatItShows(t *testing.T) {
 	p.Fill("Label that it must not have", "")
 	require.True(t, p.AsksBeforeLeaving())
 
-	const steps = 19 // from "a card enters" to "another system sends the event"
+	const steps = 18 // from "a card enters" to "another system sends the event"
 	p.TabTo(`[name="event"]`, "")
 	p.Press(slices.Repeat([]string{"Down"}, steps)...)
 	p.See("#wrong a", "Get an address")

@@ -65,6 +65,8 @@ type Draft struct {
 	Home string `json:"home"`
 	// BoardOffered says that the draft has been shown with a board, so that an empty one is a choice.
 	BoardOffered bool `json:"board_offered"`
+	// Shortcut is set if the visitor has chosen the start through one.
+	Shortcut takenShortcut `json:"shortcut"`
 	// Postpone replaces Do.Due. It has the days as they were typed.
 	Postpone string `json:"postpone"`
 	// PersonSuggested says that the editor has added "a person did it", and PersonDeclined that the visitor has removed it.

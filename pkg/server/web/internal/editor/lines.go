@@ -70,7 +70,7 @@ func (b *Builder) Lines() []line {
 // lines is Lines with the ids of people and labels.
 func (b *Builder) lines() []line {
 	s := &b.Spec
-	when := line{Word: "When", Parts: []Control{{Name: "event", Label: "What happens", Value: b.Event, Options: b.startMenu()}}}
+	when := line{Word: "When", Parts: []Control{{Name: "event", Label: "What happens", Value: b.startChoice(), Options: b.startMenu()}}}
 	out := []line{}
 	if b.Event == eventCommand {
 		when.Parts = append(when.Parts, Control{Name: "on.command", Label: "Command", Value: "/" + strings.TrimPrefix(s.On.Command, "/"), Wrong: b.wrong("on.command", 0)})

@@ -29,20 +29,57 @@ func (b *Builder) shortcutsTo(start string) (menu []Option) {
 	return menu
 }
 
-// chooseStart applies an entry of the menu "What happens".
+// takenShortcut is what a shortcut has changed in the draft. Another entry of the menu takes that back, because the
+// arrow keys choose each entry that they pass.
+type takenShortcut struct {
+	Value string `json:"value"`
+	// Added is the phrase, unless the draft had it before.
+	Added phrasebook.ID `json:"added"`
+	// Days are the schedule's former ones, and Skipped the labels that skipCompleted has added.
+	Days    string   `json:"days"`
+	Skipped []string `json:"skipped"`
+}
+
+// startChoice returns the chosen entry of the menu "What happens".
+func (b *Builder) startChoice() string {
+	for _, s := range shortcuts {
+		if s.value == b.Draft.Shortcut.Value && s.start == b.Event && b.hasPhrase(s.phrase, false) {
+			return s.value
+		}
+	}
+	return b.Event
+}
+
+// chooseStart applies an entry of that menu.
 func (d *Draft) chooseStart(value string) {
+	d.leaveShortcut()
 	d.Event = value
 	for _, s := range shortcuts {
 		if s.value != value {
 			continue
 		}
 		d.Event = s.start
+		d.Shortcut.Value = value
 		if s.start == eventSweep {
+			d.Shortcut.Days = d.Days
 			d.Days = everyDay
 		}
 		if !slices.ContainsFunc(d.Phrases, func(p phrase) bool { return p.ID == s.phrase && !p.Not }) {
+			d.Shortcut.Added = s.phrase
 			d.Phrases = append(d.Phrases, phrase{ID: s.phrase})
 		}
+	}
+}
+
+func (d *Draft) leaveShortcut() {
+	taken := d.Shortcut
+	d.Shortcut = takenShortcut{}
+	d.Phrases = slices.DeleteFunc(slices.Clone(d.Phrases), func(p phrase) bool { return p.ID == taken.Added && !p.Not })
+	if len(taken.Skipped) > 0 {
+		d.If.LabelsNone = only(d.If.LabelsNone, func(label string) bool { return !slices.Contains(taken.Skipped, label) })
+	}
+	if taken.Days != "" && d.Days == everyDay {
+		d.Days = taken.Days
 	}
 }
 
@@ -63,6 +100,9 @@ func (b *Builder) skipCompleted() {
 		}
 		if slices.Contains(completedNames, tracker.Fold(name)) && !tracker.ContainsFold(named, o.Value) {
 			d.If.LabelsNone = append(filled(d.If.LabelsNone), o.Text)
+			if d.Shortcut.Added == phrasebook.Overdue {
+				d.Shortcut.Skipped = append(d.Shortcut.Skipped, o.Text)
+			}
 		}
 	}
 }

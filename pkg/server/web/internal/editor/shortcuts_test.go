@@ -1,0 +1,26 @@
+package editor
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The arrow keys choose each entry of a menu that they pass.
+func TestPassingAShortcutLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
+	a := newApplication()
+	site := a.declare("Website", []Option{{"1", "To do"}}, []Option{{"tick", "State: Completed"}})
+	weekly := trigger.SubscriptionSpec{On: onEvents{BoardID: site, Schedule: "0 9 * * 1"}, Do: &trigger.CardAction{Comment: "Hello"}}
+	b := a.open(&weekly, false)
+	for _, s := range shortcuts {
+		b.send(t, "event", s.value)
+		require.Equal(t, s.value, b.Values().Get("event"))
+		require.Len(t, b.Draft.Phrases, 1)
+	}
+	require.Equal(t, []string{"tick"}, b.Spec.If.LabelsNone)
+	require.Empty(t, b.send(t, "event", eventSweep))
+	require.Equal(t, weekly, b.Spec)
+}
