@@ -240,6 +240,7 @@ func TestEditor_CreatesTheBotOfAnAddress(t *testing.T) {
 	assert.Equal(t, hook, bot.URL)
 	assert.Equal(t, trigger.ReplayUnsafe, bot.Replay)
 	assert.True(t, bot.OfMembers())
+	assert.True(t, bot.Names)
 	assert.Equal(t, "m-zapier", tracker.NameOf(s.savedTrigger(t, "m-done-zapier").BotID))
 
 	for _, name := range []string{"slack", "slack-2"} {
