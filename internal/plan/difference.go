@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,11 +67,11 @@ func (p *Plan) finishDifference() {
 		d.Before.add(card.Saved())
 	}
 	d.Cards = len(p.Differing())
-	d.Text = p.differenceWords()
+	d.Text = p.differenceWords(false)
 }
 
 // differenceWords returns "With this change, in 30 days: 135 → 219 issues close. The steps of 149 cards differ."
-func (p *Plan) differenceWords() string {
+func (p *Plan) differenceWords(forMembers bool) string {
 	was := &p.Difference.Before
 	is := &p.Totals
 	var parts phrases
@@ -83,8 +84,13 @@ func (p *Plan) differenceWords() string {
 	add(was.MayClose, is.MayClose, "may close")
 	add(was.Locked, is.Locked, "are locked")
 	add(was.Changed, is.Changed, "cards change")
-	add(was.Launches, is.Launches, "launches")
-	add(was.Held, is.Held, "cards with a hold")
+	if forMembers {
+		add(was.Launches, is.Launches, "requests")
+		add(was.Held, is.Held, "cards wait")
+	} else {
+		add(was.Launches, is.Launches, "launches")
+		add(was.Held, is.Held, "cards with a hold")
+	}
 	add(was.Failed, is.Failed, "cards with a failure")
 	parts.addIf(len(parts) == 0, "the same totals")
 	text := "With this change, in " + wording.Plural(p.Days, "day") + ": " + strings.Join(parts, ", ") +
@@ -118,10 +124,14 @@ func Compare(ctx context.Context, store *planned.Store, tenantID string, limit t
 			continue
 		}
 		sum.Finish()
+		_, forMembers := store.Store.(member.View)
+		sum.Difference.Text = sum.differenceWords(forMembers)
+		incomplete := sum.Difference.Text + " Incomplete: the comparison was cut after " + wording.Many(sum.Scanned, "card") + "."
 		switch {
+		case next != nil && forMembers:
+			return incomplete, true, nil
 		case next != nil:
-			return sum.Difference.Text + " Incomplete: the comparison was cut after " + wording.Many(sum.Scanned, "card") +
-				". To compare all, run triggerd plan FILE --diff.", true, nil
+			return incomplete + " To compare all, run triggerd plan FILE --diff.", true, nil
 		case sum.Difference.Cards == 0:
 			return "", false, nil
 		}

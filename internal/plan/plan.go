@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -68,6 +69,8 @@ type Params struct {
 	BoardID, CardID string
 	// Matchers, if set, caches the compiled triggers between calls. Use it only for plans of saved triggers.
 	Matchers *engine.Matchers
+	// Called says what the reader calls triggers and bots. The zero value is for an operator.
+	Called naming.Names
 	// Time is how long the call works. It plans at least one card.
 	Time time.Duration
 	Place

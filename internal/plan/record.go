@@ -27,6 +27,9 @@ func (p *play) record(step CardStep) {
 	shown.Assign = names.People(step.Assign)
 	shown.Unassign = names.People(step.Unassign)
 	step.Text = shown.words()
+	if p.Called.ForMembers() {
+		step.Text = shown.wordsForMembers(p.Called)
+	}
 	p.steps = append(p.steps, step)
 }
 
@@ -36,7 +39,7 @@ func (p *play) recordCreated(row *trigger.Effect) {
 	case row.Outcome == trigger.OutcomeLoopCut:
 		// Many triggers match their own change, and nobody takes that for a loop.
 		if row.SubscriptionID != row.Event.Actor.ID {
-			p.loopEnd = cmp.Or(p.loopEnd, tracker.NameOf(row.SubscriptionID))
+			p.loopEnd = cmp.Or(p.loopEnd, p.Called.Mention(row.SubscriptionID))
 		}
 	case row.Job() == trigger.JobProjection:
 		row.State = trigger.StateDone

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/text/duration"
 )
 
@@ -129,7 +130,7 @@ func (p *Plan) Finish() {
 		p.Totals.add(&p.Cards[i])
 	}
 	p.mergeLoad()
-	p.Notes = p.NotesNaming(func(name string) string { return name })
+	p.Notes = p.NotesNaming(naming.Names{}, func(name string) string { return name })
 	if p.Difference != nil {
 		p.finishDifference()
 	}

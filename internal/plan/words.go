@@ -3,11 +3,15 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
@@ -67,6 +71,24 @@ func (s *CardStep) words() string {
 	return strings.Join(parts, ", ")
 }
 
+// wordsForMembers is words without the names of triggers and bots.
+func (s *CardStep) wordsForMembers(called naming.Names) string {
+	changed := *s
+	changed.Promote = called.Bot(s.Promote)
+	parts := changed.changes()
+	if s.Launch != "" {
+		parts = append(parts, called.Sends(s.Launch))
+	}
+	parts.addIf(s.Creates, "creates a card")
+	parts.addIf(s.Projection != "", "mirrored on another board")
+	if s.Hold != "" {
+		row := trigger.Effect{State: trigger.State(waitcause.Of(s.Hold).State), Reason: trigger.Reason(s.Hold), ForMember: true}
+		parts = append(parts, "waits ("+wording.Of(&row).Text+")")
+	}
+	parts.addIf(s.Error != "", "fails")
+	return strings.Join(parts, ", ")
+}
+
 // Line words a card's steps for a reader whose time is now: "Mar 4 +Stale, comment · Mar 11 closes". A step that
 // keeps repeating is worded once.
 func (c *CardPlan) Line(now time.Time) string {
@@ -123,7 +145,7 @@ func dayOf(at, now time.Time) string {
 // Summary words the totals: "In 60 days: 70 cards change, 68 issues close, 45 are locked, 0 launches."
 func (p *Plan) Summary() string { return p.summary(true) }
 
-// SummaryForMembers is Summary without counts of 0 that concern trackers.
+// SummaryForMembers is Summary in their words, and without counts of 0 that concern trackers.
 func (p *Plan) SummaryForMembers() string { return p.summary(false) }
 
 func (p *Plan) summary(withTrackers bool) string {
@@ -143,8 +165,10 @@ func (p *Plan) summary(withTrackers bool) string {
 	parts.addIf(t.Finished > 0, wording.Many(t.Finished, finished)+verb(t.Finished, " closes", " close"))
 	parts.addIf(t.MayClose > 0, wording.Grouped(t.MayClose)+" may close")
 	parts.addIf(withTrackers || t.Locked > 0, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked")
-	parts = append(parts, wording.Many(t.Launches, "launch"))
-	parts.addIf(t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
+	parts.addIf(withTrackers, wording.Many(t.Launches, "launch"))
+	parts.addIf(!withTrackers && t.Launches > 0, wording.Many(t.Launches, "request"))
+	parts.addIf(withTrackers && t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
+	parts.addIf(!withTrackers && t.Held > 0, wording.Many(t.Held, "card")+verb(t.Held, " waits", " wait"))
 	parts.addIf(t.Failed > 0, wording.Many(t.Failed, "card")+" with a failure")
 	text := "In " + wording.Plural(p.Days, "day") + ": " + strings.Join(parts, ", ") + "."
 	if len(p.Incomplete) > 0 {
@@ -161,16 +185,20 @@ func verb(n int, singular, plural string) string {
 }
 
 // Warnings returns what a reader has to know before the steps: what is paused, and what is missing.
-func (p *Plan) Warnings() []string {
+func (p *Plan) Warnings() []string { return p.WarningsNaming(naming.Names{}) }
+
+// WarningsNaming is Warnings for the reader who calls triggers by some names.
+func (p *Plan) WarningsNaming(called naming.Names) []string {
 	var lines phrases
-	lines.addIf(len(p.Paused) > 0, "paused, but planned as if resumed now: "+someNames(p.Paused))
-	lines.addIf(p.TenantPaused, "the tenant is paused, but planned as if resumed now")
+	lines.addIf(len(p.Paused) > 0, "paused, but planned as if resumed now: "+someNames(p.Paused, called))
+	lines.addIf(p.TenantPaused && !called.ForMembers(), "the tenant is paused, but planned as if resumed now")
+	lines.addIf(p.TenantPaused && called.ForMembers(), "all your triggers are paused, but planned as if resumed now")
 	lines.addIf(p.RunLimit != "", p.RunLimit+", but members' triggers are planned as if it were raised now")
 	return append(lines, p.Incomplete.Lines()...)
 }
 
-// NotesNaming returns the plan's Notes. cardName says what they call the card with a name.
-func (p *Plan) NotesNaming(cardName func(name string) string) []string {
+// NotesNaming returns the plan's Notes. called and cardName say what they call triggers and cards.
+func (p *Plan) NotesNaming(called naming.Names, cardName func(name string) string) []string {
 	var notes phrases
 	failing := make(map[string]bool) // by trigger
 	oldWarning := false
@@ -182,20 +210,31 @@ func (p *Plan) NotesNaming(cardName func(name string) string) []string {
 			unfollowed = unfollowed || s.Creates || cmp.Or(s.Launch, s.Promote, s.Projection, s.Hold) != ""
 			if s.Error != "" && !failing[s.Trigger] {
 				failing[s.Trigger] = true
-				notes = append(notes, s.Text+", first for "+cardName(p.Cards[i].Name)+": "+s.Error)
+				text := s.Text
+				if called.ForMembers() {
+					text = wording.Capital(called.TheTrigger(s.Trigger)) + " fails"
+				}
+				notes = append(notes, text+", first for "+cardName(p.Cards[i].Name)+": "+s.Error)
 			}
 		}
 	}
 	delay, connection := p.longestDelay()
 	notes.addIf(oldWarning, oldWarningMark+" The warning predates the connection. triggerd reads the history before it closes, and spares an item that was answered.")
 	notes.addIf(delay >= time.Minute, "The times are due times. The pace of connection "+connection+" delays steps by up to "+wording.Roughly(delay)+".")
-	notes.addIf(unfollowed, "The plan doesn't show what follows from a launch, a created card, a projection or a hold.")
+	notes.addIf(unfollowed && !called.ForMembers(), "The plan doesn't show what follows from a launch, a created card, a projection or a hold.")
+	notes.addIf(unfollowed && called.ForMembers(), "The plan doesn't show what follows from a request, a created card or an approval.")
 	notes.addIf(p.Totals.Cut > 0, "The steps of "+wording.Many(p.Totals.Cut, "card")+" were cut. The totals count only the listed steps.")
-	notes.addIf(len(p.Cardless) > 0, "Schedules that act on no single card are not in the plan: "+someNames(p.Cardless)+".")
+	notes.addIf(len(p.Cardless) > 0, "Schedules that act on no single card are not in the plan: "+someNames(p.Cardless, called)+".")
 	return notes
 }
 
-func someNames(names []string) string {
+func someNames(names []string, called naming.Names) string {
+	if called.ForMembers() {
+		names = slices.Clone(names)
+		for i, name := range names {
+			names[i] = called.Mention(name)
+		}
+	}
 	if more := len(names) - namesMax; more > 0 {
 		return strings.Join(names[:namesMax], ", ") + " and " + strconv.Itoa(more) + " more"
 	}

@@ -79,9 +79,13 @@ func rowsWhere(ctx context.Context, store trigger.Store, tenantID string, select
 
 // foreseeDiscard counts abandoned rows up to countMax, and says what becomes of them. work is the noun of those that
 // are no events.
-func foreseeDiscard(rows Abandoned, work string) (lines []string, total int, _ error) {
+func foreseeDiscard(rows Abandoned, work string, forMembers bool) (lines []string, total int, _ error) {
 	counts := make(map[string]int)
 	verb := "this change discards "
+	unconfirmed := "unconfirmed " + work
+	if forMembers {
+		unconfirmed = "unanswered " + work
+	}
 	for row, err := range rows {
 		switch {
 		case err != nil:
@@ -89,7 +93,7 @@ func foreseeDiscard(rows Abandoned, work string) (lines []string, total int, _ e
 		case row.Job() == trigger.JobEvent:
 			counts["failed event"]++
 		case row.State == trigger.StateReconcile:
-			counts["unconfirmed "+work]++
+			counts[unconfirmed]++
 		default:
 			counts["failed "+work]++
 		}
@@ -98,7 +102,7 @@ func foreseeDiscard(rows Abandoned, work string) (lines []string, total int, _ e
 			break
 		}
 	}
-	for _, noun := range []string{"failed " + work, "unconfirmed " + work, "failed event"} {
+	for _, noun := range []string{"failed " + work, unconfirmed, "failed event"} {
 		if counts[noun] > 0 {
 			lines = append(lines, verb+wording.Plural(counts[noun], noun)+", which ends that problem")
 		}

@@ -20,9 +20,15 @@ const (
 	pageSize = 200
 	// countMax bounds the rows that a forecast reads.
 	countMax = 10_000
-	// uncounted replaces an error, which must not keep an operator from stopping a trigger.
-	uncounted = "the unfinished launches could not be counted: see `triggerd launches ls`"
 )
+
+// uncountedFor replaces an error, which must not keep a person from stopping a trigger.
+func uncountedFor(members bool) string {
+	if members {
+		return "the unfinished runs could not be counted"
+	}
+	return "the unfinished launches could not be counted: see `triggerd launches ls`"
+}
 
 // unsent has the states of the launches that may still be sent without a rerun.
 var unsent = []trigger.State{
@@ -46,6 +52,7 @@ func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscr
 	var n impact
 	r := readerOf(store)
 	bots, err := botsByID(ctx, store, was.TenantID)
+	uncounted := uncountedFor(was.ByMember)
 	if err != nil {
 		return []string{uncounted}
 	}
@@ -71,7 +78,7 @@ func Foresee(ctx context.Context, store trigger.Store, was, next *trigger.Subscr
 	if next != nil {
 		return n.clauses(was, next)
 	}
-	discarded, _, err := foreseeDiscard(AbandonedWithTrigger(ctx, store, was), workOf(was))
+	discarded, _, err := foreseeDiscard(AbandonedWithTrigger(ctx, store, was), workOf(was), was.ByMember)
 	if err != nil {
 		return []string{uncounted}
 	}
@@ -163,6 +170,14 @@ func (n *impact) clauses(was, next *trigger.Subscription) (lines []string) {
 	work := workOf(was)
 	add(n.ends, "ends", "queued "+work, "")
 	add(n.timers, "ends", "timer", "")
+	if was.ByMember {
+		add(n.holds, "stops", "queued "+work, ", which you can then run or discard")
+		add(n.failedStays, "keeps", "failed or waiting "+work, "")
+		add(n.follows, "applies to", "request", " still to be sent")
+		add(n.followsLater, "applies to", "failed or waiting request", " if you run it")
+		add(n.stays, "does not apply to", "request", " that may have arrived already")
+		return lines
+	}
 	add(n.holds, "holds", "queued "+work, " for you to release or discard")
 	add(n.failedStays, "keeps", "failed or held "+work, "; without the trigger, only a stored request can still be sent")
 	if next != nil {
@@ -182,6 +197,14 @@ func workOf(s *trigger.Subscription) string {
 	if s.Do != nil {
 		return "action"
 	}
+	return launchFor(s.ByMember)
+}
+
+// launchFor returns what members, or operators, call a launch.
+func launchFor(members bool) string {
+	if members {
+		return "request"
+	}
 	return "launch"
 }
 
@@ -189,6 +212,7 @@ func workOf(s *trigger.Subscription) string {
 func ForeseeWithoutBot(ctx context.Context, store trigger.Store, bot *trigger.Bot) []string {
 	count := 0
 	atLeast := ""
+	uncounted := uncountedFor(bot.OfMembers())
 	for _, filter := range filters(unsent, false) {
 		filter.BotID = bot.ID
 		filter.Unresolved = true
@@ -201,12 +225,15 @@ func ForeseeWithoutBot(ctx context.Context, store trigger.Store, bot *trigger.Bo
 			atLeast = "at least "
 		}
 	}
-	lines, discarded, err := foreseeDiscard(AbandonedWithBot(ctx, store, bot), "launch")
+	lines, discarded, err := foreseeDiscard(AbandonedWithBot(ctx, store, bot), launchFor(bot.OfMembers()), bot.OfMembers())
 	if err != nil {
 		return []string{uncounted}
 	}
 	if count -= discarded; count <= 0 {
 		return lines
+	}
+	if bot.OfMembers() {
+		return append(lines, "it will not get "+atLeast+wording.Plural(count, "unfinished request"))
 	}
 	return append(lines, "the bot had "+atLeast+wording.Plural(count, "unfinished launch")+
 		". A launch goes to its trigger's present bot, or is held if the deleted bot may have received the request")

@@ -37,21 +37,32 @@ func (s *Summary) Consequences(done bool) (lines []string) {
 		all.Comments += r.Comments
 	}
 	e := s.Ended
-	ended := slices.Concat(some(e.Actions, "unsent action"), some(e.Launches, "unsent launch"), some(e.Comments, "unposted comment"), some(e.FailedWrites, "failed write"))
+	ended := slices.Concat(some(e.Actions, "unsent action"), some(e.Launches, "unsent "+s.launch()), some(e.Comments, "unposted comment"), some(e.FailedWrites, "failed write"))
 	say(verb("revert ", "Reverted "), some(all.Reverted, "reaction"), " of other triggers.")
 	say(verb("end", "Ended")+" what the changes caused: ", ended, ".")
-	say(verb("hold ", "Held "), some(e.Held, "launch"), " that consumed a label, for you to release or discard.")
+	if s.ForMember {
+		say(verb("stop ", "Stopped "), some(e.Held, "request"), " that removed a label, for you to run or discard.")
+	} else {
+		say(verb("hold ", "Held "), some(e.Held, "launch"), " that consumed a label, for you to release or discard.")
+	}
 	say(verb("add", "Added")+" the correction to ", some(s.Corrections, "card"), ".")
 	say(verb("remove", "Removed")+" the warning's label from ", some(s.Answered, "reopened card"), ".")
 	again := "at its next sweep"
+	if s.ForMember {
+		again = "at its next check"
+	}
 	if s.CloseAgainAfter != "" {
 		again = s.CloseAgainAfter + " after the undo"
 	}
 	say("If you resume the trigger unchanged, it closes ", some(s.CloseAgain, "reopened issue"), " again "+again+".")
 	say("Other triggers posted ", some(all.Comments, "comment"), " in reaction, which undo can't remove.")
-	say("By finishing blockers, the changes released ", some(len(s.Released), "launch"), ", which undo can't take back: "+strings.Join(s.Released, ", ")+".")
+	if s.ForMember {
+		say("By unblocking other cards, the changes started ", some(len(s.Released), "request"), ", which undo can't take back.")
+	} else {
+		say("By finishing blockers, the changes released ", some(len(s.Released), "launch"), ", which undo can't take back: "+strings.Join(s.Released, ", ")+".")
+	}
 	say("No server has processed the changes of ", some(s.Unmatched, "card"), " yet, so triggers can still react. Repeat the undo when one has.")
-	say("The changes canceled ", some(len(s.Canceled), "launch"), ", which undo does not rerun.")
+	say("The changes canceled ", some(len(s.Canceled), s.launch()), ", which undo does not rerun.")
 	return lines
 }
 

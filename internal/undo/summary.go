@@ -14,6 +14,9 @@ import (
 
 // Summary is what one step of an undo has done, or would do. Add sums up the steps.
 type Summary struct {
+	// ForMember selects the words of the sentences. The reader of the summary sets it.
+	ForMember bool `json:"-"`
+
 	Since        time.Time `json:"since" doc:"the beginning of the period. Use it to repeat the undo"`
 	LogBegins    time.Time `json:"log_begins,omitempty,omitzero" doc:"set if the events before this time have expired"`
 	LatestChange time.Time `json:"latest_change,omitempty,omitzero" doc:"if the trigger has changed nothing in the period: the time of its latest change"`
@@ -189,7 +192,9 @@ func (s *Summary) Command(name string) string {
 // Plan describes a dry run in sentences.
 func (s *Summary) Plan(name string) []string {
 	lines := []string{"Undo would restore " + wording.Plural(s.Cards, "card") + s.leftClause("leave") + "."}
-	if s.Paused && s.Restricted {
+	if s.Paused && s.ForMember {
+		lines = append(lines, "It first pauses the trigger, and discards its due actions for these cards.")
+	} else if s.Paused && s.Restricted {
 		lines = append(lines, "It first pauses "+name+", and discards its due actions for the selected cards. Its work on other cards stays held.")
 	} else if s.Paused {
 		lines = append(lines, "It first pauses "+name+", ends its sweep, and discards its due actions.")
@@ -203,7 +208,9 @@ func (s *Summary) Result(name string) []string {
 	if s.Discarded > 0 {
 		lines = append(lines, "Discarded "+wording.Plural(s.Discarded, "unsent action")+".")
 	}
-	if s.Paused {
+	if s.Paused && s.ForMember {
+		lines = append(lines, "The trigger is paused. Correct it before you resume it.")
+	} else if s.Paused {
 		lines = append(lines, "The trigger "+name+" is paused. Correct it before you resume it.")
 	}
 	return append(lines, s.limits()...)
@@ -217,7 +224,7 @@ func (s *Summary) leftClause(verb string) string {
 }
 
 func (s *Summary) limits() (lines []string) {
-	if stay := slices.Concat(some(s.Comments, "comment"), some(s.Created, "created card"), some(s.Launches, "launch")); len(stay) > 0 {
+	if stay := slices.Concat(some(s.Comments, "comment"), some(s.Created, "created card"), some(s.Launches, s.launch())); len(stay) > 0 {
 		lines = append(lines, "These stay: "+strings.Join(stay, ", ")+".")
 	}
 	if !s.LogBegins.IsZero() {
@@ -234,9 +241,20 @@ func some(n int, noun string) []string {
 	return []string{wording.Plural(n, noun)}
 }
 
+// launch returns what the reader calls a launch.
+func (s *Summary) launch() string {
+	if s.ForMember {
+		return "request"
+	}
+	return "launch"
+}
+
 // Sentence says what the trigger did, and calls it by a name or a title.
-func (r Reaction) Sentence(name string) string {
-	did := slices.Concat(some(r.Actions, "action"), some(r.Launches, "launch"))
+func (r Reaction) Sentence(name string) string { return new(Summary).Reacted(r, name) }
+
+// Reacted is Reaction.Sentence for the reader of the summary.
+func (s *Summary) Reacted(r Reaction, name string) string {
+	did := slices.Concat(some(r.Actions, "action"), some(r.Launches, s.launch()))
 	return "The trigger " + name + " reacted with " + strings.Join(did, " and ") + "."
 }
 

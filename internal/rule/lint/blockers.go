@@ -17,7 +17,8 @@ func (r *Tenant) warnOfMissingBlockers(w *warnings, s *trigger.Subscription) {
 		return
 	}
 	if columns := requiredColumns(s); len(columns) == 0 || slices.Contains(columns, board.Columns[0].ID) {
-		w.add("wait_for_blockers", "does not wait for a card that has no blockers yet, so the action finishes it at once. "+
+		const plain = "does not wait for a card that nothing blocks yet, so the action finishes it at once"
+		w.addFor(s, "wait_for_blockers", plain, "does not wait for a card that has no blockers yet, so the action finishes it at once. "+
 			"Set on.to to a column that the card enters after its blockers are linked")
 	}
 }

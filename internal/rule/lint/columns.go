@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -34,6 +35,13 @@ func (r *Tenant) warnOfColumnRivals(w *warnings, s *trigger.Subscription) {
 		winner := other
 		if wins {
 			winner = s
+		}
+		if s.ByMember {
+			stays := map[bool]*tracker.Column{true: own, false: theirs}[wins]
+			names := display.Of(board)
+			w.add("do."+field, "the trigger %s moves the card to %s. If one change fires both, the card ends up in %s",
+				r.mention(s, other), names.Column(theirs.ID), names.Column(stays.ID))
+			continue
 		}
 		w.add("do."+field, "the trigger %s moves the card to %s. If one event fires both, %s wins: %s",
 			other.Name(), theirs.Title(), cmp.Or(winner.Name(), "this trigger"), why)

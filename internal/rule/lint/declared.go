@@ -2,6 +2,7 @@ package lint
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/listed"
@@ -33,7 +34,8 @@ func (r *Tenant) warnOfUnlisted(w *warnings, s *trigger.Subscription) {
 	missing := r.Lists.Missing(s.On.BoardID, listed.Somewhere, listed.Names(entries))
 	for _, e := range entries {
 		if _, is := missing[e.Name]; is {
-			w.add(e.Field, "%q is not the id of a %s that the application has declared, so it only applies on boards without such a list", e.Text, e.Kind)
+			plain := fmt.Sprintf("this %s is not on every board, so the trigger doesn't apply to all of them", e.Kind)
+			w.addFor(s, e.Field, plain, "%q is not the id of a %s that the application has declared, so it only applies on boards without such a list", e.Text, e.Kind)
 		}
 	}
 }
@@ -76,9 +78,11 @@ func (r *Tenant) warnOfUnlistedLiterals(w *warnings, s *trigger.Subscription) {
 		switch m, restricted := found[name]; {
 		case !restricted || m.ID != "":
 		case len(m.Named) == 1:
-			w.add("when", "%q is the name of a %s, but an expression compares ids: write %q", text, name.Kind, m.Named[0])
+			w.addFor(s, "when", fmt.Sprintf("can't find a %s by the name %q: choose it from the menu instead", name.Kind, text),
+				"%q is the name of a %s, but an expression compares ids: write %q", text, name.Kind, m.Named[0])
 		default:
-			w.add("when", "%q is not the id of a %s that the application has declared", text, name.Kind)
+			w.addFor(s, "when", fmt.Sprintf("names a %s that the application doesn't have, or has deleted", name.Kind),
+				"%q is not the id of a %s that the application has declared", text, name.Kind)
 		}
 	}
 }
@@ -120,7 +124,8 @@ func (r *Tenant) warnOfUnkeyedCards(w *warnings, s *trigger.Subscription) {
 			continue
 		}
 		if trackers, _ := r.TrackersOf(board.ID); len(trackers) == 0 && r.MayHaveKeyedCards(board.ID) {
-			w.add(path+".create", "the card has no key, so the feed never sends it to the application: %s", OfferAnAction)
+			w.addFor(s, path+".create", "the new card never reaches the application: use an action that the application offers",
+				"the card has no key, so the feed never sends it to the application: %s", OfferAnAction)
 		}
 	}
 }

@@ -20,15 +20,15 @@ func warnOfAdaptedExpressions(w *warnings, s *trigger.Subscription) {
 		if strings.Contains(source, "fold") || strings.Contains(source, "%") { // a scan of each expression would slow every apply
 			e := exprsource.Of(source)
 			for i := range e.Tokens {
-				warnOfCapitals(w, field, source, e, i)
-				warnOfDivisor(w, field, source, e, i)
+				warnOfCapitals(w, s, field, source, e, i)
+				warnOfDivisor(w, s, field, source, e, i)
 			}
 		}
 	}
 }
 
 // warnOfCapitals warns of a call of fold at an index whose result is compared with a string that is not folded.
-func warnOfCapitals(w *warnings, field, source string, e exprsource.Expr, call int) {
+func warnOfCapitals(w *warnings, s *trigger.Subscription, field, source string, e exprsource.Expr, call int) {
 	if !e.Is(call, "fold") || e.Closing(call+1) < 0 {
 		return
 	}
@@ -40,7 +40,8 @@ func warnOfCapitals(w *warnings, field, source string, e exprsource.Expr, call i
 		}
 		folded := strings.Replace(value, word, tracker.Fold(word), 1)
 		shown := tracker.Clip(folded, tracker.LabelMaxBytes)
-		w.add(field, "fold returns lower case, so %q never matches: write %q", tracker.Clip(value, tracker.LabelMaxBytes), shown)
+		w.addFor(s, field, "compares a text in lower case with one that has capital letters, so they never match",
+			"fold returns lower case, so %q never matches: write %q", tracker.Clip(value, tracker.LabelMaxBytes), shown)
 		w.offer("Match “"+shown+"” in any case", setExpression(source, e.Replace(i, exprsource.Quote(folded))))
 	}
 }
@@ -65,7 +66,7 @@ func comparedWith(e exprsource.Expr, first, last int) (found []int) {
 }
 
 // warnOfDivisor warns of a list at an index whose entry is chosen by a remainder that doesn't fit its length.
-func warnOfDivisor(w *warnings, field, source string, e exprsource.Expr, open int) {
+func warnOfDivisor(w *warnings, s *trigger.Subscription, field, source string, e exprsource.Expr, open int) {
 	afterOperand := open > 0 && (e.Tokens[open-1].Kind != exprtext.Symbol || e.Is(open-1, ")", "]", "}"))
 	if !e.Is(open, "[") || afterOperand {
 		return
@@ -94,7 +95,8 @@ func warnOfDivisor(w *warnings, field, source string, e exprsource.Expr, open in
 	if divisor < length {
 		result = "its last entry is never chosen"
 	}
-	w.add(field, "the list has %s, but %s %d chooses among %[3]d, so %s: write %[2]s %[5]d", wording.Plural(length, "entry"), e.Tokens[count-1].Text, divisor, result, length)
+	w.addFor(s, field, "does not choose among exactly the "+wording.Plural(length, "entry")+" of its list",
+		"the list has %s, but %s %d chooses among %[3]d, so %s: write %[2]s %[5]d", wording.Plural(length, "entry"), e.Tokens[count-1].Text, divisor, result, length)
 	w.offer(fmt.Sprintf("Choose among all %d", length), setExpression(source, e.Replace(count, strconv.Itoa(length))))
 }
 

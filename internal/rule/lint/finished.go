@@ -62,6 +62,6 @@ func (r *Tenant) warnOfFinished(w *warnings, s *trigger.Subscription) {
 	if to.Terminal {
 		result = "changes how they ended"
 	}
-	w.add(field, `also moves finished cards, which %s: to skip them, add when: "!card.finished"`, result)
+	w.addFor(s, field, "also moves finished cards, which "+result, `also moves finished cards, which %s: to skip them, add when: "!card.finished"`, result)
 	w.offer("Only if it is open", func(s *trigger.SubscriptionSpec) { addTerm(s, phrasebook.Term{ID: phrasebook.Finished, Not: true}) })
 }

@@ -20,9 +20,9 @@ import (
 // foreignPlaceholder matches a variable in Jira's notation, such as {{issue.key}}.
 var foreignPlaceholder = lazyregexp.MustCompile(`\{\{ *(card|issue|event|actor)\.[\w.]{1,60} *\}\}`)
 
-func warnOfPlaceholder(w *warnings, field, text string) {
+func warnOfPlaceholder(w *warnings, s *trigger.Subscription, field, text string) {
 	if found := foreignPlaceholder.FindString(text); found != "" {
-		w.add(field, "%s stays as it is: write a variable like ${card.title}", found)
+		w.addFor(s, field, "text in double braces stays as it is: insert a value from the menu instead", "%s stays as it is: write a variable like ${card.title}", found)
 	}
 }
 
@@ -30,10 +30,10 @@ func warnOfPlaceholder(w *warnings, field, text string) {
 func warnOfPlaceholders(w *warnings, s *trigger.Subscription) {
 	for path, action := range s.Actions() {
 		for field, text := range action.Texts() {
-			warnOfPlaceholder(w, path+"."+field, *text)
+			warnOfPlaceholder(w, s, path+"."+field, *text)
 			name, _, _ := strings.Cut(field, "[")
 			if wholeLists[name] == "card.assignees" && strings.EqualFold(tracker.ParsePerson(*text), "me") {
-				w.add(path+"."+field, `"me" is taken as a login: for whoever fires the trigger, write "${actor.login}"`)
+				w.addFor(s, path+"."+field, `"me" is taken as a person's name`, `"me" is taken as a login: for whoever fires the trigger, write "${actor.login}"`)
 				w.offer("Use whoever did it", setText(path+"."+field, "${actor.login}"))
 			}
 		}
@@ -58,19 +58,21 @@ func (r *Tenant) warnOfTexts(w *warnings, s *trigger.Subscription) {
 			cuts := use.Call == "substring" && len(use.Arguments) == 3 && use.Arguments[2].Kind == exprtext.Number
 			anyLength := use.Path.Within("card.title", "card.body", "event.comment", "event.command", "run.text", "run.detail")
 			if cuts && anyLength && !slices.Contains(reads.Functions, "size") {
-				w.add(field, "substring fails if %s has fewer than %s characters. Write size(%[1]s) > %[2]s ? %[1]s.substring(%[3]s) : %[1]s",
+				w.addFor(s, field, "fails for a text with fewer than "+use.Arguments[2].Text+" characters",
+					"substring fails if %s has fewer than %s characters. Write size(%[1]s) > %[2]s ? %[1]s.substring(%[3]s) : %[1]s",
 					use.Path, use.Arguments[2].Text, use.Arguments)
 			}
 		}
 		insertsAt := slices.ContainsFunc(tokens, func(t exprtext.Token) bool { return t.Kind == exprtext.String && strings.HasSuffix(t.Value(), "@") })
 		if insertsAt && reads.Any("card.assignees") && strings.HasSuffix(field, ".comment") && !r.isLocal(s.On.BoardID) {
-			w.add(field, "an @ inside ${…} mentions nobody on a tracker. To mention each assignee, write @${card.assignees}")
+			w.addFor(s, field, "an @ inside a value mentions nobody: put the @ before the assignees",
+				"an @ inside ${…} mentions nobody on a tracker. To mention each assignee, write @${card.assignees}")
 		}
 	}
 }
 
 // warnOfRemovals warns of conditions that seem to name what was removed. They test the card after the removal.
-func warnOfRemovals(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfRemovals(w *warnings, s *trigger.Subscription) {
 	if len(s.On.Kinds) != 1 || s.When != "" || s.Timed() {
 		return
 	}
@@ -79,9 +81,10 @@ func warnOfRemovals(w *warnings, s *trigger.Subscription) {
 		tracker.KindUnassigned: s.If.Assignees,
 	}[s.On.Kinds[0]]
 	if len(named) > 0 {
-		w.add("on.kinds", "%s fires for any removal, and the conditions test what the card has afterwards. "+
+		const plain = "any removal fires the trigger, and the conditions test what the card has afterwards"
+		w.addFor(s, "on.kinds", plain, "%s fires for any removal, and the conditions test what the card has afterwards. "+
 			"To name what was removed, use only when: (%q in event.removed)", s.On.Kinds[0], named[0])
-		w.offer("Fire when "+strings.Join(named, " or ")+" is removed", func(s *trigger.SubscriptionSpec) {
+		w.offer("Fire when "+anyOf(r.shown(s).Changed(s.On.Kinds[0], named))+" is removed", func(s *trigger.SubscriptionSpec) {
 			if s.On.Kinds[0] == tracker.KindUnassigned {
 				s.If.Assignees = nil
 				addTerm(s, phrasebook.Term{ID: phrasebook.Unassigned, Values: tracker.ParsePeople(named)})
@@ -95,15 +98,15 @@ func warnOfRemovals(w *warnings, s *trigger.Subscription) {
 }
 
 // warnOfFurtherAssignees warns of a condition that seems to name who was assigned. Only conditions on labels work so.
-func warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
 	namesPeople := slices.Contains(s.On.Kinds, tracker.KindAssigned) && len(s.If.Assignees) > 0
 	if !namesPeople || s.Timed() || exprtext.ReadsAny(s.When, "event.added") {
 		return
 	}
 	assigned := phrasebook.Term{ID: phrasebook.Assigned, Values: tracker.ParsePeople(s.If.Assignees)}
-	w.add("if.assignees", "tests all of the card's assignees, so the trigger fires again for each further one. "+
-		"To name who was assigned, add when: (%s)", assigned)
-	w.offer("Fire only when "+strings.Join(assigned.Values, " or ")+" is assigned", func(s *trigger.SubscriptionSpec) { addTerm(s, assigned) })
+	const plain = "tests all of the card's assignees, so the trigger fires again for each further one"
+	w.addFor(s, "if.assignees", plain, plain+". To name who was assigned, add when: (%s)", assigned)
+	w.offer("Fire only when "+anyOf(r.shown(s).People(assigned.Values))+" is assigned", func(s *trigger.SubscriptionSpec) { addTerm(s, assigned) })
 }
 
 func (r *Tenant) notifiesSlack(s *trigger.Subscription) bool {
@@ -119,9 +122,9 @@ func (r *Tenant) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
 	text, ok := s.Args["text"]
 	if !ok {
 		name := slices.Min(slices.Collect(maps.Keys(s.Args)))
-		w.add(match.FieldPath("args", name), "is not sent to Slack: the message is args.text")
+		w.addFor(s, match.FieldPath("args", name), "is not sent to Slack, which only gets the message", "is not sent to Slack: the message is args.text")
 	}
-	warnOfPlaceholder(w, "args.text", text)
+	warnOfPlaceholder(w, s, "args.text", text)
 }
 
 // warnOfRepetition warns of a schedule over cards whose result is the same for each card. Its board was probably
@@ -138,9 +141,10 @@ func (r *Tenant) warnOfRepetition(w *warnings, s *trigger.Subscription) {
 	const repeats = "a schedule with a board fires for each matching card, and would "
 	switch {
 	case s.Do != nil && s.Do.Create != nil:
-		w.add("on.board", repeats+"create the same card for each. For one card, name the board only in do.create.board")
+		w.addFor(s, "on.board", repeats+"create the same card for each", repeats+"create the same card for each. For one card, name the board only in do.create.board")
 	case r.notifiesSlack(s) && s.Args["text"] != "":
-		w.add("on.board", repeats+"send the same message for each. Add ${card.url} to the message, send a digest, or remove the board")
+		w.addFor(s, "on.board", repeats+"send the same message for each. Insert the card's link into the message, or send a digest",
+			repeats+"send the same message for each. Add ${card.url} to the message, send a digest, or remove the board")
 	}
 }
 

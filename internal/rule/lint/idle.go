@@ -36,14 +36,18 @@ func (r *Tenant) warnOfIdle(w *warnings, s *trigger.Subscription) {
 	if !s.Sweeps() && !s.EditsCard() {
 		return
 	}
-	const noWait = "An action is no activity, so the schedule does not wait after that label. To wait, use idle or for without a schedule"
+	noWait := "An action is no activity, so the schedule does not wait after that label. To wait, use idle or for without a schedule"
+	withIdle := "with idle"
+	if s.ByMember {
+		withIdle = "for cards without activity"
+		noWait = "An action is no activity, so the schedule does not wait after that label. To wait, use a trigger without a schedule"
+	}
 	for _, other := range r.others(s) {
-		name := other.Name()
 		if _, label := addsLabelOf(other, s); label != "" {
-			w.add("idle", "the trigger %s adds the required label %q. %s", name, label, noWait)
+			w.add("idle", "the trigger %s adds the required label %s. %s", r.mention(s, other), r.label(s, label), noWait)
 		}
 		if path, label := addsLabelOf(s, other); label != "" {
-			w.add(path+".add_labels", "the trigger %s has a schedule with idle, and requires the label %q. %s", name, label, noWait)
+			w.add(path+".add_labels", "the trigger %s has a schedule %s, and requires the label %s. %s", r.mention(s, other), withIdle, r.label(s, label), noWait)
 		}
 	}
 }

@@ -68,13 +68,14 @@ func builtInLike(kind tracker.Kind) tracker.Kind {
 // wait for people's comments. Both subscriptions get the warning, since either may be saved last.
 func (r *Tenant) warnOfActionComments(w *warnings, s *trigger.Subscription) {
 	const advice = `To react only to people, %s when: actor.kind == "human"`
+	const alsoOfTriggers = "a comment that another trigger writes also fires this trigger"
 	comments := false
 	for _, a := range s.Actions() {
 		comments = comments || a.Comment != ""
 	}
 	listens := takesAnyComment(s)
 	if actsOnAnyComment(s) && r.commentFiring(anyCommenter, s) != "" {
-		w.add("on.kinds", "%s also fires for the comments of other triggers' actions. "+advice, tracker.KindCommented, "add")
+		w.addFor(s, "on.kinds", alsoOfTriggers, "%s also fires for the comments of other triggers' actions. "+advice, tracker.KindCommented, "add")
 		w.offer("React only to people", onlyPeople)
 		listens = false
 	}
@@ -87,7 +88,7 @@ func (r *Tenant) warnOfActionComments(w *warnings, s *trigger.Subscription) {
 			continue
 		}
 		if listens && r.commentFiring(other, s) != "" {
-			w.add("on.kinds", "%s also fires for the comments of the trigger %s. "+advice, tracker.KindCommented, name, "add")
+			w.addFor(s, "on.kinds", alsoOfTriggers, "%s also fires for the comments of the trigger %s. "+advice, tracker.KindCommented, name, "add")
 			w.offer("React only to people", onlyPeople)
 			listens = false // one example is enough
 		}
@@ -95,7 +96,8 @@ func (r *Tenant) warnOfActionComments(w *warnings, s *trigger.Subscription) {
 			continue
 		}
 		if path := r.commentFiring(s, other); path != "" {
-			w.add(path+".comment", "also fires the trigger %s. "+advice, name, "give that trigger")
+			plain := "also fires the trigger " + r.mention(s, other) + ", which reacts to every comment"
+			w.addFor(s, path+".comment", plain, "also fires the trigger %s. "+advice, name, "give that trigger")
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // warnOfAddedLabels warns of card.labeled with a label in `if` that the card is evidently meant to have already. For
 // that kind, the label must be the added one.
-func warnOfAddedLabels(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfAddedLabels(w *warnings, s *trigger.Subscription) {
 	required := slices.Concat(s.If.LabelsAll, s.If.LabelsAny)
 	if s.Type() != ruletype.Event || len(required) == 0 || !slices.Contains(s.On.Kinds, tracker.KindLabeled) {
 		return
@@ -26,9 +26,10 @@ func warnOfAddedLabels(w *warnings, s *trigger.Subscription) {
 		field = "if.labels_any"
 	}
 	const meaning = "with card.labeled, the trigger fires only when %q itself is added. "
+	plain := "the trigger fires only when " + r.label(s, required[0]) + " itself is added"
 	switch {
 	case awaitsOtherLabel(s, required):
-		w.add(field, meaning+"To require that the card has it, remove this condition, and write when: (%s) && (%s)",
+		w.addFor(s, field, plain, meaning+"To require that the card has it, remove this condition, and write when: (%s) && (%s)",
 			required[0], hasLabels(&s.If, "card.labels"), strings.TrimSpace(s.When))
 		if len(s.Consume) == 0 { // only a label of `if` can be consumed
 			w.offer("Require that the card has it", func(s *trigger.SubscriptionSpec) {
@@ -39,7 +40,7 @@ func warnOfAddedLabels(w *warnings, s *trigger.Subscription) {
 		}
 	case exprtext.ReadsAny(s.When, "event.added"):
 	case slices.ContainsFunc(s.On.Kinds, oneOf(tracker.KindEdited, tracker.KindCommented, tracker.KindUnlabeled)):
-		w.add(field, meaning+"For any activity on a card that has it, write kinds: [%s]. To keep these kinds, replace this condition by when: (%s)",
+		w.addFor(s, field, plain+", and not for other labels of a card that has it", meaning+"For any activity on a card that has it, write kinds: [%s]. To keep these kinds, replace this condition by when: (%s)",
 			required[0], tracker.KindActivity, hasLabels(&s.If, "event.before.labels"))
 	}
 }
@@ -83,7 +84,8 @@ func warnOfLabelPatterns(w *warnings, s *trigger.Subscription) {
 	warn := func(field string, labels []string, negation string) {
 		for _, label := range labels {
 			if strings.Contains(label, "*") {
-				w.add(field, `"*" is no wildcard, so %q means only a label of that very name: remove it, and write when: (%s%s)`, label, negation, patternTest(label))
+				plain := `"*" is no wildcard, so ` + strconv.Quote(label) + " means only a label of that very name"
+				w.addFor(s, field, plain, "%s: remove it, and write when: (%s%s)", plain, negation, patternTest(label))
 				if isAlternative := field == "if.labels_any" && len(labels) > 1; !isAlternative && !tracker.ContainsFold(s.Consume, label) {
 					offerPrefix(w, label, negation != "")
 				}

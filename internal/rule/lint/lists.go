@@ -23,10 +23,10 @@ func warnOfWildcards(w *warnings, s *trigger.Subscription) {
 			switch {
 			case list == "" || !starred:
 			case prefix == "":
-				w.add(path+"."+field, `"*" is no wildcard: for all that the card has, write "${%s}"`, list)
+				w.addFor(s, path+"."+field, `"*" is no wildcard`, `"*" is no wildcard: for all that the card has, write "${%s}"`, list)
 				w.offer("Use all that the card has", setText(path+"."+field, "${"+list+"}"))
 			case name == "remove_labels":
-				w.add(path+"."+field, `"*" is no wildcard: for all labels that begin so, write ${card.labels.filter(l, l.startsWith(%q))}`, prefix)
+				w.addFor(s, path+"."+field, `"*" is no wildcard`, `"*" is no wildcard: for all labels that begin so, write ${card.labels.filter(l, l.startsWith(%q))}`, prefix)
 				w.offer("Remove the labels that start with “"+prefix+"”", setText(path+"."+field, "${card.labels.filter(l, l.startsWith("+exprsource.Quote(prefix)+"))}"))
 			}
 		}

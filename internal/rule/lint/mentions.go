@@ -18,7 +18,8 @@ func warnOfJoinedMentions(w *warnings, s *trigger.Subscription) {
 			if isListEntry || !joinedMention.MatchString(*text) {
 				continue
 			}
-			w.add(path+"."+field, "an @ before a join mentions only the first assignee. To mention each assignee, write @${card.assignees}")
+			w.addFor(s, path+"."+field, "mentions only the first assignee",
+				"an @ before a join mentions only the first assignee. To mention each assignee, write @${card.assignees}")
 			w.offer("Mention each assignee", setText(path+"."+field, joinedMention.ReplaceAllString(*text, "@$${$1}")))
 		}
 	}

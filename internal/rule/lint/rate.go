@@ -24,6 +24,9 @@ func (r *Tenant) RateWarnings(bot *trigger.Bot) []match.Warning {
 	if len(guarded) == 0 {
 		return nil
 	}
+	if bot.OfMembers() {
+		return []match.Warning{{Field: "rate", Message: "a trigger that fires very often is still paused automatically"}}
+	}
 	message := fmt.Sprintf("a burst of events still pauses these triggers: %s. To let their launches wait for the rate instead, set max_per_minute: 0 on each",
 		strings.Join(guarded, ", "))
 	return []match.Warning{{Field: "rate", Message: message}}

@@ -18,8 +18,10 @@ func (r *Tenant) warnOfRivals(w *warnings, s *trigger.Subscription) {
 			continue
 		}
 		if i := slices.IndexFunc(s.Consume, tracker.InFold(other.Consume)); i >= 0 {
-			w.add("consume", "the trigger %s also consumes the label %q, at the same rank, so only one of them fires. "+
-				"To fire both, remove consume. To choose one, give it a lower rank", name, s.Consume[i])
+			label := r.label(s, s.Consume[i])
+			plain := "the trigger " + r.mention(s, other) + " also removes the label " + label + ", so only one of them fires"
+			w.addFor(s, "consume", plain, "the trigger %s also consumes the label %s, at the same rank, so only one of them fires. "+
+				"To fire both, remove consume. To choose one, give it a lower rank", name, label)
 		}
 	}
 }

@@ -29,6 +29,8 @@ type Tenant struct {
 	Planner *editplan.Planner
 	// Lists has the people and labels of declared boards. It is optional.
 	Lists *listed.Lists
+	// Names has the display names of declared boards. Without it, warnings have ids.
+	Names tracker.NameSource
 	// MayHaveKeyedCards reports whether a board has an application's cards, or no cards yet. It is optional.
 	MayHaveKeyedCards func(boardID string) bool
 }

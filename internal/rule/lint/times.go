@@ -34,7 +34,7 @@ func warnOfTimes(w *warnings, s *trigger.Subscription) {
 	if rest, everyMinute := strings.CutPrefix(s.On.Schedule, "* "); everyMinute {
 		hours, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
 		if hours != "*" && !strings.Contains(hours, "-") {
-			w.add("on.schedule", "fires every minute of those hours, because its first field is *. To fire once, write 0 %s", rest)
+			w.addFor(s, "on.schedule", "fires every minute of those hours", "fires every minute of those hours, because its first field is *. To fire once, write 0 %s", rest)
 			w.offer("Fire once in those hours", func(s *trigger.SubscriptionSpec) { s.On.Schedule = "0 " + rest })
 		}
 	}
@@ -49,12 +49,13 @@ func warnOfUTC(w *warnings, s *trigger.Subscription) {
 	for field, source := range s.Expressions() {
 		tokens := exprtext.Scan(source)
 		if slices.ContainsFunc(tokens.Calls("date"), func(args []exprtext.Tokens) bool { return len(args) == 2 }) {
-			w.add(field, "date uses UTC, and not on.zone, so it can give another day. Add the zone, as in %s", exprtext.Today(s.On.Zone))
+			w.addFor(s, field, "has a date in UTC, which can be another day than in "+s.On.Zone,
+				"date uses UTC, and not on.zone, so it can give another day. Add the zone, as in %s", exprtext.Today(s.On.Zone))
 			w.offer("Use the date in "+s.On.Zone, setExpression(source, withZone(source, s.On.Zone)))
 		}
 		for _, use := range tokens.Reads().Uses {
 			if slices.Contains(calendarMethods, use.Call) && len(use.Arguments) == 0 {
-				w.add(field, "%s uses UTC, and not on.zone. Add the zone: %s.%[1]s(%[3]q)", use.Call, use.Path, s.On.Zone)
+				w.addFor(s, field, "has a time in UTC, and not in "+s.On.Zone, "%s uses UTC, and not on.zone. Add the zone: %s.%[1]s(%[3]q)", use.Call, use.Path, s.On.Zone)
 			}
 		}
 	}

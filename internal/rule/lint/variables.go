@@ -43,12 +43,13 @@ type emptyVariable struct {
 func (r *Tenant) warnOfVariables(w *warnings, s *trigger.Subscription) {
 	for _, v := range slices.Concat(emptyForKinds(s), r.emptyForBoard(s)) {
 		if uses := variableUses(s, v.name); len(uses) > 0 && !slices.ContainsFunc(uses, variableUse.tested) {
-			w.add(uses[0].field, "reads %s, which is empty %s", v.name, v.why)
+			w.addFor(s, uses[0].field, "has a value that is always empty for this trigger", "reads %s, which is empty %s", v.name, v.why)
 		}
 	}
 	r.warnOfPlanning(w, s)
 	if due := exprtext.UsesOf(s.When, "card.due"); slices.ContainsFunc(due, hasUpperBound) && !slices.ContainsFunc(due, excludesEmpty) {
-		w.add("when", "also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
+		w.addFor(s, "when", "also holds for cards without a due date",
+			"also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
 		w.offer("Require a due date", func(s *trigger.SubscriptionSpec) { s.When = exprsource.And("has(card.due)", s.When) })
 	}
 }

@@ -41,7 +41,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	w := warnings{list: r.VanishedLabels(s)}
 	unwanted := tracker.InFold(s.If.LabelsNone)
 	if i := slices.IndexFunc(s.If.LabelsAll, unwanted); i >= 0 {
-		w.add("if.labels_none", "never holds: if.labels_all requires the label %q", s.If.LabelsAll[i])
+		w.add("if.labels_none", "never holds: if.labels_all requires the label %s", r.label(s, s.If.LabelsAll[i]))
 	}
 	if len(s.If.LabelsAny) > 0 && !slices.ContainsFunc(s.If.LabelsAny, func(l string) bool { return !unwanted(l) }) {
 		w.add("if.labels_none", "never holds: it excludes every label of if.labels_any")
@@ -72,7 +72,7 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	warnOfKinds(&w, s)
 	warnOfWildcards(&w, s)
 	warnOfLabelPatterns(&w, s)
-	warnOfAddedLabels(&w, s)
+	r.warnOfAddedLabels(&w, s)
 	warnOfTimes(&w, s)
 	warnOfDues(&w, s)
 	r.warnOfLabelTexts(&w, s)
@@ -80,8 +80,8 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfTexts(&w, s)
 	warnOfJoinedMentions(&w, s)
 	warnOfPlaceholders(&w, s)
-	warnOfRemovals(&w, s)
-	warnOfFurtherAssignees(&w, s)
+	r.warnOfRemovals(&w, s)
+	r.warnOfFurtherAssignees(&w, s)
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
 	r.warnOfOfferedLoop(&w, s)
@@ -186,7 +186,8 @@ func (r *Tenant) warnOfWhen(w *warnings, s *trigger.Subscription) {
 			}
 		}
 		if why != "" {
-			w.add("when", "%s never matches %q: %s", l.Field, tracker.Clip(l.Value, tracker.LabelMaxBytes), why)
+			w.addFor(s, "when", "tests for something that can never be true in this trigger",
+				"%s never matches %q: %s", l.Field, tracker.Clip(l.Value, tracker.LabelMaxBytes), why)
 		}
 	}
 }

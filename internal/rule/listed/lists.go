@@ -18,6 +18,7 @@ import (
 type Lists struct {
 	boards map[string]*tracker.Board
 	read   func(Kind, *tracker.Board) (*declared.List, error)
+	names  func() tracker.NameSource
 
 	mu      sync.Mutex
 	matches map[query]Match
@@ -47,7 +48,22 @@ func New(ctx context.Context, store trigger.Tables, boards map[string]*tracker.B
 	read := func(kind Kind, board *tracker.Board) (*declared.List, error) {
 		return declared.Read(ctx, store, board, kind.list())
 	}
-	return &Lists{boards: boards, read: read, matches: make(map[query]Match)}
+	names := func() tracker.NameSource {
+		byID := make(map[string]*tracker.Board, len(boards))
+		for _, board := range boards {
+			byID[board.ID] = board
+		}
+		return declared.NamesOf(ctx, store, "", byID)
+	}
+	return &Lists{boards: boards, read: read, names: names, matches: make(map[query]Match)}
+}
+
+// DisplayNames returns a new source of the boards' display names; nil for a nil Lists.
+func (l *Lists) DisplayNames() tracker.NameSource {
+	if l == nil || l.names == nil {
+		return nil
+	}
+	return l.names()
 }
 
 // Err returns the first error of a read. After one, results are incomplete.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -32,6 +33,9 @@ func (l *Lists) Explain(boardID string, name Name, m Match) string {
 	where := "this board"
 	if boardID == "" {
 		where = "any board"
+	}
+	if display.IsOpaque(name.Text) { // nobody types such an id, and no name is near it
+		return fmt.Sprintf("this %s is not on %s, and may have been deleted: choose another one", name.Kind, where)
 	}
 	why := fmt.Sprintf("%q is not a %s on %s", name.Text, name.Kind, where)
 	if nearest := l.nearest(boardID, name); len(nearest) > 0 {

@@ -90,6 +90,14 @@ func (n Names) Mention(id string) string {
 	return n.Trigger(id)
 }
 
+// TheTrigger is Mention with its noun: "the trigger “Triage”".
+func (n Names) TheTrigger(id string) string {
+	if n.forMembers && n.find(id) == nil {
+		return DeletedTrigger
+	}
+	return "the trigger " + n.Mention(id)
+}
+
 // MentionOf is Mention for a trigger that the caller has.
 func (n Names) MentionOf(s *trigger.Subscription) string {
 	if n.forMembers {
@@ -104,6 +112,14 @@ func (n Names) Bot(id string) string {
 		return tracker.NameOf(id)
 	}
 	return words.ReceiverOf(n.config.Bot(id)).Name
+}
+
+// Sends says what a trigger does with a bot: "notify Slack", or for operators "launch coder".
+func (n Names) Sends(botID string) string {
+	if !n.forMembers {
+		return "launch " + tracker.NameOf(botID)
+	}
+	return words.ReceiverOf(n.config.Bot(botID)).Does()
 }
 
 // BotMention is Bot within a sentence. For members, it has a noun: "the webhook “zapier”".

@@ -18,8 +18,11 @@ func WithTriggers(ctx context.Context, names *declared.Names, tables Tables, ten
 	return &Source{names, InStore(ctx, tables, tenantID)}
 }
 
-// TriggerName returns what members call a trigger.
-func (s *Source) TriggerName(id string) string { return New(s.stored, s.Names, true).Trigger(id) }
+// ForMembers returns what members call triggers and bots.
+func (s *Source) ForMembers() Names { return New(s.stored, s.Names, true) }
+
+// TriggerName returns what members call a trigger. Package match looks for this method.
+func (s *Source) TriggerName(id string) string { return s.ForMembers().Trigger(id) }
 
 // Err returns the errors of the reads.
 func (s *Source) Err() error { return errors.Join(s.Names.Err(), s.stored.Err()) }

@@ -33,6 +33,9 @@ func Complete(ctx context.Context, body *trigger.LaunchBody, from Sources) error
 		}
 	}
 	addNames(body, from.Card, names)
+	if from.Trigger.ByMember && !names.Declared() {
+		addActorsName(body, names.Other(""))
+	}
 	return addTitles(ctx, event, from)
 }
 
@@ -60,6 +63,14 @@ func addNames(body *trigger.LaunchBody, card *tracker.Card, names display.Names)
 	}
 	if event.FromBoardID() != "" {
 		event.DisplayNames.FromBoard = left.Board()
+	}
+}
+
+// addActorsName adds the name of a person who has acted outside the declared boards, if one of those knows that person.
+func addActorsName(body *trigger.LaunchBody, anywhere display.Names) {
+	if actor := anywhere.Actor(body.Event.Actor); actor != body.Event.Actor {
+		body.Event.DisplayNames = namesOf(body)
+		body.Event.DisplayNames.Actor = actor.Name
 	}
 }
 

@@ -18,10 +18,14 @@ func (a *API) addressWarnings(ctx context.Context, bot *trigger.Bot) []match.War
 	if a.CheckAddress == nil || !mayEditBot(ctx, bot) {
 		return nil
 	}
-	if err := a.CheckAddress(ctx, &bot.BotSpec); err != nil {
+	switch err := a.CheckAddress(ctx, &bot.BotSpec); {
+	case err == nil:
+		return nil
+	case bot.OfMembers():
+		return []match.Warning{{Field: "url", Message: err.Error()}}
+	default:
 		return []match.Warning{{Field: "url", Message: "this server may not call the bot, because " + err.Error()}}
 	}
-	return nil
 }
 
 func (a *API) warnOfAddress(ctx context.Context, bot *trigger.Bot, body *Bot) {

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,13 +67,16 @@ func (a *API) botDelete(ctx context.Context, bot *trigger.Bot) ([]Dangling, erro
 			users = append(users, s.Name())
 		}
 	}
+	if len(users) > 0 && isMember(ctx) {
+		return nil, huma.Error409Conflict("it is still used by " + wording.Plural(len(users), "trigger") + ": change or delete those first")
+	}
 	if len(users) > 0 {
 		return nil, huma.Error409Conflict("the bot can't be deleted, because these triggers launch the bot: " + strings.Join(users, ", ") + "; delete them or give them another bot first")
 	}
 	if err := a.Store.Bots().Delete(ctx, bot.TenantID, bot.ID, bot.Revision); err != nil {
 		return nil, err
 	}
-	a.discardAbandoned(ctx, bot.TenantID, "the trigger and the bot were deleted", func(ctx context.Context) repair.Abandoned {
+	a.discardAbandoned(ctx, bot.TenantID, "the trigger and its receiver were deleted", func(ctx context.Context) repair.Abandoned {
 		return repair.AbandonedWithBot(ctx, a.Store, bot)
 	})
 	// Under a pause the bot's remaining rows would never end.

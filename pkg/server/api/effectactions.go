@@ -2,9 +2,13 @@ package api
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -114,6 +118,17 @@ func (b *ResolveBody) decision() (trigger.Decision, error) {
 	return d, nil
 }
 
+// refusalFor returns the error of a decision. A member who decides too late reads what has become of the row.
+func refusalFor(d *trigger.Decision, row *trigger.Effect, err error) error {
+	refused, ok := errors.AsType[*trigger.RefusedError](err)
+	if !ok || !d.ByMember || slices.Contains(wording.Offered[row.State], d.Action) {
+		return err
+	}
+	plain := *refused
+	plain.Why = "that is not possible now. " + wording.Of(new(member.Row(row))).Sentences()
+	return &plain
+}
+
 func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (*one[EffectDetail], error) {
 	id, err := a.effectID(ctx, in)
 	if err != nil {
@@ -127,7 +142,7 @@ func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (
 	}
 	row, err := a.Dead.Decide(ctx, d)
 	if err != nil {
-		return nil, a.fail(inBody(err))
+		return nil, a.fail(inBody(refusalFor(&d, before, err)))
 	}
 	noteChange(ctx, "effect", row.ID, newEffect(before), newEffect(row))
 	out := newEffectDetail(visibleRow(ctx, row))

@@ -11,6 +11,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/plan"
+	"github.com/triggerd/triggerd/internal/rule/naming"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -52,6 +54,9 @@ func (a *API) registerPlan(api *routeTable) {
 
 func (a *API) plan(ctx context.Context, in *planInput, saved *engine.Matchers) (*plan.Plan, error) {
 	p := plan.Params{Store: a.Store, TenantID: in.Tenant, Days: in.Body.Days, Matchers: saved, Time: planStep}
+	if a.isMemberView() {
+		p.Called = naming.WithTriggers(ctx, declared.NewNames(ctx, a.Store.Boards(), a.Store, in.Tenant), a.Store, in.Tenant).ForMembers()
+	}
 	_, err := a.Store.Tenants().Get(ctx, "", in.Tenant)
 	if err != nil {
 		return nil, err

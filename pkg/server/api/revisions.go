@@ -11,6 +11,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,7 +80,8 @@ func (a *API) whoChanged(ctx context.Context, key trigger.Key, refusal error) er
 	}
 	for i := range entries {
 		if slices.ContainsFunc(entries[i].Changes, func(c trigger.Change) bool { return c.ID == key.ID }) {
-			return huma.NewError(http.StatusPreconditionFailed, entries[i].TokenName+" has changed it since you read it: read it again and retry")
+			who := wording.WhoOn(entries[i].TokenName, display.On(declared.NewNames(ctx, a.Store.Boards(), a.Store, key.TenantID), ""))
+			return huma.NewError(http.StatusPreconditionFailed, who+" has changed it since you read it: read it again and retry")
 		}
 	}
 	return refusal

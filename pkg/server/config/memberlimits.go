@@ -49,6 +49,7 @@ func (k *Kind[T]) Full(refs *References, all []T, v *T) string {
 	limit := refs.MemberLimits.Triggers
 	if _, isBot := any(v).(*trigger.Bot); isBot {
 		limit = refs.MemberLimits.Bots
+		noun = "webhook"
 	}
 	most, limited := limit.Count()
 	switch {

@@ -46,6 +46,7 @@ func (r *References) tenant() *lint.Tenant {
 		HookState: r.hookState,
 		Chains:    cmp.Or(r.chains, new(chain.Finder)),
 		Lists:     r.lists,
+		Names:     r.lists.DisplayNames(),
 
 		MayHaveKeyedCards: r.mayHaveKeyedCards,
 	}

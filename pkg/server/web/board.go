@@ -139,7 +139,10 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	}
 	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{Columns: columns}}}
 	b.words.Boards[0].Name = b.Name
-	b.words.Unprefix = c.unprefixed // a board shows no sentence of the API
+	b.words.Called = c.called()
+	if b.words.ByMember = c.isMember(); b.words.ByMember {
+		b.words.Bots, _ = c.bots() // the board has to open without them
+	}
 	b.readNames(c)
 	var spent []string
 	for i := range b.Triggers {
@@ -270,7 +273,7 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 // titled returns a copy of a row for display, with its trigger's title.
 func (b *boardPage) titled(e *api.Effect) *api.Effect {
 	shown := *e
-	shown.Bot = b.words.Unprefixed(e.Bot)
+	shown.Bot = b.words.Called.Bot(e.Bot)
 	if i := slices.IndexFunc(b.Triggers, func(t api.BoardTrigger) bool { return t.Name == e.Subscription }); i >= 0 {
 		shown.Subscription = b.titleOf(&b.Triggers[i])
 	}

@@ -96,13 +96,16 @@ func (b *boardPage) Line(column *api.BoardColumn) string {
 
 // titleOf returns what the board calls a trigger.
 func (b *boardPage) titleOf(t *api.BoardTrigger) string {
-	return cmp.Or(t.Title, b.words.Unprefixed(t.Name))
+	if b.words.Called.ForMembers() {
+		return b.words.Called.Trigger(t.Name)
+	}
+	return cmp.Or(t.Title, t.Name)
 }
 
 // caption says in few words what a trigger starts: "ship-it starts implementer". It is nil if only the name fits.
 func (b *boardPage) caption(t *api.BoardTrigger) phrase {
 	if t.OnHold {
-		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(b.words.Unprefixed(t.BotID), b.titleOf(t)), " is paused", template.HTML(`</span>`)}
+		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(b.words.Called.Bot(t.BotID), b.titleOf(t)), " is paused", template.HTML(`</span>`)}
 	}
 	return styled(b.words.Rule(&t.SubscriptionSpec).Caption(b.titleOf(t)))
 }

@@ -92,12 +92,25 @@ func (c *call) withNewBot(words *editor.Vocabulary, use *editor.BotUse, address 
 	}
 	words.Bots = append(words.Bots, made)
 	c.known.addBots(made)
-	next, err := save(made.Name)
+	var next string
+	if err = c.checkReachable(&made); err == nil {
+		next, err = save(made.Name)
+	}
 	if err != nil {
 		// The API keeps the bot if a trigger was saved after all.
 		_, _ = c.api.Do(context.WithoutCancel(c.Context()), client.Request{Method: http.MethodDelete, Path: c.path("bots", made.Name)}, nil)
 	}
 	return next, err
+}
+
+// checkReachable rejects a member's address of which the API has warned. Unlike an operator, a member can't allow it later.
+func (c *call) checkReachable(bot *api.Bot) error {
+	for _, warning := range bot.Warnings {
+		if warning.Field == "url" && c.isMember() {
+			return addressFault(wording.Sentence(warning.Message))
+		}
+	}
+	return nil
 }
 
 // testAddress sends a test launch to the form's address if the visitor has asked for that, and says what came of it.

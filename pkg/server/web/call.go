@@ -245,7 +245,7 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	case refused == nil || refused.Status == http.StatusUnauthorized || refused.Status >= 500:
 		p.fail(c, err)
 	case fromScript:
-		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: c.unprefixedIn(refusal(refused)), Bad: true}, Fields: refusedForm(c, refused).Errors})
+		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
 	case show != nil:
 		c.form = refusedForm(c, refused)
 		p.show(c, show)
@@ -325,13 +325,13 @@ func refusedForm(c *call, err *client.Error) Form {
 	for _, field := range err.Fields {
 		name := strings.TrimPrefix(field.Field, "body.")
 		input, _, _ := strings.Cut(name, "[") // one input has all entries of a list
-		f.Errors[input] = cmp.Or(f.Errors[input], c.unprefixedIn(editor.FormWords(name, field.Message)))
+		f.Errors[input] = cmp.Or(f.Errors[input], editor.FormWords(name, field.Message))
 		if !c.PostForm.Has(input) {
 			others.Fields = append(others.Fields, field)
 		}
 	}
 	if len(others.Fields) > 0 || len(err.Fields) == 0 {
-		f.Problem = c.unprefixedIn(refusal(&others))
+		f.Problem = refusal(&others)
 	}
 	return f
 }
@@ -370,7 +370,7 @@ type said struct {
 }
 
 // say tells the visitor what a change did, on the next page.
-func (c *call) say(text string) { c.said = said{Text: c.unprefixedIn(text)} }
+func (c *call) say(text string) { c.said = said{Text: text} }
 
 const saidCookie = "said"
 

@@ -205,7 +205,11 @@ func (d *cardPage) readBoard(c *call) (err error) {
 	if c.canEdit() {
 		d.Under.Tracker = c.trackerOf(d.Board).Title
 		d.People = c.knownPeople(d.Board)
-		d.Known, err = c.labels()
+		onBoards := url.Values{}
+		if c.isMember() { // the labels of an application's other boards would show as ids
+			onBoards.Set("board", d.Board)
+		}
+		d.Known, err = c.labelsOf(onBoards)
 		c.names().Expect(d.Board, d.People.Names(), d.Known)
 	}
 	return err

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/apinames"
-	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -114,7 +113,7 @@ func (c *call) previewForMember(p *ops.Preview) {
 			f.Title = c.called().Mention(f.Subscription)
 			f.Wait = "" // Short is plain already
 			if f.Does == "" {
-				f.Does = words.ReceiverOf(calledConfig{c}.Bot(f.Bot)).Does()
+				f.Does = c.called().Sends(f.Bot)
 			}
 		}
 	}
@@ -138,10 +137,13 @@ func (v *view) Who(by string) string { return v.call.who(by) }
 
 // MyName returns what the header calls the visitor. A member's token may have the application's id of that person.
 func (v *view) MyName() string {
-	if !v.Member || v.Tenant == "" {
+	switch {
+	case !v.Member:
 		return v.Me.Name
+	case v.Tenant == v.Me.Tenant:
+		return v.call.who("token:" + v.Me.Name)
 	}
-	return v.call.who("token:" + v.Me.Name)
+	return wording.WhoOn(v.Me.Name, apinames.New(v.call.Context(), v.call.api, v.Me.Tenant).On(""))
 }
 
 // BoardOptions returns the entries of a menu of boards.

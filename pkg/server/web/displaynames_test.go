@@ -55,6 +55,9 @@ func newHexSite(t *testing.T) *hexSite {
 		if tracker.NameOf(r.BotID) == "m-broken" {
 			return trigger.Launched{}, &trigger.LaunchError{Message: "not found", Status: http.StatusNotFound, Permanent: true, Definite: true}
 		}
+		if tracker.NameOf(r.BotID) == "m-unclear" {
+			return trigger.Launched{}, &trigger.LaunchError{Message: "customer.example returned 500", Status: http.StatusInternalServerError}
+		}
 		if tracker.NameOf(r.BotID) == "m-down" {
 			return trigger.Launched{}, &trigger.LaunchError{Message: "connection refused", Definite: true}
 		}

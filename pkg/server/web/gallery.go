@@ -347,7 +347,7 @@ func (d *templatePage) check(c *call) error {
 		} else if err != nil {
 			return err
 		}
-		d.Warnings = slices.Compact(append(d.Warnings, d.words.WarningWords(d.Board, dry.Warnings)...))
+		d.Warnings = slices.Compact(append(d.Warnings, editor.WarningWords(dry.Warnings)...))
 		starters = append(starters, d.words.StartedBy(d.Triggers[i].Name, &d.Triggers[i].SubscriptionSpec)...)
 	}
 	slices.Sort(starters)

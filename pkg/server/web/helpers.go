@@ -30,7 +30,7 @@ var funcs = template.FuncMap{
 	"at": at, "since": since, "took": wording.Span, "state": stateOf,
 	"dict": dict, "list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b },
 	"count": wording.Plural, "action": func(a trigger.Action) string { return wording.Actions[a].Label }, "field": field, "join": strings.Join,
-	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": leftOut, "verdict": verdict,
+	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": leftOut, "memberleftout": memberLeftOut, "verdict": verdict,
 	"waits": waitWords, "timer": func(e api.Effect) bool { return isTimer(&e) }, "actor": func(e api.Effect) string { return runOf(&e) },
 	"manual": manual.Address, "fieldsection": editor.FieldSection, "troublesection": troubleSection, "connectionheading": connectionHeading,
 }

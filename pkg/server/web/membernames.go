@@ -1,11 +1,8 @@
 package web
 
 import (
-	"strings"
-
 	"github.com/triggerd/triggerd/internal/rule/naming"
 	"github.com/triggerd/triggerd/internal/service/member"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -88,43 +85,10 @@ func (x calledConfig) HasOneBoard() bool {
 	return *x.c.known.boards == 1
 }
 
-// unprefixed returns what the visitor calls the bot, or else the trigger, with a name.
-func (c *call) unprefixed(name string) string {
-	switch config := (calledConfig{c}); {
-	case !c.isMember():
-		return name
-	case config.Bot(name) != nil:
-		return c.called().Bot(name)
-	case config.Trigger(name) != nil:
-		return c.called().Trigger(name)
+// ActorOf names what acts in a launch or an action.
+func (v *view) ActorOf(e *api.Effect) string {
+	if v.Member && e.Subscription != "" {
+		return v.Called().Trigger(e.Subscription)
 	}
-	return member.ShownName(name)
+	return runOf(e)
 }
-
-var nameInText = lazyregexp.MustCompile(`[\w-]+`)
-
-// unprefixedIn drops the prefix of members' triggers and bots in a sentence of the API.
-func (c *call) unprefixedIn(text string) string {
-	if !c.isMember() {
-		return text
-	}
-	config := calledConfig{c}
-	return nameInText.ReplaceAllStringFunc(text, func(word string) string {
-		if !strings.HasPrefix(word, member.NamePrefix) {
-			return word
-		}
-		if bot := config.Bot(word); bot != nil && bot.OfMembers() {
-			return member.ShownName(word)
-		}
-		if s := config.Trigger(word); s != nil && s.ByMember {
-			return member.ShownName(word)
-		}
-		return word
-	})
-}
-
-// Unprefixed returns the name of a trigger or a bot as the visitor reads it.
-func (v *view) Unprefixed(name string) string { return v.call.unprefixed(name) }
-
-// UnprefixedIn does the same for the names in a sentence of the API.
-func (v *view) UnprefixedIn(text string) string { return v.call.unprefixedIn(text) }

@@ -99,8 +99,15 @@ func (c *call) waitWords(code, text string) template.HTML {
 	return waitWords(code, text)
 }
 
-// Waits says what a launch waits for. text is the API's for the wait's code.
-func (v *view) Waits(code, text string) template.HTML { return v.call.waitWords(code, text) }
+// memberLeftOut is leftOut for a member.
+func memberLeftOut(l *trigger.BulkLeftOut) string {
+	row := trigger.Effect{State: trigger.StateHeld, Reason: l.Reason, ForMember: true}
+	if l.Outcome != "" {
+		row.State = trigger.StateDone
+		row.Outcome = l.Outcome
+	}
+	return cmp.Or(l.Why, wording.Of(&row).Text)
+}
 
 // leftOut says why a bulk decision skips a launch.
 func leftOut(l *trigger.BulkLeftOut) string {

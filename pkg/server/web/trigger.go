@@ -241,9 +241,13 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 }
 
 // labels returns the labels in use, the most used first.
-func (c *call) labels() ([]string, error) {
+func (c *call) labels() ([]string, error) { return c.labelsOf(url.Values{}) }
+
+// labelsOf is labels for the cards that a query selects.
+func (c *call) labelsOf(query url.Values) ([]string, error) {
+	query.Set("limit", "100")
 	var cards api.Page[api.ListedCard]
-	if _, err := c.api.Get(c.Context(), c.path("cards"), url.Values{"limit": {"100"}}, &cards); err != nil {
+	if _, err := c.api.Get(c.Context(), c.path("cards"), query, &cards); err != nil {
 		return nil, err
 	}
 	n := make(map[string]int)

@@ -136,16 +136,16 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	w.Difference = dry.Difference
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
-		w.IfSaved = c.unprefixedIn(asSentences(dry.IfSaved))
-		w.IfDeleted = c.unprefixedIn(asSentences(dry.IfDeleted))
+		w.IfSaved = asSentences(dry.IfSaved)
+		w.IfDeleted = asSentences(dry.IfDeleted)
 	}
 	onPushes := slices.Contains(s.On.Kinds, tracker.KindPushed) // the log may lack those, and the forecast says so
 	switch {
 	case !s.Sweeps() && !s.Timed() && !onPushes:
 		w.CanFire = d.Mentions(dry.CanFire)
-		w.Forecast = d.ForVisitor(dry.Incomplete)
+		w.Forecast = dry.Incomplete
 	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
-		w.Forecast = d.ForVisitor(dry.Forecast)
+		w.Forecast = dry.Forecast
 	}
 	w.addMonth(dry.Month)
 	if s.Alerts() {
@@ -199,6 +199,8 @@ func (d *triggerPage) missedBy(unmet *match.Condition) string {
 	switch {
 	case unmet.Name == "on.kinds":
 		return "Something else happened to it"
+	case unmet.Name == "actor" && d.ByMember:
+		return "No person did this"
 	case unmet.Name == "when" && words.Expression(d.Spec.When) != "":
 		return "The trigger fires only if " + d.Rule(&d.Spec).Needed(unmet)
 	}

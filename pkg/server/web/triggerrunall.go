@@ -89,9 +89,6 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	for i, line := range cards.Forecast {
-		cards.Forecast[i] = c.unprefixedIn(line)
-	}
 	d.All = c.wantsAll()
 	d.listMatching(c, &cards)
 	return &page{Template: "run-all", Title: "Run " + d.Name, Tab: "triggers", Main: "page narrow", Data: d}, nil

@@ -40,7 +40,7 @@ func (c *call) vocabulary() (*editor.Vocabulary, error) {
 		return nil, err
 	}
 	bots, err := c.bots()
-	return &editor.Vocabulary{Boards: boards, Bots: bots, Names: c.names(), ByMember: c.isMember(), Called: c.called(), Unprefix: c.unprefixedIn}, err
+	return &editor.Vocabulary{Boards: boards, Bots: bots, Names: c.names(), ByMember: c.isMember(), Called: c.called()}, err
 }
 
 // triggerRow is a trigger in the list.

@@ -123,6 +123,7 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 		request.Query = url.Values{"continue": {d.Next}}
 	}
 	d.Tenant = c.Tenant
+	d.ForMember = c.isMember()
 	d.triggers = c.titles()
 	out := &page{Template: "undo", Title: "Undo " + d.TitleOf(d.Name), Tab: "triggers", Main: "page narrow", Scripts: []string{"undo.js"}, Data: d}
 	var step undo.Summary
@@ -140,6 +141,14 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 		return nil, err
 	}
 	return out, nil
+}
+
+// MentionOf returns what a sentence calls a trigger.
+func (d *undoPage) MentionOf(name string) string {
+	if d.ForMember {
+		return d.triggers.call.called().Mention(name)
+	}
+	return d.TitleOf(name)
 }
 
 // undoPost responds with the next page itself, because that carries the progress.

@@ -267,11 +267,7 @@ func actsByTime(s *trigger.SubscriptionSpec) bool { return s.Timed() || (s.Sweep
 
 // PlanNotes returns a plan's notes with the names that the visitor knows.
 func (v *view) PlanNotes(p *plan.Plan) []string {
-	notes := p.NotesNaming(v.call.cardName)
-	for i, note := range notes {
-		notes[i] = v.call.unprefixedIn(note)
-	}
-	return notes
+	return p.NotesNaming(v.Called(), v.call.cardName)
 }
 
 // TriggerTitle returns what pages call a trigger.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/rule/naming"
+	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -56,9 +59,10 @@ func (c *Health) IncidentsUntil(ctx context.Context, tenantID string, open []tri
 		return nil, time.Time{}, err
 	}
 	sortTroubles(h.out.Troubles)
+	names := naming.WithTriggers(ctx, declared.NewNames(ctx, h.Store.Boards(), h.Store, tenantID), h.Store, tenantID)
 	var list []Incident
 	for _, t := range h.identify(open) {
-		next := h.incidentOfFolded(t.id, &t.FoldedTrouble)
+		next := h.incidentOfFolded(t.id, &t.FoldedTrouble, names.ForMembers())
 		if n := slices.IndexFunc(list, func(o Incident) bool { return o.ID == t.id }); n >= 0 {
 			list[n].merge(&next)
 		} else {
@@ -66,7 +70,7 @@ func (c *Health) IncidentsUntil(ctx context.Context, tenantID string, open []tri
 		}
 	}
 	list, err := h.addHidden(ctx, tenantID, list, open)
-	if err != nil {
+	if err = errors.Join(err, names.Err()); err != nil {
 		return nil, time.Time{}, err
 	}
 	return h.withoutFixed(list), h.steadyUntil(), nil
@@ -194,7 +198,7 @@ func (t *Trouble) failureID() string {
 func (t *Trouble) textID() string { return t.hash(t.CauseID) }
 
 // incidentOfFolded is incidentOf for folded failures. It quotes the latest of them.
-func (h *health) incidentOfFolded(id string, folded *FoldedTrouble) Incident {
+func (h *health) incidentOfFolded(id string, folded *FoldedTrouble, called naming.Names) Incident {
 	t := folded.Trouble
 	for _, causeID := range folded.CauseIDs {
 		if h.evidence.failures[causeID].At.After(h.evidence.failures[t.CauseID].At) {
@@ -203,9 +207,9 @@ func (h *health) incidentOfFolded(id string, folded *FoldedTrouble) Incident {
 	}
 	in := h.incidentOf(id, &t)
 	if message := h.evidence.failures[t.CauseID].MemberMessage; message != "" {
-		in.Summary = t.membersTrigger() + " has failed: " + message
+		in.Summary = called.TheTrigger(t.Subscription) + " has failed: " + message
 	} else if t.ByMember {
-		in.Summary = t.memberSummary()
+		in.Summary = t.memberSummary(called)
 	}
 	if len(folded.CauseIDs) > 1 {
 		in.CauseID = ""

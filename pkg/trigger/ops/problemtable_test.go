@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
+	"github.com/triggerd/triggerd/internal/rule/naming"
 )
 
 func TestTheTableOfProblemsHasTheKindsOfTheAPI(t *testing.T) {
@@ -26,7 +27,8 @@ func TestEachKindOfProblemHasItsTexts(t *testing.T) {
 		trouble := Trouble{Kind: TroubleKind(kind.Code), Tenant: "acme", Bot: "billing", Repository: "acme/shop", Count: 2}
 		require.NotEmpty(t, kind.Severities, kind.Code)
 		require.NotEmpty(t, trouble.Title(), kind.Code)
-		require.NotContains(t, trouble.Title()+trouble.memberSummary(), "{", "a placeholder of %s is unknown", kind.Code)
+		summary := trouble.memberSummary(naming.Names{})
+		require.NotContains(t, trouble.Title()+summary, "{", "a placeholder of %s is unknown", kind.Code)
 		require.Equal(t, strings.Contains(kind.Title+kind.Member, "{count}"), kind.Counts != "", kind.Code)
 	}
 }

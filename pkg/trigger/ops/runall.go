@@ -111,6 +111,8 @@ func runnableForAll(sub *trigger.Subscription) (*match.Matcher, error) {
 	switch field := m.EventField(); {
 	case sub.Type() == ruletype.Schedule:
 		return nil, refuseRun(sub, "its schedule has no board, and so no cards: run it once instead")
+	case field != "" && sub.ByMember:
+		return nil, refuseRun(sub, "it needs the details of a change, so it can't be applied to all cards: run it for one card")
 	case field != "":
 		return nil, refuseRun(sub, field+" needs the details of an event, so it can't be applied to all cards: run it for one card")
 	case sub.Disabled:

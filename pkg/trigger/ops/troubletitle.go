@@ -24,7 +24,7 @@ func (t *Trouble) Title() string { return cmp.Or(t.titleVariant(), t.fill(t.Kind
 func (t *Trouble) fill(text string) string {
 	return strings.NewReplacer(
 		"{count}", t.counted(t.Kind.row().Counts), "{launches}", t.launches(), "{launch}", trigger.ShortID(t.Effect),
-		"{owner}", t.shownOwner(), "{trigger}", t.shownTrigger(), "{rule}", t.membersTrigger(), "{bot}", t.Bot, "{connection}", t.Hook,
+		"{owner}", t.shownOwner(), "{trigger}", t.shownTrigger(), "{bot}", t.Bot, "{connection}", t.Hook,
 		"{cause}", t.Cause, "{hold}", wording.Hold(t.Reason).Text, "{document}", t.Document,
 		"{repository}", t.Repository, "{instance}", t.Instance, "{dir}", t.Dir,
 	).Replace(text)

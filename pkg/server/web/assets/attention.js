@@ -30,6 +30,6 @@ function count() {
     n += all ? +all.dataset.n : c.querySelectorAll('[name=launch]:checked').length
   }
   const b = document.createElement('b'), all = n || +text.dataset.all
-  b.textContent = all + (all === 1 ? ' launch' : ' launches')
-  text.replaceChildren(n ? 'Selected: ' : 'All failed launches here: ', b)
+  b.textContent = `${all} ${all === 1 ? text.dataset.one : text.dataset.many}`
+  text.replaceChildren(n ? 'Selected: ' : text.dataset.lead, b)
 }

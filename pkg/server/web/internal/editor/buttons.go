@@ -97,13 +97,14 @@ func (b *Builder) repair(warning string) {
 
 func (b *Builder) repairs() []lint.Repair {
 	tenant := lint.Tenant{
+		Names:  b.Names,
 		Boards: b.boardsByName(), Bots: make(map[string]*trigger.Bot), Triggers: b.subscriptions, Chains: &chain.Finder{}, Planner: b.planner(),
 		Hooks: func() (map[string]*trigger.Hook, bool) { return nil, false }, // no warning about a connection has a repair
 	}
 	for i := range b.Bots {
 		tenant.Bots[b.Bots[i].Name] = &trigger.Bot{ID: b.Bots[i].Name, BotSpec: b.Bots[i].BotSpec}
 	}
-	return tenant.Repairs(&trigger.Subscription{ID: b.SavedAs, SubscriptionSpec: b.Spec})
+	return tenant.Repairs(&trigger.Subscription{ID: b.SavedAs, ByMember: b.ByMember, SubscriptionSpec: b.Spec})
 }
 
 // Advise returns the warnings of the trigger as sentences, each with its repair if it has one.
@@ -114,9 +115,8 @@ func (b *Builder) Advise(warnings []match.Warning) (out []Advice) {
 	repairs := b.repairs()
 	for _, w := range warnings {
 		advice := warningAdvice(w)
-		advice.Text = b.withNames(b.board(), advice.Text)
 		if i := slices.IndexFunc(repairs, func(r lint.Repair) bool { return r.Warning == w }); i >= 0 {
-			advice.Button = &Option{pressRepair + w.String(), b.withNames(b.board(), repairs[i].Label)}
+			advice.Button = &Option{pressRepair + w.String(), repairs[i].Label}
 		}
 		if !slices.ContainsFunc(out, func(other Advice) bool { return other.Text == advice.Text }) {
 			out = append(out, advice)

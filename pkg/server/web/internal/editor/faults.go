@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -59,7 +58,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	case name == "name" || name == "etag": // the page says what they are about
 		return FormWords(name, f.Message), false
 	}
-	return b.withNames(b.board(), FieldSentence(f.Field, f.Message)), false
+	return FieldSentence(f.Field, f.Message), false
 }
 
 // Note records errors of fields, and returns the next step for the preview. Until the visitor tries to save,
@@ -124,34 +123,6 @@ func WarningWords(warnings []match.Warning) (out []Advice) {
 		}
 	}
 	return out
-}
-
-// WarningWords returns the warnings of a board's trigger as sentences, with names for ids.
-func (v *Vocabulary) WarningWords(board string, warnings []match.Warning) []Advice {
-	advice := WarningWords(warnings)
-	for i := range advice {
-		advice[i].Text = v.withNames(board, advice[i].Text)
-	}
-	return advice
-}
-
-// opaqueID matches what may be an ObjectId or a UUID.
-var opaqueID = lazyregexp.MustCompile(`(?i)\b[0-9a-f][0-9a-f-]{23,}\b`)
-
-// withNames returns a message of the API with names for such ids of boards, and of a board's columns, labels and people.
-func (v *Vocabulary) withNames(board, message string) string {
-	return opaqueID.ReplaceAllStringFunc(v.Unprefixed(message), func(id string) string {
-		if names := v.namesOn(id); names.Declared() {
-			return names.Board()
-		}
-		if Offers(v.columnsOf(board), id) {
-			return v.namesOn(board).Column(id)
-		}
-		if name := v.Directory(board, LabelList).Text(id); name != id {
-			return name
-		}
-		return v.Directory(board, PeopleList).Text(id)
-	})
 }
 
 func warningAdvice(w match.Warning) Advice {

@@ -2,7 +2,6 @@ package editor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
 	"github.com/triggerd/triggerd/internal/text/display"
@@ -61,21 +60,6 @@ func (b *Builder) Offers(field string) bool {
 		"missed": s.Missed != "", "overlap": s.Overlap != "", "on_leave": s.OnLeave != "", "order": s.Order != "", "rank": s.Rank != 0,
 	}[field]
 	return isSet || !advanced
-}
-
-// memberTerms replaces what a forecast says in the terms of the command line.
-var memberTerms = strings.NewReplacer("next sweep", "next check")
-
-// ForVisitor returns the lines of a forecast in the visitor's terms.
-func (b *Builder) ForVisitor(lines []string) []string {
-	if !b.ByMember {
-		return lines
-	}
-	out := make([]string, len(lines))
-	for i, text := range lines {
-		out[i] = memberTerms.Replace(b.Unprefixed(text))
-	}
-	return out
 }
 
 // BoardOptions returns the boards by their titles.

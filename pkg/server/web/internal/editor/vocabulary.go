@@ -30,8 +30,6 @@ type Vocabulary struct {
 	ByMember bool
 	// Called says what the visitor calls triggers and bots.
 	Called naming.Names
-	// Unprefix returns a name or a sentence with the names of triggers and bots as the visitor reads them. It may be nil.
-	Unprefix func(text string) string
 	// LimitedRuns is set if runs_per_month applies to the members' triggers.
 	LimitedRuns bool
 	// Features limit the menus.
@@ -75,14 +73,6 @@ func (v *Vocabulary) TitleOf(name string) string {
 		return v.Triggers[i].Title
 	}
 	return ""
-}
-
-// Unprefixed calls Unprefix, if that is set.
-func (v *Vocabulary) Unprefixed(text string) string {
-	if v.Unprefix == nil {
-		return text
-	}
-	return v.Unprefix(text)
 }
 
 // Mentions returns what a sentence calls each of the named triggers.
@@ -142,7 +132,6 @@ func (v *Vocabulary) BoardNamed(name string) *tracker.Board {
 func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	board := v.BoardNamed(s.On.BoardID)
 	names := words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true}
-	names.BotName = v.Unprefixed(s.BotID)
 	if bot := v.botNamed(s.BotID); bot != nil {
 		names.BotTitle = bot.Title
 		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
