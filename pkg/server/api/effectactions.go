@@ -125,7 +125,7 @@ func refusalFor(d *trigger.Decision, row *trigger.Effect, err error) error {
 		return err
 	}
 	plain := *refused
-	plain.Why = "that is not possible now. " + wording.Of(new(member.Row(row))).Sentences()
+	plain.Why = "that is not possible, because its state is now “" + wording.Of(new(member.Row(row))).Status.Word + "”"
 	return &plain
 }
 

@@ -79,6 +79,9 @@ func besideTitle(card *api.CardHead, names display.Names) string {
 func namedChange(e *ops.TimelineEntry, names display.Names) *ops.TimelineEntry {
 	shown := *e
 	shown.Actor = names.Actor(e.Actor)
+	if !names.Declared() && display.IsOpaque(e.Actor.Name) { // a person of the application has acted on another board
+		shown.Actor = names.Other("").Actor(e.Actor)
+	}
 	shown.Added = names.Changed(e.Kind, e.Added)
 	shown.Removed = names.Changed(e.Kind, e.Removed)
 	shown.Also = nil

@@ -154,7 +154,8 @@ func (r *wordsReader) readScripts() {
 		source, err := fs.ReadFile(files, "assets/"+name)
 		require.NoError(r.t, err)
 		texts := scriptText.FindAllString(scriptComment.ReplaceAllString(string(source), ""), -1)
-		r.read(name, slices.DeleteFunc(texts, func(text string) bool { return !strings.Contains(text, " ") })...) // a single word is a selector or a key
+		isKeyOrSelector := func(text string) bool { return !strings.Contains(text, " ") || text[1] == '#' }
+		r.read(name, slices.DeleteFunc(texts, isKeyOrSelector)...)
 	}
 }
 
