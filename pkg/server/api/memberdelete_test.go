@@ -47,12 +47,12 @@ func TestW30_DeletingAMembersTriggerEndsItsProblems(t *testing.T) {
 	s.awaitFailed(8)
 
 	const ends = ", which ends that problem"
-	require.Contains(t, s.ok("POST subscriptions/dry-run?if_deleted=true", onNewCards("hook", `"bot":"own"`)), "discards 2 failed launches")
+	require.Contains(t, s.ok("POST subscriptions/dry-run?if_deleted=true", onNewCards("hook", `"bot":"own"`)), "discards 2 failed requests")
 	require.Equal(t, 8, s.failed())
-	require.Equal(t, []string{"this change discards 2 failed launches" + ends}, s.deleted("subscriptions/hook"))
+	require.Equal(t, []string{"this change discards 2 failed requests" + ends}, s.deleted("subscriptions/hook"))
 	require.Equal(t, 6, s.failed())
 	require.Equal(t, []string{"this change discards 2 failed events" + ends}, s.deleted("subscriptions/condition"))
-	require.Contains(t, s.byEditor("DELETE subscriptions/offered", ""), "discards 2 failed launches")
+	require.Contains(t, s.byEditor("DELETE subscriptions/offered", ""), "discards 2 failed requests")
 	require.Contains(t, s.byEditor("DELETE subscriptions/operators", ""), "keeps 2 failed or held launches")
 
 	incidents, err := s.api.Health().Incidents(t.Context(), "acme", nil)
@@ -79,8 +79,8 @@ func TestDeletingAMembersBotDiscardsTheFailuresOfDeletedTriggers(t *testing.T) {
 
 	notes := s.deleted("bots/own")
 	require.Len(t, notes, 2)
-	require.Contains(t, notes[0], "discards 1 failed launch")
-	require.Contains(t, notes[1], "the bot had 1 unfinished launch")
+	require.Contains(t, notes[0], "discards 1 failed request")
+	require.Contains(t, notes[1], "it will not get 1 unfinished request")
 	require.Equal(t, 1, s.failed())
 	s.await("moved", trigger.StateFailed)
 }

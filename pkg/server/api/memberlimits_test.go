@@ -137,7 +137,7 @@ func TestMemberLimits_CountTriggersAndBots(t *testing.T) {
 	assert.Equal(t, http.StatusConflict, refused.Status)
 	assert.Contains(t, refused.Body, "your limit is 3 triggers, and you have 3: delete 1 first")
 	second := `{"name":"second","url":"` + s.customer.URL + `"}`
-	assert.Contains(t, s.try("POST bots", second).Body, "your limit is 1 bot,")
+	assert.Contains(t, s.try("POST bots", second).Body, "your limit is 1 webhook,")
 	s.byEditor("POST subscriptions", onNewCards("more", `"bot":"closed"`))
 
 	s.limit(`{"triggers":0,"bots":"unlimited"}`)

@@ -25,7 +25,7 @@ func TestAMemberIsToldThatADeletionDiscardsFailures(t *testing.T) {
 			e.Members = trigger.MemberOwn
 		})
 
-		const note = "This change discards 1 failed launch, which ends that problem."
+		const note = "This change discards 1 failed request, which ends that problem."
 		assert.Contains(t, customer.get(t, "/w/acme/triggers/m-tell/delete").Body, note)
 		assert.Contains(t, customer.get(t, "/w/acme/bots/m-hook").Body, "The failed requests of its deleted triggers are discarded.")
 		assert.Contains(t, customer.post(t, "/w/acme/triggers/m-tell/delete").Body, note)

@@ -29,7 +29,7 @@ func TestAnAdminSetsTheMembersLimits(t *testing.T) {
 	customer := s.as(t, trigger.RoleMember)
 	assert.Contains(t, customer.get(t, "/w/acme/triggers/new").Body, "100 per card per day")
 	refused := customer.submit(t, customer.get(t, "/w/acme/bots/new"), "url", "name", "second", "url", "https://customer.example")
-	assert.Contains(t, refused.Body, "limit is 1 bot,")
+	assert.Contains(t, refused.Body, "limit is 1 webhook,")
 }
 
 func TestATemplateSaysHowMuchRoomItNeeds(t *testing.T) {
