@@ -259,7 +259,7 @@ var everydayRules = map[string]func(d *desk){
 		d.Gone("[name='if.labels_all']", "")
 		d.and("the comment contains")
 		d.fill("Value of condition 1", "Blocked by the customer", "What it does", "label it", "Add labels", "blocked")
-		d.Click("button", "React only to people")
+		d.Gone("#wrong", "Warning")
 		d.See("summary", "Only people")
 		d.save("the comment contains “Blocked by the customer” and a person did it, add the label blocked")
 		for i, comment := range []string{"Fine", "This is blocked by the customer."} {
