@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 )
 
@@ -26,30 +27,48 @@ func (s *system) usage(ctx context.Context) (usage, error) {
 	if s.wire != nil {
 		s.wire.addTo(u)
 	}
-	if s.mongo != nil {
-		status, err := s.mongo.Database("admin").RunCommand(ctx, bson.M{"serverStatus": 1}).Raw()
+	for _, server := range s.mongoServers() {
+		own, err := server.usage(ctx)
 		if err != nil {
 			return nil, err
 		}
-		for i, name := range []string{"insert", "update", "findAndModify", "delete", "bulkWrite", "find", "aggregate", "getMore", "count", "distinct"} {
-			n := number(status, "metrics", "commands", name, "total")
-			if u["commands"] += n; i < 5 {
-				u["writes"] += n
+		for name, n := range own {
+			u[server.name+" "+name] = n
+			if server.client == s.mongo || name == "documents" { // a router counts each of triggerd's commands, and no documents
+				u[name] += n
 			}
 		}
-		for _, kind := range []string{"inserted", "updated", "deleted"} {
-			u["documents"] += number(status, "metrics", "document", kind)
-		}
-		u["syncs"] = number(status, "wiredTiger", "log", "log sync operations")
-		u["write_conflicts"] = number(status, "metrics", "operation", "writeConflicts")
-		u["database_cpu_ms"] = cpu(int(number(status, "pid")))
+		u["database_cpu_ms"] += own["cpu_ms"]
 	}
+	delete(u, "cpu_ms")
 	if s.pg != nil {
 		u["database_cpu_ms"] = postgresCPU(s.pg)
 	}
 	machine, err := os.ReadFile("/proc/stat")
 	u["other_cpu_ms"] = 10*sum(string(machine), 1, 2, 3, 6, 7, 8) - u["tool_cpu_ms"] - u["server_cpu_ms"] - u["database_cpu_ms"]
 	return u, cmp.Or(err, ctx.Err())
+}
+
+func (server mongoServer) usage(ctx context.Context) (usage, error) {
+	status, err := server.client.Database("admin").RunCommand(ctx, bson.M{"serverStatus": 1}).Raw()
+	if err != nil {
+		return nil, err
+	}
+	u := usage{
+		"syncs":           number(status, "wiredTiger", "log", "log sync operations"),
+		"write_conflicts": number(status, "metrics", "operation", "writeConflicts"),
+		"cpu_ms":          cpu(int(number(status, "pid"))),
+	}
+	for i, name := range []string{"insert", "update", "findAndModify", "delete", "bulkWrite", "find", "aggregate", "getMore", "count", "distinct"} {
+		n := number(status, "metrics", "commands", name, "total")
+		if u["commands"] += n; i < 5 {
+			u["writes"] += n
+		}
+	}
+	for _, kind := range []string{"inserted", "updated", "deleted"} {
+		u["documents"] += number(status, "metrics", "document", kind)
+	}
+	return u, nil
 }
 
 // postgresCPU returns the CPU time of all processes of a connection's server, in milliseconds.
@@ -112,22 +131,43 @@ type statement struct {
 }
 
 func (s *system) beginProfile(ctx context.Context) error {
-	if !*profile || s.mongo == nil {
+	if !*profile {
 		return nil
 	}
-	db := s.mongo.Database(s.database)
-	_ = db.Collection("system.profile").Drop(ctx)
-	if err := db.CreateCollection(ctx, "system.profile", options.CreateCollection().SetCapped(true).SetSizeInBytes(512<<20)); err != nil {
-		return err
+	for _, server := range s.dataServers() {
+		db := server.client.Database(s.database)
+		_ = db.Collection("system.profile").Drop(ctx)
+		if err := db.CreateCollection(ctx, "system.profile", options.CreateCollection().SetCapped(true).SetSizeInBytes(512<<20)); err != nil {
+			return err
+		}
+		if err := db.RunCommand(ctx, bson.M{"profile": 2}).Err(); err != nil {
+			return err
+		}
 	}
-	return db.RunCommand(ctx, bson.M{"profile": 2}).Err()
+	return nil
 }
 
-func (s *system) endProfile(ctx context.Context, changes int) (out []statement, err error) {
-	if !*profile || s.mongo == nil {
+func (s *system) endProfile(ctx context.Context, changes int) (all []statement, err error) {
+	if !*profile {
 		return nil, nil
 	}
-	db := s.mongo.Database(s.database)
+	for _, server := range s.dataServers() {
+		own, err := readProfile(ctx, server.client.Database(s.database), changes)
+		if err != nil {
+			return nil, err
+		}
+		for _, st := range own {
+			if s.cluster != nil {
+				st.Shape = server.name + " " + st.Shape
+			}
+			all = append(all, st)
+		}
+	}
+	return all, nil
+}
+
+// readProfile ends the profiling of a database, and returns its statements, the most expensive first.
+func readProfile(ctx context.Context, db *mongo.Database, changes int) (out []statement, err error) {
 	if err := db.RunCommand(ctx, bson.M{"profile": 0}).Err(); err != nil {
 		return nil, err
 	}

@@ -22,7 +22,12 @@ func connectMongo(ctx context.Context) (*mongo.Client, error) {
 	if *mongoURI == "" {
 		return nil, errors.New("set -mongo")
 	}
-	c, err := mongo.Connect(options.Client().ApplyURI(*mongoURI).SetReadConcern(readconcern.Majority()).
+	return connectMongoAt(ctx, *mongoURI)
+}
+
+// connectMongoAt waits until a server accepts writes. It initiates a new replica set.
+func connectMongoAt(ctx context.Context, uri string) (*mongo.Client, error) {
+	c, err := mongo.Connect(options.Client().ApplyURI(uri).SetReadConcern(readconcern.Majority()).
 		SetWriteConcern(&writeconcern.WriteConcern{W: "majority", Journal: new(true)}))
 	for try := 0; err == nil && try < 300; try++ {
 		var hello struct {

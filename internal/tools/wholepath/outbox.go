@@ -21,6 +21,8 @@ const (
 	plainOutbox    = "plain"
 	riverQueue     = "river"
 	postgresReader = "postgres"
+	twoShards      = "two-shards"
+	fourShards     = "four-shards"
 )
 
 func outboxSystems() []siteSpec {
@@ -33,6 +35,8 @@ func outboxSystems() []siteSpec {
 		{plainOutbox, "outbox", *tenants, false},
 		{riverQueue, "river", *tenants, false},
 		{postgresReader, "triggerd", *tenants, true},
+		{twoShards, "triggerd", *tenants, true},
+		{fourShards, "triggerd", *tenants, true},
 	}
 }
 
@@ -110,7 +114,7 @@ func compareOutbox(ctx context.Context) (err error) {
 			failures = errors.Join(failures, c.results.printScene(os.Stdout, sc.name, sc.ratios))
 		}
 	}
-	return errors.Join(failures, saveJSON(&c.results))
+	return errors.Join(failures, c.results.printShardTargets(os.Stdout), saveJSON(&c.results))
 }
 
 // selectAll reads -systems and -outbox, and returns the groups of scenes.

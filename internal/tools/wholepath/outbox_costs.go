@@ -16,7 +16,7 @@ const (
 
 func idleScene() outboxScene {
 	return outboxScene{
-		name: "idle", systems: []string{newOutbox, oldOutbox, postgresReader}, play: playIdle,
+		name: "idle", systems: []string{newOutbox, oldOutbox, postgresReader, twoShards, fourShards}, play: playIdle,
 		ratios: []ratio{{commandsMeasure, newOutbox, oldOutbox}, {cpuMeasure, newOutbox, oldOutbox}},
 	}
 }
@@ -41,9 +41,9 @@ func unprepared(work func() error) func() (func() error, error) {
 func trickleScene(insertCost *float64) outboxScene {
 	return outboxScene{
 		name:    "trickle",
-		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader},
+		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, twoShards, fourShards},
 		play:    func(ctx context.Context, s *site) ([]reading, error) { return playTrickle(ctx, s, *insertCost) },
-		ratios: []ratio{
+		ratios: append([]ratio{
 			{cpuMeasure, newOutbox, newAPI},
 			{cpuMeasure, newOutbox, plainOutbox},
 			{cpuMeasure, newOutbox, riverQueue},
@@ -56,7 +56,7 @@ func trickleScene(insertCost *float64) outboxScene {
 			{commandsMeasure, postgresReader, newOutbox},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
-		},
+		}, shardRatios...),
 	}
 }
 
@@ -86,11 +86,11 @@ func playTrickle(ctx context.Context, s *site, insertCost float64) ([]reading, e
 func backlogScene() outboxScene {
 	return outboxScene{
 		name:    "backlog",
-		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader},
+		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, twoShards, fourShards},
 		play: func(ctx context.Context, s *site) ([]reading, error) {
 			return s.drainCost(ctx, "backlog", func() (func() error, error) { return s.stageBacklog(ctx, *moves) })
 		},
-		ratios: []ratio{
+		ratios: append([]ratio{
 			{cpuMeasure, newOutbox, newAPI},
 			{cpuMeasure, newOutbox, plainOutbox},
 			{cpuMeasure, newOutbox, riverQueue},
@@ -99,7 +99,7 @@ func backlogScene() outboxScene {
 			{commandsMeasure, postgresReader, newOutbox},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
-		},
+		}, shardRatios...),
 	}
 }
 

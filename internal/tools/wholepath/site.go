@@ -96,7 +96,7 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 			config = append(config, waitingTimer...)
 		}
 	}
-	sys, err := newSystem(ctx, spec.system, n, config)
+	sys, err := newShardedSystem(ctx, spec.system, n, config, shardsOf[spec.label])
 	if err != nil {
 		return nil, err
 	}
@@ -137,6 +137,11 @@ func (s *site) provision(ctx context.Context) error {
 	defer s.stop()
 	if s.binary == "" {
 		return s.start(ctx, s.cardsEach()*s.size)
+	}
+	if s.cluster != nil {
+		if err := s.shardSchema(ctx); err != nil {
+			return err
+		}
 	}
 	s.tenants = 0 // the admin's token serves all
 	if err := s.start(ctx, 0); err != nil {

@@ -143,6 +143,9 @@ func (s *site) readingsOf(b bill, n float64) []reading {
 	if s.mongo != nil {
 		readings = append(readings, reading{commandsMeasure, each(u["commands"])}, reading{"documents written", each(u["documents"])})
 	}
+	if s.mongo != nil && strings.Contains(*names, "-shards") {
+		readings = append(readings, s.serverReadings(u, n)...)
+	}
 	for _, name := range slices.Sorted(maps.Keys(u)) {
 		if command, ok := strings.CutPrefix(name, sentPrefix); ok && u[name]/n >= 0.005 {
 			log.Printf("  %6.3f x %s", u[name]/n, command)

@@ -34,6 +34,8 @@ type system struct {
 	binary        string // of triggerd; empty for a peer
 	dir, database string
 	mongo         *mongo.Client
+	mongoURI      string
+	cluster       *cluster     // or nil
 	wire          *wireCounter // or nil
 	pg            *pgx.Conn
 	replicas      int
@@ -55,7 +57,12 @@ var (
 	token    = regexp.MustCompile(`trg_[\w-]{20,}`)
 )
 
-func newSystem(ctx context.Context, name string, n int, config []byte) (s *system, err error) {
+func newSystem(ctx context.Context, name string, n int, config []byte) (*system, error) {
+	return newShardedSystem(ctx, name, n, config, 0)
+}
+
+// newShardedSystem is newSystem on a cluster of its own, unless shards is 0.
+func newShardedSystem(ctx context.Context, name string, n int, config []byte, shards int) (s *system, err error) {
 	if s, err = parseSystem(name); err != nil {
 		return nil, err
 	}
@@ -74,7 +81,7 @@ func newSystem(ctx context.Context, name string, n int, config []byte) (s *syste
 	}
 	switch s.kind {
 	case "triggerd", "outbox", "floor":
-		s.mongo, err = connectMongo(ctx)
+		err = s.openMongo(ctx, shards)
 	case "river", "river-full":
 		if *pgURL == "" {
 			return nil, errors.New("set -postgres")
@@ -87,7 +94,7 @@ func newSystem(ctx context.Context, name string, n int, config []byte) (s *syste
 		return nil, err
 	}
 	if (*wire || *fleet != "") && s.kind == "triggerd" {
-		if s.wire, err = startWireCounter(ctx, *mongoURI); err != nil {
+		if s.wire, err = startWireCounter(ctx, s.mongoURI); err != nil {
 			return nil, err
 		}
 	}
@@ -95,6 +102,20 @@ func newSystem(ctx context.Context, name string, n int, config []byte) (s *syste
 		return nil, err
 	}
 	return s, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), config, 0o600)
+}
+
+func (s *system) openMongo(ctx context.Context, shards int) (err error) {
+	if shards == 0 {
+		s.mongoURI = *mongoURI
+		s.mongo, err = connectMongo(ctx)
+		return err
+	}
+	if s.cluster, err = startCluster(ctx, shards, s.database); err != nil {
+		return err
+	}
+	s.mongoURI = s.cluster.uri
+	s.mongo = s.cluster.router.client
+	return nil
 }
 
 func triggers() []byte {
@@ -124,7 +145,7 @@ func (s *system) command(ctx context.Context, args ...string) *exec.Cmd {
 	c.Env = []string{"SECRET=whsec_" + secret, "TRIGGERD_SEAL_KEY=" + secret, "TRIGGERD_BY=wholepath", "GOGC=" + os.Getenv("GOGC"), "XDG_CONFIG_HOME=" + s.dir}
 	switch s.kind {
 	case "triggerd":
-		uri := *mongoURI
+		uri := s.mongoURI
 		if s.wire != nil {
 			uri = s.wire.uri
 		}
@@ -258,7 +279,9 @@ func (s *system) stop() {
 func (s *system) remove() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	if s.mongo != nil {
+	if s.cluster != nil {
+		s.cluster.stop()
+	} else if s.mongo != nil {
 		_ = s.mongo.Database(s.database).Drop(ctx)
 	}
 	if s.pg != nil {

@@ -109,14 +109,23 @@ func (t *table) printScene(out io.Writer, scene string, ratios []ratio) error {
 		return err
 	}
 	for _, r := range ratios {
-		row := slices.IndexFunc(rows, func(row tableRow) bool { return row.Measure == r.measure })
-		of, to := slices.Index(t.Systems, r.of), slices.Index(t.Systems, r.to)
-		if min(row, of, to) < 0 {
-			continue
-		}
-		if amounts := rows[row].Amounts; len(amounts[of]) > 0 && len(amounts[to]) > 0 {
-			fmt.Fprintf(out, "  %6s  %s to %s: %s\n", middle(amounts[of]).dividedBy(middle(amounts[to])), r.of, r.to, r.measure)
+		if value, ok := t.ratioOf(scene, r); ok {
+			fmt.Fprintf(out, "  %6s  %s to %s: %s\n", value, r.of, r.to, r.measure)
 		}
 	}
 	return nil
+}
+
+// ratioOf divides two medians of a scene. ok is false if one of them was not measured.
+func (t *table) ratioOf(scene string, r ratio) (_ amount, ok bool) {
+	row := slices.IndexFunc(t.Rows, func(row tableRow) bool { return row.Scene == scene && row.Measure == r.measure })
+	of, to := slices.Index(t.Systems, r.of), slices.Index(t.Systems, r.to)
+	if min(row, of, to) < 0 {
+		return amount{}, false
+	}
+	amounts := t.Rows[row].Amounts
+	if len(amounts[of]) == 0 || len(amounts[to]) == 0 {
+		return amount{}, false
+	}
+	return middle(amounts[of]).dividedBy(middle(amounts[to])), true
 }
