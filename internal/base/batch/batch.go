@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/task"
 )
 
@@ -23,6 +24,8 @@ const (
 	stallFactor = 20
 	// IsolateFor is how long a tenant shares no command with others after it has stalled one.
 	IsolateFor = time.Minute
+	// failingMax bounds Group.failing.
+	failingMax = 100_000
 )
 
 // overtakeAfter is how long a command delays the next one. Commands that overlap share fewer calls.
@@ -64,6 +67,9 @@ type Group[In, Out any] struct {
 	mu       sync.Mutex
 	flights  map[queue]*flight[In, Out]
 	isolated map[string]int // by tenant: the reasons why it shares no command with others
+	// failing has the queues of tenants whose resent call has failed too, as on a shard that is down. Each keeps its
+	// own queue until a call succeeds.
+	failing cache.Map[queue, struct{}]
 
 	successes atomic.Int64 // counts successful commands
 }
@@ -95,7 +101,13 @@ func (f *flight[In, Out]) stopTimer() {
 //
 // If ctx ends first, Do returns its error, and the call may still be sent: the caller must not modify
 // what in refers to.
-func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send Send[In, Out]) (Out, error) {
+func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send Send[In, Out]) (_ Out, err error) {
+	own := queue{key, tenant}
+	defer func() {
+		if err == nil {
+			g.failing.Delete(own)
+		}
+	}()
 	var zero Out
 	c := &Call[In, Out]{In: in, ctx: ctx, member: memberOf(ctx)}
 	if c.member != nil {
@@ -114,7 +126,11 @@ func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send
 		return c.Out, c.Err
 	}
 	defer g.isolate(tenant)()
-	return g.sendAlone(&Call[In, Out]{In: in, Resent: true, ctx: ctx}, send)
+	out, err := g.sendAlone(&Call[In, Out]{In: in, Resent: true, ctx: ctx}, send)
+	if err != nil {
+		g.failing.Put(own, struct{}{}, failingMax)
+	}
+	return out, err
 }
 
 // joinGathered is join for a call that its cohort has held. If the queue was idle, it returns a function that sends the
@@ -137,7 +153,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 		g.isolated = make(map[string]int)
 	}
 	q := queue{key: key}
-	if g.isolated[tenant] > 0 {
+	if _, failing := g.failing.Get(queue{key, tenant}); failing || g.isolated[tenant] > 0 {
 		q.tenant = tenant
 	}
 	f := g.flights[q]
