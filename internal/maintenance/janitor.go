@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -394,9 +395,11 @@ func liftAll(ctx context.Context, heads trigger.Heads, tenants trigger.Table[tri
 }
 
 // liftSome lifts heads as a cohort if the store has time to spare and can share their commands, or else one by one.
+// Behind a router it always uses a cohort, because a single lift asks several shards.
 func liftSome(ctx context.Context, heads trigger.Heads, log zerolog.Logger, tenantIDs []string) []error {
 	errs := make([]error, len(tenantIDs))
-	if chain.Of(heads) == nil {
+	cluster := capability.Of(heads).Shards
+	if routed := cluster != nil && cluster.Routed(); !routed && chain.Of(heads) == nil {
 		for i, id := range tenantIDs {
 			errs[i] = board.LiftHead(ctx, heads, log, id)
 		}

@@ -33,7 +33,7 @@ func (s *Store) sharesCardRows(ctx context.Context, q trigger.EffectQuery) bool 
 	unfinished := len(q.States) > 0 && !slices.ContainsFunc(q.States, trigger.State.Over)
 	plain := q.EffectFilter == trigger.EffectFilter{} && !q.Newest && !q.HeldForPause && !q.WithFeed
 	showsCard := len(q.Fields) == 0 || slices.Contains(q.Fields, "card_id")
-	return fewCards && unfinished && plain && showsCard && batch.InCohort(ctx) && !s.router.Load()
+	return fewCards && unfinished && plain && showsCard && batch.InCohort(ctx)
 }
 
 // cardRowsShared answers such a query with a command that other tenants share, or returns errTooLarge.
@@ -58,13 +58,19 @@ func (s *Store) cardRowsShared(ctx context.Context, q trigger.EffectQuery) ([]tr
 func (s *Store) readCardRows(ctx context.Context, calls []*cardRowsCall) error {
 	first := calls[0].In
 	ranges := make(bson.A, len(calls))
+	tenantIDs := make([]string, len(calls))
 	for i, c := range calls {
 		prefix := docKey(c.In.TenantID, "")
 		ranges[i] = append(idBetween(max(prefix, c.In.AfterID), prefixEnd(prefix)),
 			bson.E{Key: "card_id", Value: in(c.In.CardIDs)}, bson.E{Key: "state", Value: in(first.States)})
+		tenantIDs[i] = c.In.TenantID
+	}
+	filter := bson.D{{Key: "$or", Value: ranges}, listedWithCard}
+	if s.isSharded(collEffects) {
+		filter = append(filter, bson.E{Key: "tenant_id", Value: in(sortedSet(tenantIDs))})
 	}
 	opts := options.Find().SetProjection(projectionOf(first)).SetHint(cardIndexFor(first)).SetLimit(sharedRowsMax)
-	docs, err := findEach(ctx, s, collEffects, bson.D{{Key: "$or", Value: ranges}, listedWithCard}, lookup{limited: true}.reader(), opts)
+	docs, err := findEach(ctx, s, collEffects, filter, lookup{limited: true}.reader(), opts)
 	if errors.Is(err, errTooLarge) || len(docs) == sharedRowsMax {
 		for _, c := range calls {
 			c.Err = errTooLarge

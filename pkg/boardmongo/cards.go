@@ -106,14 +106,10 @@ func (s *Store) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) []error
 		return fail(tracker.ErrConflict)
 	}
 	keys := make([]string, len(ws))
-	tenantID := ws[0].Next.TenantID
 	for i, w := range ws {
 		keys[i] = docKey(w.Next.TenantID, w.Next.ID)
-		if w.Next.TenantID != tenantID {
-			tenantID = "" // several
-		}
 	}
-	cards, err := findAll[tracker.Card](ctx, s, collCards, s.byID(collCards, tenantID, in(keys)), options.Find().SetProjection(asc("last_write")))
+	cards, err := findAll[tracker.Card](ctx, s, collCards, s.byKeys(collCards, keys), options.Find().SetProjection(asc("last_write")))
 	if err != nil {
 		return fail(err)
 	}
@@ -263,12 +259,11 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 			deleted = append(deleted, docKey(tenantID, card.ID))
 		}
 	}
-	// Behind a router, an update of many documents would keep the driver from retrying the other writes. Between a light
-	// load and saturation, the removal would only delay the writes that precede a launch.
+	// Between a light load and saturation, the removal would only delay the writes that precede a launch.
 	crowded := s.SharingDelay() > 0 || batch.InCohort(ctx)
-	shared := s.Chained(s) != nil || (crowded && !s.router.Load())
+	shared := s.Chained(s) != nil || crowded
 	w := write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !shared, update: withoutPending(literal(eids))}
-	w = s.mergeIn(ctx, w, template{kind: "pending", values: bson.A{eids}, update: func(v bson.A) mongo.Pipeline { return withoutPending(v[0]) }})
+	w = mergeIn(ctx, w, template{kind: "pending", values: bson.A{eids}, update: func(v bson.A) mongo.Pipeline { return withoutPending(v[0]) }})
 	if _, err := s.write(ctx, w); err != nil {
 		return fmt.Errorf("remove pending events from %d cards of %s: %w", len(keys), tenantID, err)
 	}

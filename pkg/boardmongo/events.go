@@ -56,7 +56,7 @@ func (s *Store) HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, 
 	fail := func(err error) (trigger.Lifted, error) {
 		return trigger.Lifted{}, fmt.Errorf("lift head of %s: %w", tenantID, err)
 	}
-	if batch.InCohort(ctx) && !s.router.Load() { // its caller needs no Lifted.Log of an existing head
+	if batch.InCohort(ctx) { // its caller needs no Lifted.Log of an existing head
 		if head := s.soundHead(ctx, tenantID); head != nil {
 			return trigger.Lifted{From: head.Seq, To: head.Seq}, nil
 		}
@@ -177,7 +177,7 @@ func prefixEnd(prefix string) string {
 }
 
 // EventInsertMany implements trigger.EventLog (E2, once in the log). It sends one ordered
-// insert.
+// insert. Only behind a router, a cohort's events of different cards may be inserted in any order.
 func (s *Store) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
 	docs := make([]doc[trigger.Event], len(events))
 	now := s.Now()
@@ -185,7 +185,7 @@ func (s *Store) EventInsertMany(ctx context.Context, tenantID string, events []t
 		events[i].LoggedAt = now
 		docs[i] = doc[trigger.Event]{events[i].ID(), events[i]}
 	}
-	err := insertShared(ctx, s, write{tenantID: tenantID, coll: collEvents}, docs...)
+	err := insertShared(ctx, s, write{tenantID: tenantID, coll: collEvents, concurrent: areConcurrent(ctx, events)}, docs...)
 	if mongo.IsDuplicateKeyError(err) {
 		return fmt.Errorf("insert %d events of %s: %w", len(events), tenantID, trigger.ErrEventExists)
 	}

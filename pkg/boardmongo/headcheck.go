@@ -35,9 +35,7 @@ func (s *Store) soundHead(ctx context.Context, tenantID string) *trigger.Head {
 
 // checkHeads finds out for each head whether its tenant has no higher seq or card number.
 func (s *Store) checkHeads(ctx context.Context, calls []*headCheck) error {
-	docs, err := readEach(ctx, s, collEvents, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
-		return c.Aggregate(ctx, s.beyondHeads(calls), options.Aggregate().SetBatchSize(findBatch))
-	})
+	docs, err := s.readBeyondHeads(ctx, calls)
 	if err != nil {
 		return err
 	}
@@ -60,29 +58,47 @@ func (s *Store) checkHeads(ctx context.Context, calls []*headCheck) error {
 	return nil
 }
 
-// beyondHeads returns the pipeline that finds the keys of the events, rows and cards beyond the heads. It also finds
-// the highest seqs that each tenant's triggers and projections have mentioned.
-func (s *Store) beyondHeads(calls []*headCheck) (all mongo.Pipeline) {
+// beyondSearch finds the documents of a collection that are beyond the heads.
+type beyondSearch struct {
+	coll, index string
+	anyOf       bson.A
+}
+
+// readBeyondHeads returns the keys of the events, rows and cards beyond the heads. It also returns the highest seqs that
+// each tenant's triggers and projections have mentioned.
+func (s *Store) readBeyondHeads(ctx context.Context, calls []*headCheck) (docs []bson.Raw, err error) {
 	var tenants []string
 	var laterSeqs, laterCards bson.A
 	for _, c := range calls {
 		head := c.In
 		tenants = append(tenants, head.TenantID)
 		later := bson.D{{Key: "$gte", Value: trigger.EventID(head.TenantID, head.Seq+1)}, {Key: "$lt", Value: prefixEnd(docKey(head.TenantID, "9"))}}
-		laterSeqs = append(laterSeqs, bson.D{{Key: "_id", Value: later}})
+		laterSeqs = append(laterSeqs, s.byID(collEvents, head.TenantID, later))
 		laterCards = append(laterCards, bson.D{{Key: "tenant_id", Value: head.TenantID}, {Key: "number", Value: bson.D{{Key: "$gt", Value: head.CardNumber}}}})
 	}
-	keys := func(anyOf bson.A) mongo.Pipeline {
-		return mongo.Pipeline{{{Key: "$match", Value: bson.D{{Key: "$or", Value: anyOf}}}}, {{Key: "$limit", Value: beyondMax}}, {{Key: "$project", Value: asc("_id")}}}
+	stages := append(highestMentioned(bson.D{{Key: "tenant_id", Value: in(tenants)}}),
+		unionWith(collProjections, highestMentioned(s.filterFor(query{lookup{coll: collProjections, field: keyPrefix}, tenants}))))
+	for _, search := range []beyondSearch{{collEvents, indexID, laterSeqs}, {collEffects, indexID, laterSeqs}, {collCards, indexNumber, laterCards}} {
+		filter := bson.D{{Key: "$or", Value: search.anyOf}}
+		if !s.isSharded(search.coll) {
+			stages = append(stages, unionWith(search.coll, mongo.Pipeline{op("$match", filter), op("$limit", beyondMax), op("$project", asc("_id"))}))
+			continue
+		}
+		// A union takes no hint, so each shard would try all indexes that begin with tenant_id, for each tenant.
+		found, err := findEach(ctx, s, search.coll, filter, rawOf, options.Find().SetHint(search.index).SetLimit(beyondMax).SetProjection(asc("_id")))
+		if err != nil {
+			return nil, err
+		}
+		docs = append(docs, found...)
 	}
-	highest := func(filter bson.D) mongo.Pipeline {
-		seqs := bson.D{{Key: "$max", Value: bson.A{0, "$active_from_seq", "$guard.from_seq", "$schedule.last_seq"}}}
-		group := bson.D{{Key: "_id", Value: "$tenant_id"}, {Key: "mentioned", Value: bson.D{{Key: "$max", Value: seqs}}}}
-		return mongo.Pipeline{{{Key: "$match", Value: filter}}, {{Key: "$group", Value: group}}}
-	}
-	return append(keys(laterSeqs),
-		unionWith(collEffects, keys(laterSeqs)),
-		unionWith(collCards, keys(laterCards)),
-		unionWith(collSubscriptions, highest(bson.D{{Key: "tenant_id", Value: in(tenants)}})),
-		unionWith(collProjections, highest(s.filterFor(query{lookup{coll: collProjections, field: keyPrefix}, tenants}, ""))))
+	found, err := readEach(ctx, s, collSubscriptions, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Aggregate(ctx, stages, options.Aggregate().SetBatchSize(findBatch))
+	})
+	return append(docs, found...), err
+}
+
+func highestMentioned(filter bson.D) mongo.Pipeline {
+	seqs := bson.D{{Key: "$max", Value: bson.A{0, "$active_from_seq", "$guard.from_seq", "$schedule.last_seq"}}}
+	group := bson.D{{Key: "_id", Value: "$tenant_id"}, {Key: "mentioned", Value: bson.D{{Key: "$max", Value: seqs}}}}
+	return mongo.Pipeline{{{Key: "$match", Value: filter}}, {{Key: "$group", Value: group}}}
 }

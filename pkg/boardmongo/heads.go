@@ -72,7 +72,7 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 	w, onlyMoves := cursorWrite(have, next, wait)
 	if onlyMoves {
 		values := bson.A{w.proof[0].Value, have.Cursor, next.Cursor, wait.Milliseconds()}
-		w = s.mergeIn(ctx, w, template{kind: "cursor", values: values, update: func(v bson.A) mongo.Pipeline {
+		w = mergeIn(ctx, w, template{kind: "cursor", values: values, update: func(v bson.A) mongo.Pipeline {
 			set, conditions := cursorMove(v[1], v[2], v[3])
 			return replaceIf(nextHead(bson.A{v[0]}, set), conditions...)
 		}})

@@ -29,9 +29,8 @@ type template struct {
 }
 
 // mergeIn returns w with a template if its call is part of a cohort. Other calls rarely meet enough of their kind.
-// Behind a router, an update of many documents would keep the driver from retrying the command.
-func (s *Store) mergeIn(ctx context.Context, w write, t template) write {
-	if batch.InCohort(ctx) && !s.router.Load() {
+func mergeIn(ctx context.Context, w write, t template) write {
+	if batch.InCohort(ctx) {
 		w.template = &t
 	}
 	return w

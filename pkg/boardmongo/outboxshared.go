@@ -122,7 +122,7 @@ func (s *Store) countChanges(ctx context.Context, calls []*batch.Call[tenantKeys
 
 // CardMayHaveEvents implements cardoutbox.Store. It reads only the index.
 func (s *Store) CardMayHaveEvents(ctx context.Context, tenantID, cardID string) (bool, error) {
-	return s.outboxCalls.logged.Do(ctx, s.shardKey(collEvents, tenantID), tenantID, tenantCard{tenantID, cardID}, s.findLogged)
+	return s.outboxCalls.logged.Do(ctx, "", tenantID, tenantCard{tenantID, cardID}, s.findLogged)
 }
 
 func (s *Store) findLogged(ctx context.Context, calls []*batch.Call[tenantCard, bool]) error {

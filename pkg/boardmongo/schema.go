@@ -76,6 +76,7 @@ const (
 	indexBlockers     = "tenant_blocked_by"
 	indexLinks        = "tenant_links"
 	indexDeleted      = "tenant_deleted"
+	indexNumber       = "tenant_number"
 	indexToken        = "with_token"
 	indexEventID      = "tenant_eid"
 	indexEventsOfCard = "tenant_card_seq"
@@ -125,7 +126,7 @@ func indexes() []index {
 		// Partial, so that only queries for a board use it. Otherwise a server would combine it
 		// with pending_at for queries that need only that.
 		{coll: collCards, name: "tenant_board_column", keys: asc("tenant_id", "board_id", "column_id", "position", "id"), partial: bson.D{{Key: "board_id", Value: exists}}},
-		{coll: collCards, name: "tenant_number", keys: asc("tenant_id", "number"), unique: true, partial: bson.D{{Key: "number", Value: exists}}},
+		{coll: collCards, name: indexNumber, keys: asc("tenant_id", "number"), unique: true, partial: bson.D{{Key: "number", Value: exists}}},
 		{coll: collCards, name: "tenant_address", keys: asc("tenant_id", "address"), partial: bson.D{{Key: "address", Value: exists}}},
 		{coll: collCards, name: "tenant_display_name", keys: asc("tenant_id", "display_name"), partial: bson.D{{Key: "display_name", Value: exists}}},
 		{coll: collCards, name: indexBlockers, keys: asc("tenant_id", "blocked_by.card_id"), partial: bson.D{{Key: "blocked_by", Value: exists}}},

@@ -115,7 +115,7 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 // The write records that seq after its proof. It is not applied a second time while the proof is there.
 func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson.D, kind string) (before, cursor int64, err error) {
 	id := rand.Int64() //nolint:gosec // no secret
-	w := s.mergeIn(ctx, headWrite(tenantID, bson.A{id, "$seq"}, set, lacksProof(id)), template{
+	w := mergeIn(ctx, headWrite(tenantID, bson.A{id, "$seq"}, set, lacksProof(id)), template{
 		kind: kind, values: bson.A{id},
 		update: func(v bson.A) mongo.Pipeline { return replaceIf(nextHead(bson.A{v[0], "$seq"}, set), lacksProof(v[0])) },
 	})

@@ -16,7 +16,7 @@ import (
 // alike identifies settles that one update can write together. A database plans and
 // executes each update of a command separately, which is most of its work.
 type alike struct {
-	shardKey  string
+	tenantID  string // set behind a router, where a statement names one tenant
 	outcome   trigger.Outcome
 	maybeSent bool
 	run       bool // the settles have run ids
@@ -35,7 +35,10 @@ func (s *Store) settleModels(settles []trigger.Settle) []mongo.WriteModel {
 			models = append(models, mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, st.Step())).SetUpdate(update(st.Step())))
 			continue
 		}
-		k := alike{s.shardKey(collEffects, st.TenantID), st.Outcome, st.MaybeSent, st.RunID != "", st.Exchanges != nil}
+		k := alike{outcome: st.Outcome, maybeSent: st.MaybeSent, run: st.RunID != "", recorded: st.Exchanges != nil}
+		if s.isSharded(collEffects) {
+			k.tenantID = st.TenantID
+		}
 		groups[k] = append(groups[k], st)
 	}
 	for _, group := range groups {
@@ -88,12 +91,8 @@ func (s *Store) EffectSettleMany(ctx context.Context, settles []trigger.Settle) 
 	}
 	models := s.settleModels(settles)
 	ids := make([]string, len(settles))
-	tenantID := settles[0].TenantID
 	for i, st := range settles {
 		ids[i] = st.EffectID
-		if st.TenantID != tenantID {
-			tenantID = "" // several
-		}
 	}
 	res, werr := s.bulkWrite(ctx, collEffects, models)
 	if werr == nil && (res.MatchedCount == int64(len(settles)) || s.recordOvertaken(ctx, settles)) {
@@ -101,7 +100,7 @@ func (s *Store) EffectSettleMany(ctx context.Context, settles []trigger.Settle) 
 	}
 	// Some claims were lost, or the answer was. The rows show which settles were applied
 	// (Settle.Applied).
-	rows, err := s.findRows(ctx, s.byID(collEffects, tenantID, in(ids)),
+	rows, err := s.findRows(ctx, s.byKeys(collEffects, ids),
 		options.Find().SetProjection(asc("tenant_id", "claim_id", "state")))
 	if err != nil {
 		return nil, fmt.Errorf("settle %d rows: read back: %w", len(settles), errors.Join(werr, err))

@@ -9,3 +9,6 @@ func (s *Store) ApplyShardedSchema(ctx context.Context) error {
 
 // CheckShardable exports checkShardable.
 func (s *Store) CheckShardable(ctx context.Context) error { return s.checkShardable(ctx) }
+
+// DuplicatesOf exports duplicatesOf.
+func DuplicatesOf(err error) ([]int, error) { return duplicatesOf(err) }

@@ -496,26 +496,3 @@ func TestCardWriteSendsOnlyChangedFields(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, next, got)
 }
-
-// Behind a router, each command for a sharded collection names one tenant.
-func TestCommandsBehindARouterNameTheirTenant(t *testing.T) {
-	t.Parallel()
-	s, ctx := newSharing(t), t.Context()
-	a, b := s.tenant("a"), s.tenant("b")
-	s.BehindRouter()
-	use := func(tenant string) func() {
-		return func() {
-			card, err := tracker.CardGet(ctx, s, tenant, "c")
-			assert.NoError(t, err)
-			assert.NoError(t, s.writeCard(ctx, tenant, 1))
-			assert.NoError(t, s.CardPendingRemove(ctx, tenant, []*tracker.Card{card}))
-			_, err = s.EventList(ctx, tenant, 0, 1)
-			assert.NoError(t, err)
-		}
-	}
-	s.together(func() { _, _ = s.CardsGet(ctx, a, []string{"x"}) }, use(a), use(b))()
-	require.Len(t, s.latest, 9)
-	for _, command := range s.latest {
-		require.Regexp(t, `"(filter|q)": \{"_id": .*"tenant_id": "[ab]"`, command.String())
-	}
-}

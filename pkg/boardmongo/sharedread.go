@@ -62,7 +62,7 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 	defer cancel()
 	var key strings.Builder
 	for _, q := range queries {
-		key.WriteString(q.coll + " " + q.field + q.summary.name + " " + s.shardKey(q.coll, tenantID) + ";")
+		key.WriteString(q.coll + " " + q.field + q.summary.name + ";")
 	}
 	group := &s.reads
 	if queries[0].coll == collTokens {
@@ -79,7 +79,7 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 				merged = append(merged, query{q.lookup, slices.Compact(all)})
 			}
 		}
-		found, err := s.lookUp(ctx, tenantID, merged)
+		found, err := s.lookUp(ctx, merged)
 		if errors.Is(err, errTooLarge) { // repeating the lookup would not help
 			for _, c := range calls {
 				c.Err = errTooLarge
@@ -102,12 +102,12 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 type foundBy struct{ coll, value string }
 
 // lookUp sends the read, and returns the documents by value.
-func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (map[foundBy][]bson.Raw, error) {
+func (s *Store) lookUp(ctx context.Context, queries []query) (map[foundBy][]bson.Raw, error) {
 	docs, err := readEach(ctx, s, queries[0].coll, queries[0].reader(), func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
 		if len(queries) == 1 && queries[0].summary.stages == nil {
-			return c.Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
+			return c.Find(ctx, s.filterFor(queries[0]), s.findOptions(queries[0]))
 		}
-		return c.Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
+		return c.Aggregate(ctx, s.union(queries), options.Aggregate().SetBatchSize(findBatch))
 	})
 	byQuery := make([][]bson.Raw, len(queries))
 	byQuery[0] = docs[:0] // in place, because the first query may find a thousand triggers
@@ -131,10 +131,10 @@ func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (m
 
 func rawOf(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil }
 
-func (s *Store) filterFor(q query, tenantID string) bson.D {
+func (s *Store) filterFor(q query) bson.D {
 	switch q.field {
 	case "_id":
-		return append(s.byID(q.coll, tenantID, oneOf(q.values)), q.and...)
+		return append(s.byKeys(q.coll, q.values), q.and...)
 	case keyPrefix:
 		if len(q.values) == 1 {
 			return append(idsAfter(q.values[0], ""), q.and...)
@@ -159,7 +159,7 @@ func oneOf(values []string) bson.D {
 // findsOne reports whether the query names one value of a unique index.
 func (q query) findsOne() bool { return len(q.values) == 1 && (q.unique || q.field == "_id") }
 
-func (q query) findOptions() *options.FindOptionsBuilder {
+func (s *Store) findOptions(q query) *options.FindOptionsBuilder {
 	opts := options.Find()
 	if !q.findsOne() { // a batch size would make the server plan the query
 		opts.SetBatchSize(findBatch)
@@ -170,13 +170,16 @@ func (q query) findOptions() *options.FindOptionsBuilder {
 	if q.field == keyPrefix {
 		opts.SetSort(asc("_id")).SetHint(indexID)
 	}
+	if q.field == "_id" && s.isSharded(q.coll) { // otherwise the server tries each index that begins with tenant_id
+		opts.SetHint(indexID)
+	}
 	return opts
 }
 
 // union returns the pipeline that finds the documents of all queries, on the collection of the first.
-func (s *Store) union(queries []query, tenantID string) (all mongo.Pipeline) {
+func (s *Store) union(queries []query) (all mongo.Pipeline) {
 	for i, q := range queries {
-		stages := mongo.Pipeline{{{Key: "$match", Value: s.filterFor(q, tenantID)}}}
+		stages := mongo.Pipeline{{{Key: "$match", Value: s.filterFor(q)}}}
 		if q.field == keyPrefix {
 			stages = append(stages, bson.D{{Key: "$sort", Value: asc("_id")}})
 		}

@@ -24,6 +24,7 @@ type write struct {
 	many           bool       // the update changes the documents of all keys; it may be repeated, and needs no proof
 	docs           []bson.Raw // to insert, one for each key
 	unordered      bool       // an insert that fails does not stop the later ones
+	concurrent     bool       // the documents have no order, so a shared command may insert them as if unordered was set
 	conditions     bson.D     // of the update, apart from the key and those in replaceIf
 	update         any        // a document or a pipeline, which refers to none of the caller's memory
 	proof          bson.D     // matches a document only if this write was applied to it
@@ -95,10 +96,14 @@ func numberIs(path string, n any) bson.D {
 func (s *Store) write(ctx context.Context, w write) (bool, error) {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	if w.alone || len(w.keys) > maxShared || !s.hasBulkWrite.Load() {
+	if !s.canShare(w) {
 		return s.writeAlone(ctx, w)
 	}
-	applied, err := s.writes.Do(ctx, s.shardKey(w.coll, w.tenantID), w.tenantID, w, s.sendWrites)
+	queue := ""
+	if s.isSharded(w.coll) { // each such collection can have a tenant on another shard
+		queue = w.coll
+	}
+	applied, err := s.writes.Do(ctx, queue, w.tenantID, w, s.sendWrites)
 	switch partly := errors.Is(err, errPartlySent); {
 	case partly && !w.many:
 		return s.writeAgain(ctx, w)
@@ -106,6 +111,13 @@ func (s *Store) write(ctx context.Context, w write) (bool, error) {
 		return s.writeAlone(ctx, w)
 	}
 	return applied, err
+}
+
+func (s *Store) canShare(w write) bool {
+	if w.needsOrder() && s.isSharded(w.coll) {
+		return false
+	}
+	return !w.alone && len(w.keys) <= maxShared && s.hasBulkWrite.Load()
 }
 
 func (s *Store) sendWrites(ctx context.Context, calls []*batch.Call[write, bool]) (err error) {
@@ -166,6 +178,9 @@ const sharedAttempts = 4
 func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bool]) error {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
+	if s.isSharded(calls[0].In.coll) {
+		return s.writeUnordered(ctx, calls)
+	}
 	calls = mergeCalls(calls)
 	if err := s.writeInAttempts(ctx, calls); err != nil {
 		return err
@@ -204,14 +219,7 @@ func (s *Store) writeInAttempts(ctx context.Context, calls []*batch.Call[write, 
 // writeOrdered sends one ordered bulkWrite, which has a result for each statement. It returns the number of
 // calls before the first rejected statement, and sets their results.
 func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, bool]) (int, error) {
-	var statements []mongo.ClientBulkWrite
-	for _, c := range calls {
-		for _, w := range c.In.links() {
-			for _, model := range s.modelsOf(w) {
-				statements = append(statements, mongo.ClientBulkWrite{Database: s.db.Name(), Collection: w.coll, Model: model})
-			}
-		}
-	}
+	statements := s.statementsOf(calls)
 	res, err := s.client.BulkWrite(ctx, statements, options.ClientBulkWrite().SetVerboseResults(true))
 	stop := len(statements)
 	if err != nil {
@@ -236,6 +244,17 @@ func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, boo
 		}
 	}
 	return len(calls), nil
+}
+
+func (s *Store) statementsOf(calls []*batch.Call[write, bool]) (statements []mongo.ClientBulkWrite) {
+	for _, c := range calls {
+		for _, w := range c.In.links() {
+			for _, model := range s.modelsOf(w) {
+				statements = append(statements, mongo.ClientBulkWrite{Database: s.db.Name(), Collection: w.coll, Model: model})
+			}
+		}
+	}
+	return statements
 }
 
 // stoppedAt returns the index of the statement that the server rejected, if those before it are durable
@@ -284,8 +303,6 @@ func (s *Store) modelsOf(w write) []mongo.ClientWriteModel {
 		return models
 	case w.orFail != nil:
 		return []mongo.ClientWriteModel{&mongo.ClientUpdateManyModel{Filter: s.filterOf(w), Update: w.orFail, Hint: w.hint(), Upsert: new(true)}}
-	case s.router.Load() && !w.many:
-		return []mongo.ClientWriteModel{&mongo.ClientUpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
 	}
 	// Most filters match one document. As updateMany the command is not a retryable write, whose records
 	// make each statement more expensive. writeAgain takes the place of the driver's retry.

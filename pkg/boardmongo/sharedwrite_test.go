@@ -70,17 +70,6 @@ func TestE3_UnderOverloadPendingEventsAreRemovedInASharedCommand(t *testing.T) {
 	})
 }
 
-func TestBehindARouterPendingEventsAreRemovedAlone(t *testing.T) {
-	t.Parallel()
-	s := newSharing(t)
-	s.BehindRouter()
-	s.Overload()
-	s.Contend()
-	remove := func() { assert.NoError(t, s.CardPendingRemove(t.Context(), "acme", []*tracker.Card{{ID: "c"}})) }
-	s.together(remove, remove, remove)()
-	require.Len(t, s.latest, 3)
-}
-
 func TestTenantsShareAReadOfTheirEvents(t *testing.T) {
 	t.Parallel()
 	s := newSharing(t)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/service/bsondoc"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -170,22 +173,32 @@ type doc[T any] struct {
 
 func docKey(tenantID, id string) string { return tenantID + "/" + id }
 
-// shardKey returns the tenant if commands for the collection must name it to reach one shard, otherwise "".
-func (s *Store) shardKey(coll, tenantID string) string {
-	if s.router.Load() && slices.Contains(shardedColls, coll) {
-		return tenantID
-	}
-	return ""
+// isSharded reports whether a command for the collection must name its tenants to reach only their shards.
+func (s *Store) isSharded(coll string) bool {
+	return s.router.Load() && slices.Contains(shardedColls, coll)
 }
 
 // byID returns the filter for a tenant's documents whose _id matches id, which is a key or a condition.
 // It names the tenant only behind a router, because a server plans no query that has the key alone.
 func (s *Store) byID(coll, tenantID string, id any) bson.D {
 	filter := bson.D{{Key: "_id", Value: id}}
-	if s.shardKey(coll, tenantID) != "" {
+	if s.isSharded(coll) {
 		filter = append(filter, bson.E{Key: "tenant_id", Value: tenantID})
 	}
 	return filter
+}
+
+// byKeys returns the filter for some documents, which may belong to several tenants. Behind a router it names those.
+func (s *Store) byKeys(coll string, keys []string) bson.D {
+	filter := bson.D{{Key: "_id", Value: oneOf(keys)}}
+	if !s.isSharded(coll) {
+		return filter
+	}
+	tenantIDs := make([]string, len(keys))
+	for i, key := range keys {
+		tenantIDs[i], _, _ = strings.Cut(key, "/")
+	}
+	return append(filter, bson.E{Key: "tenant_id", Value: oneOf(sortedSet(tenantIDs))})
 }
 
 // findOne returns the document that the filter names, or tracker.ErrNotFound.
@@ -205,7 +218,7 @@ func findAll[T any](ctx context.Context, s *Store, coll string, filter bson.D, o
 
 func decodeDoc[T any](cur *mongo.Cursor) (T, error) {
 	var d doc[T]
-	err := cur.Decode(&d)
+	err := bsondoc.Unmarshal(cur.Current, &d) // the cursor of findAvailable lacks the client's options
 	return d.V, err
 }
 
@@ -213,6 +226,9 @@ func decodeDoc[T any](cur *mongo.Cursor) (T, error) {
 func findEach[T any](ctx context.Context, s *Store, coll string, filter bson.D, decode func(*mongo.Cursor) (T, error), opts ...options.Lister[options.FindOptions]) ([]T, error) {
 	opts = append([]options.Lister[options.FindOptions]{options.Find().SetBatchSize(findBatch)}, opts...)
 	return readEach(ctx, s, coll, decode, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		if omission := shards.OmissionOf(ctx); omission != nil && s.isSharded(coll) {
+			return s.findAvailable(ctx, c, filter, opts, omission)
+		}
 		return c.Find(ctx, filter, opts...)
 	})
 }

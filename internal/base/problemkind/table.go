@@ -14,6 +14,10 @@ const gone = "{rule} refers to something that no longer exists"
 var Table = []Kind{
 	{Code: "no_majority", Severities: critical, Section: "docs/troubleshooting.md#the-database-has-no-majority"},
 	{
+		Code: "shard_down", Severities: critical, Section: "docs/ops/scaling.md#when-a-shard-is-down",
+		Title: "a shard of the database doesn't respond, so the tenants on that shard wait",
+	},
+	{
 		Code: "no_replica", Severities: critical, Section: "docs/ops/deploy.md#health-checks-and-shutdown", NoAlert: true,
 		Title: "no server is running, so nothing is launched", Commands: []string{"serve"},
 	},

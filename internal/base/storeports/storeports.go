@@ -2,7 +2,10 @@
 // because each exported method of the store is a promise to other programs.
 package storeports
 
-import "github.com/triggerd/triggerd/internal/base/cardoutbox"
+import (
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/shards"
+)
 
 // Accessor is a store with internal ports. Package capability finds them.
 type Accessor interface {
@@ -12,4 +15,5 @@ type Accessor interface {
 // Ports are the internal ports of a store.
 type Ports interface {
 	cardoutbox.BacklogReader
+	shards.Cluster
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/base/storeports"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/majority"
@@ -57,6 +58,7 @@ type Set struct {
 	RestPoller RestPoller
 	Secrets    SecretIndex
 	Slots      SlotInserter
+	Shards     shards.Cluster
 	Suspects   trigger.SuspectIndex
 	Timed      batch.Timed
 	Usage      trigger.UsageSummer
@@ -106,6 +108,7 @@ func Of(store any) (s Set) {
 	s.Usage, _ = store.(trigger.UsageSummer)
 	if accessor, ok := store.(storeports.Accessor); ok {
 		s.OutboxBacklog = accessor.InternalPorts()
+		s.Shards = accessor.InternalPorts()
 	}
 	_, s.SingleProcess = store.(interface{ SingleProcess() })
 	return s

@@ -7,10 +7,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/majority"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
+
+const shardDownAdvice = "List the shards with sh.status() in mongosh, and restore the one that has no primary. Other problems are shown again afterwards."
 
 // explainUnavailable is the transformer that completes each 503. It names a missing majority, and tells the
 // caller of a write that the outcome is unknown.
@@ -30,8 +33,13 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 	return &explained, nil
 }
 
-// checkHealth runs a health check, and puts a missing majority first.
+// checkHealth runs a health check, and puts a missing majority first. While a shard is down, it reports only that,
+// because the check reads all shards.
 func (a *API) checkHealth(ctx context.Context, health *ops.Health, tenantID string) (*ops.HealthReport, error) {
+	if cluster := capability.Of(a.Store).Shards; cluster != nil && cluster.ShardDown(ctx) {
+		down := ops.Trouble{Kind: shards.DownCode, Severity: ops.SeverityCritical, Next: shardDownAdvice}
+		return &ops.HealthReport{Troubles: []ops.Trouble{down}}, nil
+	}
 	store := capability.Of(a.Store).Majority
 	if store == nil || !store.MajorityMissing(ctx) {
 		return health.Check(ctx, tenantID)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -58,9 +59,10 @@ func (s *Sweeper) round(ctx context.Context) error {
 // Sweep relays each card whose mark is old enough, and returns how many it tried. A
 // card that fails becomes due again.
 func (s *Sweeper) Sweep(ctx context.Context) (swept int, err error) {
+	search, _ := shards.AllowPartial(ctx)
 	for {
 		now := s.Clock.Now()
-		page, err := s.Cards.CardsPending(ctx, now.Add(-cmp.Or(s.After, sweepAfter.On(s.Cards))), sweepPage)
+		page, err := s.Cards.CardsPending(search, now.Add(-cmp.Or(s.After, sweepAfter.On(s.Cards))), sweepPage)
 		if err != nil {
 			return swept, err
 		}

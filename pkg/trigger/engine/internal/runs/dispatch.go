@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/fair"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,11 +45,16 @@ func (a *Announcer) round(ctx context.Context) error {
 		due = due.Add(-stepInAfter)
 	}
 	round := a.pool.Begin(ctx)
-	first, err := a.read(ctx, due)
+	search, omission := shards.AllowPartial(ctx)
+	first, err := a.read(search, due)
 	if err != nil {
 		return err
 	}
-	recordRead := func() { a.uptime.recordRead(a.Clock.Now(), a.Interval) }
+	recordRead := func() {
+		if !omission.Happened() { // the bots of a missing shard's tenants can't report
+			a.uptime.recordRead(a.Clock.Now(), a.Interval)
+		}
+	}
 	recordRead()
 	switch index := capability.Of(a.Outbox).Due; {
 	case len(first.rows) < pageSize:
@@ -116,8 +122,9 @@ func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, inde
 	}
 	a.fronts = backlogFronts{at: time.Now(), ids: make(map[string]string)}
 	except := round.SkipBusy()
+	search, _ := shards.AllowPartial(ctx)
 	for range pagesMax {
-		listed, err := index.EffectsDue(ctx, due, except, listSize)
+		listed, err := index.EffectsDue(search, due, except, listSize)
 		if err != nil {
 			return err
 		}

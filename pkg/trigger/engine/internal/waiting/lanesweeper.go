@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -61,8 +62,9 @@ func (s *LaneSweeper) Sweep(ctx context.Context) error {
 func (s *LaneSweeper) release(ctx context.Context) error { return s.Release(ctx) }
 
 func (s *LaneSweeper) mark(ctx context.Context) error {
-	late, err := s.Lanes.LanesLate(ctx)
-	if s.epochs != nil && (err != nil || s.epoch != s.epochs.Epoch()) {
+	search, omission := shards.AllowPartial(ctx)
+	late, err := s.Lanes.LanesLate(search)
+	if s.epochs != nil && (err != nil || omission.Happened() || s.epoch != s.epochs.Epoch()) {
 		// The database was down, so the mark for a freed slot may have been lost.
 		s.epoch = s.epochs.Epoch()
 		clear(s.marked)

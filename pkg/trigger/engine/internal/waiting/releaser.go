@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/fair"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -31,7 +32,8 @@ type Releaser struct {
 // that failed halfway, or if a replica held rows before it saw the resume. Any number of
 // replicas may call it at any time.
 func (r *Releaser) ReleaseAll(ctx context.Context) error {
-	subs, err := r.Outbox.EffectsHeld(ctx)
+	search, _ := shards.AllowPartial(ctx)
+	subs, err := r.Outbox.EffectsHeld(search)
 	round := new(fair.Pool).Begin(ctx)
 	for _, key := range subs {
 		round.Go(key.TenantID, key.TenantID, func() error {
