@@ -30,15 +30,24 @@ type roughHistory struct {
 	// committed has the changes since the latest repair, whose versions begin at repairedAt.
 	committed  []change
 	repairedAt int64
+	// newDatabase returns the name of the database for a restore.
+	newDatabase func() string
+	// disturb, if set, begins a fault that lasts for the rest of a period of work.
+	disturb func() (stop func())
 }
 
 func TestSoakCopiesAgree(t *testing.T) {
 	h := &roughHistory{fleet: newFleet(t), random: rand.New(rand.NewPCG(random.Seed(t), 1))}
+	h.newDatabase = func() string { return testdb.Name(t) }
+	h.play()
+}
+
+func (h *roughHistory) play() {
 	h.startBoth()
 	h.apply(fmt.Sprintf(baseConfig, h.appURL) + feed + rules)
 	h.work(15)
 
-	archive := filepath.Join(t.TempDir(), "backup.gz")
+	archive := filepath.Join(h.t.TempDir(), "backup.gz")
 	h.run("backup " + archive)
 	h.app.mu.Lock()
 	appBackup := maps.Clone(h.app.cards)
@@ -72,6 +81,9 @@ func (h *roughHistory) startBoth() {
 func (h *roughHistory) work(cards int) {
 	const changes, delayed = 200, 5
 	var unsent []change
+	if worked := len(h.committed) > 0; worked && h.disturb != nil { // at first, the collections are empty
+		defer h.disturb()()
+	}
 	for i := range changes {
 		c := h.app.work(h.random, fmt.Sprint("T-", h.random.IntN(cards)))
 		h.committed = append(h.committed, c)
@@ -100,9 +112,9 @@ func (h *roughHistory) restore(archive string) {
 	for _, replica := range h.replicas {
 		replica.Kill()
 	}
-	h.database = h.database.Client().Database(testdb.Name(h.t))
+	h.database = h.database.Client().Database(h.newDatabase())
 	h.run("restore " + archive)
-	store, err := boardmongo.Connect(h.t.Context(), boardmongo.Params{URI: testdb.URI(h.t), Database: h.database.Name()})
+	store, err := boardmongo.Connect(h.t.Context(), boardmongo.Params{URI: h.uri, Database: h.database.Name()})
 	require.NoError(h.t, err)
 	h.t.Cleanup(func() { require.NoError(h.t, store.Close(context.Background())) })
 	h.store = store

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/seal"
 )
 
@@ -33,14 +34,20 @@ type fleet struct {
 	*site
 	app             *app
 	appURL, sealKey string
+	uri             string
 	database        *mongo.Database
 	started         int
 }
 
 func newFleet(t *testing.T) *fleet {
 	t.Helper()
-	store := testdb.Store(t)
-	f := &fleet{site: newSite(t, store), app: newApp(), sealKey: seal.NewKey(), database: store.Database()}
+	return newFleetOn(t, testdb.URI(t), testdb.Store(t))
+}
+
+// newFleetOn returns a fleet on the database of a store, which is at the URI.
+func newFleetOn(t *testing.T, uri string, store *boardmongo.Store) *fleet {
+	t.Helper()
+	f := &fleet{site: newSite(t, store), app: newApp(), sealKey: seal.NewKey(), uri: uri, database: store.Database()}
 	bot := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, err := io.ReadAll(r.Body); err != nil || f.app.receive(string(body)) != nil {
 			w.WriteHeader(http.StatusBadRequest)
@@ -52,7 +59,7 @@ func newFleet(t *testing.T) *fleet {
 }
 
 func (f *fleet) env() []string {
-	return []string{"TRIGGERD_MONGO_URI=" + testdb.URI(f.t), "TRIGGERD_DATABASE=" + f.database.Name(), "TRIGGERD_SEAL_KEY=" + f.sealKey}
+	return []string{"TRIGGERD_MONGO_URI=" + f.uri, "TRIGGERD_DATABASE=" + f.database.Name(), "TRIGGERD_SEAL_KEY=" + f.sealKey}
 }
 
 // start starts a replica, which gets the later requests. Its leases are short, because a killed replica's work waits for them.

@@ -90,6 +90,44 @@ func TestSoakShards(t *testing.T) {
 	checkRestore(t, cluster, acme)
 }
 
+// The previous release shards a database. Under load, its replicas are then replaced, and schema shard runs again.
+func TestSoakShardsOfThePreviousRelease(t *testing.T) {
+	released := chaos.BuildRelease(t, chaos.PreviousRelease)
+	cluster := testdb.StartCluster(t, 1, 1)
+	cluster.Run(bson.D{{Key: "enableSharding", Value: "triggerd"}, {Key: "primaryShard", Value: cluster.Shards[0].Name}})
+	shard := []string{"schema", "shard", "--mongo-uri", cluster.User("triggerd", "clusterManager")}
+	acme := newWorkload(t, released, cluster.User("triggerd"))
+	acme.run(released, shard...)
+	old := acme.serve(released, "old")
+	globex := &workload{t: t, tenant: "globex", env: acme.env, token: acme.token, store: acme.store, replicas: []*chaos.Replica{old}}
+	globex.configure(released)
+	await := func() {
+		acme.await(5)
+		globex.await(5)
+	}
+	stopAcme, stopGlobex := acme.start(), globex.start()
+	await()
+	for _, coll := range shardedCollections {
+		cluster.MoveTenant("triggerd", coll, "acme", cluster.Shards[0])
+		cluster.MoveTenant("triggerd", coll, "globex", cluster.Shards[1])
+	}
+	current := acme.serve(chaos.Binary, "new")
+	await()
+	globex.mu.Lock()
+	globex.replicas = []*chaos.Replica{current}
+	globex.mu.Unlock()
+	acme.retire(old)
+	await()
+	acme.run(chaos.Binary, shard...)
+	await()
+	stopAcme()
+	stopGlobex()
+	acme.check()
+	globex.check()
+	acme.run(chaos.Binary, "schema", "check")
+	assert.NotContains(t, acme.run(chaos.Binary, "doctor"), "Sharding is incomplete")
+}
+
 // checkTargeting reads the profile of the shard that has only globex. No command for acme alone may have reached it.
 func checkTargeting(t *testing.T, shard *mongo.Database) {
 	t.Helper()
