@@ -11950,6 +11950,7 @@ components:
         kind:
           enum:
             - no_majority
+            - shard_down
             - no_replica
             - secret_sealed
             - log_not_read

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -142,5 +143,6 @@ func noProblems() map[string]map[string]int64 {
 		problems[kind.Code] = counts
 	}
 	delete(problems, string(TroubleNoMajority)) // the gauges need a write
+	delete(problems, shards.DownCode)           // the gauges read all shards
 	return problems
 }
