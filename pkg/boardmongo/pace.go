@@ -17,6 +17,21 @@ func (s *Store) pace() {
 	s.reads.Delay = delay(batch.Pace{PerCall: 0.4, Spare: 2, Share: 0.5, Max: 1200 * time.Microsecond})
 	// Requests arrive one by one. Those that share the read of their tokens share their next reads too.
 	s.tokenReads.Delay = delay(batch.Pace{PerCall: 3, Share: 2, Max: 50 * time.Millisecond, Gather: 750 * time.Millisecond})
+	// These groups use sharded collections.
+	s.writes.MinStall = s.minStall
+	s.reads.MinStall = s.minStall
+	s.cardRows.MinStall = s.minStall
+	s.headChecks.MinStall = s.minStall
+	s.outboxCalls.logged.MinStall = s.minStall
+}
+
+// minStall gives a shared command more time behind a router, where it waits for the slowest of its shards, and for
+// moves of chunks. Resending its calls would only add to that load.
+func (s *Store) minStall() time.Duration {
+	if s.router.Load() {
+		return 2 * time.Second
+	}
+	return 0
 }
 
 func (s *Store) delayAt(p batch.Pace) time.Duration {

@@ -62,7 +62,9 @@ type Send[In, Out any] func(ctx context.Context, calls []*Call[In, Out]) error
 type Group[In, Out any] struct {
 	// Delay, if set, returns how long a call waits for others before its command begins.
 	Delay func() time.Duration
-	Load  Load
+	// MinStall, if set, can raise the least time after which a shared command is canceled above StallAfter.
+	MinStall func() time.Duration
+	Load     Load
 
 	mu       sync.Mutex
 	flights  map[queue]*flight[In, Out]
@@ -280,7 +282,11 @@ func (g *Group[In, Out]) waitLimit(f *flight[In, Out]) time.Duration {
 }
 
 func (g *Group[In, Out]) stallLimit() time.Duration {
-	return max(StallAfter, stallFactor*g.Load.usual())
+	limit := max(StallAfter, stallFactor*g.Load.usual())
+	if g.MinStall == nil {
+		return limit
+	}
+	return max(limit, g.MinStall())
 }
 
 // isolate gives a tenant its own queues while one of its calls is resent, until end is called. If that

@@ -177,6 +177,15 @@ func TestT6_TenantThatStallsACommandIsIsolated(t *testing.T) {
 	})
 }
 
+func TestAGroupCanWaitLongerForAStalledCommand(t *testing.T) {
+	run(t, func(t *testing.T, d *database) {
+		d.group.MinStall = func() time.Duration { return 2 * time.Second }
+		d.start(t.Context(), "first")
+		d.start(t.Context(), "hang")
+		require.Equal(t, result{out: "A again", took: 2*time.Second + 2*ms}, <-d.start(t.Context(), "a"))
+	})
+}
+
 // Isolating every tenant would end the sharing just when there is a backlog.
 func TestT6_StallOfTheDatabaseIsolatesNobody(t *testing.T) {
 	run(t, func(t *testing.T, d *database) {
