@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/triggerd/triggerd/internal/alerts/current"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
@@ -33,7 +34,7 @@ const (
 	freshFor      = 7 * time.Second
 	tenantsAtOnce = 8
 	// ledgerID is the id of the receipt that has a tenant's ledger.
-	ledgerID = "problems"
+	ledgerID = current.LedgerID
 )
 
 // Params configures a Watcher. All fields are required.
@@ -125,7 +126,7 @@ func (w *Watcher) check(ctx context.Context, tenantID string) error {
 		ledger = &trigger.ProblemLedger{Openings: ledger.Openings, OwnerOpenings: ledger.OwnerOpenings, MemberOpenings: ledger.MemberOpenings}
 	}
 	ledger.Triggers = triggers
-	incidents, steadyUntil, err := w.p.Health.IncidentsUntil(ctx, tenantID, slices.DeleteFunc(slices.Clone(ledger.Problems), isCleared))
+	incidents, steadyUntil, err := w.p.Health.IncidentsUntil(ctx, tenantID, slices.DeleteFunc(slices.Clone(ledger.Problems), current.IsCleared))
 	if err != nil {
 		return err
 	}

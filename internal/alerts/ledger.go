@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/alerts/current"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -54,7 +55,7 @@ func (u *update) apply(incidents []ops.Incident) {
 	u.OwnerOpenings = slices.DeleteFunc(u.OwnerOpenings, isOld)
 	u.MemberOpenings = slices.DeleteFunc(u.MemberOpenings, isOld)
 	u.Problems = slices.DeleteFunc(u.Problems, func(p trigger.AnnouncedProblem) bool {
-		return isCleared(p) && u.now.Sub(p.ClearedAt) >= incidentGap
+		return current.IsCleared(p) && u.now.Sub(p.ClearedAt) >= incidentGap
 	})
 	present := make(map[string]bool)
 	announced := make(map[string]int) // the open problems, by owner
@@ -62,7 +63,7 @@ func (u *update) apply(incidents []ops.Incident) {
 	for i := range incidents {
 		in := &incidents[i]
 		present[in.ID] = true
-		if p := u.find(in.ID); p != nil && !isCleared(*p) {
+		if p := u.find(in.ID); p != nil && !current.IsCleared(*p) {
 			announced[in.Owner]++
 		}
 		if u.isNew(in) {
@@ -82,7 +83,7 @@ func (u *update) apply(incidents []ops.Incident) {
 	}
 	for i := range u.Problems {
 		switch p := &u.Problems[i]; {
-		case isCleared(*p):
+		case current.IsCleared(*p):
 		case present[p.Problem.ID]:
 			p.GoneAt = time.Time{}
 		default:
@@ -150,8 +151,6 @@ func limitFor(openings []trigger.OwnerOpening, owner string) int {
 	return openingsMax - openingsReserved
 }
 
-func isCleared(p trigger.AnnouncedProblem) bool { return !p.ClearedAt.IsZero() }
-
 // find returns the problem with an id, or nil.
 func (u *update) find(id string) *trigger.AnnouncedProblem {
 	for i := range u.Problems {
@@ -168,7 +167,7 @@ func (u *update) isNew(in *ops.Incident) bool {
 	switch {
 	case in.Secondary:
 		return false
-	case p == nil || isCleared(*p):
+	case p == nil || current.IsCleared(*p):
 		return true
 	}
 	return !p.Ongoing && u.failedAt(p, in).Sub(p.FailedAt) >= incidentGap
@@ -189,7 +188,7 @@ func (u *update) failedAt(p *trigger.AnnouncedProblem, in *ops.Incident) time.Ti
 // refresh records what has changed about an open problem.
 func (u *update) refresh(in *ops.Incident) {
 	p := u.find(in.ID)
-	if p == nil || isCleared(*p) {
+	if p == nil || current.IsCleared(*p) {
 		return
 	}
 	p.Effect = cmp.Or(in.Effect, p.Effect)
@@ -213,7 +212,7 @@ func (u *update) open(in *ops.Incident) {
 	if in.CauseID != "" && in.Kind != string(ops.TroubleFailed) {
 		next.Problem.URL += "?only=" + in.CauseID
 	}
-	if p := u.find(in.ID); p != nil && isCleared(*p) { // it flaps, so a similar absence must not clear it again
+	if p := u.find(in.ID); p != nil && current.IsCleared(*p) { // it flaps, so a similar absence must not clear it again
 		next.ClearAfter = min(max(2*u.now.Sub(p.GoneAt), flappingMin), incidentGap)
 	}
 	u.Problems = slices.DeleteFunc(u.Problems, func(p trigger.AnnouncedProblem) bool { return p.Problem.ID == in.ID })

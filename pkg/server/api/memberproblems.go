@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/alerts"
+	"github.com/triggerd/triggerd/internal/alerts/current"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,7 +30,7 @@ func (a *API) registerMemberProblems(api *routeTable) {
 }
 
 func (a *API) memberProblems(ctx context.Context, in *struct{ TenantInput }) (*one[Page[MemberProblem]], error) {
-	incidents, err := alerts.Current(ctx, a.Health(), in.Tenant)
+	incidents, err := current.Incidents(ctx, a.Health(), in.Tenant)
 	if err != nil {
 		return nil, a.fail(err)
 	}

@@ -1,0 +1,17 @@
+package ship
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestOneSentenceSaysWhatTriggerdIs(t *testing.T) {
+	t.Parallel()
+	const sentence = "triggerd lets the users of your application attach durable triggers to their boards."
+	for _, file := range []string{
+		"README.md", "docs/README.md", "internal/cli/cli.go", "pkg/server/web/templates/start.html", ".goreleaser.yaml", chart + "/Chart.yaml",
+	} {
+		assert.Contains(t, read(t, file), sentence, file)
+	}
+}
