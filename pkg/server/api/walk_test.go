@@ -370,7 +370,7 @@ func TestWalkBodies(t *testing.T) {
 }
 
 // boundByNature lists responses that need no limit, and why.
-var boundByNature = map[string]string{"list-deliveries": "the latest alone are kept", "list-pauses": "at most one per bot and subscription of a tenant", "list-instances": "those that fetched within a week", "list-card-pull-requests": "a card has at most 50 links"}
+var boundByNature = map[string]string{"list-deliveries": "the latest alone are kept", "list-pauses": "at most one per bot and subscription of a tenant", "list-instances": "those that fetched within a week", "list-card-pull-requests": "a card has at most 50 links", "list-member-problems": "those of one check, which reads a bounded number of rows"}
 
 // Each list operation has a limit.
 func TestWalkLists(t *testing.T) {

@@ -98,8 +98,11 @@ func (q *whyNot) adviceOnWait() string {
 
 // usableFixes returns the buttons that the visitor may use.
 func (q *whyNot) usableFixes(fixes []fix) []fix {
-	if !q.isMember() || startableByMembers(q.s) {
+	if !q.isMember() {
 		return fixes
+	}
+	if startableByMembers(q.s) {
+		return q.askingFirst(fixes)
 	}
 	return slices.DeleteFunc(fixes, func(f fix) bool { return !f.Link && !strings.HasPrefix(f.To, q.d.At) })
 }

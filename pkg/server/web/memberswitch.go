@@ -16,7 +16,10 @@ import (
 // A member stops a trigger with one switch, which disables it. The switch and the button Resume send the field ask. If
 // the change has consequences, they lead to a question, whose form sends the same change without that field.
 
-const lockedByEditor = "an administrator of this service has paused the trigger, so only they can change that"
+const (
+	lockedByEditor = "an administrator of this service has paused the trigger, so only they can change that"
+	needsRepair    = "the trigger refers to something that no longer exists. Open it, and choose another value first"
+)
 
 // isSwitching reports whether a change starts or stops a trigger.
 func isSwitching(change string) bool {
@@ -52,7 +55,11 @@ func (c *call) switchTrigger(s *api.Subscription, change string) (string, error)
 		return c.cameFrom(), c.resumeAsChosen(s)
 	}
 	var changed api.Subscription
-	if err := c.api.Post(c.Context(), c.path("subscriptions", s.Name, change), nil, &changed); err != nil {
+	err := c.api.Post(c.Context(), c.path("subscriptions", s.Name, change), nil, &changed)
+	if isStatus(err, http.StatusConflict) && change == "enable" && len(s.Dangling) > 0 { // the error quotes the id of what is gone
+		return "", &client.Error{Status: http.StatusConflict, Problem: true, Detail: needsRepair}
+	}
+	if err != nil {
 		return "", err
 	}
 	switch {
@@ -68,6 +75,19 @@ func (c *call) switchTrigger(s *api.Subscription, change string) (string, error)
 		c.say("The trigger is on. It runs for changes from now on." + outboxNote(&changed))
 	}
 	return c.cameFrom(), nil
+}
+
+// askingFirst makes an explanation's buttons that start the trigger work as the switch and Resume do.
+func (q *whyNot) askingFirst(fixes []fix) []fix {
+	for i := range fixes {
+		switch to := fixes[i].To; to {
+		case q.to("triggers", q.s.Name, "resume"):
+			fixes[i] = fix{Text: "Resume…", To: to, Name: "ask", Value: "1"}
+		case q.to("triggers", q.s.Name, "enable"):
+			fixes[i] = fix{Text: "Switch it on", To: to, Name: "ask", Value: "1"}
+		}
+	}
+	return fixes
 }
 
 // resumeAsChosen ends a pause, and runs or discards what has waited.
@@ -93,8 +113,11 @@ func (c *call) resumeAsChosen(s *api.Subscription) error {
 	return nil
 }
 
-// triggerQuestion asks before a trigger is switched, resumed or deleted.
+// triggerQuestion asks a member before a trigger is switched, resumed or deleted.
 func (p *Pages) triggerQuestion(c *call) (*page, error) {
+	if !c.isMember() {
+		return redirect(c.to("triggers", c.PathValue("name"))), nil
+	}
 	var s api.Subscription
 	if _, err := c.api.Get(c.Context(), c.path("subscriptions", c.PathValue("name")), nil, &s); err != nil {
 		return nil, err

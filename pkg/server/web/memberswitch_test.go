@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"regexp"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/pagetext"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -122,6 +124,21 @@ func TestResumingAsksWhetherToRunOrDiscard(t *testing.T) {
 	}
 }
 
+func TestAnExplanationsButtonsAskAsTheSwitchDoes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.editor, "/boards", `{"name":"notes","columns":[{"id":"todo"}]}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-paused","on":{"board":"notes","to":"todo"},"bot":"chat"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-off","disabled":true,"on":{"board":"notes","to":"todo"},"bot":"chat"}`)
+		s.post(s.member, "/subscriptions/m-paused/pause", `{}`)
+		s.post(s.member, "/cards", `{"board":"notes","column":"todo","title":"Door"}`)
+		why := between(t, s.signedIn(s.member).get(t, "/w/acme/cards/notes-1").Body, `id="why"`, "</main>")
+		assert.Contains(t, why, `/m-paused/resume"><button class="btn" name="ask"`)
+		assert.Contains(t, why, `/m-off/enable"><button class="btn" name="ask"`)
+	})
+}
+
 func TestTheSwitchEndsNoPause_AndAnEditorsPauseLocksIt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -145,5 +162,28 @@ func TestTheSwitchEndsNoPause_AndAnEditorsPauseLocksIt(t *testing.T) {
 		customer.press(t, "m-tell", "disable")
 		assert.False(t, s.stored("m-tell").Disabled)
 		assert.Equal(t, http.StatusForbidden, customer.get(t, memberList+"/m-tell/resume").Status)
+	})
+}
+
+// No link leads to these pages and messages, so a walk misses them.
+func TestTheSwitchsQuestionsAndMessagesHaveTheMembersWords(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := busyHexSite(t)
+		customer := s.signedIn(s.member)
+		check := func(got seen) {
+			require.Equal(t, http.StatusOK, got.Status, got.Path)
+			text := textOfPage(t, got.Body)
+			for _, unwanted := range []*regexp.Regexp{pagetext.OurWords, pagetext.ObjectID, pagetext.MemberPrefix} {
+				assert.Empty(t, unwanted.FindAllString(text, -1), "%s ends with: %s", got.Path, text[max(0, len(text)-400):])
+			}
+		}
+		for _, name := range []string{"m-spend", "m-nudge", "m-leave", "m-fail", "m-ask"} {
+			for _, change := range []string{"resume", "disable", "enable", "delete"} {
+				at := memberList + "/" + name + "/" + change
+				check(customer.get(t, at))
+				check(customer.post(t, at, "back", memberList))
+			}
+		}
 	})
 }
