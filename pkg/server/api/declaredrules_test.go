@@ -390,7 +390,7 @@ func TestCreateGetsAWarningIfAFeedServesTheBoard(t *testing.T) {
 	require.Less(t, s.as(s.editor, "POST bots", `{"name":"app","url":"http://127.0.0.1:1/feed","replay":"safe"}`).Status, 300)
 	s.save(s.editor, `{"name":"feed","feed":true,"bot":"app"}`)
 	for _, board := range []string{"keyed", "empty"} {
-		require.Contains(t, fmt.Sprint(s.trigger(s.member, board).Warnings), "do.create: the card has no key", board)
+		require.Contains(t, fmt.Sprint(s.trigger(s.member, board).Warnings), "do.create: the new card never reaches the application", board)
 	}
 	require.Empty(t, s.trigger(s.member, "local").Warnings)
 }

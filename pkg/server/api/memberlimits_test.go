@@ -152,7 +152,7 @@ func TestMembersHaveTheirOwnRoom(t *testing.T) {
 	for i := 1; i < config.Bots.Max; i++ {
 		s.ok("POST bots", fmt.Sprintf(`{"name":"m-%d","url":%q}`, i, s.customer.URL))
 	}
-	assert.Contains(t, s.try("POST bots", `{"name":"m-0","url":"`+s.customer.URL+`"}`).Body, "at most 100 bots")
+	assert.Contains(t, s.try("POST bots", `{"name":"m-0","url":"`+s.customer.URL+`"}`).Body, "at most 100 webhooks")
 	long := `card.title == '` + strings.Repeat("a", 3900) + `'`
 	var last answer
 	for i := 0; last.Status < http.StatusBadRequest; i++ {
