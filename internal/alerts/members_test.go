@@ -55,8 +55,8 @@ func TestW30_AProblemBelongsToTheOwnerOfWhatIsBroken(t *testing.T) {
 		"their webhook is down":  {ofMembers, errRefused, nil, "(retrying|paused) members: the webhook “hook” keeps failing, so its requests are delayed$"},
 		"an offered bot rejects": {offered, rejectionWith(404, ""), nil, "failed operator"},
 		"an offered bot is down": {offered, errRefused, nil, "(retrying|paused) operator"},
-		"their rule is paused":   {offered, nil, storm, "subscription_paused members: the trigger “When .*, Hook” was paused automatically, .* resume it$"},
-		"their condition fails":  {offered, nil, func(s *trigger.Subscription) { s.When = `card.labels[7] == "x"` }, "failed members: the condition of the trigger “When .*, Hook”"},
+		"their rule is paused":   {offered, nil, storm, "subscription_paused members: the trigger “When .*, M hook” was paused automatically, .* resume it$"},
+		"their condition fails":  {offered, nil, func(s *trigger.Subscription) { s.When = `card.labels[7] == "x"` }, "failed members: the condition of the trigger “When .*, M hook”"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watched(t, func(_ *testing.T, w *world) {
