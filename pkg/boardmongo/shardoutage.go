@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/base/task"
 )
 
 // codeDuplicateField rejects a command that has a field twice.
@@ -26,7 +27,7 @@ func (p internalPorts) ShardDown(ctx context.Context) bool {
 	ctx, omission := shards.AllowPartial(ctx)
 	var probes sync.WaitGroup
 	for _, coll := range shardedColls {
-		probes.Go(func() { _, _ = findEach(ctx, p.store, coll, bson.D{{Key: "_id", Value: ""}}, rawOf) })
+		probes.Go(task.Guard(nil, func() { _, _ = findEach(ctx, p.store, coll, bson.D{{Key: "_id", Value: ""}}, rawOf) }))
 	}
 	probes.Wait()
 	return omission.Happened()
