@@ -95,6 +95,7 @@ func TestOutboxPagesGoFromStringsToObjectIDs(t *testing.T) {
 	t.Parallel()
 	sent := newCommands()
 	store := openStore(t, sent)
+	recreateCardOutbox(t, store)
 	first, second, busy := bson.ObjectID{1}, bson.ObjectID{2}, bson.ObjectID{3}
 	for _, id := range []any{nil, "home", first, second, busy, busy.Hex()} {
 		insertAll(t, store, "card_outbox", slices.Repeat([]any{bson.M{"tenant_id": id}}, 120))

@@ -110,10 +110,20 @@ func TestEachCommandOfTheOutboxesHasATimeLimit(t *testing.T) {
 	}
 }
 
+// recreateCardOutbox gives the outbox new indexes, for a test of a query's plan.
+// In a reused database, an index stays multikey if an earlier test has put an array into one of its fields.
+func recreateCardOutbox(t *testing.T, store *boardmongo.Store) {
+	t.Helper()
+	require.NoError(t, store.Database().Collection("card_outbox").Drop(t.Context()))
+	_, err := store.OutboxIndexesRestore(t.Context())
+	require.NoError(t, err)
+}
+
 func TestCardOutboxCountsReadsOnlyTheIndex(t *testing.T) {
 	t.Parallel()
 	sent := newCommands()
 	store := openStore(t, sent)
+	recreateCardOutbox(t, store)
 	insertAll(t, store, "card_outbox", []any{edit("7", 1, 0), bson.M{"tenant_id": "home", "key": 7.0}, edit("b", 1, 0), edit("c", 1, 0)})
 	sent.reset()
 	counts, err := store.CardOutboxCounts(t.Context(), "home", []string{"7", "b"})
