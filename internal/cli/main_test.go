@@ -130,7 +130,7 @@ func TestVersion(t *testing.T) {
 	t.Parallel()
 	out, errs := newOutput(), newOutput()
 	require.Zero(t, run([]string{"--version"}, output.Streams{Out: out, Err: errs}))
-	require.Regexp(t, `^triggerd dev( [0-9a-f]{40})? go1\.\S+\n$`, out.String())
+	require.Regexp(t, `^triggerd v\d+\.\d+\.\d+-dev( [0-9a-f]{40})? go1\.\S+\n$`, out.String())
 	require.Empty(t, errs.String())
 }
 
