@@ -199,6 +199,23 @@ func TestT14_AStuckCardStopsNoOtherCardOfASweep(t *testing.T) {
 	})
 }
 
+func TestT14_ALaterSweepAlsoAwaitsACardsChanges(t *testing.T) {
+	virtual(t, feed, func(t *testing.T, w *world) {
+		w.asMember().call("POST subscriptions", labelHourly)
+		w.commit(change{Key: "loses", Create: labeledCard("late")})
+		w.deliver(1)
+		time.Sleep(10 * time.Minute)
+		require.NotEmpty(t, w.sweepOf("late").ID, "the first sweep has taken place")
+
+		w.commit(change{Key: "loses", RemoveLabels: []string{"late"}})
+		time.Sleep(time.Hour)
+		assert.True(t, w.sweepOf("late").Active(), "the second sweep awaits the change")
+		w.deliver(1)
+		time.Sleep(time.Minute)
+		assert.Equal(t, map[trigger.Outcome]int{trigger.OutcomeApplied: 1}, w.rowsOf("late"))
+	})
+}
+
 func TestT14_AnOverdueSweepDecidesAfterTheSendersHaveCaughtUp(t *testing.T) {
 	virtual(t, feed, func(t *testing.T, w *world) {
 		w.asMember().call("POST subscriptions", labelHourly)

@@ -24,20 +24,21 @@ const deferredMax = 500
 
 // sieve selects the cards of a members' sweep.
 type sieve struct {
-	w         *Waits
+	w *Waits
+	// sub has the current schedule. The matcher is cached, so its copy has that of an earlier sweep.
+	sub       *trigger.Subscription
 	m         *match.Matcher
 	planner   *editplan.Planner
 	undecided func(*trigger.Event) bool
 }
 
 // newSieve returns nil for a sweep that fires for each matching card.
-func (w *Waits) newSieve(ctx context.Context, m *match.Matcher, boards map[string]*tracker.Board) (*sieve, error) {
-	sub := m.Subscription()
+func (w *Waits) newSieve(ctx context.Context, sub *trigger.Subscription, m *match.Matcher, boards map[string]*tracker.Board) (*sieve, error) {
 	if !writestate.SkipsUnchanged(sub) && sub.Schedule.Sweep.Deferred == nil { // an edit may have replaced the action
 		return nil, nil
 	}
 	planner, err := writestate.ReadPlanner(ctx, w.Store, sub.TenantID, sub.On.BoardID, boards)
-	return &sieve{w: w, m: m, planner: planner, undecided: undecidedFunc(ctx, w.Store, m)}, err
+	return &sieve{w: w, sub: sub, m: m, planner: planner, undecided: undecidedFunc(ctx, w.Store, m)}, err
 }
 
 // page returns the cards to fire for, and the sweep after them. It takes the next page, or else the deferred cards.
@@ -96,8 +97,8 @@ func (s *sieve) deferredPage(ctx context.Context, sweep trigger.Sweep) ([]Select
 }
 
 func (s *sieve) nextSweepIsDue() bool {
-	sub := s.m.Subscription()
-	return sub.Sweeps() && !sub.Schedule.NextAt.IsZero() && !sub.Schedule.NextAt.After(s.w.Store.Now())
+	next := s.sub.Schedule.NextAt
+	return s.sub.Sweeps() && !next.IsZero() && !next.After(s.w.Store.Now())
 }
 
 // settle returns the cards whose awaited changes are applied, as they are now, and the entries of the others. It reads
@@ -118,7 +119,7 @@ func (s *sieve) settle(ctx context.Context, sweep *trigger.Sweep, entries []trig
 		keys = append(keys, entry.Key)
 		ids = append(ids, tracker.KeyedCardID(entry.Key))
 	}
-	tenantID := s.m.Subscription().TenantID
+	tenantID := s.sub.TenantID
 	var pending map[string]cardoutbox.Pending
 	if outbox := s.w.Senders.Versions(store); outbox != nil {
 		if pending, err = outbox.PendingVersions(ctx, tenantID, keys); err != nil {
@@ -152,7 +153,7 @@ func (s *sieve) changing(ctx context.Context, sweep *trigger.Sweep, cards []*tra
 		}
 		changing = append(changing, selected)
 	}
-	return changing, readRows(ctx, s.w.Store, s.m.Subscription(), changing)
+	return changing, readRows(ctx, s.w.Store, s.sub, changing)
 }
 
 func deferredOf(sweep *trigger.Sweep) []trigger.DeferredCard {

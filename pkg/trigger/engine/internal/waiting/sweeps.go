@@ -68,7 +68,7 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 	if waits, err := w.postponeForPaths(ctx, sub, m); waits || err != nil {
 		return err
 	}
-	sieve, err := w.newSieve(ctx, m, boards)
+	sieve, err := w.newSieve(ctx, sub, m, boards)
 	if err != nil {
 		return err
 	}
