@@ -148,10 +148,10 @@ func (p *Plan) Summary() string { return p.summary(true) }
 // SummaryForMembers is Summary in their words, and without counts of 0 that concern trackers.
 func (p *Plan) SummaryForMembers() string { return p.summary(false) }
 
-func (p *Plan) summary(withTrackers bool) string {
+func (p *Plan) summary(forOperators bool) string {
 	t := &p.Totals
 	finished := "card"
-	if withTrackers {
+	if forOperators {
 		finished = "local card"
 	}
 	closed := wording.Many(t.ClosedIssues, "issue")
@@ -161,14 +161,14 @@ func (p *Plan) summary(withTrackers bool) string {
 		closed += verb(t.ClosedIssues, " closes", " close")
 	}
 	parts := phrases{wording.Many(t.Changed, "card") + verb(t.Changed, " changes", " change")}
-	parts.addIf(t.ClosedIssues+t.ClosedPulls > 0 || (withTrackers && t.Finished == 0), closed)
+	parts.addIf(t.ClosedIssues+t.ClosedPulls > 0 || (forOperators && t.Finished == 0), closed)
 	parts.addIf(t.Finished > 0, wording.Many(t.Finished, finished)+verb(t.Finished, " closes", " close"))
 	parts.addIf(t.MayClose > 0, wording.Grouped(t.MayClose)+" may close")
-	parts.addIf(withTrackers || t.Locked > 0, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked")
-	parts.addIf(withTrackers, wording.Many(t.Launches, "launch"))
-	parts.addIf(!withTrackers && t.Launches > 0, wording.Many(t.Launches, "request"))
-	parts.addIf(withTrackers && t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
-	parts.addIf(!withTrackers && t.Held > 0, wording.Many(t.Held, "card")+verb(t.Held, " waits", " wait"))
+	parts.addIf(forOperators || t.Locked > 0, wording.Grouped(t.Locked)+verb(t.Locked, " is", " are")+" locked")
+	parts.addIf(forOperators, wording.Many(t.Launches, "launch"))
+	parts.addIf(!forOperators && t.Launches > 0, wording.Many(t.Launches, "request"))
+	parts.addIf(forOperators && t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
+	parts.addIf(!forOperators && t.Held > 0, wording.Many(t.Held, "card")+verb(t.Held, " waits", " wait"))
 	parts.addIf(t.Failed > 0, wording.Many(t.Failed, "card")+" with a failure")
 	text := "In " + wording.Plural(p.Days, "day") + ": " + strings.Join(parts, ", ") + "."
 	if len(p.Incomplete) > 0 {

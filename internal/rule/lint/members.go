@@ -17,7 +17,7 @@ func (w *warnings) addFor(s *trigger.Subscription, field, plain, format string, 
 		w.add(field, "%s", plain)
 		return
 	}
-	w.add(field, "%s", fmt.Sprintf(format, args...))
+	w.add(field, format, args...)
 }
 
 // shown returns the display names of a trigger's board.

@@ -16,8 +16,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// DeletedTrigger is what members call a trigger that no longer exists.
-const DeletedTrigger = "a deleted trigger"
+// deletedTrigger is what members call a trigger that no longer exists.
+const deletedTrigger = "a deleted trigger"
 
 // sentenceMaxBytes limits a sentence that stands for a name.
 const sentenceMaxBytes = 240
@@ -60,7 +60,7 @@ func (n Names) Trigger(id string) string {
 	case s != nil:
 		return n.Of(s)
 	case n.forMembers && id != "":
-		return DeletedTrigger
+		return deletedTrigger
 	}
 	return tracker.NameOf(id)
 }
@@ -93,7 +93,7 @@ func (n Names) Mention(id string) string {
 // TheTrigger is Mention with its noun: "the trigger “Triage”".
 func (n Names) TheTrigger(id string) string {
 	if n.forMembers && n.find(id) == nil {
-		return DeletedTrigger
+		return deletedTrigger
 	}
 	return "the trigger " + n.Mention(id)
 }

@@ -49,7 +49,7 @@ func TestMembersCallATriggerByItsSentence(t *testing.T) {
 		assert.Equal(t, c.mention, members.BotMention(c.name))
 		assert.Equal(t, "When a card enters done, "+c.deed, members.Trigger(s.ID))
 		assert.Equal(t, "“When a card enters done, "+c.deed+"”", members.Mention(s.ID))
-		assert.Equal(t, DeletedTrigger, members.Mention("m-gone"))
+		assert.Equal(t, deletedTrigger, members.Mention("m-gone"))
 
 		operators := New(known, nil, false)
 		assert.Equal(t, c.name, operators.BotMention(c.name))

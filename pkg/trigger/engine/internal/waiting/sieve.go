@@ -43,7 +43,7 @@ func (w *Waits) newSieve(ctx context.Context, sub *trigger.Subscription, m *matc
 
 // page returns the cards to fire for, and the sweep after them. It takes the next page, or else the deferred cards.
 func (s *sieve) page(ctx context.Context, sweep trigger.Sweep, size int) ([]Selected, trigger.Sweep, error) {
-	if onlyWaits(&sweep) {
+	if awaitsDeferred(&sweep) {
 		return s.deferredPage(ctx, sweep)
 	}
 	cards, reached, err := nextCards(ctx, s.w.Store, s.m, sweep.Reached(), size)
@@ -61,7 +61,7 @@ func (s *sieve) page(ctx context.Context, sweep trigger.Sweep, size int) ([]Sele
 			keyed = append(keyed, trigger.DeferredCard{Key: key})
 		}
 	}
-	current, deferred, err := s.settle(ctx, &sweep, keyed)
+	current, deferred, err := s.splitByApplied(ctx, &sweep, keyed)
 	if err != nil {
 		return nil, sweep, err
 	}
@@ -77,7 +77,7 @@ func (s *sieve) deferredPage(ctx context.Context, sweep trigger.Sweep) ([]Select
 	unread := deferredOf(&sweep)
 	for len(unread) > 0 && len(changing) < rows.PageSize {
 		n := min(len(unread), rows.PageSize)
-		current, waiting, err := s.settle(ctx, &sweep, unread[:n])
+		current, waiting, err := s.splitByApplied(ctx, &sweep, unread[:n])
 		if err != nil {
 			return nil, sweep, err
 		}
@@ -90,7 +90,7 @@ func (s *sieve) deferredPage(ctx context.Context, sweep trigger.Sweep) ([]Select
 		unread = unread[n:]
 	}
 	next := advanced(sweep, sweep.Reached(), slices.Concat(deferred, unread))
-	if onlyWaits(&next) && s.nextSweepIsDue() {
+	if awaitsDeferred(&next) && s.nextSweepIsDue() {
 		next = advanced(sweep, trigger.Backfill{Done: true}, nil)
 	}
 	return changing, next, nil
@@ -101,9 +101,9 @@ func (s *sieve) nextSweepIsDue() bool {
 	return s.sub.Sweeps() && !next.IsZero() && !next.After(s.w.Store.Now())
 }
 
-// settle returns the cards whose awaited changes are applied, as they are now, and the entries of the others. It reads
+// splitByApplied returns the cards whose awaited changes are applied, as they are now, and the entries of the others. It reads
 // the outbox before the cards, so that each change is in at least one of them.
-func (s *sieve) settle(ctx context.Context, sweep *trigger.Sweep, entries []trigger.DeferredCard) (current []*tracker.Card, deferred []trigger.DeferredCard, _ error) {
+func (s *sieve) splitByApplied(ctx context.Context, sweep *trigger.Sweep, entries []trigger.DeferredCard) (current []*tracker.Card, deferred []trigger.DeferredCard, _ error) {
 	if len(entries) == 0 {
 		return nil, nil, nil
 	}
@@ -174,13 +174,13 @@ func advanced(sweep trigger.Sweep, reached trigger.Backfill, deferred []trigger.
 	return sweep
 }
 
-// onlyWaits reports whether the sweep can't continue until the changes of a deferred card are applied.
-func onlyWaits(sweep *trigger.Sweep) bool {
+// awaitsDeferred reports whether the sweep can't continue until the changes of a deferred card are applied.
+func awaitsDeferred(sweep *trigger.Sweep) bool {
 	deferred := len(deferredOf(sweep))
 	return deferred >= deferredMax || (deferred > 0 && sweep.Reached().Done)
 }
 
-// nextLook returns when a sweep that only waits looks at its deferred cards again.
-func nextLook(sweep *trigger.Sweep, now time.Time) time.Time {
+// nextDeferredCheck returns when a sweep that only waits looks at its deferred cards again.
+func nextDeferredCheck(sweep *trigger.Sweep, now time.Time) time.Time {
 	return now.Add(Awaited{since: sweep.At}.Pause(now))
 }

@@ -98,10 +98,10 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 			}
 		}
 		status := progress.WithSweep(sweep, w.Store.Now())
-		if onlyWaits(&sweep) {
-			status.DueAt = nextLook(&sweep, w.Store.Now())
+		if awaitsDeferred(&sweep) {
+			status.DueAt = nextDeferredCheck(&sweep, w.Store.Now())
 		}
-		if moved, err := moveSchedule(ctx, w.Store, sub, status); !moved || onlyWaits(&sweep) {
+		if moved, err := moveSchedule(ctx, w.Store, sub, status); !moved || awaitsDeferred(&sweep) {
 			return err
 		}
 	}
