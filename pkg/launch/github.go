@@ -62,6 +62,7 @@ func payload(r *trigger.LaunchRequest) json.RawMessage {
 	body.LaunchDigest = nil
 	body.State = nil
 	body.Comment = nil
+	body.Names = nil
 	body.SlackText = "" // the bot may have had another kind when the body was stored
 	out, _ := json.Marshal(body)
 	if len(out) > payloadMaxBytes && body.Event.Webhook != nil && body.Event.Data != nil {

@@ -50,9 +50,9 @@ func TestWorkflowGetsTheArgs(t *testing.T) {
 
 func TestEventGetsWhatHTTPBotsGet(t *testing.T) {
 	t.Parallel()
-	require.LessOrEqual(t, reflect.TypeFor[trigger.LaunchBody]().NumField(), 14, "GitHub allows 10 fields: vars, the digest, state, comment and slack_text are left out, and the launch's id is added")
+	require.LessOrEqual(t, reflect.TypeFor[trigger.LaunchBody]().NumField(), 15, "GitHub allows 10 fields: vars, the digest, state, comment, names and slack_text are left out, and the launch's id is added")
 	g, r, _, repo := toGitHub(t, trigger.GitHubSpec{Repository: "octo/hello", Event: "ship"}, nil)
-	r.Body = strings.Replace(r.Body, "{", `{"cards":[],"total":1,"slack_text":"a","state":{},"comment":{},`, 1)
+	r.Body = strings.Replace(r.Body, "{", `{"cards":[],"total":1,"slack_text":"a","state":{},"comment":{},"names":{},`, 1)
 	launched, err := g.Launch(t.Context(), r)
 	require.NoError(t, err)
 	require.Zero(t, launched)
@@ -63,6 +63,7 @@ func TestEventGetsWhatHTTPBotsGet(t *testing.T) {
 	require.NotContains(t, payload, "cards")
 	require.NotContains(t, payload, "state")
 	require.NotContains(t, payload, "comment")
+	require.NotContains(t, payload, "names")
 	require.Equal(t, map[string]any{"issue": "12"}, payload["args"])
 	require.Equal(t, "a text", payload["card"].(map[string]any)["body"])
 
