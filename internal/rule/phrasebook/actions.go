@@ -56,19 +56,25 @@ func Date(format, zone string) string {
 	return fmt.Sprintf("date(event.at, %q, %s)", format, exprsource.Quote(zone))
 }
 
+// The placeholders for a card's labels.
+const (
+	allLabels          = "‹all labels›"
+	allUngroupedLabels = "‹all ungrouped labels›"
+)
+
 // placeholders returns the common expressions by the words that stand for them in a text.
 func placeholders(zone string) map[string]string {
 	return map[string]string{
 		"‹title›": "card.title", "‹link›": "card.url", "‹card name›": "card.name", "‹number›": "card.number", "‹author›": "card.author",
 		"‹description›": "card.body", "‹column›": "card.column", "‹column name›": "card.column_name", "‹due date›": "card.due",
 		"‹milestone›": "card.milestone", "‹type›": "card.type", "‹priority›": "card.priority",
-		"‹all labels›": "card.labels", "‹labels›": `card.labels.join(", ")`, "‹all assignees›": "card.assignees", "‹assignees›": `card.assignees.join(", ")`,
+		allLabels: "card.labels", "‹labels›": `card.labels.join(", ")`, "‹all assignees›": "card.assignees", "‹assignees›": `card.assignees.join(", ")`,
 		"‹who did it›": "actor.login", "‹comment›": "event.comment.text", "‹date›": Date("%F", zone), "‹week›": Date("%V", zone),
 		"‹month›": Date("%B", zone),
 
 		"‹card›": "card.display_name", "‹board›": "card.board_title", "‹name of who did it›": "actor.display_name",
 		"‹label names›": `card.label_names.join(", ")`, "‹assignee names›": `card.assignee_names.join(", ")`,
-		"‹author’s name›": "card.author_name", "‹all ungrouped labels›": "card.ungrouped_labels",
+		"‹author’s name›": "card.author_name", allUngroupedLabels: "card.ungrouped_labels",
 	}
 }
 
@@ -77,7 +83,7 @@ const UngroupedLabels = "${card.ungrouped_labels}"
 
 // SparingGroups returns a typed list whose placeholder for all labels leaves out those in groups.
 func SparingGroups(typed string) string {
-	return strings.ReplaceAll(typed, "‹all labels›", "‹all ungrouped labels›")
+	return strings.ReplaceAll(typed, allLabels, allUngroupedLabels)
 }
 
 // forPeople replaces the placeholders that yield an application's ids. A mention in Slack's notation needs the id.
