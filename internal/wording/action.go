@@ -118,8 +118,9 @@ func setsDue(text string) string {
 	return "set the due date to " + text
 }
 
-// skipped says why an action did not move its card. s may be nil.
-func skipped(s *trigger.SkippedMove) string {
+// skipped says why a row's action did not move its card.
+func skipped(row *trigger.Effect) string {
+	s := row.Skipped
 	switch {
 	case s == nil:
 		return "the move was skipped"
@@ -128,7 +129,7 @@ func skipped(s *trigger.SkippedMove) string {
 	case s.Reason == trigger.SkipLaterRun:
 		return "the move to " + s.To + " was skipped because a later run has started"
 	}
-	return "the move to " + s.To + " was skipped because " + actor(s.By) + " moved the card to " + Place(s.Column, s.Board)
+	return "the move to " + s.To + " was skipped because " + actor(s.By, row.ForMember) + " moved the card to " + Place(s.Column, s.Board)
 }
 
 // Skips is the end of Does for an action of which a declared board does not accept all; otherwise "". move may be nil.
@@ -202,19 +203,24 @@ func Place(column, board string) string {
 	return column + " on the board " + board
 }
 
-func actor(a tracker.Actor) string {
+// actor names who has changed a card. Members don't read the stored name of a trigger or a bot.
+func actor(a tracker.Actor, forMember bool) string {
+	if forMember && (a.Kind == tracker.ActorSystem || a.Kind == tracker.ActorBot) {
+		return "an automation"
+	}
 	return cmp.Or(a.Name, strings.TrimPrefix(tracker.NameOf(a.ID), "token:"), "someone")
 }
 
-// Left says how a launch's card left: "mona moved the card to Todo". d may be nil.
-func Left(d *trigger.Departure) string {
+// Left says how a launch's card left: "mona moved the card to Todo".
+func Left(row *trigger.Effect) string {
+	d := row.Left
 	switch {
 	case d == nil:
 		return "the card was taken back"
 	case d.How == trigger.LeftByMove:
-		return actor(d.By) + " moved the card to " + Place(d.Column, d.Board)
+		return actor(d.By, row.ForMember) + " moved the card to " + Place(d.Column, d.Board)
 	case d.How == trigger.LeftByDeletion:
-		return actor(d.By) + " deleted the card"
+		return actor(d.By, row.ForMember) + " deleted the card"
 	}
-	return actor(d.By) + " changed the card so that it no longer matches the trigger"
+	return actor(d.By, row.ForMember) + " changed the card so that it no longer matches the trigger"
 }

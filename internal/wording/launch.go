@@ -239,9 +239,9 @@ func rowArgs(row *trigger.Effect) []string {
 		"loop", loop,
 		"by_blockers", blockers,
 		"behind", behind,
-		"skipped", skipped(row.Skipped),
+		"skipped", skipped(row),
 		"undeclared", leftOut(nil, row.Undeclared),
-		"left", Left(row.Left),
+		"left", Left(row),
 		"retry", strconv.Itoa(row.Retries),
 		"failure", failure,
 	}

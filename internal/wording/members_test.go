@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
 	"github.com/triggerd/triggerd/internal/testing/pagetext"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -46,4 +47,22 @@ func TestOnlyAMembersCopyOfARowHasTheirWords(t *testing.T) {
 	row.ForMember = true
 	assert.Equal(t, "No response: there was no clear response, so it is unknown whether the request arrived.", Of(row).Sentences())
 	assert.Equal(t, "The limit is 1/s. The request is sent automatically.", wait.For(row).More)
+}
+
+func TestMembersDoNotReadTheNameOfWhatHasMovedACard(t *testing.T) {
+	t.Parallel()
+	for kind, want := range map[tracker.ActorKind]string{
+		tracker.ActorHuman: "m-close", tracker.ActorSystem: "an automation", tracker.ActorBot: "an automation",
+	} {
+		by := tracker.Actor{Kind: kind, ID: "acme/m-close", Name: "m-close"}
+		row := &trigger.Effect{
+			State: trigger.StateDone, Outcome: trigger.OutcomeMoveSkipped, ForMember: true,
+			Skipped: &trigger.SkippedMove{To: "Doing", By: by, Column: "Done"},
+			Left:    &trigger.Departure{How: trigger.LeftByMove, By: by, Column: "Done"},
+		}
+		assert.Equal(t, "the move to Doing was skipped because "+want+" moved the card to Done", Of(row).Text)
+		assert.Equal(t, want+" moved the card to Done", Left(row))
+		row.ForMember = false
+		assert.Equal(t, "m-close moved the card to Done", Left(row))
+	}
 }

@@ -186,7 +186,7 @@ func stopCause(row *trigger.Effect) string {
 	run := row.LatestRun()
 	switch {
 	case row.Left != nil && (row.Left.Stops || run.StartedAt.IsZero()):
-		return " because " + Person(Left(row.Left))
+		return " because " + Person(Left(row))
 	case !run.StopAt.IsZero():
 		return " because " + Person(run.StopBy) + " asked for it"
 	}

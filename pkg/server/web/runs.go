@@ -214,7 +214,7 @@ func progress(e *api.EffectDetail, ofAgent bool) (out []happened) {
 		out = append(out, happened{"note", text, reply.At})
 	}
 	if e.Left != nil && e.Left.Stops {
-		out = append(out, happened{"stopped", phrase{wording.Left(e.Left) + ", which stops the run"}, e.Left.At})
+		out = append(out, happened{"stopped", phrase{wording.Left(e.Row()) + ", which stops the run"}, e.Left.At})
 	} else if e.Run.StopBy != "" {
 		out = append(out, happened{"stopped", phrase{strong(who(e.Run.StopBy)), " asked it to stop"}, e.Run.StopAt})
 	}
