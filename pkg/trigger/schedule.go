@@ -74,9 +74,9 @@ func (s *Skipped) Text() string {
 		return text + ": the month's runs were used up"
 	}
 	if s.Why == SkipOverlap {
-		return text + ": an earlier launch was still in progress"
+		return text + ": the previous run was still in progress"
 	}
-	return text + ": no replica was running, or the trigger was paused"
+	return text + ": the server was down, or the trigger was paused"
 }
 
 // SkipReason says why times were skipped.

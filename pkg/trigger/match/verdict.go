@@ -345,7 +345,7 @@ func (m *Matcher) describeEdge(v *Verdict, f *Facts) {
 	case err != nil:
 		v.add("edge", false, wanted, truth(was, err), whenFailed)
 	case was:
-		v.add("edge", false, wanted, "they all held before", "the conditions already held")
+		v.add("edge", false, wanted, "they all held before", "the conditions were already true")
 	default:
 		v.add("edge", true, wanted, "they did not", "")
 	}

@@ -38,7 +38,7 @@ func TestVerdictSaysWhatWasWantedAndFound(t *testing.T) {
 
 	// Conditions after the first that did not hold are told of too.
 	actor.Held, actor.Found, actor.Short = false, `bot "bot9"`, "a bot did this"
-	edge.Held, edge.Found, edge.Short = false, "they all held before", "the conditions already held"
+	edge.Held, edge.Found, edge.Short = false, "they all held before", "the conditions were already true"
 	require.Equal(t, match.Verdict{
 		EventID: "acme/000000000007", EventSeq: 7, SubscriptionID: "s1",
 		Summary:    `It does not fire: wanted no bot: a bot's changes fire only triggers that name it, found bot "bot9".`,
@@ -88,7 +88,7 @@ func TestConditionsInAFewWords(t *testing.T) {
 		"ship-it was not added by this event": {trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, If: trigger.Conditions{LabelsAll: []string{"ship-it"}}}, event(tracker.KindLabeled, nil, snap("ready", "ship-it")), nil, nil},
 		"it is on the board b1":               {trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: "b2", To: "backlog"}}, moved, nil, nil},
 		"it came from the source board":       {trigger.SubscriptionSpec{On: trigger.EventFilter{To: "backlog", Sources: []trigger.Source{trigger.SourceCustom}}}, moved, nil, nil},
-		"the conditions already held":         {trigger.SubscriptionSpec{If: trigger.Conditions{LabelsAll: []string{"bug"}}}, moved, nil, nil},
+		"the conditions were already true":    {trigger.SubscriptionSpec{If: trigger.Conditions{LabelsAll: []string{"bug"}}}, moved, nil, nil},
 	} {
 		m, err := match.New(&trigger.Subscription{SubscriptionSpec: c.spec})
 		require.NoError(t, err, short)

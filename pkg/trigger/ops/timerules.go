@@ -129,11 +129,11 @@ func (q *question) bySweep(ctx context.Context) error {
 	case unchanged:
 		next = skips + ", because the action would change nothing"
 	case row != nil && (&engine.Selected{Rows: []trigger.Effect{*row}}).Busy(q.sub):
-		next = skips + ", unless this launch has ended by then"
+		next = skips + ", unless this run has ended by then"
 	case outsiders == trigger.OutsidersIgnore:
 		next = skips + ", because an outsider made it match"
 	case outsiders == trigger.OutsidersHold:
-		next += ", and the launch is then held because of an outsider"
+		next += ", and then waits for approval because of an outsider"
 	}
 	if skipped := &q.sub.Schedule.Skipped; skipped.Why != "" {
 		q.note("Skipped: %s.", skipped.Text())
