@@ -79,7 +79,7 @@ func (c *call) triggerSummary(d *triggerPage) (*page, error) {
 	if c.hides(d.Stored) {
 		return errorPage(http.StatusNotFound, api.NotFound), nil
 	}
-	log, err := c.triggerLog(d.Name)
+	log, err := c.triggerLog(d.Stored)
 	if err != nil {
 		return nil, err
 	}

@@ -77,6 +77,15 @@ func memberRunStates(chosen string) (states []listing.RunState) {
 	return states
 }
 
+// Skipped returns the latest times that the chosen trigger's schedule has skipped; nil if there are none. They have no rows.
+func (l *runList) Skipped() *lastTime {
+	i := slices.IndexFunc(l.Triggers, func(s api.Subscription) bool { return s.Name == l.Filter["trigger"] })
+	if i < 0 || l.Triggers[i].Skipped.Why == "" {
+		return nil
+	}
+	return &lastTime{At: l.Triggers[i].Skipped.To, Why: whySkipped(l.Triggers[i].Skipped)}
+}
+
 // Changed says what a row's action has changed, in the words of its trigger's log; "" if that is unknown.
 func (l *runList) Changed(e api.Effect) string { return deedText(e.Changed, e.Write) }
 

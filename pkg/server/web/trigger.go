@@ -145,7 +145,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		return nil, err
 	}
 	if form.Get("live") == "" && d.Name != "" { // the script has them already
-		if d.Log, err = c.triggerLog(d.Name); err == nil {
+		if d.Log, err = c.triggerLog(d.Stored); err == nil {
 			d.Why, err = c.triggerWhy(d.Stored)
 		}
 		// The page is also where people stop a sweep, so it has to open without this.

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,9 +23,9 @@ type triggerDeed struct {
 }
 
 // triggerLog returns what a trigger did last.
-func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
+func (c *call) triggerLog(s *api.Subscription) (deeds []triggerDeed, _ error) {
 	var log api.Page[ops.LogEntry]
-	_, err := c.api.Get(c.Context(), c.path("subscriptions", name, "log"), url.Values{"recent": {"true"}, "limit": {"20"}}, &log)
+	_, err := c.api.Get(c.Context(), c.path("subscriptions", s.Name, "log"), url.Values{"recent": {"true"}, "limit": {"20"}}, &log)
 	expectCards(c, log.Items, func(e *ops.LogEntry) string { return e.Card })
 	for i := range log.Items {
 		e := &log.Items[i]
@@ -48,5 +49,24 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		}
 		deeds = append(deeds, deed)
 	}
+	if skipped := s.Skipped; skipped.Why != "" {
+		deeds = append(deeds, triggerDeed{state: state(wording.Skipped), Title: "The schedule", What: whySkipped(skipped), At: skipped.To})
+		slices.SortStableFunc(deeds, func(a, b triggerDeed) int { return b.At.Compare(a.At) })
+	}
 	return deeds, err
+}
+
+// whySkipped says why a schedule has skipped times, and since when.
+func whySkipped(skipped trigger.Skipped) string {
+	why := "The server was down, or the trigger was paused"
+	if skipped.Why == trigger.SkipOverlap {
+		why = "The previous run was still in progress"
+	}
+	if skipped.Why == trigger.SkipRunLimit {
+		why = "The month's runs were used up"
+	}
+	if skipped.From.Equal(skipped.To) {
+		return why
+	}
+	return why + ", for each time since " + skipped.From.Format("Monday, 2 January, 15:04")
 }

@@ -262,14 +262,7 @@ func (c *call) times(d *triggerPage, w *would) error {
 		return nil
 	}
 	if skipped := d.Stored.Skipped; skipped.Why != "" {
-		why := "The server was down, or the trigger was paused"
-		if skipped.Why == trigger.SkipOverlap {
-			why = "The previous run was still in progress"
-		}
-		if skipped.Why == trigger.SkipRunLimit {
-			why = skippedAtLimit(skipped)
-		}
-		w.Last = append(w.Last, lastTime{state: state{"waits", "Skipped"}, At: skipped.To, Why: why})
+		w.Last = append(w.Last, lastTime{state: state(wording.Skipped), At: skipped.To, Why: whySkipped(skipped)})
 	}
 	if d.Stored.Type() == ruletype.Sweep { // it has a row for each card, and not for each time
 		return nil

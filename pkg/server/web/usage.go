@@ -6,7 +6,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -59,13 +58,4 @@ func (w *would) addMonth(month *ops.MonthlyRuns) {
 	} else {
 		w.Forecast = append(others, month.Text)
 	}
-}
-
-// skippedAtLimit says why a schedule has skipped times, and since when.
-func skippedAtLimit(skipped trigger.Skipped) string {
-	const why = "The month's runs were used up"
-	if skipped.From.Equal(skipped.To) {
-		return why
-	}
-	return why + ", for each time since " + skipped.From.Format("Monday, 2 January, 15:04")
 }

@@ -78,5 +78,11 @@ func TestT14_ATriggersPageShowsItsRunsAndSkippedTimes(t *testing.T) {
 	report.Revision++
 	require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), report))
 	assert.Contains(t, shown("report"), "This trigger would use about 30 runs a month, which exceeds the monthly limit of 20 runs.")
-	assert.Contains(t, shown("report"), "The month's runs were used up, for each time since Wednesday, 30 December, 00:00")
+	const why = "The month's runs were used up, for each time since Wednesday, 30 December, 00:00"
+	assert.Contains(t, between(t, shown("report"), "Last times", "</ul>"), why)
+	assert.Contains(t, between(t, shown("report"), "What it did", "</section>"), why)
+	for _, v := range []*visitor{customer, s.as(t, trigger.RoleEditor)} {
+		assert.Contains(t, html.UnescapeString(v.get(t, "/w/acme/runs?trigger=report").Body), why)
+		assert.NotContains(t, v.get(t, "/w/acme/runs?trigger=nightly").Body, `id="skipped"`)
+	}
 }
