@@ -177,6 +177,20 @@ func TestATriggersPageHasItsWebhookAndWhatIsUpcoming(t *testing.T) {
 	})
 }
 
+func TestMoreOptionsStayFoldedForTheDefaultLimit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.limitRuns(t.Context(), 1000)
+		const rule = `"on":{"board":"$site","to":"$done"},"do":{"comment":"Done"}`
+		s.post(s.member, "/subscriptions", `{"name":"m-plain",`+rule+`}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-rare","max_per_card":2,`+rule+`}`)
+		customer := s.signedIn(s.member)
+		assert.Contains(t, customer.get(t, memberList+"/m-plain").Body, `<details id="row-options">`)
+		assert.Contains(t, customer.get(t, memberList+"/m-rare").Body, `<details id="row-options" open>`)
+	})
+}
+
 func TestANewBotPresumesNoSafeRetries(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
