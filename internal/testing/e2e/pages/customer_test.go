@@ -325,6 +325,47 @@ func TestACustomerSwitchesAndDeletes(t *testing.T) {
 	c.See("h2", "Start with a template")
 }
 
+// The other tests check the list, the editor and the switch's question.
+func TestACustomersFurtherPagesAreAccessible(t *testing.T) {
+	t.Parallel()
+	n := startNorthwind(t)
+	n.importCard(101, "Fix the login")
+	c := n.enter()
+	c.whenACardEnters("Done", "call a webhook")
+	c.fill("Webhook address", n.Home+deadPath)
+	c.save("enters Done")
+	c.whenACardEnters("Done", "assign")
+	c.fill("Assign", "Zoë Miller")
+	c.save("Zoë Miller")
+	n.change(101, `"move":"`+doneColumn+`"`)
+	n.result(101, zoeID)
+	n.awaitRow("failed")
+
+	open := func(selector, link, heading string) {
+		t.Helper()
+		c.Click(selector, link)
+		c.See("h1", heading)
+		c.check()
+	}
+	open("nav a", "Triggers", "Triggers")
+	open(".problem li a", "Fix the login", "History / Fix the login")
+	open("a", "Edit the webhook", "Edit")
+	open("h1 a + a", "localhost", "localhost")
+	c.Click("nav a", "Triggers")
+	open("a", "Add a webhook", "New webhook")
+	c.Click("nav a", "Triggers")
+	open("tbody a", "Zoë Miller", "Zoë Miller")
+	open("a", "Undo…", "Undo what this trigger did")
+	c.See(".subject", "Zoë Miller")
+	c.Click("nav a", "Triggers")
+	c.Click("tbody a", "Zoë Miller")
+	c.Click("summary", "Run it now")
+	open("a", "Run it for all matching cards", "Run this trigger for")
+	c.See(".subject", "Zoë Miller")
+	c.Go(n.URL + "/w/acme/upcoming")
+	c.check()
+}
+
 func TestNoTextsOverlapOnTheFirstPages(t *testing.T) {
 	t.Parallel()
 	operator := start(t).open(t, "/start")
