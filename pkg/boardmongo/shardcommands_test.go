@@ -108,6 +108,48 @@ func TestT6_ASharedWriteBehindARouterHasAStatementForEachTenant(t *testing.T) {
 	})
 }
 
+// The filter of a statement names one tenant, so a statement of several would miss the rows of the others.
+func TestW2_SettlesBehindARouterReachEachTenant(t *testing.T) {
+	t.Parallel()
+	s := newRouted(t)
+	var settles []trigger.Settle
+	for _, tenant := range []string{"a", "b"} {
+		rows := []trigger.Effect{claimedRow(tenant, 1, "claim"), claimedRow(tenant, 2, "claim")}
+		_, err := s.EffectMaterialize(t.Context(), tenant, rows)
+		require.NoError(t, err)
+		for _, row := range rows {
+			settles = append(settles, trigger.Settle{Fence: row.Fence(), At: s.Now(), To: trigger.StateDone, Outcome: trigger.OutcomeLaunched})
+		}
+	}
+	applied, err := s.EffectSettleMany(t.Context(), settles)
+	require.NoError(t, err)
+	assert.Equal(t, []bool{true, true, true, true}, applied)
+}
+
+// In a mixed command, a shard that is down would fail the writes of all heads.
+func TestT6_AShardedCollectionHasItsOwnCommands(t *testing.T) {
+	t.Parallel()
+	s := newRouted(t)
+	s.untilShared(func(prefix string) bool {
+		commands := s.inCohort(s.tenants(prefix, 4), func(ctx context.Context, i int, tenant string) {
+			if i%2 == 0 {
+				assert.NoError(t, s.writeCard(ctx, tenant, 1))
+				return
+			}
+			_, err := s.moveCursor(ctx, tenant, int64(i))
+			assert.NoError(t, err)
+		})
+		shared := 0
+		for _, command := range commands {
+			if collections := valuesAt(command, "nsInfo"); len(collections) > 0 {
+				assert.Len(t, collections, 1)
+				shared++
+			}
+		}
+		return shared == 2
+	})
+}
+
 func TestHeadsBehindARouterShareAStatement(t *testing.T) {
 	t.Parallel()
 	s := newRouted(t)
@@ -120,20 +162,23 @@ func TestHeadsBehindARouterShareAStatement(t *testing.T) {
 	})
 }
 
-// The first event of each of two tenants is rejected. Only the event of another card may be inserted after it.
+// The first event of each of three tenants is rejected. Only the event of another card may be inserted after it.
 func TestE2_ACardsEventsKeepTheirOrderBehindARouter(t *testing.T) {
 	t.Parallel()
 	s := newRouted(t)
 	s.untilShared(func(prefix string) bool {
-		const sameCard, otherCard, healthy = 0, 1, 2
-		tenants := s.tenants(prefix, 3)
+		const sameCard, otherSource, otherCard, healthy = 0, 1, 2, 3
+		tenants := s.tenants(prefix, 4)
 		for _, tenant := range tenants[:healthy] {
 			require.NoError(t, s.EventFillVoids(t.Context(), tenant, []int64{1}))
 		}
 		commands := s.inCohort(tenants, func(ctx context.Context, i int, tenant string) {
 			events := []trigger.Event{cardEvent(tenant, "c", "first", 1), cardEvent(tenant, "d", "second", 2)}
-			if i == sameCard {
+			switch i {
+			case sameCard:
 				events[1].CardID = "c"
+			case otherSource:
+				events[1].Source = trigger.SourceCustom
 			}
 			if err := s.EventInsertMany(ctx, tenant, events); i == healthy {
 				assert.NoError(t, err)
@@ -147,6 +192,7 @@ func TestE2_ACardsEventsKeepTheirOrderBehindARouter(t *testing.T) {
 			return seqs
 		}
 		assert.Empty(t, logged(sameCard))
+		assert.Empty(t, logged(otherSource))
 		assert.NotContains(t, logged(otherCard), "first")
 		assert.Len(t, logged(healthy), 2)
 		return slices.ContainsFunc(commands, func(command bson.Raw) bool { return len(valuesAt(command, "ops")) >= 4 })
