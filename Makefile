@@ -45,7 +45,7 @@ DATABASE :=
 ifeq ($(DATABASE),)
 kanban: build bin/testdb ## Run the example of an Express and Mongoose application, with triggerd and a temporary MongoDB (DATABASE=postgres: in Go, on PostgreSQL)
 	@scripts/install-kanban-packages
-	@TRIGGERD_TEST_MONGO_URI= exec bin/testdb scripts/kanban
+	@TRIGGERD_TEST_MONGO_URI= exec bin/testdb scripts/kanban bin/triggerd
 else ifeq ($(DATABASE),postgres)
 kanban: build
 	$(FAST) go build -buildvcs=false -o bin/testpg ./internal/testing/testpg/start
