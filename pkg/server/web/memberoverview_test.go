@@ -127,6 +127,7 @@ func TestAMemberApprovesRunsAboveTheTriggers(t *testing.T) {
 		customer := s.signedIn(s.member)
 		problems := between(t, customer.get(t, memberList).Body, `id="problems"`, "<table")
 		assert.Contains(t, problems, "can’t start without your approval")
+		assert.Contains(t, problems, "The trigger requires approval for each run.")
 		approve := regexp.MustCompile(`/w/acme/attention\?` + string(trigger.ActionRelease) + `=[^"]+`).FindString(problems)
 		customer.post(t, approve, "digest", between(t, customer.get(t, approve).Body, `name="digest" value="`, `"`))
 		s.settle()

@@ -173,7 +173,7 @@ func (r *problemReader) addUnannounced(causes []ops.EffectCause) {
 		r.addResume(&problem, cause.Subscription)
 	case cause.State == trigger.StateHeld:
 		problem.Title = runs + " of " + owner + " can’t start without your approval"
-		problem.Detail = memberHoldReasons[cause.Reason]
+		problem.Detail = wording.Sentence(wording.Of(&trigger.Effect{State: cause.State, Reason: cause.Reason, ForMember: true}).Text)
 	case cause.State == trigger.StateRunning:
 		problem.Title = wording.Capital(owner) + " has a question"
 	case cause.State == trigger.StateReconcile:
@@ -185,15 +185,6 @@ func (r *problemReader) addUnannounced(causes []ops.EffectCause) {
 	r.addDecisions(&problem, causes)
 	r.addOwner(&problem, cause.Subscription, cause.Bot)
 	r.found = append(r.found, problem)
-}
-
-// memberHoldReasons says why runs need an approval that their trigger doesn't ask for.
-var memberHoldReasons = map[trigger.Reason]string{
-	trigger.ReasonCardLimit:  "The trigger has reached its daily limit for these cards.",
-	trigger.ReasonDisabled:   "The trigger was switched off.",
-	trigger.ReasonDeleted:    "The trigger was deleted.",
-	trigger.ReasonChanged:    "The trigger was edited in the meantime.",
-	trigger.ReasonBotDeleted: "The webhook was deleted.",
 }
 
 // addDecisions adds the runs of causes that are alike, and the buttons that decide about all of them.
