@@ -74,7 +74,7 @@ func TestPicturesOfTheReadme(t *testing.T) {
 	s.card(t, "Checkout is down", "urgent")
 	p := s.open(t, "/w/home/cards/support-2")
 	p.See("#panel > .meta", "oncall")
-	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 404})
+	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 370})
 	p.Go(s.URL + "/w/home/triggers/urgent")
 	p.See("#says", "would have fired")
 	p.See(".live", "Live")
