@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/alerts/current"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -22,9 +23,14 @@ type SubscriptionImpact struct {
 	IfDeleted  []string `json:"if_deleted,omitempty" doc:"what deleting the trigger does"`
 }
 
+// memberProblemsWait is how long a call waits for its turn. After a change, all open pages of a customer call at once.
+const memberProblemsWait = 5 * time.Second
+
 func (a *API) registerMemberProblems(api *routeTable) {
+	checks := newCallLimit(2, false)
+	checks.wait = memberProblemsWait
 	onGet(api, "/v1/tenants/{tenant}/member-problems", a.memberProblems,
-		named("list-member-problems", "List the problems of the members' triggers and bots, with the ids and summaries of their alerts."), newCallLimit(2, false).apply)
+		named("list-member-problems", "List the problems of the members' triggers and bots, with the ids and summaries of their alerts."), checks.apply)
 	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/impact", a.subscriptionImpact,
 		named("get-subscription-impact", "Say how many timers and unfinished launches end if the trigger is disabled or deleted."), newCallLimit(2, false).apply)
 }
