@@ -42,7 +42,9 @@ func TestStartAnew(t *testing.T) {
 	got := v.get(t, "/")
 	require.Equal(t, "/start", got.Path)
 	require.Equal(t, "/w/home/boards/practice", v.post(t, "/start").Path)
-	require.Equal(t, "/w/home/boards/practice", v.get(t, "/").Path)
+	first := v.get(t, "/")
+	require.Equal(t, "/w/home/boards/practice", first.Path)
+	require.Regexp(t, `triggerd lets the users of your application.*href="/manual/your-application"`, first.Body)
 	require.Equal(t, "/w/home/connect", v.post(t, "/start", "do", "connect").Path)
 }
 
