@@ -117,7 +117,7 @@
         do: {remove_labels: [needs info]}
 - name: stale
   title: Close stale cards
-  about: Warn after 60 days without activity. Close as not planned a week later, unless someone replies.
+  about: Warn after 60 days without activity. Close a week later, unless someone replies.
   asks:
     - {kind: column, label: Column for abandoned cards, example: dropped}
     - {kind: idle, name: warn, label: Days without activity before the warning, example: 60d, says: 60 days}

@@ -192,6 +192,32 @@ func TestMoreOptionsStayFoldedForTheDefaultLimit(t *testing.T) {
 	})
 }
 
+func TestASentenceWithinASentenceHasQuotationMarks(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.change("$one", `"create":{"board":"$site","column":"$done","title":"Door"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$done"},"bot":"chat"}`)
+		customer := s.signedIn(s.member)
+		assert.Regexp(t, `“When [^”]+”</b> fires only`, customer.get(t, memberList+"?saved=m-tell").Body)
+		assert.Regexp(t, `A copy of <a [^>]+>“When `, customer.get(t, memberList+"/new?copy=m-tell").Body)
+		assert.Regexp(t, `Running “When `, customer.post(t, memberList+"/m-tell/run-all").Body)
+	})
+}
+
+func TestAMembersPreviewRefersOnlyToWhatItLists(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$done"},"bot":"chat"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-daily","on":{"board":"$site","schedule":"0 9 * * *"},"bot":"chat"}`)
+		customer := s.signedIn(s.member)
+		assert.NotRegexp(t, "other card|any of these", between(t, customer.get(t, memberList+"/m-tell").Body, `class="would"`, "</section>"))
+		assert.NotContains(t, customer.get(t, memberList+"/new?copy=m-daily").Body, "With this change")
+	})
+}
+
 func TestANewBotPresumesNoSafeRetries(t *testing.T) {
 	t.Parallel()
 	s := setup(t)

@@ -39,6 +39,14 @@ func (c *call) titleOf(name string) string {
 	return c.shownName(&s)
 }
 
+// mentionOf is titleOf within a sentence, where a member's name for a trigger needs quotation marks.
+func (c *call) mentionOf(name string) string {
+	if c.isMember() {
+		return c.called().Mention(name)
+	}
+	return c.titleOf(name)
+}
+
 // of returns what pages call a trigger, which may be deleted.
 func (t titles) of(name string) string {
 	if t.call.isMember() {

@@ -134,7 +134,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	if w.Sample != nil {
 		w.Sample.Card = c.cardName(w.Sample.Card)
 	}
-	w.Difference = dry.Difference
+	if d.Stored != nil || !c.isMember() { // for a new trigger, a member has the month's runs
+		w.Difference = dry.Difference
+	}
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
 		w.IfSaved = asSentences(dry.IfSaved)
 		w.IfDeleted = asSentences(dry.IfDeleted)

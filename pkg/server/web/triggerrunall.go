@@ -57,7 +57,7 @@ func (c *call) runOffer() runOffer {
 	if name == "" || !c.canEdit() {
 		return runOffer{}
 	}
-	return runOffer{c.titleOf(name), c.to("triggers", name, "run-all"), c.countMatching(name)}
+	return runOffer{c.mentionOf(name), c.to("triggers", name, "run-all"), c.countMatching(name)}
 }
 
 // runAllPage is the data of the page that asks before a trigger runs for all matching cards.
@@ -100,7 +100,7 @@ func (p *Pages) runAll(c *call) (string, error) {
 	if err := c.api.Create(c.Context(), c.path("subscriptions", name, "run"), api.RunBody{All: true}, &started); err != nil {
 		return "", err
 	}
-	shown := c.titleOf(name)
+	shown := c.mentionOf(name)
 	c.say("Running " + shown + ".")
 	if started.Cards != nil {
 		c.say("Running " + shown + " for " + wording.Plural(*started.Cards, "card") + ".")
