@@ -53,6 +53,10 @@ func TestARepairEndsItsWarning(t *testing.T) {
 		tokyo = agent + `on: {board: work, schedule: "0 9 * * *", zone: Asia/Tokyo}, `
 	)
 	for _, c := range [][2]string{
+		{
+			tokyo + `when: 'date(timestamp(card.due + "T00:00:00Z") + duration("24h"), "%F") == date(event.at, "%F")'`,
+			tokyo + `when: 'date(timestamp(card.due + "T00:00:00Z") + duration("24h"), "%F") == date(event.at, "%F", "Asia/Tokyo")'`,
+		},
 		{state + `when: 'fold(card.title).contains( "Invoice" )'`, state + `when: 'fold(card.title).contains( "invoice" )'`},
 		{whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 2]}']}`, whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 3]}']}`},
 		{

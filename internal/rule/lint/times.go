@@ -48,7 +48,7 @@ func warnOfUTC(w *warnings, s *trigger.Subscription) {
 	}
 	for field, source := range s.Expressions() {
 		tokens := exprtext.Scan(source)
-		if slices.ContainsFunc(tokens.Calls("date"), func(args []exprtext.Tokens) bool { return len(args) == 2 }) {
+		if slices.ContainsFunc(tokens.Calls("date"), lacksZone) {
 			w.addFor(s, field, "has a date in UTC, which can be another day than in "+s.On.Zone,
 				"date uses UTC, and not on.zone, so it can give another day. Add the zone, as in %s", exprtext.Today(s.On.Zone))
 			w.offer("Use the date in "+s.On.Zone, setExpression(source, withZone(source, s.On.Zone)))
@@ -61,11 +61,25 @@ func warnOfUTC(w *warnings, s *trigger.Subscription) {
 	}
 }
 
-// withZone returns an expression in which each call of date has a zone.
+// lacksZone reports whether a call of date with these arguments needs a zone. One that counts days from midnight in
+// UTC, as a postponed date does, is right only in UTC.
+func lacksZone(args []exprtext.Tokens) bool {
+	return len(args) == 2 && !strings.Contains(args[0].String(), "T00:00:00Z")
+}
+
+// withZone returns an expression in which no call of date lacks a zone.
 func withZone(source, zone string) string {
 	e := exprsource.Of(source)
 	for i := range e.Tokens {
-		if end := e.Closing(i + 1); e.Is(i, "date") && end > 0 && len(e.Slice(i+2, end).Split(",")) == 2 {
+		end := e.Closing(i + 1)
+		if !e.Is(i, "date") || end <= 0 {
+			continue
+		}
+		var args []exprtext.Tokens
+		for _, arg := range e.Slice(i+2, end).Split(",") {
+			args = append(args, arg.Tokens)
+		}
+		if lacksZone(args) {
 			return withZone(e.Replace(end, ", "+exprsource.Quote(zone)+")"), zone)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 )
 
 func TestSavingWarnsOfRulesThatMeanSomethingElse(t *testing.T) {
@@ -34,6 +36,7 @@ func TestSavingWarnsOfRulesThatMeanSomethingElse(t *testing.T) {
 		{state + `idle: 30m`, ""},
 		{sydney + `when: 'card.due == date(event.at + duration("24h"), "%F")'`, `date(event.at, "%F", "Australia/Sydney")`},
 		{sydney + `when: 'card.due == date(event.at + duration("24h"), "%F", "UTC")'`, ""},
+		{`on: {board: work, to: done, zone: America/Los_Angeles}, do: {due: '` + phrasebook.Postponed(7) + `'}`, ""},
 		{sydney + `when: 'card.due == "today"'`, `"Australia/Sydney")`},
 		{sydney + `when: 'card.due < event.at'`, `"Australia/Sydney")`},
 		{sydney + `when: 'event.at.getDayOfWeek() == 1'`, `event.at.getDayOfWeek("Australia/Sydney")`},
