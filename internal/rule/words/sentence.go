@@ -82,10 +82,13 @@ func (r *Rule) swept() Phrase {
 	if r.Clauses.Has(rule.Idle) {
 		out = say("{} whose last activity was at least {} ago", out, span(r.spec.Idle))
 	}
-	if r.Clauses.Has(rule.When) {
-		out = say("{}, if {}", out, r.expression(r.spec.When))
+	switch {
+	case !r.Clauses.Has(rule.When):
+		return out
+	case r.Type == ruletype.Digest: // it names the cards in the plural, and a phrase is about one
+		return say("{}, listing a card if {}", out, r.expression(r.spec.When))
 	}
-	return out
+	return say("{}, if {}", out, r.expression(r.spec.When))
 }
 
 func span(text string) Phrase { return strong(wording.SpelledOut(text)) }

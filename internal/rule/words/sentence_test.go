@@ -110,6 +110,7 @@ func TestSentenceHasRareClauses(t *testing.T) {
 		{`"on":{"schedule":"*/15 * * * *","zone":"Asia/Tokyo"}`, "Every 15 minutes in Tokyo, launch"},
 		{`"on":{"to":"ready","zone":"Asia/Tokyo"},"do":{"due":"3d"}`, "3d ahead; due dates follow the time in Tokyo"},
 		{`"on":{"to":"ready"},"do":{"due":"in 3 days"}`, "set the due date 3 days ahead"},
+		{`"on":{"board":"plan","schedule":"0 9 * * *"},"when":"!has(card.due)","digest":true`, "a digest of the cards, listing a card if it has no due date"},
 		{`"on":{"to":"ready"},"do":{"due":"+2w"}`, "set the due date 2w ahead"},
 	} {
 		require.Contains(t, wordsOf(t, c[0]).Sentence().String(), c[1])
