@@ -94,6 +94,9 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		case f.list != nil:
 			f.Value = strings.Join(*f.list, ", ")
 			f.scope = inList
+			if f.List == PeopleList {
+				f.scope = inPeople
+			}
 		case f.flag != nil:
 			f.Value = flagText(*f.flag)
 		case f.lock != nil:
@@ -105,7 +108,8 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 			f.Options = b.withValue(f.Options, f.Value)
 		} else if name != "create.repository" {
 			f.Path = f.Name
-			f.Plain = strings.HasSuffix(name, "due") // no variable is a date to choose
+			takesListedLabels := f.List == LabelList && b.Directory(b.board(), LabelList).Complete
+			f.Plain = strings.HasSuffix(name, "due") || takesListedLabels // no variable is such a date or label
 			f.Value = b.shorten(f.Value)
 		}
 		f.Wrong = b.Error(f.Name)

@@ -32,6 +32,8 @@ const (
 	inWhen scope = "when"
 	inText scope = "text"
 	inList scope = "list"
+	// inPeople is a list of people, such as those to assign.
+	inPeople scope = "people"
 	// inThen is a text or a list of an action that follows a run.
 	inThen scope = "then"
 )
@@ -66,11 +68,11 @@ func (b *Builder) cardVariables() (out []variable) {
 		offer("Name", "card.display_name", inText)
 		offer("Board", "card.board_title", inText)
 		offer("Author", "card.author_name", inText)
-		offer("Author", "card.author", inList, inWhen)
+		offer("Author", "card.author", inPeople, inWhen)
 	} else {
 		offer("Name", "card.name", inText, inList)
 		offer("Number", "card.number", inText, inList, inWhen)
-		offer("Author", "card.author", inText, inList, inWhen)
+		offer("Author", "card.author", inText, inList, inPeople, inWhen)
 	}
 	offer("Mention the assignees", "card.assignees", inText)
 	offer("Description", "card.body", inText)
@@ -96,7 +98,7 @@ func (b *Builder) cardVariables() (out []variable) {
 	} else {
 		offer("Labels", "card.labels", inList, inWhen)
 	}
-	offer("Assignees", "card.assignees", inList, inWhen)
+	offer("Assignees", "card.assignees", inList, inPeople, inWhen)
 	if has.DeclaredBoards {
 		offer("Labels", `card.label_names.join(", ")`, inText)
 		offer("Assignees", `card.assignee_names.join(", ")`, inText)
@@ -114,11 +116,13 @@ func (b *Builder) eventVariables() (out []variable) {
 		scopes = append(scopes, inWhen)
 	}
 	offer := func(about, expression string) { out = append(out, variable{about, expression, scopes}) }
+	withPeople := append(slices.Clone(scopes), inPeople)
+	offerPerson := func(about, expression string) { out = append(out, variable{about, expression, withPeople}) }
 	if b.Shows("on.actors") {
 		if b.Has().DeclaredBoards {
-			out = append(out, variable{"Who did it", "actor.display_name", []scope{inText}}, variable{"Who did it", "actor.login", scopes[1:]})
+			out = append(out, variable{"Who did it", "actor.display_name", []scope{inText}}, variable{"Who did it", "actor.login", withPeople[1:]})
 		} else {
-			offer("Who did it", "actor.login")
+			offerPerson("Who did it", "actor.login")
 		}
 		if slices.Contains(scopes, inWhen) && b.Has().Connection {
 			out = append(out, variable{"They are no outsider", "actor.trusted", []scope{inWhen}})
@@ -126,11 +130,11 @@ func (b *Builder) eventVariables() (out []variable) {
 	}
 	switch kinds := match.KindsOf(sub); {
 	case b.Event == eventCommand:
-		offer("The rest of the command", "event.command.line")
+		offerPerson("The rest of the command", "event.command.line")
 	case slices.Contains(kinds, tracker.KindCommented):
 		offer("The comment", "event.comment.text")
 	case b.Event == EventCustom:
-		offer("The event’s data", "event.data")
+		offerPerson("The event’s data", "event.data")
 	case b.Spec.Alerts():
 		offer("The problem", "event.problem.summary")
 		offer("The problem’s link", "event.problem.url")
