@@ -344,10 +344,14 @@ func (b *Builder) spendControl() Control {
 
 func (b *Builder) spendMenu() []Option {
 	labels := asked(&b.Spec)
-	if len(labels) < 2 {
-		return []Option{{"", "keep the label"}, {"*", "consume the label"}}
+	verb := "consume "
+	if b.ByMember {
+		verb = "remove "
 	}
-	menu := []Option{{"", "keep the labels"}, {"*", "consume all these labels"}}
+	if len(labels) < 2 {
+		return []Option{{"", "keep the label"}, {"*", verb + "the label"}}
+	}
+	menu := []Option{{"", "keep the labels"}, {"*", verb + "all these labels"}}
 	for _, l := range labels {
 		if tracker.Fold(l) == tracker.Fold(b.Draft.Spend) {
 			l = b.Draft.Spend // as it was written
@@ -355,7 +359,7 @@ func (b *Builder) spendMenu() []Option {
 		menu = append(menu, Option{l, "take " + b.named(b.board(), LabelList, l) + " off"})
 	}
 	if some := only(b.Draft.Consume, tracker.InFold(labels)); len(b.Draft.Consume) > 1 && len(some) > 0 && len(some) < len(labels) {
-		menu = append(menu, Option{"=", "consume " + strings.Join(b.labelNames(some), " and ")})
+		menu = append(menu, Option{"=", verb + strings.Join(b.labelNames(some), " and ")})
 	}
 	return menu
 }

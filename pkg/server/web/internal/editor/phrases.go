@@ -209,7 +209,7 @@ var textHints = map[phrasebook.ID]string{phrasebook.Base: "main, release/*", phr
 // phraseLines returns the lines for `when`. first is the word that begins the first.
 func (b *Builder) phraseLines(first string) (out []line) {
 	for i, p := range b.phrases() {
-		if b.saysSomeone(p) {
+		if b.saysSomeone(p) || b.shortcutSays(p) {
 			continue
 		}
 		name := phraseName(i)

@@ -50,6 +50,13 @@ func (b *Builder) startChoice() string {
 	return b.Event
 }
 
+// shortcutSays reports whether the chosen entry has added a phrase, which then has no line. A schedule keeps the
+// line, which says what it checks each time.
+func (b *Builder) shortcutSays(p phrase) bool {
+	isAdded := p.ID == b.Draft.Shortcut.Added && !p.Not
+	return isAdded && b.startChoice() != b.Event && b.Event != eventSweep
+}
+
 // chooseStart applies an entry of that menu.
 func (d *Draft) chooseStart(value string) {
 	d.leaveShortcut()

@@ -24,3 +24,19 @@ func TestPassingAShortcutLeavesNothingBehind(t *testing.T) {
 	require.Empty(t, b.send(t, "event", eventSweep))
 	require.Equal(t, weekly, b.Spec)
 }
+
+func TestAnEventsShortcutSaysItsPhraseOnce(t *testing.T) {
+	t.Parallel()
+	a := newApplication()
+	a.declare("Website", []Option{{"1", "To do"}}, nil)
+	for _, s := range shortcuts {
+		b := a.begin()
+		require.Empty(t, b.send(t, "event", s.value, "bot", "-comment", "do.comment", "Hello"))
+		require.Equal(t, s.start == eventSweep, b.Values().Has(phraseName(0)), s.value)
+
+		require.Empty(t, b.send(t, "do.comment", "Goodbye"))
+		require.Equal(t, s.value, b.Values().Get("event"))
+		require.NotEmpty(t, b.Spec.When, s.value)
+		require.Equal(t, string(s.phrase), a.open(&b.Spec, false).Values().Get(phraseName(0)), "a stored trigger opens without the shortcut")
+	}
+}
