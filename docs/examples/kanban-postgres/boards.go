@@ -10,8 +10,9 @@ import (
 
 // entry is a list or a label. A new one has no id.
 type entry struct {
-	ID   string `json:"_id"`
-	Name string `json:"name"`
+	ID     string `json:"_id"`
+	Name   string `json:"name"`
+	IsDone *bool  `json:"isDone"` // of a list; nil keeps it
 }
 
 func checkBoard(ctx context.Context, tx pgx.Tx, team, board string) error {
@@ -57,8 +58,9 @@ func putBoard(r *http.Request, tx pgx.Tx, u user) error {
 	}
 	for position, list := range edit.Lists {
 		writes.Queue(`
-			insert into list (id, board_id, name, position) values ($1, $2, $3, $4)
-			on conflict (id) do update set name = $3, position = $4 where list.board_id = excluded.board_id`, list.ID, board, list.Name, position)
+			insert into list (id, board_id, name, position, is_done) values ($1, $2, $3, $4, coalesce($5, false))
+			on conflict (id) do update set name = $3, position = $4, is_done = coalesce($5, list.is_done)
+			where list.board_id = excluded.board_id`, list.ID, board, list.Name, position, list.IsDone)
 	}
 	if edit.Labels != nil {
 		writes.Queue("delete from label where board_id = $1 and id <> all($2)", board, assignIDs(edit.Labels))

@@ -13,7 +13,7 @@ select json_build_object(
   'boards', array(
     select json_build_object(
       '_id', b.id, 'title', b.title,
-      'lists', array(select json_build_object('_id', id, 'name', name) from list where board_id = b.id order by position, id),
+      'lists', array(select json_build_object('_id', id, 'name', name, 'isDone', is_done) from list where board_id = b.id order by position, id),
       'labels', array(select json_build_object('_id', id, 'name', name) from label where board_id = b.id order by name, id))
     from boards b order by b.title, b.id),
   'cards', array(

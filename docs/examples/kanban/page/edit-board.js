@@ -1,6 +1,6 @@
 // The dialogs of boards and lists.
 import { askForName, deleteButton, openForm } from "./dialog.js";
-import { button, element, field, options } from "./dom.js";
+import { button, checkbox, element, field, options, tick } from "./dom.js";
 import { newId, saveBoard, saveCard, state, withId, write } from "./team.js";
 
 // Somebody else may have added a list while a dialog was open. The server deletes each list that a write lacks.
@@ -8,8 +8,15 @@ const latestLists = (board) => (withId(state.boards, board._id) ?? board).lists;
 
 export const addBoard = () => askForName("Add a board", "Title", (title) => saveBoard({ _id: newId() }, { title }));
 
-export const addList = (board) =>
-  askForName("Add a list", "Name", (name) => saveBoard(board, { lists: [...latestLists(board), { name }] }));
+// Rules about open cards, such as overdue ones, skip the cards of a list with isDone.
+const doneTick = (isDone) => tick("Its cards are finished", isDone);
+
+export function addList(board) {
+  const name = element("input", { required: true });
+  const isDone = checkbox(false);
+  const save = () => saveBoard(board, { lists: [...latestLists(board), { name: name.value.trim(), isDone: isDone.checked }] });
+  openForm({ title: "Add a list", content: [field("Name", name), doneTick(isDone)], action: "Add", save });
+}
 
 export function addCard(board, list) {
   const card = { _id: newId(), board: board._id };
@@ -20,9 +27,13 @@ export function editList(board, list) {
   const isOther = ({ _id }) => _id !== list._id;
   const name = element("input", { value: list.name, required: true });
   const target = element("select", {}, options([{ _id: "", name: "Leave them here" }, ...board.lists.filter(isOther)]));
+  const isDone = checkbox(Boolean(list.isDone));
   const save = async () => {
-    if (name.value !== list.name) {
-      const lists = latestLists(board).map((entry) => (isOther(entry) ? entry : { ...entry, name: name.value }));
+    const fields = {};
+    if (name.value !== list.name) fields.name = name.value;
+    if (isDone.checked !== Boolean(list.isDone)) fields.isDone = isDone.checked;
+    if (Object.keys(fields).length > 0) {
+      const lists = latestLists(board).map((entry) => (isOther(entry) ? entry : { ...entry, ...fields }));
       await saveBoard(board, { lists });
     }
     if (target.value) await write("POST", `/boards/${board._id}/lists/${list._id}/move`, { to: target.value });
@@ -30,7 +41,7 @@ export function editList(board, list) {
   const remove = () => saveBoard(board, { lists: latestLists(board).filter(isOther) });
   openForm({
     title: "Edit the list",
-    content: [field("Name", name), field("Move all its cards to", target)],
+    content: [field("Name", name), doneTick(isDone), field("Move all its cards to", target)],
     save,
     aside: deleteButton(list.name, "Its cards are deleted too.", remove),
   });
