@@ -170,6 +170,7 @@ linters:
           allow:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/actionfield
+            - github.com/triggerd/triggerd/internal/rule/naming
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/capability
             - github.com/triggerd/triggerd/internal/service/closing
@@ -230,6 +231,7 @@ linters:
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
+            - github.com/triggerd/triggerd/internal/text/duration
             - github.com/triggerd/triggerd/internal/text/display
             - github.com/triggerd/triggerd/internal/text/slackmarkup
             - github.com/triggerd/triggerd/internal/text/lazyregexp

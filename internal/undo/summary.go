@@ -192,11 +192,12 @@ func (s *Summary) Command(name string) string {
 // Plan describes a dry run in sentences.
 func (s *Summary) Plan(name string) []string {
 	lines := []string{"Undo would restore " + wording.Plural(s.Cards, "card") + s.leftClause("leave") + "."}
-	if s.Paused && s.ForMember {
+	switch {
+	case s.Paused && s.ForMember:
 		lines = append(lines, "It first pauses the trigger, and discards its due actions for these cards.")
-	} else if s.Paused && s.Restricted {
+	case s.Paused && s.Restricted:
 		lines = append(lines, "It first pauses "+name+", and discards its due actions for the selected cards. Its work on other cards stays held.")
-	} else if s.Paused {
+	case s.Paused:
 		lines = append(lines, "It first pauses "+name+", ends its sweep, and discards its due actions.")
 	}
 	return append(lines, s.limits()...)

@@ -87,9 +87,9 @@ func TestT6_ASharedWriteBehindARouterHasAStatementForEachTenant(t *testing.T) {
 		tenants := s.tenants(prefix, 3)
 		commands := s.inCohort(tenants, func(ctx context.Context, i int, tenant string) {
 			if i == 1 {
-				assert.Error(t, s.writeCard(ctx, tenant, 7))
+				assert.Error(t, s.writeCard(ctx, tenant, 7)) //nolint:testifylint // not the test's goroutine
 			} else {
-				assert.NoError(t, s.writeCard(ctx, tenant, 1))
+				assert.NoError(t, s.writeCard(ctx, tenant, 1)) //nolint:testifylint // not the test's goroutine
 			}
 			assert.NoError(t, s.CardPendingRemove(ctx, tenant, []*tracker.Card{{ID: "c"}}))
 		})

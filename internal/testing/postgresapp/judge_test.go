@@ -87,7 +87,7 @@ func (h *history) judge() {
 			h.Counts["review"]++
 			reviews[l.key]++
 		} else {
-			assert.NoError(h.t, h.JudgeFiring(oracle.Firing{Timer: l.trigger, Key: l.key, At: l.at}))
+			require.NoError(h.t, h.JudgeFiring(oracle.Firing{Timer: l.trigger, Key: l.key, At: l.at}))
 		}
 	}
 	assert.NoError(h.t, h.JudgeMoves(reviews))

@@ -28,8 +28,11 @@ func newAutomating(t *testing.T) *automating {
 		{ID: hexed("$todo"), Name: "To do"}, {ID: hexed("$work"), Name: "Doing"}, {ID: hexed("$look"), Name: "Review"}, {ID: hexed("$done"), Name: "Done", Terminal: true},
 	}
 	s.website.Labels = []tracker.BoardLabel{
-		{ID: hexed("$bug"), Name: "Bug"}, {ID: hexed("$hot"), Name: "Urgent"}, {ID: hexed("$late"), Name: "Late"},
-		{ID: hexed("$high"), Name: "High", Group: "Priority"}, {ID: hexed("$tick"), Name: "Completed", Group: "State"},
+		{ID: hexed("$bug"), Name: "Bug"},
+		{ID: hexed("$hot"), Name: "Urgent"},
+		{ID: hexed("$late"), Name: "Late"},
+		{ID: hexed("$high"), Name: "High", Group: "Priority"},
+		{ID: hexed("$tick"), Name: "Completed", Group: "State"},
 	}
 	s.declare()
 	s.post(s.editor, "/bots", `{"name":"archive","title":"Archive the card","url":"https://app.example/archive","for_members":true}`)

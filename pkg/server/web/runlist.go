@@ -66,8 +66,14 @@ func memberRunStates(chosen string) (states []listing.RunState) {
 		key, word string
 		always    bool
 	}{
-		{"done", "Done", true}, {"failed", "Failed", true}, {"unclear", "No response", true}, {"held", "Waiting for you", true}, {"waiting", "Scheduled", true},
-		{"queued", "Queued", false}, {"running", "Running", false}, {"asks", "Needs input", false},
+		{"done", "Done", true},
+		{"failed", "Failed", true},
+		{"unclear", "No response", true},
+		{"held", "Waiting for you", true},
+		{"waiting", "Scheduled", true},
+		{"queued", "Queued", false},
+		{"running", "Running", false},
+		{"asks", "Needs input", false},
 	} {
 		if state := listing.RunStateNamed(s.key); s.always || s.key == chosen {
 			state.Word = s.word

@@ -51,11 +51,10 @@ func (w *would) addMonth(month *ops.MonthlyRuns) {
 	if month == nil {
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(w.Forecast), func(line string) bool { return line == month.Text })
+	w.Forecast = slices.DeleteFunc(slices.Clone(w.Forecast), func(line string) bool { return line == month.Text })
 	if month.Exceeds {
 		w.RunLimit = "This trigger " + month.Text + "."
-		w.Forecast = others
 	} else {
-		w.Forecast = append(others, month.Text)
+		w.Forecast = append(w.Forecast, month.Text)
 	}
 }

@@ -59,7 +59,7 @@ func (c *Health) IncidentsUntil(ctx context.Context, tenantID string, open []tri
 		return nil, time.Time{}, err
 	}
 	sortTroubles(h.out.Troubles)
-	names := naming.WithTriggers(ctx, declared.NewNames(ctx, h.Store.Boards(), h.Store, tenantID), h.Store, tenantID)
+	names := naming.WithTriggers(ctx, declared.NewNames(ctx, h.Boards(), h.Store, tenantID), h.Store, tenantID)
 	var list []Incident
 	for _, t := range h.identify(open) {
 		next := h.incidentOfFolded(t.id, &t.FoldedTrouble, names.ForMembers())
