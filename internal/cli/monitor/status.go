@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
@@ -79,6 +80,10 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 		if err == nil {
 			err = json.Unmarshal(text, &report)
 		}
+		if err == nil && c.ForPeople() && slices.ContainsFunc(report.Troubles, isShardDown) {
+			// Each inbox on that shard would take several timeouts of the store.
+			return cmp.Or(c.troubles(a.Out, report.Troubles), exit.ErrTroubles)
+		}
 		if err == nil {
 			if c.ForPeople() {
 				err = c.say(ctx, a, &report, where)
@@ -96,6 +101,8 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 	})
 	return c.reportNoMajority(std, err)
 }
+
+func isShardDown(t ops.Trouble) bool { return t.Kind == shards.DownCode }
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
 	c.notImplied = c.Tenant != "" && !a.ImpliesTenant(ctx, c.Tenant)
