@@ -36,14 +36,18 @@ func (a *Announcer) preferred() bool {
 	return a.Prefers == nil || a.Prefers(fmt.Sprint("announce ", a.Clock.Now().Unix()/60))
 }
 
-// round begins to announce what is due. A replica that is not preferred leaves each row to the preferred one for
-// stepInAfter.
-func (a *Announcer) round(ctx context.Context) error {
-	due := a.Clock.Now()
-	preferred := a.preferred()
-	if !preferred {
-		due = due.Add(-stepInAfter)
+// dueNow returns the time up to which this replica announces rows. A replica that is not preferred leaves each row to
+// the preferred one for stepInAfter.
+func (a *Announcer) dueNow() (due time.Time, preferred bool) {
+	if a.preferred() {
+		return a.Clock.Now(), true
 	}
+	return a.Clock.Now().Add(-stepInAfter), false
+}
+
+// round begins to announce what is due.
+func (a *Announcer) round(ctx context.Context) error {
+	due, _ := a.dueNow()
 	round := a.pool.Begin(ctx)
 	search, omission := shards.AllowPartial(ctx)
 	first, err := a.read(search, due)
@@ -60,7 +64,7 @@ func (a *Announcer) round(ctx context.Context) error {
 	case len(first.rows) < pageSize:
 		a.dispatch(ctx, round, first)
 	case index != nil:
-		err = a.dispatchBacklog(ctx, round, index, due, preferred)
+		err = a.dispatchBacklog(ctx, round, index)
 	default: // the store shows further rows only after these
 		err = a.announce(ctx, due, recordRead)
 	}
@@ -115,14 +119,15 @@ type backlogFronts struct {
 // dispatchBacklog queues a job for each page of each tenant that has no job yet. The rows of a long backlog are old
 // even while the preferred replica works on them. So another replica takes only a tenant whose oldest row has stayed
 // the same for stepInAfter.
-func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, index trigger.DueIndex, due time.Time, preferred bool) error {
+func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, index trigger.DueIndex) error {
+	due, preferred := a.dueNow() // again, because the round's first read may have waited for a shard that is down
 	earlier := a.fronts
 	if !preferred && time.Since(earlier.at) < stepInAfter {
 		return nil
 	}
 	a.fronts = backlogFronts{at: time.Now(), ids: make(map[string]string)}
 	except := round.SkipBusy()
-	search, _ := shards.AllowPartial(ctx)
+	search, omission := shards.AllowPartial(ctx)
 	for range pagesMax {
 		listed, err := index.EffectsDue(search, due, except, listSize)
 		if err != nil {
@@ -140,7 +145,8 @@ func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, inde
 			}
 			for some := range slices.Chunk(ids, pageSize) {
 				round.Go(tenantID, tenantID, func() error {
-					if preferred && !a.preferred() { // the next minute's replica continues
+					// The next minute's replica continues, unless its searches would wait for a shard too.
+					if preferred && !a.preferred() && !omission.Happened() {
 						return nil
 					}
 					return a.serveListed(ctx, tenantID, some)
