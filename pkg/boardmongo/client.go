@@ -1,6 +1,7 @@
 package boardmongo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -16,6 +17,13 @@ import (
 func bsonOptions() *options.BSONOptions {
 	return &options.BSONOptions{UseJSONStructTags: true, OmitZeroStruct: true}
 }
+
+// These replace the driver's limits behind a router. While a shard is down, each call of its tenants keeps a connection
+// until it times out, and then closes it. The other tenants and the heartbeat must still get one (T6).
+const (
+	routedPoolSize   = 1000
+	routedConnecting = 32
+)
 
 // dial creates the store's own client, and waits until the server responds.
 func (s *Store) dial(ctx context.Context, p Params) error {
@@ -34,14 +42,25 @@ func (s *Store) dial(ctx context.Context, p Params) error {
 	s.hosts = strings.Join(opts.Hosts, ",")
 	s.plaintext = opts.TLSConfig == nil
 	s.tls = reloadTLS(opts)
+	if err := s.openClient(ctx, p.URI, opts); err != nil || !s.router.Load() {
+		return err
+	}
+	// Only the server's response reveals a router, and a client's pool can't be resized.
+	_ = s.client.Disconnect(ctx)
+	opts.MaxPoolSize = cmp.Or(opts.MaxPoolSize, new(uint64(routedPoolSize)))
+	opts.MaxConnecting = cmp.Or(opts.MaxConnecting, new(uint64(routedConnecting)))
+	return s.openClient(ctx, p.URI, opts)
+}
+
+func (s *Store) openClient(ctx context.Context, uri string, opts *options.ClientOptions) error {
 	client, err := mongo.Connect(opts)
 	if err != nil {
-		return uriError(p.URI, err)
+		return uriError(uri, err)
 	}
 	s.client = client
 	s.db = s.database(databaseDefault) // for hello, which needs no role
 	if err := s.ClockSync(ctx); err != nil {
-		return s.connectError(p.URI, opts.Auth, err)
+		return s.connectError(uri, opts.Auth, err)
 	}
 	return nil
 }

@@ -25,7 +25,11 @@ import (
 )
 
 const (
-	outageTenants = 40
+	// outageTenants gives each shard more tenants than the driver's default pool has connections, and more due timers
+	// than the announcer reads at once.
+	outageTenants = 300
+	// tenantsPerFile is the most that apply accepts.
+	tenantsPerFile = 100
 	// outageTimer is long enough for all timers to start before the first is due.
 	outageTimer = 30 * time.Second
 	// outageDelayMax is how late a timer of the healthy shard may be.
@@ -110,14 +114,18 @@ func newTimerFleet(w *workload, db *mongo.Database) *timerFleet {
 		f.launched[launch.Card.Title] = append(f.launched[launch.Card.Title], time.Now())
 		return http.StatusOK
 	})
-	config := []byte("tenants:\n")
 	for i := range outageTenants {
 		f.tenants = append(f.tenants, fmt.Sprint("tenant-", i))
-		config = fmt.Appendf(config, tenantWithTimer, f.tenants[i], bot.URL, outageTimer)
 	}
-	file := filepath.Join(f.t.TempDir(), "triggers.yaml")
-	require.NoError(f.t, os.WriteFile(file, config, 0o600))
-	w.run(chaos.Binary, "apply", "-f", file)
+	for tenants := range slices.Chunk(f.tenants, tenantsPerFile) {
+		config := []byte("tenants:\n")
+		for _, tenant := range tenants {
+			config = fmt.Appendf(config, tenantWithTimer, tenant, bot.URL, outageTimer)
+		}
+		file := filepath.Join(f.t.TempDir(), "triggers.yaml")
+		require.NoError(f.t, os.WriteFile(file, config, 0o600))
+		w.run(chaos.Binary, "apply", "-f", file)
+	}
 	return f
 }
 
