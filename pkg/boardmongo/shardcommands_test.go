@@ -156,7 +156,7 @@ func TestHeadsBehindARouterShareAStatement(t *testing.T) {
 	s.untilShared(func(prefix string) bool {
 		return mergedAll(s.inCohort(s.tenants(prefix, 3), func(ctx context.Context, i int, tenant string) {
 			first, err := s.SeqAllocate(ctx, tenant, 1, false)
-			assert.NoError(t, err)
+			assert.NoError(t, err) //nolint:testifylint // not the test's goroutine
 			assert.EqualValues(t, 4+i, first)
 		}), 3)
 	})

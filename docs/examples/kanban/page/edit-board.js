@@ -14,7 +14,8 @@ const doneTick = (isDone) => tick("Its cards are finished", isDone);
 export function addList(board) {
   const name = element("input", { required: true });
   const isDone = checkbox(false);
-  const save = () => saveBoard(board, { lists: [...latestLists(board), { name: name.value.trim(), isDone: isDone.checked }] });
+  const save = () =>
+    saveBoard(board, { lists: [...latestLists(board), { name: name.value.trim(), isDone: isDone.checked }] });
   openForm({ title: "Add a list", content: [field("Name", name), doneTick(isDone)], action: "Add", save });
 }
 

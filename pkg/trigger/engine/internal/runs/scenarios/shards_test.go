@@ -90,7 +90,7 @@ func TestT6_DueWorkContinuesWhileAnotherShardIsDown(t *testing.T) {
 		enginetest.Pass(80 * time.Second)
 		require.Equal(t, trigger.ReasonRunLost, r.Rows(t, enginetest.Tenant)[0].Reason)
 		_, err := r.Sweeper.Sweep(t.Context())
-		assert.NoError(t, err)
+		require.NoError(t, err)
 		for _, name := range []string{"unannounced rows", "pending events", "late lanes", "held rows"} {
 			_, searched := store.partial.Load(name)
 			assert.True(t, searched, name)
