@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -97,6 +98,28 @@ func TestT13_AMembersPageHasTheProblemsOfTheBanners(t *testing.T) {
 		assert.Equal(t, memberList, done.Path)
 		assert.Contains(t, done.Body, "1 run discarded.")
 		assert.Equal(t, 5, strings.Count(shown(), `class="problem"`))
+	})
+}
+
+func TestT13_AMemberReadsNoCountOfAnotherTenantsProblems(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newHexSite(t)
+		s.post(s.member, "/bots", `{"name":"m-broken","url":"https://customer.example"}`)
+		s.post(s.member, "/subscriptions", `{"name":"m-fail","on":{"board":"$site","kinds":["card.created"]},"bot":"m-broken"}`)
+		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
+		require.NoError(t, s.Mem.Tenants().Save(t.Context(), &trigger.Tenant{ID: "beta", Revision: 1}))
+		_, token, err := api.TokenCreate(t.Context(), s.Mem, api.TokenParams{Name: "bo", Role: trigger.RoleMember, TenantID: "beta"})
+		require.NoError(t, err)
+		stranger := s.signedIn(token)
+
+		const counted = `">(1) `
+		require.Contains(t, s.signedIn(s.member).get(t, memberList).Body, counted)
+		for _, path := range []string{memberList, "/w/acme/attention/count"} {
+			page := stranger.get(t, path)
+			assert.Equal(t, http.StatusNotFound, page.Status, path)
+			assert.NotContains(t, page.Body, counted, path)
+		}
 	})
 }
 

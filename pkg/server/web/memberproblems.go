@@ -91,6 +91,9 @@ func (c *call) memberProblems() ([]memberProblem, error) {
 
 // memberBadge counts a member's problems. The count may be as old as problemsKeptFor.
 func (c *call) memberBadge() (badge, error) {
+	if c.Tenant != c.Me.Tenant { // the page that denies another tenant has a badge too, and no API call guards the cache
+		return badge{}, nil
+	}
 	if recent, valid := c.memberBadges.Get(c.Tenant, time.Now()); valid {
 		return recent, nil
 	}
