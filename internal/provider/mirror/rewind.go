@@ -47,13 +47,13 @@ func (m *Moment) precedes(change tracker.Entry) bool {
 }
 
 // isSameClick reports whether a change may be the other half of "Close with comment" or "Reopen with comment", whose
-// webhooks are sent in any order.
+// webhooks are sent in any order. An edit or a label of that person may only have revealed an earlier close.
 func (m *Moment) isSameClick(e *trigger.Event) bool {
 	isClosed := func(s *tracker.Snapshot) bool {
 		return s.ColumnID == m.Mapping.ClosedColumn || m.Mapping.isNotPlanned(s.ColumnID)
 	}
-	bySender := m.Sender != "" && e.Actor.ID == m.Sender
-	return bySender && e.Entry.At.Equal(m.At) && isClosed(e.Before) != isClosed(e.After)
+	movedBySender := m.Sender != "" && e.Actor.ID == m.Sender && e.Kind == tracker.KindMoved
+	return movedBySender && e.Entry.At.Equal(m.At) && isClosed(e.Before) != isClosed(e.After)
 }
 
 // MayBeOvertaken reports whether the card or the history may have a change that was made after the comment.

@@ -83,6 +83,19 @@ func TestT12_WebhooksOutOfOrder(t *testing.T) { //nolint:tparallel // in virtual
 	}
 }
 
+// The close has the sender and the second of the edit that revealed it, but is no part of "Close with comment".
+func TestT12_AnEditRevealsACloseInTheSecondOfAComment(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	stories := staggered(time.Second, 400*time.Millisecond, story{
+		{by: writer, does: opens},
+		{after: later, by: mona, does: "+closed", late: latest},
+		{after: 6 * time.Second, by: writer, does: "retitle", late: 2 * time.Second},
+		{after: atOnce, by: writer, does: "comment, -closed", late: 2 * time.Second},
+	})
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: webhooks, stories: stories})
+}
+
 // Soon after triggerd has reopened an issue, a person's reopening overtakes the close of the same second.
 func TestAReopeningThatLooksLikeAnEchoOvertakesAClose(t *testing.T) {
 	tier.Slow(t)
