@@ -10,8 +10,10 @@ func TestOneSentenceSaysWhatTriggerdIs(t *testing.T) {
 	t.Parallel()
 	const sentence = "triggerd lets the users of your application attach durable triggers to their boards."
 	for _, file := range []string{
-		"README.md", "docs/README.md", "internal/cli/cli.go", "pkg/server/web/templates/start.html", ".goreleaser.yaml", chart + "/Chart.yaml",
+		"README.md", "docs/README.md", "internal/cli/cli.go", ".goreleaser.yaml", chart + "/Chart.yaml",
 	} {
 		assert.Contains(t, read(t, file), sentence, file)
 	}
+	assert.Contains(t, read(t, "pkg/server/web/templates/shared/coach.html"), `{{define "purpose"}}`+sentence)
+	assert.Contains(t, read(t, "pkg/server/web/templates/start.html"), `{{template "purpose"}}`)
 }
