@@ -32,8 +32,28 @@ const (
 	eventLabeled = "labeled"
 )
 
-// shortcuts has the start for each entry of the menu "What happens" that also adds a line.
-var shortcuts = map[string]string{"undescribed": "created", "due-changed": "edited", "overdue": eventSweep}
+// shortcuts has the entries of the menu "What happens" that choose a start together with a phrase.
+var shortcuts = map[string]struct{ start, phrase string }{
+	"undescribed": {"created", "empty-body"},
+	"due-changed": {"edited", "due-changed"},
+	"overdue":     {eventSweep, "overdue"},
+}
+
+// spellOutShortcut replaces a chosen shortcut by what the page of the saved trigger shows: the start, and a line for the phrase.
+func spellOutShortcut(shown url.Values) {
+	shortcut, isChosen := shortcuts[shown.Get("event")]
+	if !isChosen {
+		return
+	}
+	shown.Set("event", shortcut.start)
+	for i := 0; ; i++ {
+		line := fmt.Sprint("phrase.", i)
+		if !shown.Has(line) || shown.Get(line) == shortcut.phrase {
+			shown.Set(line, shortcut.phrase)
+			return
+		}
+	}
+}
 
 // editorPage is the trigger editor in a browser. It knows only the page's HTML.
 type editorPage struct {
@@ -362,9 +382,7 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 		require.Equal(e.t, shown.Get("on.schedule"), spec.On.Schedule, e.did)
 	}
 	again := e.v.edit(e.t, name).shown()
-	if start := shortcuts[shown.Get("event")]; start != "" {
-		shown.Set("event", start)
-	}
+	spellOutShortcut(shown)
 	// These choices have several spellings, or an empty one that stands for an automatic value.
 	other := shown.Get("days") == otherTimes
 	for field, skip := range map[string]bool{
