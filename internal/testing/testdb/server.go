@@ -111,9 +111,14 @@ func memory() string {
 	return dir
 }
 
+// allowManyFiles is a shell command that raises the limit on open files. MongoDB opens a file for each collection and
+// index, and aborts at an ordinary login's limit of 1,024. Go raises its own limit, but not that of its children.
+const allowManyFiles = `ulimit -S -n 64000 2>/dev/null || ulimit -S -n "$(ulimit -H -n)"; `
+
 // tied is a shell script that becomes the program that it is called with, and kills it when
 // the standard input ends. If that is because this process died, it removes the data too.
-const tied = `exec 3<&0; { cat <&3; kill -9 $$; sleep 1; kill -0 $PPID || rm -rf "$DATA"; } >/dev/null 2>&1 & exec "$0" "$@" 3<&-`
+const tied = allowManyFiles +
+	`exec 3<&0; { cat <&3; kill -9 $$; sleep 1; kill -0 $PPID || rm -rf "$DATA"; } >/dev/null 2>&1 & exec "$0" "$@" 3<&-`
 
 // Start starts the server if it does not run. It returns when the server can be used.
 func (s *Server) Start(ctx context.Context) error {
@@ -124,7 +129,7 @@ func (s *Server) Start(ctx context.Context) error {
 			return nil
 		}
 	}
-	log, err := os.Create(filepath.Join(s.dir, "log"))
+	log, err := os.Create(s.Log())
 	if err != nil {
 		return err
 	}
@@ -158,6 +163,12 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 	return nil
 }
+
+// Ended is closed when the server's process has ended.
+func (s *Server) Ended() <-chan struct{} { return s.exited }
+
+// Log returns the path of the server's log, which Close removes.
+func (s *Server) Log() string { return filepath.Join(s.dir, "log") }
 
 // prefer raises the priority of a server's session, if this user may. The runners of tests start dozens of
 // sessions, and with one share among those, a write can take longer than the product's timeouts.

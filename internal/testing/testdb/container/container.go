@@ -29,6 +29,8 @@ const (
 	reaperEnv = "TESTCONTAINERS_RYUK_DISABLED"
 	// startTimeout includes the pull of the image.
 	startTimeout = 5 * time.Minute
+	// openFiles replaces the engine's default, which may be 1,024. MongoDB opens a file for each collection and index.
+	openFiles = 16384
 )
 
 // ErrNoEngine means that no Docker engine answers.
@@ -52,11 +54,13 @@ func Start(ctx context.Context, port string) (*Server, error) {
 	}
 	// mongodb.WithReplicaSet is not used, because it needs mongosh in the image.
 	command := append([]string{"mongod", "--bind_ip_all"}, testdb.Args...)
-	onLoopback := testcontainers.WithHostConfigModifier(func(c *docker.HostConfig) { // the server has no password
+	host := testcontainers.WithHostConfigModifier(func(c *docker.HostConfig) {
+		c.Ulimits = []*docker.Ulimit{{Name: "nofile", Soft: openFiles, Hard: openFiles}}
+		// The server has no password, so it listens on loopback only.
 		c.PortBindings = network.PortMap{network.MustParsePort("27017/tcp"): {{HostIP: netip.MustParseAddr("127.0.0.1"), HostPort: port}}}
 	})
 	ready := testcontainers.WithWaitStrategy(wait.ForLog("Waiting for connections")) // the default needs a shell in the image
-	started, err := mongodb.Run(ctx, cmp.Or(os.Getenv(imageEnv), imageDefault), testcontainers.WithCmd(command...), onLoopback, ready)
+	started, err := mongodb.Run(ctx, cmp.Or(os.Getenv(imageEnv), imageDefault), testcontainers.WithCmd(command...), host, ready)
 	s := &Server{container: started}
 	if err == nil {
 		s.URI, err = started.ConnectionString(ctx)

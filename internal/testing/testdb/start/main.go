@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/triggerd/triggerd/internal/testing/conda"
@@ -118,5 +119,16 @@ func startLocal(ctx context.Context, port string) (uri string, closeServer func(
 	if err != nil {
 		return "", nil, err
 	}
-	return local.URI, local.Close, nil
+	var closing atomic.Bool
+	go func() {
+		<-local.Ended()
+		if !closing.Load() {
+			fmt.Fprintf(os.Stderr, "test database: MongoDB has crashed, so tests will fail or hang. Read %s, and then press Ctrl-C.\n", local.Log())
+		}
+	}()
+	closeServer = func() error {
+		closing.Store(true)
+		return local.Close()
+	}
+	return local.URI, closeServer, nil
 }
