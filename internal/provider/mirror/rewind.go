@@ -173,11 +173,24 @@ func (m *Moment) revert(s *tracker.Snapshot, card *tracker.Card, a *provider.Act
 	case w.Field == provider.WriteLock:
 		s.Locked = w.Off
 	case card.BoardID != columns.BoardID:
-	case a.Kind == provider.Moved && !columns.lacksColumn(a.From) && s.ColumnID == columns.column(a.Value.ID, ""):
+	case a.Kind == provider.Moved && m.revertsMove(s, card, a):
 		s.ColumnID = columns.column(a.From, "")
 	case a.Kind == provider.Closed && stateDecides && closed:
 		s.ColumnID = columns.column(status, "")
 	case a.Kind == provider.Reopened && stateDecides && !closed:
 		s.ColumnID = columns.ClosedColumn
 	}
+}
+
+// revertsMove reports whether the column that a move has left replaces the column of a snapshot. The snapshot has
+// either the move's result, or an older status, because a poll applies several moves as one, after the comment.
+func (m *Moment) revertsMove(s *tracker.Snapshot, card *tracker.Card, move *provider.Action) bool {
+	columns := &m.Mapping
+	if columns.lacksColumn(move.From) {
+		return false
+	}
+	status := card.Upstream.Facts[columns.statusKey()]
+	hasResult := s.ColumnID == columns.column(move.Value.ID, "")
+	hasOlderStatus := status.At.Before(move.At) && s.ColumnID == columns.column(status.Value, "")
+	return hasResult || (hasOlderStatus && move.From != "")
 }

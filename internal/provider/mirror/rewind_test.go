@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestRewind_KeepsOnlyWhatTheIssueWasOpenedWith(t *testing.T) {
@@ -54,4 +56,31 @@ func TestRewind_AnOwnWriteExplainsOneEntry(t *testing.T) {
 		assert.Equal(t, rewound, earlier != nil, "a comment at %d", commentSeq)
 	}
 	assert.Equal(t, []tracker.Sent{sent}, card.Upstream.Sent, "the card stays as it is")
+}
+
+func TestRewind_ACommentSeesTheColumnThatTheNextMoveHasLeft(t *testing.T) {
+	t.Parallel()
+	written := time.Unix(1_800_000_000, 0)
+	columns := Mapping{BoardID: "work", OpenColumn: "backlog", ClosedColumn: "done", Project: &trigger.HookFollow{
+		Statuses: []trigger.HookStatus{{ID: "t", Column: "todo"}, {ID: "r", Column: "review"}, {ID: "s", Column: "staged"}},
+	}}
+	for name, c := range map[string]struct {
+		column, status, from string
+		statusAfter          time.Duration
+		want                 string
+	}{
+		"the card has the move":          {column: "staged", status: "s", statusAfter: time.Second, from: "r", want: "review"},
+		"the card lacks two moves":       {column: "todo", status: "t", statusAfter: -time.Minute, from: "r", want: "review"},
+		"the card lacks only that move":  {column: "todo", status: "t", statusAfter: -time.Minute, from: "t", want: "todo"},
+		"the move has no known origin":   {column: "todo", status: "t", statusAfter: -time.Minute, want: "todo"},
+		"an own move is not yet written": {column: "backlog", status: "t", statusAfter: -time.Minute, from: "r", want: "backlog"},
+		"a later move has been written":  {column: "todo", status: "t", statusAfter: time.Minute, from: "r", want: "todo"},
+	} {
+		facts := map[string]tracker.Fact{columns.statusKey(): {Value: c.status, At: written.Add(c.statusAfter)}}
+		card := &tracker.Card{BoardID: "work", ColumnID: c.column, Upstream: tracker.Upstream{Facts: facts}}
+		move := provider.Action{Kind: provider.Moved, From: c.from, Value: provider.Named{ID: "s"}, At: written.Add(time.Second)}
+		moment := Moment{Entry: tracker.Entry{At: written}, History: []provider.Action{move}, Mapping: columns}
+		earlier, _ := moment.Rewind(card, nil)
+		assert.Equal(t, c.want, cmp.Or(earlier, card.Snapshot()).ColumnID, name)
+	}
 }
