@@ -37,3 +37,13 @@ func (o *oracle) guardEnded(comment *moment, d deed, fires func(*moment, facts) 
 		return m.cause.text != comment.text && !fires(comment, guarded)
 	})
 }
+
+// doneForAnother reports whether a comment has matched a trigger, whose action then found its work done for another
+// comment. A later comment's action can pass one that has waited for an opposing action.
+func (o *oracle) doneForAnother(name string, comment *moment) bool {
+	i := slices.IndexFunc(o.outdated, func(f firing) bool { return f.trigger == name && f.text == comment.text })
+	if i < 0 || o.outdated[i].at > comment.arrived+o.work {
+		return false
+	}
+	return slices.ContainsFunc(o.between(comment.arrived, o.outdated[i].at), func(m moment) bool { return m.by == name })
+}

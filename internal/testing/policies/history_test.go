@@ -131,6 +131,8 @@ type history struct {
 	moments  []moment // by time
 	firings  []firing
 	launches []launch
+	// outdated are the rows whose conditions had ended when it was their turn.
+	outdated []firing
 	// learned is what triggerd made of people's requests. The first is the card's creation.
 	learned []moment
 	// broken describes the rows that have failed or were cut.

@@ -72,14 +72,17 @@ func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bo
 		open := slices.ContainsFunc(o.between(c.at-o.lag, c.at+o.lag), func(m moment) bool {
 			matters := fires(&c, m.before) != fires(&c, m.after)
 			if m.action {
-				return matters && m.at >= c.at-o.write && m.at <= c.arrived && m.cause.text != c.text
+				// The card may already have a later change of a person, which the comment does not see.
+				changesResult := fires(&c, c.before.taking(m.after, m.changed())) != want
+				onItsWay := m.at >= c.at-o.write && m.at <= c.arrived
+				return (matters || changesResult) && onItsWay && m.cause.text != c.text
 			}
 			return matters && (o.unordered(&m, &c) || o.traceless(&m))
 		})
 		times := len(slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.text != c.text }))
 		o.expect(times <= 1, name+" fired twice", "for %q", c.text)
 		o.expect(open || want || times == 0, name+" fired for a comment that did not match", "%q on %s", c.text, c.before)
-		open = open || o.guardEnded(&c, d, fires)
+		open = open || o.guardEnded(&c, d, fires) || o.doneForAnother(name, &c)
 		o.expect(open || !want || times > 0, name+" missed a comment", "%q on %s", c.text, c.before)
 	}
 }

@@ -181,6 +181,8 @@ func (p *player) collect(events []trigger.Event, rows []trigger.Effect) *history
 		switch {
 		case hasFired(row):
 			h.firings = append(h.firings, f)
+		case row.State == trigger.StateDone && row.Outcome == trigger.OutcomeNoLongerMatches:
+			h.outdated = append(h.outdated, f)
 		case row.Outcome == trigger.OutcomeLoopCut, row.State != trigger.StateDone && row.State != trigger.StateWaiting:
 			h.broken = append(h.broken, fmt.Sprint(row.ID, " ", row.State, " ", row.Outcome, row.Reason, row.Errors))
 		}
