@@ -24,3 +24,15 @@ func (p *Page) Rest(selector, text string) (click func()) {
 		p.mouse(chromedp.MouseReleased, at, 0)
 	}
 }
+
+// Hold presses the mouse button on the element that See would find. The returned function releases the button.
+func (p *Page) Hold(selector, text string) (release func()) {
+	p.t.Helper()
+	p.Rest(selector, text)
+	at := p.point(selector, text)
+	p.mouse(chromedp.MousePressed, at, 1)
+	return func() {
+		p.t.Helper()
+		p.mouse(chromedp.MouseReleased, at, 0)
+	}
+}

@@ -110,6 +110,25 @@ func TestMoveMenuSurvivesAnUpdate(t *testing.T) {
 	p.See(`[data-column="backlog"] .card`, "Say hello")
 }
 
+// The card changes between the press and the release of the mouse button.
+func TestAClickOnACardSurvivesAnUpdate(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.practice(t)
+	p := s.open(t, "/w/home/boards/practice")
+	release := p.Hold(`[aria-label="Move Say hello to…"]`, "")
+	s.move(t, "practice-1", "done")
+	p.See(`[data-column="done"] .n`, "1") // the update has arrived
+	// The page also reads a card again after the reader's own move, at a moment that a test can't choose.
+	p.Eval(`refresh(document.querySelector('.card').dataset.card).then(() => say('Read again.'))`)
+	p.See("#say", "Read again.")
+	release()
+	p.See(".moves button", "Review")
+
+	p.Press("Escape")
+	p.See(`[data-column="done"] .card`, "Say hello")
+}
+
 // watchMoves moves a card in one browser, and returns the median time until another one shows that.
 func watchMoves(t *testing.T) time.Duration {
 	t.Helper()

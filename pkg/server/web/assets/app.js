@@ -44,6 +44,9 @@ setInterval(() => times(), 10_000)
 // typing reports whether leaving the page would lose a text.
 const typing = () => [...document.querySelectorAll('textarea, .quick [name=title]')].some(e => e.value !== e.defaultValue)
 
+// isPressed reports whether replacing an element would swallow a click that has begun. A link can stay active after a drag.
+const isPressed = e => e?.querySelector('button:active, a:active:hover')
+
 // Says what the reader did, in the toast.
 function say(text, { bad = false, link, label, target = '' } = {}) {
   const box = document.getElementById('say')

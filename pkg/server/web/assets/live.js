@@ -11,8 +11,7 @@
   const waiting = new Map()
   const busy = e => document.querySelector('.dragging') || e?.matches('[aria-busy], [data-menu]') || e?.querySelector(':popover-open')
   function put(key, element, change) {
-    const pressed = element()?.querySelector('button:active') // replacing the button would swallow its click
-    if (pressed || busy(element())) waiting.set(key, [element, change])
+    if (isPressed(element()) || busy(element())) waiting.set(key, [element, change])
     else { waiting.delete(key); change(element()) }
   }
   const rest = () => { for (const [key, [element, change]] of [...waiting]) put(key, element, change) }
