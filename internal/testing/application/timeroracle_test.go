@@ -82,7 +82,8 @@ func (h *history) checkMoves(events []trigger.Event) {
 	require.NoError(h.t, err)
 	bySeq := make(map[int64]int)
 	for i := range rows {
-		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "review" && row.Outcome.Launched() {
+		row := &rows[i]
+		if tracker.NameOf(row.SubscriptionID) == "review" && (row.Outcome.Launched() || endedWithItsCard(row, events)) {
 			bySeq[row.EventSeq]++
 		}
 	}
@@ -94,6 +95,15 @@ func (h *history) checkMoves(events []trigger.Event) {
 	}
 	h.cover("move to review", len(launches) > 0)
 	assert.NoError(h.t, h.forOracle(events).JudgeMoves(launches))
+}
+
+// endedWithItsCard reports whether the application has deleted a launch's card while the launch waited, as in the pause
+// of a restore. The move has fired its rule, and the launch must not be sent.
+func endedWithItsCard(row *trigger.Effect, events []trigger.Event) bool {
+	return row.Outcome == trigger.OutcomeCardGone && slices.ContainsFunc(events, func(e trigger.Event) bool {
+		whileWaiting := e.Seq > row.EventSeq && !e.At.After(row.UpdatedAt)
+		return whileWaiting && e.CardID == row.CardID && e.Kind == tracker.KindDeleted && e.FromApplication()
+	})
 }
 
 // firing is an action or a launch of a timer.
