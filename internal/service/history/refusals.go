@@ -23,18 +23,21 @@ func StateFields(differences []Difference) (names []string) {
 // Refused returns the fields of a change that the card's application has refused. later has the card's later events,
 // oldest first. A refusal concerns only the latest change of a value.
 func Refused(change *tracker.BoardEvent, later []trigger.Event) []string {
-	if change.Before == nil || change.After == nil {
-		return nil
-	}
-	var refused []Difference
-	standing := Differences(change.Before, change.After)
+	return StateFields(refusedValues(change, later))
+}
+
+// unrefusedValues returns the values of a change that the card's application has not refused. later is as for Refused.
+func unrefusedValues(change *tracker.BoardEvent, later []trigger.Event) []Difference {
+	refused := refusedValues(change, later)
+	return slices.DeleteFunc(valuesOf(change), func(value Difference) bool { return slices.ContainsFunc(refused, value.hasKeyOf) })
+}
+
+func refusedValues(change *tracker.BoardEvent, later []trigger.Event) (refused []Difference) {
+	standing := valuesOf(change)
 	for i := range later {
 		e := &later[i]
-		if e.Before == nil || e.After == nil {
-			continue
-		}
-		for _, d := range Differences(e.Before, e.After) {
-			at := slices.IndexFunc(standing, func(s Difference) bool { return s.Key == d.Key })
+		for _, d := range valuesOf(&e.BoardEvent) {
+			at := slices.IndexFunc(standing, d.hasKeyOf)
 			if at < 0 {
 				continue
 			}
@@ -44,5 +47,15 @@ func Refused(change *tracker.BoardEvent, later []trigger.Event) []string {
 			}
 		}
 	}
-	return StateFields(refused)
+	return refused
 }
+
+// valuesOf returns the values that an event has changed.
+func valuesOf(e *tracker.BoardEvent) []Difference {
+	if e.Before == nil || e.After == nil {
+		return nil
+	}
+	return Differences(e.Before, e.After)
+}
+
+func (d Difference) hasKeyOf(other Difference) bool { return d.Key == other.Key }

@@ -22,6 +22,7 @@ type Delivery struct {
 }
 
 // Undelivered reports whether the card was deleted before all of the change Events[at] reached the application.
+// A refused value has reached the application, but doesn't show that the change's other values have.
 func (d Delivery) Undelivered(at int) bool {
 	since := slices.Clone(d.Events[:at+1])
 	slices.Reverse(since)
@@ -34,7 +35,7 @@ func (d Delivery) Undelivered(at int) bool {
 	if change.Comment != nil && !d.acceptedBefore(own, &since[end]) {
 		return true
 	}
-	changesState := change.Before != nil && change.After != nil && len(Differences(change.Before, change.After)) > 0
+	changesState := len(unrefusedValues(&change.BoardEvent, since[1:])) > 0
 	return changesState && !d.stateArrived(since[:end+1])
 }
 
@@ -44,22 +45,21 @@ func (d Delivery) ReplacedByImport(at int) bool {
 	since := slices.Clone(d.Events[:at+1])
 	slices.Reverse(since)
 	change := &since[0]
-	if change.Before == nil || change.After == nil || d.feedLaunch(change) == nil {
+	if d.feedLaunch(change) == nil {
 		return false
 	}
-	isOfChange := func(value Difference) bool {
-		return slices.ContainsFunc(Differences(change.Before, change.After), func(own Difference) bool { return own.Key == value.Key })
-	}
+	own := unrefusedValues(&change.BoardEvent, since[1:])
+	isOfChange := func(value Difference) bool { return slices.ContainsFunc(own, value.hasKeyOf) }
 	end := slices.IndexFunc(since, func(e trigger.Event) bool { return slices.ContainsFunc(Imported(&e), isOfChange) })
 	return end > 0 && !d.stateArrived(since[:end+1])
 }
 
 // Imported returns the values that an event has changed, if it is the import of an existing card.
 func Imported(e *trigger.Event) []Difference {
-	if e.Kind != tracker.KindImported || e.Before == nil || e.After == nil {
+	if e.Kind != tracker.KindImported {
 		return nil
 	}
-	return Differences(e.Before, e.After)
+	return valuesOf(&e.BoardEvent)
 }
 
 // stateArrived reports whether the application has had the card's state at one of some events. They are oldest first,

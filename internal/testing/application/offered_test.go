@@ -187,6 +187,7 @@ func TestW39_OtherBotsDontWaitForTheFeed(t *testing.T) {
 
 func TestW39_ADeletedCardsLastActionsAreUndelivered(t *testing.T) {
 	const label, comment = `{"add_labels": ["a"]}`, `{"comment": "Hello"}`
+	const move, moveAndLabel = `{"move": "review"}`, `{"move": "review", "add_labels": ["a"]}`
 	// Each history follows the creation of a card. fire moves the card, and lets the rule and the feed work.
 	type steps struct {
 		*world
@@ -210,6 +211,23 @@ func TestW39_ADeletedCardsLastActionsAreUndelivered(t *testing.T) {
 		s.sendFields(3, at+`"title": "Renamed"`)
 		s.sendFields(4, `"delete": true`)
 	}
+	// The application makes some changes while it stores the result. It gets no further launch before its last change.
+	storing := func(last string, changes ...string) func(steps) {
+		return func(s steps) {
+			at := crossed(s)
+			s.call("POST subscriptions/sync/pause", "{}")
+			for i, fields := range changes {
+				s.sendFields(3+i, at+fields)
+			}
+			s.sendFields(3+len(changes), last)
+		}
+	}
+	const (
+		missedWrite = `"add_labels": ["own"]`
+		refusal     = `"refusal": true, "move": "ready"`
+		keepsLabel  = `, "state": {"column": "ready", "labels": ["a"]}`
+		deletion    = `"delete": true`
+	)
 	for name, c := range map[string]struct {
 		do          string
 		history     func(steps)
@@ -247,6 +265,15 @@ func TestW39_ADeletedCardsLastActionsAreUndelivered(t *testing.T) {
 			s.fire()
 			s.sendFields(3, `"import": {"board": "work", "column": "ready"}`)
 		}, false},
+		"a partial refusal":               {moveAndLabel, storing(deletion, refusal+keepsLabel), false},
+		"a partial refusal after a write": {moveAndLabel, storing(deletion, missedWrite, refusal), true},
+		"a whole refusal after a write":   {move, storing(deletion, missedWrite, refusal), false},
+		"an import after a partial refusal": {
+			moveAndLabel, storing(`"import": {"board": "work", "column": "ready", "labels": ["own"]}`, missedWrite, refusal), true,
+		},
+		"an import of a refused field": {
+			moveAndLabel, storing(`"import": {"board": "work", "column": "todo", "labels": ["own", "a"]}`, missedWrite, refusal), false,
+		},
 		"restored since": {label, func(s steps) {
 			paused(s)
 			s.sendFields(4, `"import": {"board": "work", "column": "todo"}`)

@@ -43,7 +43,7 @@ func (x *Explainer) deliveryRows(ctx context.Context, tenantID string, eventsByC
 
 // markUndelivered says whether the entry's card was deleted or imported before the change reached its application.
 func (e *LogEntry) markUndelivered(delivery history.Delivery) {
-	if len(delivery.Rows) == 0 || e.Refused {
+	if len(delivery.Rows) == 0 {
 		return
 	}
 	for at := range delivery.Events {
