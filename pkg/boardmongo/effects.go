@@ -184,7 +184,10 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.CountedOn != "" {
 		filter = append(filter, countedFor(p.CountedOn))
 	}
-	if p.Untried {
+	switch {
+	case p.Untried && p.OrBusy:
+		filter = append(filter, untriedOrBusy)
+	case p.Untried:
 		filter = append(filter, untried)
 	}
 	if p.NoBusy {

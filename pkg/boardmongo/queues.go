@@ -35,6 +35,14 @@ var isFeed = bson.E{Key: "feed", Value: true}
 
 var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positive}}}
 
+// untriedOrBusy matches the rows that ClaimParams.OrBusy selects. It is an expression, because a claim's filter may have
+// $or, $nor and $and already.
+var untriedOrBusy = bson.E{Key: "$expr", Value: bson.D{{Key: "$or", Value: bson.A{
+	bson.D{{Key: "$not", Value: bson.D{{Key: "$isNumber", Value: "$attempts"}}}},
+	bson.D{{Key: "$lte", Value: bson.A{"$attempts", 0}}},
+	bson.D{{Key: "$gt", Value: bson.A{"$busy.count", 0}}},
+}}}}
+
 // notBusy matches the rows that ClaimParams.NoBusy selects.
 var notBusy = bson.E{Key: "busy.count", Value: bson.D{{Key: "$not", Value: positive}}}
 

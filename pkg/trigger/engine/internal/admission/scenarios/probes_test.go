@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -82,6 +83,26 @@ func TestW35_ProbesDoNotStopTheRetries(t *testing.T) {
 		enginetest.Pass(3 * time.Minute)
 		retried := slices.ContainsFunc(s.since(began), func(r request) bool { return slices.Contains(good, r.card) })
 		require.True(s.t, retried)
+	})
+}
+
+// Without the probe, the launch would queue again behind all bad launches, of which one is tried each minute.
+func TestW35_ARetryThatFindsTheBotBusyBecomesAProbe(t *testing.T) {
+	play(t, 2, failsAll, func(t *testing.T, s *scene) {
+		good := s.send("good", 1)
+		s.send("bad", 30)
+		enginetest.Pass(20 * time.Minute)
+		var wasBusy atomic.Bool
+		s.behave(func(card string) error {
+			if card == good[0] && !wasBusy.Swap(true) {
+				return busy(time.Second)
+			}
+			return rejectsBad(card)
+		}, 0)
+		for began := time.Now(); !wasBusy.Load(); enginetest.Pass(time.Second) {
+			require.Less(t, time.Since(began), time.Hour, "the launch was never retried")
+		}
+		s.await(2*time.Minute, good...)
 	})
 }
 
