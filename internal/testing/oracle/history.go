@@ -55,6 +55,8 @@ type History struct {
 	fired  map[cardTimer]*firedTimer
 	// repeatable counts each card's moves whose launches a restore may send again.
 	repeatable map[string]int
+	// beforeRewind has the commits as they were before the application's restore.
+	beforeRewind map[string][]Commit
 	// restedAt is when nothing was left to fire.
 	restedAt time.Time
 }
@@ -71,6 +73,12 @@ func (h *History) Restored(repeatable map[string]int) {
 	for _, fired := range h.fired {
 		fired.mayRepeat = true
 	}
+}
+
+// Rewind replaces the commits with those of the application's backup. triggerd's copies still have the lost commits.
+func (h *History) Rewind(backup map[string][]Commit) {
+	h.beforeRewind = h.Commits
+	h.Commits = backup
 }
 
 // Repaired ends the exception of Restored.

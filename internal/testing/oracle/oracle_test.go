@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -92,6 +93,32 @@ func TestARestoreLetsATimerRepeatOnce(t *testing.T) {
 	h.Repaired()
 	require.ErrorContains(t, h.JudgeFiring(f), "fired already")
 	require.Equal(t, 1, h.Counts["restore: timers that fired again"])
+}
+
+// The card is in done at the backup, and enters todo at second 100, after the restore.
+func TestOnlyAFiringForALostMoveExcusesATimerAfterTheApplicationsRestore(t *testing.T) {
+	t.Parallel()
+	missedEntry := excused(move(100, "todo"), LostByRestore)
+	for name, c := range map[string]struct {
+		lost, later []Commit
+		hasFired    bool
+		isExcused   bool
+	}{
+		"the copy stays in the state": {lost: []Commit{move(20, "todo")}, hasFired: true, later: []Commit{missedEntry}, isExcused: true},
+		"the timer has not fired":     {lost: []Commit{move(20, "todo")}, later: []Commit{missedEntry}},
+		"the copy has left":           {lost: []Commit{move(20, "todo"), move(40, "done")}, hasFired: true, later: []Commit{missedEntry}},
+		"the entry follows an import": {lost: []Commit{move(20, "todo")}, hasFired: true, later: []Commit{move(100, "todo")}},
+		"an earlier commit was seen":  {lost: []Commit{move(20, "todo")}, hasFired: true, later: []Commit{comment(90), missedEntry}},
+	} {
+		h := historyOf(move(1, "done"))
+		backup := slices.Clone(h.Commits[key])
+		h.Commits[key] = append(h.Commits[key], c.lost...)
+		if c.hasFired {
+			require.NoError(t, h.JudgeFiring(Firing{Timer: "for", Key: key, At: at(30)}), name)
+		}
+		h.Rewind(map[string][]Commit{key: append(backup, c.later...)})
+		require.Equal(t, c.isExcused, h.JudgeRest(at(200), "for") == nil, name)
+	}
 }
 
 func TestOnlyALateComparisonExcusesAnEarlyIdleTimer(t *testing.T) {

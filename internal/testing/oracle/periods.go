@@ -33,9 +33,9 @@ func (t Timer) postponedBy(c Commit) bool { return t.Idle && c.IsActivity }
 
 // period is a time for which a card has been in a timer's state. For an idle timer, it also had no activity.
 type period struct {
-	// first is the index of the commit at its start.
-	first int
-	from  time.Time
+	// first and last are the indexes of the commits at its start and at its end, if it has ended.
+	first, last int
+	from        time.Time
 	// until is zero while the period lasts.
 	until time.Time
 }
@@ -49,6 +49,7 @@ func (t Timer) periods(commits []Commit) (all []period) {
 			isIn = !t.excludes(c.To)
 		}
 		if isOpen && (t.endedBy(c) || t.postponedBy(c)) {
+			all[len(all)-1].last = i
 			all[len(all)-1].until = c.At
 			isOpen = false
 		}
@@ -85,6 +86,9 @@ func (h *History) judgeQuietCard(name, key string) error {
 	firedAt := h.firedTimer(name, key).last
 	if excuse := commits[last.first].Excuse; excuse != "" && firedAt.Before(last.from.Add(timer.Delay)) {
 		h.Counts[string(excuse)+": timers that did not start again"]++
+		if excuse == LostByRestore && h.firedForLostPeriod(name, key, last) {
+			return nil
+		}
 		last = continuedPeriod(periods, commits)
 	}
 	if firedAt.Before(last.from.Add(timer.Delay)) {
@@ -96,12 +100,33 @@ func (h *History) judgeQuietCard(name, key string) error {
 // continuedPeriod returns the earliest period in which triggerd may still see a card, if it has missed the commits that
 // led to the last period.
 func continuedPeriod(periods []period, commits []Commit) period {
-	last := periods[len(periods)-1]
-	var seenUntil time.Time
-	for _, c := range commits {
-		if c.Excuse == "" && c.At.Before(last.from) {
-			seenUntil = c.At
+	seen := lastSeen(commits[:periods[len(periods)-1].first])
+	return periods[slices.IndexFunc(periods, func(p period) bool { return p.until.IsZero() || p.last > seen })]
+}
+
+// firedForLostPeriod reports whether triggerd's copy was in a timer's state at the application's restore, the timer had
+// fired for that period, and triggerd may have missed all commits from then until the card's last period.
+func (h *History) firedForLostPeriod(name, key string, last period) bool {
+	timer := h.timers[name]
+	former := h.beforeRewind[key]
+	periods := timer.periods(former)
+	if len(periods) == 0 {
+		return false
+	}
+	lost := periods[len(periods)-1]
+	hasFired := !h.firedTimer(name, key).last.Before(lost.from.Add(timer.Delay))
+	commits := h.Commits[key][:last.first]
+	seen := lastSeen(commits)
+	isSeenSince := seen >= 0 && commits[seen].At.After(former[len(former)-1].At)
+	return lost.until.IsZero() && hasFired && !isSeenSince
+}
+
+// lastSeen returns the index of the latest commit that triggerd must have seen, or -1.
+func lastSeen(commits []Commit) int {
+	for i, c := range slices.Backward(commits) {
+		if c.Excuse == "" {
+			return i
 		}
 	}
-	return periods[slices.IndexFunc(periods, func(p period) bool { return p.lastsUntil(seenUntil) })]
+	return -1
 }

@@ -293,7 +293,7 @@ func (h *history) restoreApplication() {
 
 	h.restorePostgres(dump)
 	h.noteRestore(dumpedAt, nil)
-	h.Commits = dumped
+	h.Rewind(dumped)
 	h.restart()
 	h.repair(false)
 }
