@@ -582,7 +582,7 @@ components:
         labels:
           description: the labels that rules may use. Without any, rules may use any label
           items:
-            $ref: "#/components/schemas/BoardLabel"
+            $ref: "#/components/schemas/DeclaredLabel"
           maxItems: 1000
           type: array
         one_assignee:
@@ -591,7 +591,7 @@ components:
         people:
           description: the people whom rules may use. Without any, rules may use anybody
           items:
-            $ref: "#/components/schemas/BoardPerson"
+            $ref: "#/components/schemas/DeclaredPerson"
           maxItems: 5000
           type: array
         time_zone:
@@ -677,11 +677,7 @@ components:
       properties:
         group:
           description: adding the label removes the other labels of this group, such as Priority
-          maxLength: 8388608
-          oneOf:
-            - type: string
-            - type: integer
-          x-replaces-invalid-characters: true
+          type: string
         id:
           description: the label's id in card changes, triggers and the feed
           oneOf:
@@ -689,11 +685,7 @@ components:
             - type: integer
         name:
           description: the display name
-          maxLength: 8388608
-          oneOf:
-            - type: string
-            - type: integer
-          x-replaces-invalid-characters: true
+          type: string
       required:
         - id
       type: object
@@ -707,11 +699,7 @@ components:
             - type: integer
         name:
           description: the display name
-          maxLength: 8388608
-          oneOf:
-            - type: string
-            - type: integer
-          x-replaces-invalid-characters: true
+          type: string
       required:
         - id
       type: object
@@ -3402,6 +3390,49 @@ components:
         terminal:
           description: cards in this column are finished
           type: boolean
+      required:
+        - id
+      type: object
+    DeclaredLabel:
+      additionalProperties: false
+      properties:
+        group:
+          description: adding the label removes the other labels of this group, such as Priority
+          maxLength: 8388608
+          oneOf:
+            - type: string
+            - type: integer
+          x-replaces-invalid-characters: true
+        id:
+          description: the label's id in card changes, triggers and the feed
+          oneOf:
+            - type: string
+            - type: integer
+        name:
+          description: the display name
+          maxLength: 8388608
+          oneOf:
+            - type: string
+            - type: integer
+          x-replaces-invalid-characters: true
+      required:
+        - id
+      type: object
+    DeclaredPerson:
+      additionalProperties: false
+      properties:
+        id:
+          description: the person's id in card changes, triggers and the feed
+          oneOf:
+            - type: string
+            - type: integer
+        name:
+          description: the display name
+          maxLength: 8388608
+          oneOf:
+            - type: string
+            - type: integer
+          x-replaces-invalid-characters: true
       required:
         - id
       type: object

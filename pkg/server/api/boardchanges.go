@@ -29,12 +29,23 @@ type declaredColumn struct {
 	Terminal bool   `json:"terminal,omitempty" doc:"cards in this column are finished"`
 }
 
+// A snapshot's people and labels have schemas of their own, because their names are numbers only in requests.
+type (
+	declaredPerson tracker.BoardPerson
+	declaredLabel  tracker.BoardLabel
+)
+
 // Schema implements huma.SchemaProvider. An id may be a number, and a name is trimmed and cut later.
 func (boardChangeBody) Schema(r huma.Registry) *huma.Schema {
 	ref := r.Schema(reflect.TypeFor[tracker.BoardChange](), true, "")
 	change := resolve(r, ref).Properties
-	change["columns"].Items = r.Schema(reflect.TypeFor[declaredColumn](), true, "")
 	ids := []*huma.Schema{change["board"]}
+	for _, list := range []string{"people", "labels"} { // generated clients know these ids from responses too
+		ids = append(ids, resolve(r, change[list].Items).Properties["id"])
+	}
+	change["columns"].Items = r.Schema(reflect.TypeFor[declaredColumn](), true, "")
+	change["people"].Items = r.Schema(reflect.TypeFor[declaredPerson](), true, "")
+	change["labels"].Items = r.Schema(reflect.TypeFor[declaredLabel](), true, "")
 	names := []*huma.Schema{change["title"], resolve(r, change["labels"].Items).Properties["group"]}
 	for _, list := range []string{"columns", "people", "labels"} {
 		entry := resolve(r, change[list].Items).Properties

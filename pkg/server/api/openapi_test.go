@@ -64,6 +64,15 @@ func TestAnswersAreOfTheDocument(t *testing.T) {
 	require.Greater(t, checked, 40)
 }
 
+func TestOnlyRequestsHaveNumbersAsNames(t *testing.T) {
+	t.Parallel()
+	schemas := published().Components.Schemas.Map()
+	for _, field := range []struct{ entry, name string }{{"Person", "name"}, {"Label", "name"}, {"Label", "group"}} {
+		require.Equal(t, huma.TypeString, schemas["Board"+field.entry].Properties[field.name].Type, field)
+		require.Len(t, schemas["Declared"+field.entry].Properties[field.name].OneOf, 2, field)
+	}
+}
+
 func TestOnlyResponsesRequireAStatus(t *testing.T) {
 	t.Parallel()
 	doc := published()
