@@ -44,8 +44,13 @@ setInterval(() => times(), 10_000)
 // typing reports whether leaving the page would lose a text.
 const typing = () => [...document.querySelectorAll('textarea, .quick [name=title]')].some(e => e.value !== e.defaultValue)
 
-// isPressed reports whether replacing an element would swallow a click that has begun. A link can stay active after a drag.
-const isPressed = e => e?.querySelector('button:active, a:active:hover')
+// inUse reports whether replacing an element would end a drag, a request, an open menu, or a click that has begun.
+function inUse(e) {
+  const isDragging = document.querySelector('.dragging')
+  const hasMenu = e?.matches('[data-menu]') || e?.querySelector(':popover-open')
+  const isPressed = e?.querySelector('button:active, a:active:hover') // a link can stay active after a drag
+  return Boolean(isDragging || e?.matches('[aria-busy]') || hasMenu || isPressed)
+}
 
 // Says what the reader did, in the toast.
 function say(text, { bad = false, link, label, target = '' } = {}) {

@@ -48,8 +48,7 @@ async function refresh(id) {
   const next = document.createElement('template')
   next.innerHTML = await answer.text()
   const card = document.getElementById('card-' + id)
-  const inUse = board.classList.contains('dragging') || card?.matches('[aria-busy], [data-menu]') || isPressed(card)
-  if (!answer.ok || !card || inUse) return
+  if (!answer.ok || !card || inUse(card)) return
   const focused = card.contains(document.activeElement)
   card.replaceWith(next.content)
   times(board)

@@ -9,9 +9,8 @@
 
   // While the reader is busy with an element, its latest change waits.
   const waiting = new Map()
-  const busy = e => document.querySelector('.dragging') || e?.matches('[aria-busy], [data-menu]') || e?.querySelector(':popover-open')
   function put(key, element, change) {
-    if (isPressed(element()) || busy(element())) waiting.set(key, [element, change])
+    if (inUse(element())) waiting.set(key, [element, change])
     else { waiting.delete(key); change(element()) }
   }
   const rest = () => { for (const [key, [element, change]] of [...waiting]) put(key, element, change) }
@@ -100,7 +99,7 @@
     if (only) return
     showCount(page.getElementById('attention').textContent)
     const columns = d => [...d.querySelectorAll('.col')].map(c => c.dataset.column).join()
-    if (columns(page) !== columns(document) && !typing() && !busy(body)) return location.reload()
+    if (columns(page) !== columns(document) && !typing() && !inUse(body)) return location.reload()
     stream = page.body.dataset.stream
     for (const col of page.querySelectorAll('.col')) {
       head({ id: col.dataset.column, html: col.querySelector('header').outerHTML })
