@@ -38,9 +38,17 @@ func (o *oracle) guardEnded(comment *moment, d deed, fires func(*moment, facts) 
 	})
 }
 
+// changesResult reports whether an action changes what a comment's conditions say about the card as the commenter saw it.
+// The action's own card may already have a later change of a person, which the comment does not see.
+func changesResult(action, comment *moment, fires func(*moment, facts) bool) (applies bool) {
+	defer countException("changesResult", &applies)
+	return fires(comment, comment.before.taking(action.after, action.changed())) != fires(comment, comment.before)
+}
+
 // doneForAnother reports whether a comment has matched a trigger, whose action then found its work done for another
 // comment. A later comment's action can pass one that has waited for an opposing action.
-func (o *oracle) doneForAnother(name string, comment *moment) bool {
+func (o *oracle) doneForAnother(name string, comment *moment) (applies bool) {
+	defer countException("doneForAnother", &applies)
 	i := slices.IndexFunc(o.outdated, func(f firing) bool { return f.trigger == name && f.text == comment.text })
 	if i < 0 || o.outdated[i].at > comment.arrived+o.work {
 		return false

@@ -72,10 +72,8 @@ func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bo
 		open := slices.ContainsFunc(o.between(c.at-o.lag, c.at+o.lag), func(m moment) bool {
 			matters := fires(&c, m.before) != fires(&c, m.after)
 			if m.action {
-				// The card may already have a later change of a person, which the comment does not see.
-				changesResult := fires(&c, c.before.taking(m.after, m.changed())) != want
 				onItsWay := m.at >= c.at-o.write && m.at <= c.arrived
-				return (matters || changesResult) && onItsWay && m.cause.text != c.text
+				return onItsWay && m.cause.text != c.text && (matters || changesResult(&m, &c, fires))
 			}
 			return matters && (o.unordered(&m, &c) || o.traceless(&m))
 		})
