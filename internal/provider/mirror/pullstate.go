@@ -20,7 +20,9 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 			return state
 		}
 	}
-	if m.ClosesPulls && card.OwnPull.Ended { // otherwise no report has said yet whether it was merged
+	// A merge is final, so a later report shows that a close was no merge, even if the pull request is open again.
+	isKnownUnmerged := card.OwnPull.Ended || card.OwnPull.UpdatedAt.After(d.changedAt())
+	if m.ClosesPulls && isKnownUnmerged {
 		return stateNotPlanned
 	}
 	return stateClosed

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
@@ -107,6 +108,19 @@ func TestAReopenedPullRequestIsMergedAtOnce(t *testing.T) {
 		{{by: writer, does: opens}, {after: whenClosed, by: mona, does: merges}},
 		{{by: writer, does: opens}, {by: writer, does: togglesClosed}, {after: closeAfter, by: mona, does: merges}},
 	}})
+}
+
+// The review's webhook shows the pull request open, before the webhooks of its close and its reopening arrive.
+func TestALateCloseOfAReopenedPullRequestIsNoMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	expectRightPulls(t, scene{policy: pullPolicy, tracker: github, feed: webhooks, stories: []story{{
+		{by: outsider, does: opens},
+		{after: 20 * time.Second, by: outsider, does: togglesClosed, late: 10 * time.Second},
+		{after: 6 * time.Second, by: mona, does: requestsChanges, late: 10 * time.Second, mishap: reversed},
+		{after: 100 * time.Millisecond, by: mona, does: requestsChanges, mishap: reversed},
+		{after: 6 * time.Second, by: outsider, does: togglesClosed, late: 2 * time.Second, mishap: reversed},
+	}}})
 }
 
 func TestAPushDuringAnUnseenReopeningCounts(t *testing.T) {
