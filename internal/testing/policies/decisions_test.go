@@ -55,3 +55,17 @@ func (o *oracle) doneForAnother(name string, comment *moment) (applies bool) {
 	}
 	return slices.ContainsFunc(o.between(comment.arrived, o.outdated[i].at), func(m moment) bool { return m.by == name })
 }
+
+// passedByLaterAction reports whether a trigger's row has ended by a time, because the action of a later event had ended
+// its condition. Such actions have no order unless they oppose each other, and the row's write tests the condition (A4).
+func (o *oracle) passedByLaterAction(name string, holds condition, by time.Duration) (applies bool) {
+	defer countException("passedByLaterAction", &applies)
+	i := slices.IndexFunc(o.outdated, func(f firing) bool { return f.trigger == name })
+	if i < 0 || o.outdated[i].at > by {
+		return false
+	}
+	row := o.outdated[i]
+	return slices.ContainsFunc(o.between(0, row.at), func(m moment) bool {
+		return m.action && m.cause.seq > row.seq && holds(m.before) && !holds(m.after)
+	})
+}

@@ -39,6 +39,7 @@ var percentMax = map[string]int{
 	"lostSecondWarning":           2,
 	"mayFollowWarning":            20,
 	"onlyHistoryAnswers":          20,
+	"passedByLaterAction":         2,
 	"replacedAssignee":            5,
 	"retitledAgain":               20,
 	"traceless":                   10,

@@ -90,7 +90,9 @@ const siblingWait = 200 * time.Millisecond
 
 // checkGreeting expects one firing, unless a person ended the condition before triggerd had to act on the issue.
 func (o *oracle) checkGreeting(name string, holds condition) {
-	open := slices.ContainsFunc(o.between(0, o.reportedBy(&o.moments[0])+siblingWait), func(m moment) bool { return !m.action && !holds(m.after) })
+	due := o.reportedBy(&o.moments[0]) + siblingWait
+	open := slices.ContainsFunc(o.between(0, due), func(m moment) bool { return !m.action && !holds(m.after) })
+	open = open || o.passedByLaterAction(name, holds, due)
 	times := len(o.firingsOf(name))
 	o.expect(times == 1 || (open && times == 0), name+" must fire once for a new issue", "it fired %d times", times)
 }
