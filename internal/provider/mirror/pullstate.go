@@ -20,7 +20,8 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 			return state
 		}
 	}
-	// A merge is final, so a later report shows that a close was no merge, even if the pull request is open again.
+	// Only a report says whether a close was a merge. A merge is final, so a later report also rules one out, even if
+	// the pull request is open again.
 	isKnownUnmerged := card.OwnPull.Ended || card.OwnPull.UpdatedAt.After(d.changedAt())
 	if m.ClosesPulls && isKnownUnmerged {
 		return stateNotPlanned

@@ -104,7 +104,7 @@ func (h *history) checkMoves(events []trigger.Event) {
 	assert.NoError(h.t, h.forOracle(events).JudgeMoves(launches))
 }
 
-// unsentMax bounds the launches of a history for which endedWithItsCard applies. Most histories have none.
+// unsentMax bounds the launches of a history for which endedWithItsCard applies.
 const unsentMax = 4
 
 // endedWithItsCard reports whether the application has deleted a launch's card while the launch waited, as in the pause

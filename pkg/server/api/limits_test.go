@@ -63,7 +63,7 @@ func TestGuessesHoldUpNoKnownToken(t *testing.T) {
 					mu.Lock()
 					guesses[code]++
 					mu.Unlock()
-					// Guesses of one instant can all pass the check. The limit makes up for that only after the last one.
+					// Simultaneous guesses can all pass the rate limit, which then delays later ones. So the callers are staggered.
 					time.Sleep(100*time.Millisecond + time.Duration(i+1)*time.Microsecond)
 				}
 			})
