@@ -24,7 +24,7 @@ const (
 	kanbanTests  = "internal/testing/application/testdata/kanban"
 	packageTests = "internal/testing/application/testdata/package"
 	release0110  = "internal/testing/application/testdata/0.11.0"
-	wholeUndo    = "internal/testing/application/testdata/wholeundo.js"
+	busyMachine  = "internal/testing/application/testdata/busymachine.js"
 )
 
 // runNode runs a script in a directory, beside a new server on MongoDB, and returns the script's output.
@@ -34,8 +34,8 @@ func runNode(t *testing.T, modules, dir, script string, env ...string) string {
 	s := newSite(t, store)
 	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	address := s.serve(t.Context(), launch.NewHTTP(launch.HTTPParams{Networks: loopback, MemberNetworks: loopback}))
-	inputs.Files(t, wholeUndo)
-	node := exec.CommandContext(t.Context(), npm.Node(t), "--require", filepath.Join(inputs.Root, wholeUndo), "-")
+	inputs.Files(t, busyMachine)
+	node := exec.CommandContext(t.Context(), npm.Node(t), "--require", filepath.Join(inputs.Root, busyMachine), "-")
 	node.Dir = dir
 	node.Stdin = strings.NewReader(script)
 	node.Env = append([]string{
