@@ -21,6 +21,20 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// timedCall lists the effects of acme with a token.
+func timedCall(t *testing.T, api http.Handler, token string) (code int, took time.Duration) {
+	t.Helper()
+	req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/tenants/acme/effects", http.NoBody)
+	req.Header.Set("Authorization", "Bearer "+token)
+	w := httptest.NewRecorder()
+	began := time.Now()
+	api.ServeHTTP(w, req)
+	if w.Code == http.StatusTooManyRequests {
+		require.NotEmpty(t, w.Header().Get("Retry-After"))
+	}
+	return w.Code, time.Since(began)
+}
+
 // Calls with unknown tokens have a rate limit. Known tokens never wait. The time is
 // virtual.
 func TestGuessesHoldUpNoKnownToken(t *testing.T) {
@@ -33,20 +47,9 @@ func TestGuessesHoldUpNoKnownToken(t *testing.T) {
 	var looked atomic.Int32
 	b.Store.On("TokenByHash", func(context.Context) error { looked.Add(1); return nil })
 	synctest.Test(t, func(t *testing.T) {
-		call := func(token string) (code int, took time.Duration) {
-			req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/tenants/acme/effects", http.NoBody)
-			req.Header.Set("Authorization", "Bearer "+token)
-			w := httptest.NewRecorder()
-			began := time.Now()
-			b.api.ServeHTTP(w, req)
-			if w.Code == http.StatusTooManyRequests {
-				require.NotEmpty(t, w.Header().Get("Retry-After"))
-			}
-			return w.Code, time.Since(began)
-		}
 		is := func(code int, token string) time.Duration {
 			t.Helper()
-			got, took := call(token)
+			got, took := timedCall(t, b.api, token)
 			require.Equal(t, code, got)
 			return took
 		}
@@ -59,7 +62,7 @@ func TestGuessesHoldUpNoKnownToken(t *testing.T) {
 		for i := range 100 {
 			wg.Go(func() {
 				for time.Since(began) < 10*time.Second {
-					code, _ := call(TokenPrefix + "s3cret-guess-" + strconv.Itoa(i))
+					code, _ := timedCall(t, b.api, TokenPrefix+"s3cret-guess-"+strconv.Itoa(i))
 					mu.Lock()
 					guesses[code]++
 					mu.Unlock()
@@ -91,6 +94,43 @@ func TestGuessesHoldUpNoKnownToken(t *testing.T) {
 	lines := strings.Count(b.Logs.String(), `"message":"API: a call had an invalid token"`)
 	require.Positive(t, lines)
 	require.Less(t, lines, 20, "a line a second")
+}
+
+// Simultaneous guesses are all looked up, because none has failed yet. Later guesses are rejected until the rate has
+// made up for them. The time is virtual.
+func TestSimultaneousGuessesKeepTheAverageRate(t *testing.T) {
+	t.Parallel()
+	const guessers = 5 * lookupsPerSecond
+	const rejectedFor = 3 * time.Second // five seconds' look-ups, less a second's burst and a second's wait
+	b := setup(t)
+	synctest.Test(t, func(t *testing.T) {
+		var looked atomic.Int32
+		answer := make(chan struct{})
+		b.Store.On("TokenByHash", func(context.Context) error {
+			looked.Add(1)
+			<-answer
+			return nil
+		})
+		guess := func() int {
+			code, _ := timedCall(t, b.api, TokenPrefix+"s3cret-guess")
+			return code
+		}
+		var wg sync.WaitGroup
+		for range guessers {
+			wg.Go(func() { guess() })
+		}
+		synctest.Wait()
+		close(answer)
+		require.EqualValues(t, guessers, looked.Load())
+
+		time.Sleep(rejectedFor - time.Millisecond)
+		wg.Wait()
+		require.Equal(t, http.StatusTooManyRequests, guess())
+		require.EqualValues(t, guessers, looked.Load(), "the rejected guess is not looked up")
+
+		time.Sleep(time.Millisecond)
+		require.Equal(t, http.StatusUnauthorized, guess())
+	})
 }
 
 func TestKnownTokensAreBounded(t *testing.T) {
