@@ -205,6 +205,16 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 1)
 			return err
 		}},
+		{"EffectClaim, for a probe that may be a busy retry", "trigger_effects", []string{"live_tenant_lane", "_id_", "_id_"}, func() error {
+			probe := claim
+			probe.ClaimID = "busy probe"
+			probe.Limit = 1
+			probe.Untried = true
+			probe.OrBusy = true
+			found, err := store.EffectClaim(ctx, probe)
+			require.Len(t, found, 1)
+			return err
+		}},
 		{"EffectSettleMany", "trigger_effects", []string{"_id_", "_id_"}, func() error {
 			_, err := store.EffectSettleMany(ctx, []trigger.Settle{{Fence: fence, At: now, To: trigger.StateDone}})
 			return err
