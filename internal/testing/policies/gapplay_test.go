@@ -230,17 +230,29 @@ func (i *taleItem) isCanceled() (applies bool) {
 	return ok && slices.Contains(on.State(on.t).Labels, "status/Canceled")
 }
 
-// wasClearedWithoutConnection reports whether an action removed a card's warning while no connection could write that.
+// wasClearedWithoutConnection reports whether an action removed a card's warning, and no connection could write that.
+// The action ran in the gap, or its write was still waiting when the gap began.
 func (r *gapRun) wasClearedWithoutConnection(item *taleItem) (applies bool) {
 	defer countException("wasClearedWithoutConnection", &applies)
 	if r.plan.loss != connectionLost {
 		return false
 	}
 	return slices.ContainsFunc(r.Events(r.t), func(e trigger.Event) bool {
-		inGap := e.At.After(r.recovered.Add(-r.plan.lasts)) && e.At.Before(r.recovered)
-		clears := e.Action != nil && slices.Contains(e.Removed, "stale")
-		return inGap && clears && e.After.External.Number == int64(item.number())
+		clears := e.Action != nil && slices.Contains(e.Removed, "stale") && e.After.External.Number == int64(item.number())
+		if !clears || !e.At.Before(r.recovered) {
+			return false
+		}
+		inGap := e.At.After(r.recovered.Add(-r.plan.lasts))
+		return inGap || slices.ContainsFunc(r.allRows(), func(row trigger.Effect) bool {
+			return row.EventSeq == e.Seq && row.Outcome == trigger.OutcomeHookChanged
+		})
 	})
+}
+
+func (r *gapRun) allRows() []trigger.Effect {
+	rows, err := r.Mem.EffectList(r.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 1000})
+	require.NoError(r.t, err)
+	return rows
 }
 
 // lostSecondWarning reports whether the action for an answer to the first warning has also cost the item its second.
@@ -285,8 +297,7 @@ func (r *gapRun) timelineOf(item *taleItem) string {
 			fmt.Fprintln(&out, e.At.Sub(r.began), e.Kind, e.Actor.Kind, e.Actor.ID, e.After.ColumnID, e.After.Labels)
 		}
 	}
-	rows, err := r.Mem.EffectList(r.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 1000})
-	require.NoError(r.t, err)
+	rows := r.allRows()
 	for i := range rows {
 		if row := &rows[i]; row.CardID == cardID && tracker.NameOf(row.BotID) != "log" {
 			fmt.Fprintln(&out, "   ", row.UpdatedAt.Sub(r.began), tracker.NameOf(row.SubscriptionID), row.State, row.Outcome, row.Reason, row.Errors)

@@ -23,8 +23,8 @@ import (
 //     for an answer.
 //   - GitHub's history has no pushes, so an import takes a pull request's last update for one unless an entry explains
 //     it. So before an import, no step is a reference, a deployment or about a project.
-//   - An action that is applied just after the connection's deletion removes a warning only from the card. The card
-//     then also misses a second warning from the gap.
+//   - An action that is applied just after the connection's deletion removes a warning only from the card. So does an
+//     action whose write still waits at the deletion. The card then also misses a second warning from the gap.
 //   - An action that a pause has held removes a second warning if no poll has found that warning yet.
 //   - A webhook that arrives after the gap is news, and so is the creation of its issue within the last ten minutes.
 //   - No history says who edited a description, so nobody edits one.

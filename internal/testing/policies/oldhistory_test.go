@@ -2,6 +2,7 @@ package policies
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -166,6 +167,44 @@ func TestW33_ChangesWithoutAConnectionAreOldHistory(t *testing.T) {
 			{true, story{warning, {by: outsider, does: pushesCode}}},
 			{true, story{label, {by: mona, does: approves}, warning}},
 		}})
+	})
+}
+
+// Writes to GitHub are paced, so some are still waiting when the connection is deleted. The oracle of gaps must excuse
+// exactly those.
+func TestADeletedConnectionDropsItsWaitingWrites(t *testing.T) {
+	tier.Slow(t)
+	npm.Require(t)
+	t.Parallel()
+	const items = 8
+	answered := tale{false, story{{by: otherBot, does: warns}, {by: outsider, does: comments}}}
+	g := gapScene{
+		tracker: github, feed: webhooks, closing: byIdleTimer, loss: connectionLost, lasts: 30 * time.Second,
+		tales: slices.Repeat([]tale{answered}, items),
+	}
+	inGapRun(t, g, func(t *testing.T, r *gapRun) {
+		r.install()
+		time.Sleep(5 * time.Second)
+		r.playSteps(0)
+		time.Sleep(time.Minute)
+		r.playSteps(1)
+		time.Sleep(3500 * time.Millisecond)
+
+		r.beginGap()
+		time.Sleep(g.lasts)
+		r.endGap()
+		time.Sleep(time.Minute)
+
+		stillWarned := 0
+		for _, item := range r.items {
+			warned := item.read()["stale"]
+			assert.Equal(t, warned, r.wasClearedWithoutConnection(item), r.timelineOf(item))
+			if warned {
+				stillWarned++
+			}
+		}
+		assert.Positive(t, stillWarned, "the dropped writes")
+		assert.Less(t, stillWarned, items, "the writes before the deletion")
 	})
 }
 
