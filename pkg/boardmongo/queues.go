@@ -40,7 +40,7 @@ var untried = bson.E{Key: "attempts", Value: bson.D{{Key: "$not", Value: positiv
 var untriedOrBusy = bson.E{Key: "$expr", Value: bson.D{{Key: "$or", Value: bson.A{
 	bson.D{{Key: "$not", Value: bson.D{{Key: "$isNumber", Value: "$attempts"}}}},
 	bson.D{{Key: "$lte", Value: bson.A{"$attempts", 0}}},
-	bson.D{{Key: "$gt", Value: bson.A{"$busy.count", 0}}},
+	bson.D{{Key: "$eq", Value: bson.A{"$busy.count", 1}}},
 }}}}
 
 // notBusy matches the rows that ClaimParams.NoBusy selects.

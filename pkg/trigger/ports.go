@@ -171,7 +171,8 @@ type ClaimParams struct {
 	// Untried claims only rows that have used no attempt, newest first. A store may search only the lane's newest due rows,
 	// and may ignore the order.
 	Untried bool
-	// OrBusy, with Untried, also claims the rows whose latest response was that their bot is busy. A store may ignore it.
+	// OrBusy, with Untried, also claims the rows whose latest response was that their bot is busy, unless the response
+	// before it was too. A store may ignore it.
 	OrBusy bool
 	// NoBusy claims no row whose latest response was that its bot is busy. A store may ignore it.
 	NoBusy bool
@@ -191,12 +192,11 @@ func (p *ClaimParams) Selects(row *Effect) bool {
 	if p.CountedOn != "" && !row.CountedFor(p.CountedOn) {
 		return false
 	}
-	wasBusy := row.Busy.Count > 0
-	countsAsUntried := row.Attempts <= 0 || (p.OrBusy && wasBusy)
+	countsAsUntried := row.Attempts <= 0 || (p.OrBusy && row.Busy.Count == 1)
 	if p.Untried && !countsAsUntried {
 		return false
 	}
-	if p.NoBusy && wasBusy {
+	if p.NoBusy && row.Busy.Count > 0 {
 		return false
 	}
 	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()

@@ -42,7 +42,10 @@ func (b *Bundle) TestW35_AProbeAlsoClaimsARetryThatHasFoundItsBotBusy(t *testing
 	busy.Busy = trigger.BusyStreak{Since: now, Count: 1}
 	retry := Effect(3, lane, now.Add(-time.Minute))
 	retry.Attempts = 1
-	b.Materialize(t, untried, busy, retry)
+	busyAgain := Effect(5, lane, now.Add(-time.Minute))
+	busyAgain.Attempts = 1
+	busyAgain.Busy = trigger.BusyStreak{Since: now, Count: 2}
+	b.Materialize(t, untried, busy, retry, busyAgain)
 	claim := func(orBusy bool) (ids []string) {
 		p := b.ClaimParams(lane, 3, time.Hour)
 		p.Untried = true

@@ -66,7 +66,7 @@ type claim struct {
 func newClaim(a Admission, p trigger.ClaimParams) *claim {
 	p.NoBulk = a.NoBulk
 	p.Untried = a.probe
-	p.OrBusy = true // a retry that has found its bot busy would otherwise queue again behind all other retries
+	p.OrBusy = a.probe // a retry that has found its bot busy would otherwise queue again behind all other retries
 	p.NoBusy = a.passesBusy
 	p.Tried = a.onlyTried
 	p.CountedOn = a.countedOn

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func busyForBad(retryAfter time.Duration) behavior {
@@ -41,6 +42,23 @@ func TestW35_AGoodLaunchPassesOnesThatAreAlwaysBusy(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// All launches have failed in an outage. Afterwards the bot is busy for all of them but one.
+func TestW35_AGoodRetryPassesRetriesThatAreAlwaysBusy(t *testing.T) {
+	t.Parallel()
+	for _, retryAfter := range []time.Duration{0, time.Second} {
+		t.Run(fmt.Sprint("Retry-After ", retryAfter), func(t *testing.T) {
+			play(t, 2, failsAll, func(t *testing.T, s *scene) {
+				bad := s.send("bad", 15)
+				good := s.send("good", 1)
+				bad = append(bad, s.send("bad", 15)...)
+				enginetest.Pass(10 * time.Minute)
+				s.behave(busyForBad(retryAfter), 0)
+				s.await(2*time.Minute+engine.RetryCapDefault+time.Duration(len(bad))*time.Minute, good...)
+			})
+		})
 	}
 }
 
