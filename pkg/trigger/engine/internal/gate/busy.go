@@ -110,12 +110,11 @@ func (g *Gate) recordBusy(r Response, failure *trigger.LaunchError) {
 	g.p.Background(func() { g.pauseBot(r.Lane, pause, r.Logger) })
 }
 
-// putsBusyLast reports whether a busy bot's next claim first takes the rows that the bot has not rejected. So that the
-// rejected rows are not starved, some claims take the oldest rows.
-func (g *Gate) putsBusyLast(lane rows.Lane) bool {
+// nextBusyTurn numbers a busy bot's claims from 0 to passedMax, and then starts again.
+func (g *Gate) nextBusyTurn(lane rows.Lane) int {
 	claims, _ := g.pacedClaims.Get(lane)
 	g.pacedClaims.Put(lane, (claims+1)%(passedMax+1), rememberedMax)
-	return claims < passedMax
+	return claims
 }
 
 // busySince returns since when a lane's bot has rejected every request as busy. It returns now, and false, if the bot

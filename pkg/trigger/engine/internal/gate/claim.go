@@ -22,7 +22,9 @@ type Claimed struct {
 func (g *Gate) Claim(ctx context.Context, a Admission, p trigger.ClaimParams) (Claimed, error) {
 	c := newClaim(a, p)
 	c.untriedFirst = !a.probe && isBotLane(a.lane) && g.p.Pool.UntriedFirst(a.lane)
-	c.busyLast = a.wasBusy && !a.probe && g.putsBusyLast(a.lane)
+	if a.wasBusy && !a.probe {
+		c.takeBusyTurn(g.nextBusyTurn(a.lane))
+	}
 	for !c.done {
 		next := c.next(g.putsBulkLast(a.lane))
 		got, err := g.p.Outbox.EffectClaim(ctx, next)
@@ -56,6 +58,8 @@ type claim struct {
 	untriedFirst bool
 	// busyLast is set until only rows are left that were rejected as busy.
 	busyLast bool
+	// thenOldest ends untriedFirst together with busyLast.
+	thenOldest bool
 
 	rows    []trigger.Effect
 	retryAt time.Time
@@ -76,6 +80,18 @@ func newClaim(a Admission, p trigger.ClaimParams) *claim {
 		c.slottedFirst = a.Slots.Waiting
 	}
 	return c
+}
+
+// takeBusyTurn sets the order of a busy bot's claim. Most turns first take the rows that the bot has not rejected. A
+// rejected row still counts as untried, and those go newest first. So that rows which are always rejected starve no
+// other row, every second turn then takes the oldest rows, and the last turn begins with them.
+func (c *claim) takeBusyTurn(turn int) {
+	if turn == passedMax {
+		c.untriedFirst = false
+		return
+	}
+	c.busyLast = true
+	c.thenOldest = turn%2 == 1
 }
 
 // next returns the parameters of the next command.
@@ -107,8 +123,9 @@ func (c *claim) add(p trigger.ClaimParams, got []trigger.Effect, err error) {
 		c.done = true
 	case p.Slotted:
 		c.slottedFirst = false
-	case len(got) == 0 && c.busyLast: // a row that was only rejected as busy still goes before the retries
+	case len(got) == 0 && c.busyLast: // a row that was only rejected as busy may still go before the retries
 		c.busyLast = false
+		c.untriedFirst = c.untriedFirst && !c.thenOldest
 	case len(got) == 0 && c.untriedFirst:
 		c.untriedFirst = false
 	case len(got) == 0, c.slots == nil:

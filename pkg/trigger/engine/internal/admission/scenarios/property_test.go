@@ -41,25 +41,24 @@ func workingConditions() []condition {
 	}
 }
 
-func (s *scene) enter(c condition) {
+func (s *scene) enter(c condition, rejects behavior) {
 	s.t.Log(time.Now().Format(time.TimeOnly), c.name)
-	s.behave(func(card string) error { return cmp.Or(c.behavior(card), rejectsBad(card)) }, c.workTime)
+	s.behave(func(card string) error { return cmp.Or(c.behavior(card), rejects(card)) }, c.workTime)
 }
 
-// A bot goes through random conditions, while good and bad launches arrive and replicas restart. Once it works again,
-// the bounds of W35 apply.
-func TestW35_EveryAcceptableLaunchArrives(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
+// playHistories takes a bot through random conditions, while good and bad launches arrive and replicas restart. It
+// calls check when the bot works again. rejects is the bot's response to the bad launches.
+func playHistories(t *testing.T, count uint64, rejects behavior, check func(s *scene, good, bad []string)) {
+	t.Helper()
 	first := random.Seed(t)
-	for seed := first; seed < first+random.Longer[uint64](12); seed++ {
+	for seed := first; seed < first+random.Longer(count); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			play(t, 1+r.IntN(3), accepts, func(t *testing.T, s *scene) {
 				var good, bad []string
 				for range 1 + r.IntN(4) {
 					all := append(outages(), workingConditions()...)
-					s.enter(all[r.IntN(len(all))])
+					s.enter(all[r.IntN(len(all))], rejects)
 					for range 3 {
 						good = append(good, s.send("good", r.IntN(12))...)
 						bad = append(bad, s.send("bad", r.IntN(8))...)
@@ -71,13 +70,40 @@ func TestW35_EveryAcceptableLaunchArrives(t *testing.T) {
 					}
 				}
 				working := workingConditions()
-				s.enter(working[r.IntN(len(working))])
-				untried := slices.DeleteFunc(slices.Clone(good), s.hasFailed)
-				backlog := time.Duration(len(good)+len(bad)) * 5 * time.Second
-				recovered := time.Now()
-				s.await(2*time.Minute+backlog, untried...)
-				retries := engine.RetryCapDefault + time.Duration(len(bad))*time.Minute
-				s.await(time.Until(recovered.Add(2*time.Minute+backlog+retries)), good...)
+				s.enter(working[r.IntN(len(working))], rejects)
+				check(s, good, bad)
+			})
+		})
+	}
+}
+
+// untriedBound is how long an untried launch may wait once its bot works again.
+func untriedBound(queued int) time.Duration {
+	return 2*time.Minute + time.Duration(queued)*5*time.Second
+}
+
+func TestW35_EveryAcceptableLaunchArrives(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	playHistories(t, 12, rejectsBad, func(s *scene, good, bad []string) {
+		untried := slices.DeleteFunc(slices.Clone(good), s.hasFailed)
+		bound := untriedBound(len(good) + len(bad))
+		recovered := time.Now()
+		s.await(bound, untried...)
+		retries := engine.RetryCapDefault + time.Duration(len(bad))*time.Minute
+		s.await(time.Until(recovered.Add(bound+retries)), good...)
+	})
+}
+
+func TestW35_EveryAcceptableLaunchPassesOnesThatAreAlwaysBusy(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	for _, retryAfter := range []time.Duration{0, time.Second} {
+		t.Run("Retry-After "+retryAfter.String(), func(t *testing.T) {
+			t.Parallel()
+			playHistories(t, 2, busyForBad(retryAfter), func(s *scene, good, bad []string) {
+				retries := engine.RetryCapDefault + time.Duration(len(bad))*3*time.Minute
+				s.await(untriedBound(len(good)+len(bad))+retries, good...)
 			})
 		})
 	}

@@ -62,6 +62,24 @@ func TestW35_AGoodRetryPassesRetriesThatAreAlwaysBusy(t *testing.T) {
 	}
 }
 
+// No later launch succeeds, so the breaker stays open. One of the newer launches is always due.
+func TestW35_LaunchesThatAreAlwaysBusyStarveNoOlderLaunch(t *testing.T) {
+	t.Parallel()
+	for name, firstResponse := range map[string]error{"busy": busy(0), "an error": errServer} {
+		t.Run(name, func(t *testing.T) {
+			play(t, 2, func(string) error { return firstResponse }, func(t *testing.T, s *scene) {
+				good := s.send("good", 1)
+				for began := time.Now(); len(s.all()) == 0; enginetest.Pass(time.Millisecond) {
+					require.Less(t, time.Since(began), time.Minute, "the launch was never sent")
+				}
+				s.behave(busyForBad(0), 0)
+				bad := s.send("bad", 20)
+				s.await(engine.RetryCapDefault+time.Duration(len(bad))*2*time.Minute, good...)
+			})
+		})
+	}
+}
+
 func TestW35_AGoodLaunchGoesBeforeManyRejectedOnes(t *testing.T) {
 	play(t, 2, busyForBad(time.Second), func(t *testing.T, s *scene) {
 		s.send("bad", 30)
