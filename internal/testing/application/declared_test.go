@@ -192,12 +192,18 @@ func (c *change) column() string {
 }
 
 // awaitsBoard reports whether a change names a board or a column that the file lacks, before the board's first snapshot.
-// No other change may wait.
+// A card that changes only its board keeps its column's id. No other change may wait.
 func (h *history) awaitsBoard(c *committed) bool {
-	if c.column() == "" || h.latestKnown(c.board).Version > 0 {
+	column := c.column()
+	if changesOnlyBoard := column == "" && c.Board != ""; changesOnlyBoard {
+		copied := h.keyedCards()[c.Key]
+		require.NotNil(h.t, copied, c.Key)
+		column = copied.ColumnID
+	}
+	if column == "" || h.latestKnown(c.board).Version > 0 {
 		return false
 	}
-	return c.board == "extra" || c.column() == "later"
+	return c.board == "extra" || column == "later"
 }
 
 // withKnownGroups returns a change that has just been applied, with the removals that triggerd's groups imply.
