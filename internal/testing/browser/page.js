@@ -73,6 +73,7 @@
     notifications: () => window.notified.map(({ title, body, visibility }) => ({ title, body, visibility })),
     // Picks the option with this text from the menu with this label, or else the first that begins with the text.
     choose(name, text) {
+      if (document.readyState !== 'complete') return false // until then, the page's scripts may not be listening
       if (this.field(name) !== 'select') return false
       const menu = document.activeElement
       const options = [...menu.options].filter(o => !o.disabled && !o.hidden && words(o.text).startsWith(text))
