@@ -21,3 +21,31 @@ func TestW35_OnlyAProbeTakesABusyRetryForUntried(t *testing.T) {
 	first := ordinary.next(false)
 	require.False(t, first.Selects(retry))
 }
+
+// Untried rows go newest first, and a row that got 429 counts as untried. Only a command without Untried reaches the oldest rows.
+func TestW35_ABusyBotsClaimsTakeTurnsInTheirOrder(t *testing.T) {
+	t.Parallel()
+	type command struct{ untried, noBusy bool }
+	newestNotRejected := command{untried: true, noBusy: true}
+	newest := command{untried: true}
+	oldest := command{}
+
+	for turn, want := range map[int][]command{
+		0:         {newestNotRejected, newest, oldest},
+		1:         {newestNotRejected, oldest},
+		2:         {newestNotRejected, newest, oldest},
+		passedMax: {oldest},
+	} {
+		c := newClaim(Admission{}, trigger.ClaimParams{Limit: 1})
+		c.untriedFirst = true
+		c.takeBusyTurn(turn)
+
+		var got []command
+		for !c.done {
+			next := c.next(false)
+			got = append(got, command{untried: next.Untried, noBusy: next.NoBusy})
+			c.add(next, nil, nil)
+		}
+		require.Equal(t, want, got, "turn %d", turn)
+	}
+}
