@@ -31,7 +31,7 @@ func (s *Store) settleModels(settles []trigger.Settle) []mongo.WriteModel {
 	for _, st := range settles {
 		changesSlot := st.FreesSlot || !st.DoubtUntil.IsZero()
 		storesAttempt := st.Error != nil || st.Rendered != "" || st.Heard != nil || st.Busy != nil
-		if st.To != trigger.StateDone || st.HandBack || storesAttempt || changesSlot {
+		if st.To != trigger.StateDone || st.HandBack || storesAttempt || changesSlot || st.Announce {
 			models = append(models, mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, st.Step())).SetUpdate(update(st.Step())))
 			continue
 		}

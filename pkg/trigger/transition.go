@@ -274,9 +274,11 @@ func (s *Settle) Step() Step {
 	}
 	if s.Heard != nil {
 		s.Heard.set(step.Set, s.At)
-		if s.Announce {
-			step.Set["announce_at"] = s.At
-		}
+	}
+	if s.Announce {
+		step.Set["announce_at"] = s.At
+	}
+	if s.Heard != nil {
 		return step
 	}
 	switch s.To {

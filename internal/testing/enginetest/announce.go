@@ -162,3 +162,19 @@ func (b *Bundle) TestAnnounce_TheMarkOfAnotherParkingStays(t *testing.T) {
 	require.Empty(t, open())
 	require.Equal(t, second[0].UpdatedAt, b.Row(t, row.ID).UpdatedAt, "a decision about it as it was seen holds")
 }
+
+// A store may write rows that end alike at once. Only one of these is for the announcer.
+func (b *Bundle) TestA1_OnlyTheSettleThatAsksForItIsAnnounced(t *testing.T) {
+	var settles []trigger.Settle
+	for n := range 3 {
+		settles = append(settles, b.Done(b.RowIn(t, n+1, trigger.StateClaimed)))
+	}
+	settles[1].Announce = true
+	_, err := b.Real.EffectSettleMany(t.Context(), settles)
+	require.NoError(t, err)
+
+	due, err := b.Real.EffectsUnannounced(t.Context(), b.Now().Add(time.Hour), 10)
+	require.NoError(t, err)
+	require.Len(t, due, 1)
+	require.Equal(t, settles[1].EffectID, due[0].ID)
+}

@@ -218,7 +218,9 @@ func (w *EffectWorker) settleFor(run *workerRun, row *trigger.Effect, ev Evaluat
 		s.TemplateDigest = row.TemplateDigest
 	}
 	s.MaybeSent = row.Job().ForBot() && !s.To.Over() && s.Heard == nil && mayHaveBegun(row, ev, &s)
-	s.Announce = row.MayBeStopped && s.To == trigger.StateRunning
+	mayOweStop := row.MayBeStopped && s.To == trigger.StateRunning
+	owesEarlierRun := len(row.News()) > 0 // the settle replaces the mark that the earlier run has left
+	s.Announce = mayOweStop || owesEarlierRun
 	return s
 }
 

@@ -121,11 +121,11 @@ func (a *Announcer) serve(ctx context.Context, p page) error {
 	return errors.Join(errs...)
 }
 
-// endWaits releases, ends or postpones the waiting rows.
+// endWaits releases, ends or postpones the waiting rows. The changes of a row's earlier run are announced first.
 func (a *Announcer) endWaits(ctx context.Context, p page) (others []trigger.Effect, err error) {
 	var waits []trigger.Effect
 	for _, row := range p.rows {
-		if row.State == trigger.StateWaiting {
+		if row.State == trigger.StateWaiting && len(row.News()) == 0 {
 			waits = append(waits, row)
 		} else {
 			others = append(others, row)
@@ -275,6 +275,8 @@ func (a *Announcer) nextCheck(row *trigger.Effect) nextCheck {
 	case row.State == trigger.StateDiscarded && n.announced != row.Told && row.Asked():
 		n.at = now // now the bot is told to stop
 	case row.State == trigger.StateDiscarded:
+	case row.State == trigger.StateWaiting: // now endWaits gets the row
+		n.at = now
 	case a.overdue(row): // in case this replica dies while it tells the bot
 		n.at = now.Add(announceRetry)
 	case row.Asked():
