@@ -64,6 +64,7 @@ type Fact struct {
 	// Told is the latest status that an event has reported, and ToldAt the time of that change. They stay when
 	// the item leaves the project, because an item that is restored has its old status.
 	// For a planning field that the card has learned late, changes up to ToldAt are no news.
+	// For a label, an assignee, the state and the lock, ToldAt keeps the time of the change once a snapshot has raised At.
 	Told   string    `json:"told,omitempty"`
 	ToldAt time.Time `json:"told_at,omitempty,omitzero"`
 }

@@ -60,8 +60,12 @@ func (f *Found) isLateEntry(m *Mapping, card *tracker.Card, key string, p *provi
 	if !mirrored || fact.Quiet || p.At.After(known.Add(window.Late)) {
 		return false
 	}
+	told := known
+	if fact.Delivery == "" && !fact.ToldAt.IsZero() { // known is a later snapshot's time, and an undo can be dated before it
+		told = fact.ToldAt.Truncate(time.Second)
+	}
 	return !slices.ContainsFunc(f.History, func(q provider.Action) bool {
-		return q.Kind == undoneBy[p.Kind] && isSame(q.Value, p.Value) && !q.At.Before(known)
+		return q.Kind == undoneBy[p.Kind] && isSame(q.Value, p.Value) && !q.At.Before(told)
 	})
 }
 

@@ -237,6 +237,9 @@ func (g *merge) update() *tracker.BoardEvent {
 		up.Seen, g.card.External = at, new(g.d.Issue.External) // the repository may have been renamed
 		for key, f := range up.Facts {
 			if !g.d.Asked.IsZero() && !isStatus(key) && f.Delivery == "" && f.At.Before(at) {
+				if isInHistory(key) && !f.Quiet {
+					f.ToldAt = cmp.Or(f.ToldAt, f.At)
+				}
 				f.At = at // the history's time is not exact, and an older snapshot may still arrive
 				up.Facts[key] = f
 			}

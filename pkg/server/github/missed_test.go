@@ -291,6 +291,31 @@ func TestALateSnapshotDoesNotBringALabelBack(t *testing.T) {
 	require.Equal(t, []string{"docs"}, s.card.Labels, s.text())
 }
 
+// The label's removal follows a look at once, and the history dates the removal before the snapshot of that look.
+func TestALookReportsALabelThatWasRemovedAndAddedAgain(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, mapping, 1)
+	s.look()
+	change := func(second time.Duration, action, label string, dated time.Duration) {
+		s.now = now.Add(second * time.Second)
+		require.True(t, s.onGitHub(people["mona"], action, label))
+		s.past[len(s.past)-1].At = now.Add(dated * time.Second)
+	}
+	change(7, actionLabeled, "bug", 7)
+	change(15, actionLabeled, "docs", 15)
+	s.look()
+	require.Equal(t, 1, s.forLabel, s.text())
+
+	change(16, actionUnlabeled, "bug", 14)
+	change(26, actionLabeled, "bug", 26)
+	s.look()
+	require.Equal(t, 2, s.forLabel, s.text())
+
+	change(28, actionUnlabeled, "docs", 28)
+	s.look()
+	require.Equal(t, 2, s.forLabel, "the next look finds the same entries\n%s", s.text())
+}
+
 // An issue is put on the project and moved on within a second, in which the latest look was made.
 func TestMissedInTheSecondOfTheLatestLook(t *testing.T) {
 	t.Parallel()
