@@ -296,10 +296,10 @@ func TestALookReportsALabelThatWasRemovedAndAddedAgain(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, mapping, 1)
 	s.look()
-	change := func(second time.Duration, action, label string, dated time.Duration) {
-		s.now = now.Add(second * time.Second)
+	change := func(second int, action, label string, dated int) {
+		s.now = now.Add(time.Duration(second) * time.Second)
 		require.True(t, s.onGitHub(people["mona"], action, label))
-		s.past[len(s.past)-1].At = now.Add(dated * time.Second)
+		s.past[len(s.past)-1].At = now.Add(time.Duration(dated) * time.Second)
 	}
 	change(7, actionLabeled, "bug", 7)
 	change(15, actionLabeled, "docs", 15)
