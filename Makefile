@@ -7,7 +7,7 @@ SHELL := /bin/bash
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS = -X main.version=$(VERSION)
 
-LINTER_VERSION := 2.12.2
+LINTER_VERSION := 2.15.0
 LINTER := bin/golangci-lint-$(LINTER_VERSION)/bin/golangci-lint
 
 export CGO_ENABLED := 0
@@ -208,10 +208,6 @@ docs: ## Write what of docs/ is made from the code
 	$(FAST) go run ./internal/tools/openapi > docs/openapi.yaml.new && mv docs/openapi.yaml.new docs/openapi.yaml
 	cp docs/ops/alerts.yaml deploy/helm/triggerd/
 
-# conda-forge has the linter built. To compile it takes minutes.
+# The linter must be built with this module's version of Go or a later one, and conda-forge's build is older.
 $(LINTER):
-	if command -v micromamba >/dev/null; then \
-		exec micromamba create --yes --quiet --prefix bin/golangci-lint-$(LINTER_VERSION) --override-channels --channel conda-forge golangci-lint=$(LINTER_VERSION); \
-	else \
-		GOBIN=$(CURDIR)/$(@D) exec go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINTER_VERSION); \
-	fi
+	GOBIN=$(CURDIR)/$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINTER_VERSION)

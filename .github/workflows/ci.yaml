@@ -12,7 +12,7 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     container:
-      image: golang:1.26-bookworm # the tests install Debian's packages
+      image: golang:1.27-bookworm # the tests install Debian's packages
       options: --privileged --shm-size 4g --volume /tmp # Docker's defaults forbid the sandbox
     timeout-minutes: 60
     steps:

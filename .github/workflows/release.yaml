@@ -8,7 +8,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --shm-size 4g --volume /tmp # Docker's defaults forbid the sandbox
     timeout-minutes: 75
     steps:

@@ -12,7 +12,7 @@ jobs:
   soak:
     runs-on: ubuntu-24.04
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --shm-size 4g --volume /tmp # for a Docker engine and databases of its own
     timeout-minutes: 210 # 180 for the soak, and the rest for an empty build cache
     steps:

@@ -23,7 +23,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-24.04
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --shm-size 4g --volume /tmp # for a Docker engine and databases of its own
     timeout-minutes: 120
     steps:

@@ -53,7 +53,7 @@ func Mongod() (Program, error) {
 
 // Node returns the Node.js in the PATH if that is recent enough and has npm, or else conda-forge's.
 func Node(ctx context.Context) (Program, error) {
-	const oldest = 20 // for Slack's client; Debian 12 has 18
+	const oldest = 26
 	version, _ := exec.CommandContext(ctx, "node", "--version").Output()
 	var major int
 	_, _ = fmt.Sscanf(string(version), "v%d.", &major) // 0 without Node.js
@@ -61,7 +61,7 @@ func Node(ctx context.Context) (Program, error) {
 		path, err := exec.LookPath("node")
 		return Program{Path: path}, err
 	}
-	return find("node", "nodejs-22", "nodejs=22")
+	return find("node", "nodejs-26", "nodejs=26")
 }
 
 // Postgres returns the machine's PostgreSQL server if that is recent enough, or else conda-forge's. The server's

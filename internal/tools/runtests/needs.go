@@ -44,7 +44,7 @@ type condaProgram struct {
 var (
 	mongod   = condaProgram{name: "mongod", mb: 600}
 	postgres = condaProgram{name: "PostgreSQL 14 or later", mb: 200}
-	node     = condaProgram{name: "Node.js 20 or later", mb: 300}
+	node     = condaProgram{name: "Node.js 26 or later", mb: 300}
 )
 
 // workMB is the free disk space that a run needs beside what it installs: for Go's build cache, the

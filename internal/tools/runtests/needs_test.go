@@ -47,7 +47,7 @@ The tests need ps, zsh. On Debian, run
 
     sudo apt-get update && sudo apt-get install -y procps zsh
 
-The tests need mongod and Node.js 20 or later in the PATH, or else micromamba, mamba or conda to install what is missing. See https://mamba.readthedocs.io for micromamba.
+The tests need mongod and Node.js 26 or later in the PATH, or else micromamba, mamba or conda to install what is missing. See https://mamba.readthedocs.io for micromamba.
 
 The tests need about 6000 MB of free disk space, and there are 100 MB.
 

@@ -22,7 +22,7 @@ func inModule(t *testing.T, files map[string]string) {
 	t.Chdir(t.TempDir())
 	disablesCache := func(flag string) bool { return strings.HasPrefix(flag, "-count=") || strings.HasPrefix(flag, "-exec=") }
 	t.Setenv("GOFLAGS", strings.Join(slices.DeleteFunc(strings.Fields(os.Getenv("GOFLAGS")), disablesCache), " "))
-	files["go.mod"] = "module " + module + "\n\ngo 1.26.0\n"
+	files["go.mod"] = "module " + module + "\n\ngo 1.27.0\n"
 	for name, text := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
