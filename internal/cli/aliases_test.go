@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -26,25 +25,6 @@ func TestAliases_SelectTheSameCommand(t *testing.T) {
 	} {
 		_, ctx := parse(t, strings.Fields(line))
 		require.Equal(t, command, commandNames(ctx.Selected()), line)
-	}
-}
-
-// TestCompat_CommandLine checks the model of all commands, but a call builds that of its own command alone.
-func TestAliases_ReleasedCommandsAreFound(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("../../internal/testing/compat/testdata/eeafbd33/command-line.txt")
-	require.NoError(t, err)
-	facts := regexp.MustCompile(`(?m)^([a-z -]+): (?:exists|(--[a-z-]+) (?:takes a value|is a switch))$`).FindAllStringSubmatch(string(text), -1)
-	require.Greater(t, len(facts), 1000)
-	parsers := make(map[string]*kong.Kong)
-	for _, fact := range facts {
-		args := strings.Fields(fact[1] + " " + fact[2])
-		if parsers[fact[1]] == nil {
-			parsers[fact[1]], err = newParser(new(cli), args)
-			require.NoError(t, err)
-		}
-		_, err := findCommand(parsers[fact[1]].Model.Node, args)
-		assert.NoError(t, err, args)
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
-	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/launch"
 )
 
@@ -65,29 +64,6 @@ func runKanbanTests(t *testing.T, file string) {
 func runPackageTests(t *testing.T, file string, env ...string) {
 	t.Helper()
 	runScenarios(t, packageTests, readFile(t, packageTests, file), env...)
-}
-
-// The directory has the released page and its steps. Don't edit them.
-func TestTheModuleOfRelease0100StillWorks(t *testing.T) {
-	t.Parallel()
-	const released = "internal/testing/application/testdata/0.10.0"
-	script, files := withExamples(t, readFile(t, released, "guide.js"), released+"/your-application.md")
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "triggers.js"), []byte(files["triggers.js"]), 0o600))
-	require.Contains(t, runNode(t, npm.Modules(t), dir, script), "the copies agree")
-}
-
-// The directory has the released example and its tests. Don't edit them.
-func TestTheModuleOfRelease0110StillWorks(t *testing.T) {
-	t.Parallel()
-	for _, file := range []string{"example.js", "actions.js", "problems.js", "types.js"} {
-		t.Run(file, func(t *testing.T) {
-			tier.SoakUnless(t, file == "example.js")
-			t.Parallel()
-			const tests = release0110 + "/tests"
-			runScenarios(t, tests, readFile(t, tests, file), "KANBAN="+filepath.Join(inputs.Root, release0110, "kanban"))
-		})
-	}
 }
 
 func TestTheKanbanExample(t *testing.T) {

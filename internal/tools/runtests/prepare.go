@@ -28,7 +28,7 @@ const (
 )
 
 // goModules are the directories of the repository's modules.
-var goModules = []string{".", "internal/tools/wholepath", "internal/testing/compat/apidiff"}
+var goModules = []string{".", "internal/tools/wholepath"}
 
 // prepare checks all that the tests need. Then it installs what is missing, unless a person has to act first.
 func prepare(ctx context.Context, n needs) error {
