@@ -8,7 +8,6 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/service/failures"
-	"github.com/triggerd/triggerd/internal/service/legacy/legacystore"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -26,7 +25,6 @@ import (
 // acknowledged while the process ends. Dump calls put for each document, from one snapshot; Load reads them back.
 type Store struct {
 	ports
-	deprecatedMethods
 }
 
 // ports has the methods of Store. The interface hides the generic types of the implementation from the
@@ -59,9 +57,6 @@ type ports interface {
 	Close() error
 }
 
-// deprecatedMethods gives Store the methods of version 0.1.0 (docs/reference/deprecated.md).
-type deprecatedMethods = legacystore.Methods
-
 // New returns an empty store in memory.
 //
 //go:noinline
@@ -92,5 +87,5 @@ func Read(path string) (*Store, error) {
 }
 
 func wrap(s *store) *Store {
-	return &Store{ports: s, deprecatedMethods: legacystore.New(s)}
+	return &Store{ports: s}
 }

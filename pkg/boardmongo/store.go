@@ -78,7 +78,6 @@ type Store struct {
 	refs              refsCache
 
 	tables
-	deprecatedMethods
 }
 
 var (
@@ -107,7 +106,6 @@ var (
 func Connect(ctx context.Context, p Params) (*Store, error) {
 	s := &Store{timeout: cmp.Or(p.Timeout, trigger.StoreTimeoutDefault), clock: clock{machine: time.Now}}
 	s.tables = tables{s}
-	s.addDeprecatedMethods()
 	s.pace()
 	connect := s.dial
 	if p.Client != nil {

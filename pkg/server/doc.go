@@ -8,7 +8,7 @@
 //   - [Server.MemberSignInLink] returns the link with which a customer opens the editor.
 //
 // The stores are in packages boardmongo and boardmem, the sealer in package seal, and the launcher for HTTP in
-// package launch. The deprecated types here are those of package api, and remain for compatibility.
+// package launch.
 //
 // This package is meant for import; see docs/embedding.md. The background loops are listed in docs/dev/replica.md.
 package server
