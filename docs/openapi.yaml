@@ -541,6 +541,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        url:
+          description: a keyed card's own address in its application, which overrides the board's card_url
+          type: string
         version:
           description: the version of the application's latest change
           format: int64
@@ -567,7 +570,7 @@ components:
             - type: string
             - type: integer
         card_url:
-          description: the http or https address of a card in the application, with ${card.key}
+          description: the http or https address of a card in the application, with {key} or ${card.key}
           maxLength: 1000
           type: string
         columns:
@@ -580,7 +583,7 @@ components:
           description: retires the board, until a higher version brings it back
           type: boolean
         labels:
-          description: the labels that rules may use. Without any, rules may use any label
+          description: the labels that rules may use. An empty list allows none. Without the list, rules may use any label
           items:
             $ref: "#/components/schemas/DeclaredLabel"
           maxItems: 1000
@@ -589,7 +592,7 @@ components:
           description: a card has at most one assignee, so assigning a person replaces the former one
           type: boolean
         people:
-          description: the people whom rules may use. Without any, rules may use anybody
+          description: the people whom rules may use. An empty list allows nobody. Without the list, rules may use anybody
           items:
             $ref: "#/components/schemas/DeclaredPerson"
           maxItems: 5000
@@ -686,6 +689,9 @@ components:
         name:
           description: the display name
           type: string
+        terminal:
+          description: cards with this label are finished
+          type: boolean
       required:
         - id
       type: object
@@ -783,6 +789,13 @@ components:
         revision:
           format: int64
           type: integer
+        terminal_labels:
+          description: the ids of the labels that finish a card
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 1000
+          type: array
         time_zone:
           description: the zone that a new trigger without a zone takes
           maxLength: 1000
@@ -1001,6 +1014,11 @@ components:
         sums:
           $ref: "#/components/schemas/BoardSums"
           description: launches for cards of the board, at most 500 of each kind
+        terminal_labels:
+          description: the ids of the labels that finish a card
+          items:
+            type: string
+          type: array
         title:
           description: what people call the declared board
           type: string
@@ -2064,6 +2082,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        url:
+          description: a keyed card's own address in its application, which overrides the board's card_url
+          type: string
         version:
           description: the version of the application's latest change
           format: int64
@@ -2212,7 +2233,7 @@ components:
       additionalProperties: false
       properties:
         actor:
-          description: the person who made the change. Without it, the change counts as a bot's
+          description: the person who made the change, or bot:NAME for a change that fires no ordinary rule. Without it, the change counts as a nameless person's
           oneOf:
             - type: string
             - type: integer
@@ -2330,6 +2351,10 @@ components:
               - type: integer
           maxItems: 1000
           type: array
+        url:
+          description: the card's own address, which overrides the board's card_url; an empty string removes it
+          maxLength: 1000
+          type: string
         version:
           description: "counts the card's changes: 1, 2, 3"
           format: int64
@@ -2446,6 +2471,10 @@ components:
           maxLength: 8388608
           type: string
           x-replaces-invalid-characters: true
+        url:
+          description: the card's own address, which overrides the board's card_url
+          maxLength: 1000
+          type: string
       required:
         - board
         - column
@@ -2584,6 +2613,9 @@ components:
           type: string
         updated_at:
           format: date-time
+          type: string
+        url:
+          description: a keyed card's own address in its application, which overrides the board's card_url
           type: string
         usage:
           $ref: "#/components/schemas/UsageSum"
@@ -3415,6 +3447,9 @@ components:
             - type: string
             - type: integer
           x-replaces-invalid-characters: true
+        terminal:
+          description: cards with this label are finished
+          type: boolean
       required:
         - id
       type: object
@@ -6624,6 +6659,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        url:
+          description: a keyed card's own address in its application, which overrides the board's card_url
+          type: string
         version:
           description: the version of the application's latest change
           format: int64
@@ -9819,7 +9857,7 @@ components:
         title:
           type: string
         url:
-          description: the card's address in its application, if its board has a card_url
+          description: the card's address in its application, if it has a url, or its board a card_url
           type: string
       required:
         - name

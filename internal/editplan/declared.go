@@ -52,7 +52,7 @@ func (d Declared) Allow(card *tracker.Card, saved, action *trigger.CardAction, a
 		return out
 	}
 	var actors []string
-	if actor.Kind == tracker.ActorHuman {
+	if actor.Kind == tracker.ActorHuman && !actor.IsNameless() {
 		actors = []string{actor.ID}
 	}
 	var undeclared trigger.Undeclared

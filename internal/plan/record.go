@@ -120,7 +120,7 @@ func (p *play) recordCleared(ctx context.Context, closer *rule, before *tracker.
 }
 
 func (p *play) isFinished(card *tracker.Card) bool {
-	return p.planner.Boards[card.BoardID].IsTerminal(card.ColumnID)
+	return p.planner.Boards[card.BoardID].IsFinished(card.ColumnID, card.Labels)
 }
 
 // addChanges adds how the card differs from an earlier state.
@@ -134,8 +134,8 @@ func (p *play) addChanges(step *CardStep, before *tracker.Card) {
 	step.Unlocks = before.Locked && !after.Locked
 	if after.ColumnID != before.ColumnID {
 		step.Move = display.Of(p.planner.Boards[after.BoardID]).Column(after.ColumnID)
-		step.Finishes = after.External == nil && p.isFinished(after) && !p.isFinished(before)
 	}
+	step.Finishes = after.External == nil && p.isFinished(after) && !p.isFinished(before)
 	if after.Due != before.Due {
 		step.Due = cmp.Or(after.Due, noDue)
 	}

@@ -134,7 +134,7 @@ func (t *trace) hasReleased(row *trigger.Effect) bool {
 	if m == nil || !row.AwaitsBlockers(m.Subscription()) || row.AcceptedAt().IsZero() {
 		return false
 	}
-	finished := func(s *tracker.Snapshot) bool { return board.Terminal(t.boards, s.BoardID, s.ColumnID) }
+	finished := func(s *tracker.Snapshot) bool { return board.Finished(t.boards, s) }
 	var closing *trigger.Event // the move that had finished the card when the wait ended
 	for i := range t.events {
 		if e := &t.events[i]; !e.At.After(row.DueAt) && !finished(e.Before) && finished(e.After) {

@@ -122,7 +122,7 @@ func boardFields(prefix string, doc bson.Raw) (changejson.Object, error) {
 }
 
 func boardListJSON(path string, array bson.Raw, most int) (json.RawMessage, error) {
-	var entries []json.RawMessage
+	entries := []json.RawMessage{} // an empty list differs from an absent one
 	size := 0
 	for element := range elementsOf(array) {
 		if len(entries) == most {

@@ -24,9 +24,9 @@ type BoardChange struct {
 
 	Title   string        `json:"title,omitempty" doc:"what people call the board"`
 	Columns []Column      `json:"columns,omitempty" maxItems:"100" doc:"left to right. A column that is left out is retired"`
-	People  []BoardPerson `json:"people,omitempty" maxItems:"5000" doc:"the people whom rules may use. Without any, rules may use anybody"`
-	Labels  []BoardLabel  `json:"labels,omitempty" maxItems:"1000" doc:"the labels that rules may use. Without any, rules may use any label"`
-	CardURL string        `json:"card_url,omitempty" doc:"the http or https address of a card in the application, with ${card.key}"`
+	People  []BoardPerson `json:"people,omitzero" required:"false" maxItems:"5000" doc:"the people whom rules may use. An empty list allows nobody. Without the list, rules may use anybody"`
+	Labels  []BoardLabel  `json:"labels,omitzero" required:"false" maxItems:"1000" doc:"the labels that rules may use. An empty list allows none. Without the list, rules may use any label"`
+	CardURL string        `json:"card_url,omitempty" doc:"the http or https address of a card in the application, with {key} or ${card.key}"`
 
 	OneAssignee bool   `json:"one_assignee,omitempty" doc:"a card has at most one assignee, so assigning a person replaces the former one"`
 	TimeZone    string `json:"time_zone,omitempty" doc:"the IANA zone of the board's dates, such as Asia/Tokyo. A new trigger without a zone takes it. An unknown zone is ignored, with a warning"`
@@ -43,6 +43,8 @@ type BoardLabel struct {
 	ID    string `json:"id" doc:"the label's id in card changes, triggers and the feed"`
 	Name  string `json:"name,omitempty" doc:"the display name"`
 	Group string `json:"group,omitempty" doc:"adding the label removes the other labels of this group, such as Priority"`
+
+	Terminal bool `json:"terminal,omitempty" doc:"cards with this label are finished"`
 }
 
 // Validate returns a *FieldError if the change could apply to no board. No display name is invalid.
@@ -59,7 +61,7 @@ func (c *BoardChange) Validate() error {
 		checkEntries("columns", c.Columns, ColumnsMax, func(c Column) string { return c.ID }, checkPlaceID, exactly),
 		checkEntries("people", c.People, BoardPeopleMax, func(p BoardPerson) string { return p.ID }, checkNameID, foldPerson),
 		checkEntries("labels", c.Labels, BoardLabelsMax, func(l BoardLabel) string { return l.ID }, checkNameID, Fold),
-		checkCardURL(c.CardURL),
+		checkCardURL("card_url", c.CardURL),
 	)
 }
 
@@ -115,26 +117,24 @@ func exactly(text string) string { return text }
 
 func checkNameID(field, id string) error { return checkID(field, id, LabelMaxBytes) }
 
-func checkCardURL(template string) error {
-	const field = "card_url"
+func checkCardURL(field, template string) error {
 	if template == "" {
 		return nil
 	}
 	if len(template) > cardURLMaxBytes {
 		return Fieldf(field, "at most %d bytes", cardURLMaxBytes)
 	}
-	example := strings.ReplaceAll(template, cardKeyPlaceholder, "key")
-	if strings.Contains(example, "${") {
-		return Fieldf(field, "can have no other variable than %s", cardKeyPlaceholder)
+	if strings.Contains(strings.ReplaceAll(template, cardKeyVariable, "key"), "${") {
+		return Fieldf(field, "can have no other variable than %s or %s", cardKeyPlaceholder, cardKeyVariable)
 	}
-	parsed, err := url.Parse(example)
+	parsed, err := url.Parse(withKey(template, "key"))
 	isWeb := err == nil && (parsed.Scheme == "http" || parsed.Scheme == "https") && parsed.Hostname() != ""
 	isUnfit := func(r rune) bool { return unicode.IsSpace(r) || !IsText(r) || strings.ContainsRune(`<>"|\`, r) }
 	if !isWeb || parsed.User != nil || !utf8.ValidString(template) || strings.ContainsFunc(template, isUnfit) {
 		return Fieldf(field, "must be an http or https URL without credentials or spaces, such as https://app.example/cards/%s", cardKeyPlaceholder)
 	}
-	if other, err := url.Parse(strings.ReplaceAll(template, cardKeyPlaceholder, "other")); err != nil || other.Host != parsed.Host {
-		return Fieldf(field, "can't have %s in its host", cardKeyPlaceholder)
+	if other, err := url.Parse(withKey(template, "other")); err != nil || other.Host != parsed.Host {
+		return Fieldf(field, "can't have the card's key in its host")
 	}
 	return nil
 }

@@ -54,15 +54,25 @@ func TestCardURLIsAWebAddressWithAnEscapedKey(t *testing.T) {
 	for _, template := range []string{
 		"javascript:alert(1)", "/cards/${card.key}", "https:///${card.key}", "ftp://app.example/${card.key}", "https://${card.key}.example/",
 		"https://app.example${card.key}", "https://app.example/${card.title}", "https://mona:secret@app.example/", "https://app.example/a|b>", "https://app.example/a b",
+		"https://{key}.example/", "https://app.example/${key}",
 	} {
 		change := tracker.BoardChange{Board: "work", Version: 1, CardURL: template}
 		require.ErrorContains(t, change.Validate(), "card_url", template)
+		content := &tracker.CardContent{Board: "work", Column: "todo", URL: template}
+		for field, change := range map[string]tracker.CardChange{"url": {URL: &template}, "create.url": {Create: content}, "import.url": {Import: content}} {
+			change.Key = "a"
+			change.Version = 1
+			require.ErrorContains(t, change.Validate(), field+":", template)
+		}
 	}
-	const template = "https://app.example/c/${card.key}?open=${card.key}"
+	const template = "https://app.example/c/${card.key}?open={key}"
 	require.NoError(t, (&tracker.BoardChange{Board: "work", Version: 1, CardURL: template}).Validate())
 	board := &tracker.Board{Declared: &tracker.Declaration{CardURL: template}}
-	assert.Equal(t, "https://app.example/c/a%2Fb%20%26%3E?open=a%2Fb%20%26%3E", board.CardURL("a/b &>"))
-	assert.Empty(t, board.CardURL(""))
+	assert.Equal(t, "https://app.example/c/a%2Fb%20%26%3E?open=a%2Fb%20%26%3E", board.CardURL(&tracker.Card{AppKey: "a/b &>"}))
+	assert.Empty(t, board.CardURL(&tracker.Card{}))
+	own := &tracker.Card{AppKey: "7", AppURL: "https://app.example/c/x9"}
+	assert.Equal(t, own.AppURL, board.CardURL(own))
+	assert.Equal(t, own.AppURL, new(tracker.Board).CardURL(own))
 }
 
 func TestDisplayNamesAreTrimmedAndCut(t *testing.T) {

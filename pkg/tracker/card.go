@@ -44,6 +44,8 @@ type Card struct {
 	Version int64  `json:"version,omitempty"`
 	// DisplayName is what people call a keyed card in its application, such as NW-103. It need not be unique.
 	DisplayName string `json:"display_name,omitempty"`
+	// AppURL is a keyed card's own address in its application. Read it through Board.CardURL.
+	AppURL string `json:"url,omitempty"`
 	// OnDeclaredBoard is set once a CardChange has found the card's board declared.
 	OnDeclaredBoard bool `json:"on_declared_board,omitempty"`
 	// Origin has the ids of the subscriptions in the chain of the CardChange.Cause that has created the card.
@@ -212,7 +214,7 @@ func (c *Card) Snapshot() *Snapshot {
 		BoardID: c.BoardID, ColumnID: c.ColumnID, Title: c.Title,
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
-		Number: c.Number, Author: c.authorLogin(), AppKey: c.AppKey, DisplayName: c.DisplayName, OnDeclaredBoard: c.OnDeclaredBoard,
+		Number: c.Number, Author: c.authorLogin(), AppKey: c.AppKey, DisplayName: c.DisplayName, AppURL: c.AppURL, OnDeclaredBoard: c.OnDeclaredBoard,
 		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
 		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason, Dormant: c.IsDormant(),
 	}
@@ -259,6 +261,7 @@ type Snapshot struct {
 	Dormant         bool       `json:"-" bson:"dormant,omitempty"`
 	AppKey          string     `json:"-" bson:"key,omitempty"`
 	DisplayName     string     `json:"-" bson:"display_name,omitempty"`
+	AppURL          string     `json:"-" bson:"url,omitempty"`
 	OnDeclaredBoard bool       `json:"-" bson:"on_declared_board,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`

@@ -22,7 +22,7 @@ const (
 type CardChange struct {
 	Key     string `json:"key" doc:"the application's id of the card, unique in the tenant; at most 250 bytes"`
 	Version int64  `json:"version" doc:"counts the card's changes: 1, 2, 3"`
-	Actor   string `json:"actor,omitempty" doc:"the person who made the change. Without it, the change counts as a bot's"`
+	Actor   string `json:"actor,omitempty" doc:"the person who made the change, or bot:NAME for a change that fires no ordinary rule. Without it, the change counts as a nameless person's"`
 
 	Create *CardContent `json:"create,omitempty" doc:"creates the card, with version 1"`
 	Import *CardContent `json:"import,omitempty" doc:"sets the whole card at any higher version, and starts only timers"`
@@ -40,6 +40,7 @@ type CardChange struct {
 	Comment      string   `json:"comment,omitempty" doc:"a comment to add; a long one is cut"`
 
 	DisplayName *string `json:"display_name,omitempty" doc:"what people call the card, such as NW-103"`
+	URL         *string `json:"url,omitempty" doc:"the card's own address, which overrides the board's card_url; an empty string removes it"`
 	RemoveDue   bool    `json:"remove_due,omitempty" doc:"removes the due date"`
 	Locked      *bool   `json:"locked,omitempty" doc:"locks or unlocks the conversation"`
 
@@ -74,6 +75,7 @@ type CardContent struct {
 	ActiveAt  time.Time `json:"active_at,omitempty,omitzero" doc:"only for import: the time of the latest activity, from which idle counts"`
 
 	DisplayName string    `json:"display_name,omitempty" doc:"what people call the card, such as NW-103"`
+	URL         string    `json:"url,omitempty" doc:"the card's own address, which overrides the board's card_url"`
 	Locked      *bool     `json:"locked,omitempty" doc:"whether the conversation is locked. Without it, an existing card keeps its lock"`
 	Author      string    `json:"author,omitempty" doc:"only for import: the person who created the card"`
 	CreatedAt   time.Time `json:"created_at,omitempty,omitzero" doc:"only for import: when the card was created"`
@@ -112,6 +114,11 @@ func (c *CardChange) Validate() error {
 	if c.RemoveDue && c.Due != nil && *c.Due != "" {
 		return Fieldf("remove_due", "can't be combined with due")
 	}
+	if c.URL != nil {
+		if err := checkCardURL("url", *c.URL); err != nil {
+			return err
+		}
+	}
 	labels := newNameSet(Fold)
 	people := newNameSet(foldPerson)
 	return cmp.Or(
@@ -145,6 +152,7 @@ func (c *CardChange) checkCombination() error {
 		{"due", c.Due != nil},
 		{"comment", c.Comment != ""},
 		{"display_name", c.DisplayName != nil},
+		{"url", c.URL != nil},
 		{"remove_due", c.RemoveDue},
 		{"locked", c.Locked != nil},
 		{"refusal", c.Refusal},
@@ -178,7 +186,10 @@ func (c *CardContent) validate(field string, labels, people nameSet) error {
 			return err
 		}
 	}
-	return cmp.Or(labels.add(field+".labels", c.Labels), people.add(field+".assignees", c.Assignees), checkDue(field+".due", &c.Due))
+	return cmp.Or(
+		labels.add(field+".labels", c.Labels), people.add(field+".assignees", c.Assignees), checkDue(field+".due", &c.Due),
+		checkCardURL(field+".url", c.URL),
+	)
 }
 
 // historyField returns the first field that is set and that only an import may have, or "". c may be nil.

@@ -15,8 +15,11 @@ const (
 	BoardLabelsMax    = 1000
 )
 
-// cardKeyPlaceholder stands for a card's key in Declaration.CardURL.
-const cardKeyPlaceholder = "${card.key}"
+// Both stand for a card's key in Declaration.CardURL. Migration tools such as Flyway would replace the second one.
+const (
+	cardKeyPlaceholder = "{key}"
+	cardKeyVariable    = "${card.key}"
+)
 
 // Declaration is what a board keeps of its application's latest BoardChange (ADR 55). The board's Columns are those of
 // that change. Every other column id is retired, whether or not the board has ever had the column.
@@ -36,6 +39,10 @@ type Declaration struct {
 	FormerColumns []Column `json:"former_columns,omitempty"`
 	// LabelGroups has the ids of each group's labels.
 	LabelGroups [][]string `json:"label_groups,omitempty"`
+	// TerminalLabels has the ids of the labels that finish a card.
+	TerminalLabels []string `json:"terminal_labels,omitempty"`
+	// PendingLabels has the labels that have entered or left TerminalLabels, until the timers of their cards have followed.
+	PendingLabels []string `json:"pending_labels,omitempty"`
 	// OneAssignee is set if the board's people are one group, so that assigning a person replaces the former one.
 	OneAssignee bool `json:"one_assignee,omitempty"`
 	// TimeZone is the exact IANA name of BoardChange.TimeZone. If that names no zone, UnknownTimeZone has its text instead.
@@ -46,7 +53,7 @@ type Declaration struct {
 	Labels ListRef `json:"labels,omitempty,omitzero"`
 }
 
-// ListRef names a stored list of a declared board. It is zero for an empty list, which restricts nothing.
+// ListRef names a stored list of a declared board. It is zero for an absent list, which restricts nothing.
 type ListRef struct {
 	ID string `json:"id"`
 	// Digest is equal for lists with equal entries, also of different boards.
@@ -89,6 +96,30 @@ func (b *Board) AnyColumn(id string) *Column {
 func (b *Board) IsTerminal(columnID string) bool {
 	column := b.AnyColumn(columnID)
 	return column != nil && column.Terminal
+}
+
+// TerminalLabels returns those of a card's labels that finish it.
+func (b *Board) TerminalLabels(labels []string) (terminal []string) {
+	if !b.IsDeclared() {
+		return nil
+	}
+	for _, label := range b.Declared.TerminalLabels {
+		if ContainsFold(labels, label) {
+			terminal = append(terminal, label)
+		}
+	}
+	return terminal
+}
+
+// IsFinished reports whether a card in a column and with some labels is finished.
+func (b *Board) IsFinished(columnID string, labels []string) bool {
+	return b.IsTerminal(columnID) || len(b.TerminalLabels(labels)) > 0
+}
+
+// MayFinish reports whether the event can have finished its card: it moves the card, or labels a keyed one.
+func (e *BoardEvent) MayFinish() bool {
+	mayBeTerminal := e.Before != nil && e.After != nil && e.After.AppKey != ""
+	return e.Moved() || (mayBeTerminal && len(without(e.After.Labels, e.Before.Labels)) > 0)
 }
 
 // GroupOf returns the labels of a label's group, including that label; nil if the label has no group.
@@ -135,11 +166,21 @@ func (b *Board) WithOneAssignee(edit Edit, card *Card) Edit {
 	return edit
 }
 
-// CardURL returns the address of a keyed card in its application; "" if the board has no card_url, or the card no key.
-func (b *Board) CardURL(key string) string {
-	if !b.IsDeclared() || key == "" {
+// CardURL returns the address of a keyed card in its application: its own, or else the board's card_url. It returns ""
+// if there is neither, or if the card has no key.
+func (b *Board) CardURL(card *Card) string {
+	if card.AppKey == "" {
 		return ""
 	}
-	escaped := strings.ReplaceAll(url.QueryEscape(key), "+", "%20") // valid in a path, a query and a fragment
-	return strings.ReplaceAll(b.Declared.CardURL, cardKeyPlaceholder, escaped)
+	template := card.AppURL
+	if template == "" && b.IsDeclared() {
+		template = b.Declared.CardURL
+	}
+	escaped := strings.ReplaceAll(url.QueryEscape(card.AppKey), "+", "%20") // valid in a path, a query and a fragment
+	return withKey(template, escaped)
+}
+
+// withKey replaces the placeholders of a card's address with an escaped key, which has no braces.
+func withKey(template, key string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(template, cardKeyVariable, key), cardKeyPlaceholder, key)
 }

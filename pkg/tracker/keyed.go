@@ -13,6 +13,8 @@ const (
 	KindTouched Kind = "card.touched"
 	// ViaApplication is the Actor.Via of a CardChange's event and comment.
 	ViaApplication = "application"
+	// BotPrefix and a name make the actor of a CardChange a bot, as in bot:migration.
+	BotPrefix = "bot:"
 	// KeyPrefix and a key name a keyed card, as in key:T-17.
 	KeyPrefix = "key:"
 
@@ -49,6 +51,17 @@ func (e *BoardEvent) OfKeyedCard() bool {
 
 // FromApplication reports whether the event, with its comment, is that of a CardChange.
 func (e *BoardEvent) FromApplication() bool { return e.Actor.Via == ViaApplication }
+
+// IsNameless reports whether the actor is the person behind a CardChange without an actor. Its id is ViaApplication.
+func (a Actor) IsNameless() bool {
+	return a.Kind == ActorHuman && a.Via == ViaApplication && a.ID == ViaApplication
+}
+
+// IsReturn reports whether the event brings back a keyed card, as from an archive. Before then has the card outside
+// any column.
+func (e *BoardEvent) IsReturn() bool {
+	return e.Kind == KindMoved && e.FromApplication() && e.Before != nil && e.Before.ColumnID == ""
+}
 
 // OriginCause returns the cause of a sweep's or a new timer's event for the card. Those events follow no change, so
 // they continue the chain that has created the card. That ends once a person has moved the card.

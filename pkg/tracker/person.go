@@ -44,9 +44,9 @@ func PersonKey(id string) string {
 }
 
 // Person returns the PersonKey of who caused the event, directly or through triggers; "" if no
-// person did.
+// person did, or a nameless one.
 func (e *BoardEvent) Person() string {
-	if e.Actor.Kind == ActorHuman {
+	if e.Actor.Kind == ActorHuman && !e.Actor.IsNameless() {
 		return PersonKey(e.Actor.ID)
 	}
 	return e.OnBehalfOf

@@ -43,10 +43,10 @@ func (c *Card) authorLogin() string {
 }
 
 // Login returns the name under which the actor would be assigned: a login on the tracker, or the name with which
-// a person has signed in. It is empty for triggerd itself and its bots.
+// a person has signed in. It is empty for triggerd itself, its bots and a nameless person.
 func (a Actor) Login() string {
 	switch {
-	case a.Kind == ActorSystem:
+	case a.Kind == ActorSystem, a.IsNameless():
 		return ""
 	case a.Via != "":
 		return a.ID

@@ -40,3 +40,15 @@ func (s *SubscriptionSpec) PerCardFor(bot BotKind) int {
 	}
 	return s.PerCard()
 }
+
+// namelessPerCard is the default max_per_card of an action that a nameless person's change has fired.
+const namelessPerCard = 100
+
+// PerCard is SubscriptionSpec.PerCard for a row of the subscription. A change without an actor may be an application's
+// reaction to a result. Such a loop has no chain of causes, so a limit has to end it.
+func (e *Effect) PerCard(s *Subscription) int {
+	if s.MaxPerCard == nil && s.Do != nil && e.Event.Actor.IsNameless() {
+		return namelessPerCard
+	}
+	return s.PerCard()
+}

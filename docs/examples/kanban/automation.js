@@ -9,7 +9,7 @@ const { ObjectId } = mongoose.Types;
 // A rule that removes all labels spares those with a group.
 const fieldLabels = [
   ...priorities.map((id) => ({ id, name: id, group: "Priority" })),
-  { id: "completed", name: "Completed", group: "Completion" },
+  { id: "completed", name: "Completed", group: "Completion", terminal: true },
 ];
 
 const named = ({ _id, name }) => ({ id: _id, name });
@@ -21,7 +21,7 @@ const existing = (ids, entries) => ids.flatMap((id) => entries.id(id)?._id ?? []
 function toBoard(board, team) {
   return {
     title: board.title,
-    card_url: `${process.env.APP_URL}/?team=${team.id}&card=\${card.key}`,
+    card_url: `${process.env.APP_URL}/?team=${team.id}&card={key}`,
     columns: board.lists.map((list) => ({ ...named(list), terminal: list.isDone })),
     people: team.members.map(named),
     labels: [...board.labels.map(named), ...fieldLabels],

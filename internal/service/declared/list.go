@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Entry is a person or a label. A person has no Group.
+// Entry is a person or a label. A person has no Group, and is not Terminal.
 type Entry = tracker.BoardLabel
 
 // Kind selects a board's people or its labels.
@@ -52,11 +52,8 @@ type List struct {
 	digest  string
 }
 
-// NewList returns the list of some entries; nil if there are none.
+// NewList returns the list of some entries. Without any, the list allows nothing.
 func NewList(kind Kind, entries []Entry) *List {
-	if len(entries) == 0 {
-		return nil
-	}
 	l := &List{kind: kind, entries: entries, byID: make(map[string]int, len(entries))}
 	for i := range entries {
 		l.byID[kind.fold(entries[i].ID)] = i
@@ -122,7 +119,7 @@ func Labels(ctx context.Context, store trigger.Tables, board *tracker.Board) (*L
 // ErrListMissing says that a board refers to a list that is not stored, as after a restore from an inconsistent backup.
 var ErrListMissing = errors.New("the stored list is missing: send the board again, with a higher version")
 
-// Read returns a list of a board, which may be nil. It sends no command if the list is empty or cached. If a board change
+// Read returns a list of a board, which may be nil. It sends no command if the list is absent or cached. If a board change
 // has replaced the list since the board was read, it returns the new list.
 func Read(ctx context.Context, store trigger.Tables, board *tracker.Board, kind Kind) (*List, error) {
 	if !board.IsDeclared() {
@@ -167,9 +164,7 @@ func readRef(ctx context.Context, store trigger.Tables, tenantID string, kind Ki
 		return nil, err
 	}
 	list := NewList(kind, stored.Entries)
-	if list != nil {
-		list.digest = ref.Digest
-	}
+	list.digest = ref.Digest
 	lists.put(key, list)
 	return list, nil
 }

@@ -73,6 +73,38 @@ func TestW39_AnEchoCarriesAResultThatCrossedTheChange(t *testing.T) {
 	})
 }
 
+func TestACardsOwnAddressOverridesTheBoards(t *testing.T) {
+	virtual(t, feed, func(t *testing.T, w *world) {
+		w.call("POST board-changes", `{"board": "work", "version": 1, "columns": [{"id": "todo"}], "card_url": "https://app.example/{key}"}`)
+		link := func() string {
+			return decode[api.DisplayNames](t, w.call("GET display-names?card_name=key:T-1", "")).Cards["key:T-1"].URL
+		}
+		card := w.sendFields(1, `"create": {"board": "work", "column": "todo", "url": "https://app.example/c/x9"}`)
+		assert.Equal(t, "https://app.example/c/x9", card.URL)
+		w.sendFields(2, `"title": "Renamed"`)
+		assert.Equal(t, "https://app.example/c/x9", link())
+		w.sendFields(3, `"url": ""`)
+		assert.Equal(t, "https://app.example/T-1", link())
+		w.rejects("POST card-changes", `{"key": "T-1", "version": 4, "url": "javascript:alert(1)"}`, "url")
+	})
+}
+
+func TestATriggerStaysMarkedAfterTheLastLabelIsDeleted(t *testing.T) {
+	virtual(t, feed, func(t *testing.T, w *world) {
+		const board = `{"board": "work", "columns": [{"id": "todo"}], "version": %d, "labels": [%s]}`
+		w.call("POST board-changes", fmt.Sprintf(board, 1, `{"id": "bug", "terminal": true}`))
+		assert.Equal(t, []string{"bug"}, decode[api.Board](t, w.call("GET boards/work", "")).TerminalLabels)
+		w.call("POST subscriptions", `{"name": "triage", "on": {"board": "work", "to": "todo"}, "do": {"add_labels": ["bug"], "comment": "Seen"}}`)
+		w.call("POST board-changes", fmt.Sprintf(board, 2, ""))
+		assert.Contains(t, w.call("GET subscriptions/triage", ""), "do.add_labels[0]")
+		w.sendFields(1, `"create": {"board": "work", "column": "todo"}`)
+		time.Sleep(moment)
+		card := decode[api.Card](t, w.call("GET cards/key:T-1", ""))
+		assert.Equal(t, 1, card.Comments)
+		assert.Empty(t, card.Labels)
+	})
+}
+
 func TestACompactLaunchIsSmall(t *testing.T) {
 	virtual(t, compactFeed, func(t *testing.T, w *world) {
 		var names []string

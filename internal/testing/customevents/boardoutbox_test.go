@@ -127,6 +127,31 @@ func TestE10_BoardChangesPrecedeLaterCardChangesOnTwoReplicas(t *testing.T) {
 	assert.EqualValues(t, 110, r.storedBoard("other").Declared.Version)
 }
 
+func TestTheOutboxesCarryEmptyListsTerminalLabelsAndAddresses(t *testing.T) {
+	t.Parallel()
+	store := &lateBoards{Store: testdb.Store(t)}
+	r := start(t, store, application, "SECRET")
+	completed := bson.A{bson.M{"id": "completed", "terminal": true}}
+	boardChangesOf(t, store.Store).insert(
+		boardDoc("work", 1, bson.M{"labels": completed, "people": bson.A{bson.M{"id": "mona"}}}),
+		boardDoc("work", 2, bson.M{"labels": completed, "people": bson.A{}}),
+		boardDoc("mapped", 1, bson.M{"people": bson.A{}, "__v": 0}),
+	)
+	const address = "https://app.example/c/x9"
+	changesOf(t, store.Store).insert(changeDoc("a", 1, bson.M{"create": bson.M{"board": "work", "column": "todo", "url": address}}))
+	store.awaitAppliedWithoutWaits(t)
+
+	assert.Equal(t, []string{"completed"}, r.storedBoard("work").Declared.TerminalLabels)
+	for name, allowsAnybody := range map[string]bool{"work": false, "mapped": true} {
+		people, err := declared.People(t.Context(), store, r.storedBoard(name))
+		require.NoError(t, err)
+		assert.Equal(t, allowsAnybody, people.Allows("mona"), name)
+	}
+	card, err := tracker.CardGet(t.Context(), store, tenant, tracker.KeyedCardID("a"))
+	require.NoError(t, err)
+	assert.Equal(t, address, card.AppURL)
+}
+
 // A page has read the board for the card's first chunk. The second chunk has a change that was committed after the
 // board's next snapshot, which is still in the outbox, or which another replica has already applied.
 func TestE10_BoardChangesPrecedeTheCardChangesOfALaterChunk(t *testing.T) {

@@ -20,7 +20,7 @@ func ReadBoard(fields Object) (c tracker.BoardChange, err error) {
 			return map[string]reader{"id": id(&p.ID), "name": name(&p.Name)}
 		}),
 		"labels": entries(&c.Labels, tracker.BoardLabelsMax, func(l *tracker.BoardLabel) map[string]reader {
-			return map[string]reader{"id": id(&l.ID), "name": name(&l.Name), "group": name(&l.Group)}
+			return map[string]reader{"id": id(&l.ID), "name": name(&l.Name), "group": name(&l.Group), "terminal": flag(&l.Terminal)}
 		}),
 	})
 	return c, cmp.Or(err, c.Validate())

@@ -33,7 +33,7 @@ func Read(fields Object) (c tracker.CardChange, err error) {
 		"board": id(&c.Board), "move": id(&c.Move),
 		"add_labels": ids(&c.AddLabels), "remove_labels": ids(&c.RemoveLabels), "assign": ids(&c.Assign), "unassign": ids(&c.Unassign),
 		"title": text(&c.Title), "body": text(&c.Body), "due": text(&c.Due), "comment": text(&c.Comment),
-		"display_name": optionalID(&c.DisplayName), "remove_due": flag(&c.RemoveDue), "locked": flag(&c.Locked),
+		"display_name": optionalID(&c.DisplayName), "url": text(&c.URL), "remove_due": flag(&c.RemoveDue), "locked": flag(&c.Locked),
 		"bulk": id(&c.Bulk), "state": state(&c.State),
 		"at": instant(&c.At), "cause": id(&c.Cause), "refusal": flag(&c.Refusal),
 	})
@@ -65,7 +65,7 @@ func content(to **tracker.CardContent) reader {
 		return readObject(path+".", fields, map[string]reader{
 			"board": id(&c.Board), "column": id(&c.Column), "title": text(&c.Title), "body": text(&c.Body), "due": text(&c.Due),
 			"labels": ids(&c.Labels), "assignees": ids(&c.Assignees), "blocked_by": ids(&c.BlockedBy), "links": ids(&c.Links),
-			"display_name": id(&c.DisplayName), "locked": flag(&c.Locked),
+			"display_name": id(&c.DisplayName), "url": text(&c.URL), "locked": flag(&c.Locked),
 			"author": id(&c.Author), "active_at": instant(&c.ActiveAt), "created_at": instant(&c.CreatedAt),
 		})
 	}

@@ -113,7 +113,7 @@ func (n Names) Person(id string) string {
 func (n Names) Mention(id string) (name string, ok bool) { return n.person(id) }
 
 func (n Names) person(id string) (name string, known bool) {
-	isProgram := id == "" || id == tracker.ViaApplication || strings.HasPrefix(id, "bot:")
+	isProgram := id == "" || id == tracker.ViaApplication || strings.HasPrefix(id, tracker.BotPrefix)
 	if n.source == nil || isProgram {
 		return id, true
 	}
@@ -172,12 +172,12 @@ func (n Names) Card(card *tracker.Card) string {
 // CardOrTitle is Card for a text that may lack the title.
 func (n Names) CardOrTitle(card *tracker.Card) string { return cmp.Or(n.Card(card), Clean(card.Title)) }
 
-// ApplicationURL returns the address of a card in its application; "" if its board has no card_url.
+// ApplicationURL returns the address of a card in its application; "" if neither the card nor its board has one.
 func (n Names) ApplicationURL(card *tracker.Card) string {
 	if card.AppKey == "" {
 		return ""
 	}
-	return n.Other(card.BoardID).board().CardURL(card.AppKey)
+	return n.Other(card.BoardID).board().CardURL(card)
 }
 
 // CardURL returns where people see a card: in its application, on its tracker, or in the web UI at pagesURL.

@@ -34,6 +34,7 @@ type BoardStatus struct {
 	CardURL        string           `json:"card_url,omitempty" doc:"the address of a card in the application"`
 	Retired        bool             `json:"retired,omitempty" doc:"the application has deleted the board. Lists omit it"`
 	RetiredColumns []tracker.Column `json:"retired_columns,omitempty" doc:"the columns that the application has removed, and that still have cards; omitted in lists"`
+	TerminalLabels []string         `json:"terminal_labels,omitempty" doc:"the ids of the labels that finish a card"`
 
 	OneAssignee bool            `json:"one_assignee,omitempty" doc:"a card has at most one assignee"`
 	TimeZone    string          `json:"time_zone,omitempty" doc:"the zone that a new trigger without a zone takes"`
@@ -58,6 +59,7 @@ func newBoard(b *tracker.Board) Board {
 		out.Version = d.Version
 		out.Title = d.Title
 		out.CardURL = d.CardURL
+		out.TerminalLabels = d.TerminalLabels
 		out.Retired = d.Retired
 		out.OneAssignee = d.OneAssignee
 		out.TimeZone = d.TimeZone

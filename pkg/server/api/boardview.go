@@ -20,6 +20,8 @@ type BoardView struct {
 
 	Declared bool   `json:"declared,omitempty" doc:"an application owns the board"`
 	Title    string `json:"title,omitempty" doc:"what people call the declared board"`
+
+	TerminalLabels []string `json:"terminal_labels,omitempty" doc:"the ids of the labels that finish a card"`
 }
 
 // BoardColumn is a column with its cards.
@@ -93,6 +95,7 @@ func newBoardView(v *ops.BoardView) BoardView {
 	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums, Partial: v.Partial}
 	if out.Declared = v.Board.IsDeclared(); out.Declared {
 		out.Title = v.Board.Declared.Title
+		out.TerminalLabels = v.Board.Declared.TerminalLabels
 	}
 	for _, t := range v.Triggers {
 		spec := config.Shown(t.SubscriptionSpec)

@@ -22,6 +22,7 @@ type CardHead struct {
 	Name        string            `json:"name" doc:"octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7"`
 	Key         string            `json:"key,omitempty" doc:"the application's id of a keyed card; key:T-17 names that card"`
 	DisplayName string            `json:"display_name,omitempty" doc:"what people call a keyed card in its application, such as NW-103"`
+	URL         string            `json:"url,omitempty" doc:"a keyed card's own address in its application, which overrides the board's card_url"`
 	Version     int64             `json:"version,omitempty" doc:"the version of the application's latest change"`
 	Rev         int64             `json:"rev"`
 	Board       string            `json:"board"`
@@ -67,7 +68,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount, PullRequest: c.PullRequest,
-		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, DisplayName: c.DisplayName, Version: c.Version,
+		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, DisplayName: c.DisplayName, URL: c.AppURL, Version: c.Version,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}

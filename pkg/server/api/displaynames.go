@@ -22,7 +22,7 @@ type DisplayNames struct {
 type ShownCard struct {
 	Name  string `json:"name" doc:"what stands beside the title, such as work-7 or NW-103; empty if the title stands alone"`
 	Title string `json:"title"`
-	URL   string `json:"url,omitempty" doc:"the card's address in its application, if its board has a card_url"`
+	URL   string `json:"url,omitempty" doc:"the card's address in its application, if it has a url, or its board a card_url"`
 }
 
 type displayNamesInput struct {

@@ -219,7 +219,7 @@ func (a *API) finishedCards(ctx context.Context, tenantID string, ids []string) 
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		return slices.ContainsFunc(cards, func(c *tracker.Card) bool {
-			return c.ID == id && !boards[c.BoardID].IsTerminal(c.ColumnID)
+			return c.ID == id && !boards[c.BoardID].IsFinished(c.ColumnID, c.Labels)
 		})
 	}), nil
 }

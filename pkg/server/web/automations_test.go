@@ -32,7 +32,7 @@ func newAutomating(t *testing.T) *automating {
 		{ID: hexed("$hot"), Name: "Urgent"},
 		{ID: hexed("$late"), Name: "Late"},
 		{ID: hexed("$high"), Name: "High", Group: "Priority"},
-		{ID: hexed("$tick"), Name: "Completed", Group: "State"},
+		{ID: hexed("$tick"), Name: "Completed", Group: "State", Terminal: true},
 	}
 	s.declare()
 	s.post(s.editor, "/bots", `{"name":"archive","title":"Archive the card","url":"https://app.example/archive","for_members":true}`)

@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -35,7 +36,8 @@ func (d dueDate) Overdue() bool {
 // dueOf returns the due date of a card on the board. b is nil if the board was deleted.
 func (b *boardPage) dueOf(card *api.CardHead) dueDate {
 	finishes := func(c api.BoardColumn) bool { return c.ID == card.Column && c.Terminal }
-	return dueDate{Date: card.Due, Finished: b != nil && slices.ContainsFunc(b.Columns, finishes)}
+	finished := b != nil && (slices.ContainsFunc(b.Columns, finishes) || slices.ContainsFunc(card.Labels, tracker.InFold(b.TerminalLabels)))
+	return dueDate{Date: card.Due, Finished: finished}
 }
 
 // DueDate returns the card's due date.

@@ -63,7 +63,7 @@ func boardOptions(boards []api.Board) []option {
 
 // shownCard returns what display names need of a card.
 func shownCard(card *api.CardHead) *tracker.Card {
-	return &tracker.Card{BoardID: card.Board, AppKey: card.Key, DisplayName: card.DisplayName, Title: card.Title}
+	return &tracker.Card{BoardID: card.Board, AppKey: card.Key, DisplayName: card.DisplayName, AppURL: card.URL, Title: card.Title}
 }
 
 // besideTitle returns what stands beside a card's title. It is empty if the title stands alone.

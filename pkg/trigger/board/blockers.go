@@ -95,8 +95,17 @@ func Terminal(boards []tracker.Board, boardID, columnID string) bool {
 	})
 }
 
-// Finished reports whether a blocker is in a terminal column.
-func (b *Blockers) Finished(c *tracker.Card) bool { return b.boards[c.BoardID].IsTerminal(c.ColumnID) }
+// Finished reports whether a card of one of the boards is in a terminal column, or has a terminal label.
+func Finished(boards []tracker.Board, card *tracker.Snapshot) bool {
+	return slices.ContainsFunc(boards, func(b tracker.Board) bool {
+		return b.ID == card.BoardID && b.IsFinished(card.ColumnID, card.Labels)
+	})
+}
+
+// Finished reports whether a blocker is in a terminal column, or has a terminal label.
+func (b *Blockers) Finished(c *tracker.Card) bool {
+	return b.boards[c.BoardID].IsFinished(c.ColumnID, c.Labels)
+}
 
 // Of returns the blockers of a card that exist, finished or not.
 func (b *Blockers) Of(card *tracker.Card) (out []*tracker.Card) {

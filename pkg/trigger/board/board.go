@@ -242,7 +242,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	if live == nil {
 		next.Incarnation, next.Rev, next.CreatedAt = uuid.NewString(), 1, now
 		if next.External == nil && !next.Deleted {
-			if event != nil && event.Actor.Kind == tracker.ActorHuman {
+			if event != nil && event.Actor.Kind == tracker.ActorHuman && !event.IsReturn() {
 				next.OpenedBy = event.Actor.Login()
 			}
 			if next.Number, err = b.takeNumber(ctx, tenantID, taken); err != nil {

@@ -296,7 +296,8 @@ func (c *candidate) checkRounds(ctx context.Context) (*rows.Obstacle, error) {
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Row.ConsumeMarked || c.Sub.PerCardFor(c.Bot.KindOf()) == 0 {
+	isUnlimitedLaunch := c.Sub.Do == nil && c.Sub.PerCardFor(c.Bot.KindOf()) == 0
+	if c.Row.ConsumeMarked || isUnlimitedLaunch {
 		return nil, nil
 	}
 	switch over, undecided, err := rows.CountForCard(ctx, c.v.Outbox, c.Row, c.Sub); {

@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
 
-// boardsFor is how long the tail remembers which columns are not terminal.
+// boardsFor is how long the tail remembers which columns and labels are not terminal.
 const boardsFor = time.Minute
 
 // closeQuestions closes the questions of exited runs whose cards the events have finished, whatever their
@@ -45,9 +45,10 @@ func (t *Tail) closeQuestions(ctx context.Context, tenantID string, events []tri
 	return nil
 }
 
-// mayFinish reports whether the event deletes its card, or moves it to a column that may be terminal.
+// mayFinish reports whether the event deletes its card, moves it to a column that may be terminal, or gives it a
+// label that may be.
 func (t *Tail) mayFinish(ctx context.Context, e *trigger.Event) bool {
-	if e.Kind == tracker.KindDeleted || e.Before == nil || e.After == nil || !e.Moved() {
+	if e.Kind == tracker.KindDeleted || !e.MayFinish() {
 		return e.Kind == tracker.KindDeleted
 	}
 	key := trigger.Key{TenantID: e.TenantID, ID: e.After.BoardID}
@@ -55,6 +56,5 @@ func (t *Tail) mayFinish(ctx context.Context, e *trigger.Event) bool {
 	if err != nil {
 		return true
 	}
-	column := board.Column(e.After.ColumnID)
-	return column == nil || column.Terminal
+	return board.Column(e.After.ColumnID) == nil || board.IsFinished(e.After.ColumnID, e.After.Labels)
 }

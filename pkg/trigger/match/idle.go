@@ -8,8 +8,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// WithBoards returns a matcher that knows which columns are terminal. boards is indexed by id. Without them, no
-// card counts as finished, and no board as retired. Only timers, sweeps and card.finished ask for that.
+// WithBoards returns a matcher that knows which columns and labels are terminal. boards is indexed by id. Without them,
+// no card counts as finished, and no board as retired. Only timers, sweeps and card.finished ask for that.
 func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
 	if boards == nil {
 		return m
@@ -19,17 +19,22 @@ func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
 	return &with
 }
 
-// Finished reports whether the card is in a terminal column that the subscription does not name. Reading
-// card.finished names them all.
+// Finished reports whether the card is finished, and the subscription names neither its terminal column nor one of its
+// terminal labels. Reading card.finished names them all.
 func (m *Matcher) Finished(s *tracker.Snapshot) bool {
-	return m.isTerminal(s) && !m.namesColumn(s.ColumnID) && !m.ReadsFinished()
+	if !m.isFinished(s) || m.ReadsFinished() {
+		return false
+	}
+	board := m.boards[s.BoardID]
+	namesColumn := board.IsTerminal(s.ColumnID) && m.namesColumn(s.ColumnID)
+	return !namesColumn && !slices.ContainsFunc(board.TerminalLabels(s.Labels), m.namesLabel)
 }
 
 // ReadsFinished reports whether `when` reads card.finished, and so needs WithBoards.
 func (m *Matcher) ReadsFinished() bool { return m.when != nil && m.when.finished }
 
-func (m *Matcher) isTerminal(s *tracker.Snapshot) bool {
-	return m.boards[s.BoardID].IsTerminal(s.ColumnID)
+func (m *Matcher) isFinished(s *tracker.Snapshot) bool {
+	return m.boards[s.BoardID].IsFinished(s.ColumnID, s.Labels)
 }
 
 // onRetiredBoard reports whether the card's application has deleted its board. Timers and sweeps leave such a card out.
@@ -40,6 +45,13 @@ func (m *Matcher) namesColumn(id string) bool {
 		return true
 	}
 	return m.when != nil && slices.Contains(m.when.columnTexts, id)
+}
+
+func (m *Matcher) namesLabel(id string) bool {
+	if folded := tracker.Fold(id); slices.Contains(m.labelsAll, folded) || slices.Contains(m.labelsAny, folded) {
+		return true
+	}
+	return m.when != nil && tracker.ContainsFold(m.when.labelTexts, id)
 }
 
 // holdsPlace reports whether the card is where the subscription requires it to be. For an event trigger, on.board and
@@ -66,9 +78,14 @@ func (m *Matcher) Restarts(e *trigger.Event) bool {
 
 // describeFinished adds the rule that a finished card is skipped, if it applies.
 func (m *Matcher) describeFinished(v *Verdict, s *tracker.Snapshot) {
-	if m.Finished(s) {
-		v.add("finished", false, "an unfinished card", "one in the terminal column "+quote(display.Of(m.boards[s.BoardID]).Column(s.ColumnID)), "it is finished")
+	if !m.Finished(s) {
+		return
 	}
+	found := "one with a terminal label"
+	if board := m.boards[s.BoardID]; board.IsTerminal(s.ColumnID) {
+		found = "one in the terminal column " + quote(display.Of(board).Column(s.ColumnID))
+	}
+	v.add("finished", false, "an unfinished card", found, "it is finished")
 }
 
 // describeRetired adds the rule that the cards of a retired board are skipped, if it applies.

@@ -33,7 +33,7 @@ func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	}
 	trackerFieldsDiffer := b.Planning != a.Planning || b.PullRequest != a.PullRequest || b.Locked != a.Locked
 	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due || trackerFieldsDiffer)
-	return e.Kind == tracker.KindDeleted || e.Moved() || mayBreakWhen ||
+	return e.Kind == tracker.KindDeleted || e.MayFinish() || mayBreakWhen ||
 		(m.hasConditions() && (!slices.Equal(b.Labels, a.Labels) || !slices.Equal(b.Assignees, a.Assignees)))
 }
 
@@ -49,7 +49,7 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 		m = m.WithBoards(map[string]*tracker.Board{board.ID: board})
 	}
 	left := &trigger.Departure{How: trigger.LeftByChange, By: e.Actor, At: e.At}
-	takenBack := e.Kind == tracker.KindDeleted || e.Moved() && m.takesBack(e, board)
+	takenBack := e.Kind == tracker.KindDeleted || (e.Moved() && m.takesBack(e, board)) || m.finishesByLabel(e, board)
 	// Moving a card forward by hand does not end work that has begun.
 	begun := row.Continues() || !row.LatestRun().StartedAt.IsZero()
 	switch {
@@ -59,6 +59,7 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 		return nil
 	case e.Kind == tracker.KindDeleted:
 		left.How = trigger.LeftByDeletion
+	case takenBack && !e.Moved(): // a label has finished the card
 	case takenBack, e.Moved() && !begun && (m.inColumn(e.Before) && !m.inColumn(e.After) || m.breaksConditions(row, e)):
 		left.How = trigger.LeftByMove
 		left.Column = display.Of(board).Column(e.After.ColumnID)
@@ -121,6 +122,16 @@ func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 		own = index(working)
 	}
 	return board.Columns[to].Terminal || (movedBack && to < own)
+}
+
+// finishesByLabel reports whether the event finishes the card with a label that the subscription does not name.
+func (m *Matcher) finishesByLabel(e *tracker.BoardEvent, board *tracker.Board) bool {
+	labels := board.TerminalLabels(e.After.Labels)
+	if len(labels) == 0 || board.IsFinished(e.Before.ColumnID, e.Before.Labels) {
+		return false
+	}
+	namesColumn := board.IsTerminal(e.After.ColumnID) && m.namesColumn(e.After.ColumnID)
+	return !namesColumn && !slices.ContainsFunc(labels, m.namesLabel)
 }
 
 // workingColumn returns the id of the column to which the start of a run moves its card, or "".

@@ -90,18 +90,18 @@ func isConjunct(e ast.NavigableExpr) bool {
 	return !ok || parent.AsCall().FunctionName() == operators.LogicalAnd && isConjunct(parent)
 }
 
-// columnTexts returns the strings that a checked expression tests a column against: those whose nearest enclosing
-// condition reads a column. Unlike Literals, it also finds the string in card.column.startsWith("done").
-func columnTexts(a *ast.AST) (texts []string) {
+// testedTexts returns the strings that a checked expression tests some fields against: those whose nearest enclosing
+// condition reads one of the paths. Unlike Literals, it also finds the string in card.column.startsWith("done").
+func testedTexts(a *ast.AST, paths ...string) (texts []string) {
 	root := ast.NavigateAST(a)
-	readsColumn := make(map[int64]bool)
+	readsPath := make(map[int64]bool)
 	for _, e := range ast.MatchDescendants(root, ast.KindMatcher(ast.SelectKind)) {
-		for above := slices.Contains([]string{"card.column", "event.before.column", "event.to"}, pathOf(e)); above; e, above = e.Parent() {
-			readsColumn[e.ID()] = true
+		for above := slices.Contains(paths, pathOf(e)); above; e, above = e.Parent() {
+			readsPath[e.ID()] = true
 		}
 	}
 	for _, e := range ast.MatchDescendants(root, ast.KindMatcher(ast.LiteralKind)) {
-		if text, ok := e.AsLiteral().(types.String); ok && readsColumn[conditionAround(e).ID()] {
+		if text, ok := e.AsLiteral().(types.String); ok && readsPath[conditionAround(e).ID()] {
 			texts = append(texts, string(text))
 		}
 	}

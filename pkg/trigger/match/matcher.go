@@ -122,7 +122,8 @@ func (m *Matcher) fires(f *Facts) (bool, error) {
 	if !m.holds(&f.after) {
 		return false, nil
 	}
-	was := e.Before != nil && m.holds(&f.before)
+	startsTimers := m.sub.Timed() && e.IsReturn() // the card had none while it was away
+	was := e.Before != nil && !startsTimers && m.holds(&f.before)
 	if m.sub.When == "" {
 		return !was, nil
 	}
@@ -217,6 +218,9 @@ func (m *Matcher) acceptsActor(f *Facts) bool {
 	}
 	if slices.Contains(m.actors, f.foldedActor()) {
 		return true
+	}
+	if f.e.FromApplication() && f.e.Actor.Kind == tracker.ActorBot { // a change names a bot, and on.actors has its id
+		return slices.ContainsFunc(m.actors, func(id string) bool { return tracker.NameOf(id) == f.foldedActor() })
 	}
 	// A caller of the API has an id such as "token:admin", and is shown as "admin".
 	_, name, ok := strings.Cut(f.foldedActor(), ":")
@@ -316,7 +320,7 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 	}
 	f.Whens++
 	card.files = m.filesOf(f.e)
-	card.finished = m.when.finished && m.isTerminal(card.s)
+	card.finished = m.when.finished && m.isFinished(card.s)
 	held, err := m.when.holds(f, card)
 	if errors.As(err, new(noDataError)) {
 		return false, nil

@@ -12,7 +12,7 @@ import (
 func (m *Matcher) quietSince(card *tracker.Card) time.Time {
 	do := m.sub.Do
 	locks := do != nil && do.Lock != nil && *do.Lock
-	if !locks || len(card.Moves) == 0 || !m.isTerminal(card.Snapshot()) {
+	if !locks || len(card.Moves) == 0 || !m.isFinished(card.Snapshot()) {
 		return m.activeOrRelabeled(card)
 	}
 	return duration.Later(m.activeOrRelabeled(card), card.Moves[len(card.Moves)-1].At)

@@ -62,6 +62,8 @@ type expression struct {
 	triage, column bool
 	// columnTexts are the strings that the expression tests that column against.
 	columnTexts []string
+	// labelTexts are the strings that the expression tests the card's labels against.
+	labelTexts []string
 	// body is set if the expression reads card.body.
 	body bool
 	// pull is set if the expression reads a field of a pull request, and files if that field is the changed paths.
@@ -169,7 +171,10 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		return nil, err
 	}
 	if x.column {
-		x.columnTexts = columnTexts(checked.NativeRep())
+		x.columnTexts = testedTexts(checked.NativeRep(), "card.column", "event.before.column", "event.to")
+	}
+	if x.triage {
+		x.labelTexts = testedTexts(checked.NativeRep(), "card.labels")
 	}
 	estimate, err := e.EstimateCost(checked, exprCost{})
 	if err != nil {

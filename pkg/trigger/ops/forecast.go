@@ -157,7 +157,8 @@ func (x *Explainer) scopeOf(ctx context.Context, t *changeCount) (string, error)
 			if n >= tracker.CardCountMax {
 				atLeast = "at least "
 			}
-			if column.Terminal {
+			mayHaveFinished := board.IsDeclared() && len(board.Declared.TerminalLabels) > 0 // the count ignores labels
+			if column.Terminal || mayHaveFinished {
 				noun = "card"
 			}
 		}

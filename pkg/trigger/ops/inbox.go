@@ -224,7 +224,7 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 		return nil, err
 	}
 	settled := func(c *tracker.Card) bool {
-		return board.Terminal(boards, c.BoardID, c.ColumnID) || !slices.ContainsFunc(c.Links, func(l tracker.Link) bool { return c.AwaitsReview(&l) })
+		return board.Finished(boards, c.Snapshot()) || !slices.ContainsFunc(c.Links, func(l tracker.Link) bool { return c.AwaitsReview(&l) })
 	}
 	r.AtLeast = r.AtLeast || len(followed) == inboxPulls
 	followed = slices.DeleteFunc(followed, func(c tracker.Card) bool { return settled(&c) })

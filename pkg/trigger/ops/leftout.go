@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -84,17 +85,26 @@ func (c *launchCheck) madeGood(rows []trigger.Effect) map[string]trigger.BulkLef
 // obsolete reports whether a failed row was made good, or its card was finished after its event, and
 // says which. card may be nil.
 func (c *launchCheck) obsolete(row *trigger.Effect, card *tracker.Card, why *trigger.BulkLeftOut) bool {
-	finished := card != nil && c.boards[card.BoardID].IsTerminal(card.ColumnID)
 	switch {
 	case row.State != trigger.StateFailed:
 	case !row.NeedsRetry():
 		why.Outcome = trigger.OutcomeSuperseded
 		why.Why = wording.MadeGood
-	case finished && card.ColumnBy.At.After(row.Event.At):
+	case card != nil && finishedAfter(c.boards[card.BoardID], card, row.Event.At):
 		why.Outcome = trigger.OutcomeNoLongerMatches
 		why.Why = wording.Finished
 	}
 	return why.Outcome != ""
+}
+
+// finishedAfter reports whether a card has entered its terminal column, or has got a terminal label, after a time.
+func finishedAfter(on *tracker.Board, card *tracker.Card, at time.Time) bool {
+	if on.IsTerminal(card.ColumnID) {
+		return card.ColumnBy.At.After(at)
+	}
+	return slices.ContainsFunc(on.TerminalLabels(card.Labels), func(label string) bool {
+		return card.Labeling(label, card.Snapshot().LabelRev(label)).At.After(at)
+	})
 }
 
 // needsSnapshots reports whether Matcher.StillHolds reads the snapshots of the row's event, which a

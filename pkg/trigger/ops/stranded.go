@@ -40,7 +40,7 @@ func StrandedWork(ctx context.Context, store trigger.Store, tenantID string) (ou
 		for _, s := range instance.Stranded {
 			name := s.CardID // if it was deleted
 			if i := slices.IndexFunc(cards, func(c *tracker.Card) bool { return c.ID == s.CardID }); i >= 0 {
-				if !board.Terminal(boards, cards[i].BoardID, cards[i].ColumnID) {
+				if !board.Finished(boards, cards[i].Snapshot()) {
 					continue // it was reopened
 				}
 				name = cards[i].Name()

@@ -37,6 +37,7 @@ var (
 		[]output.Column{
 			{Head: "RETIRED COLUMNS", Show: view.RetiredColumns},
 			{Head: "CARD URL", Path: "status.card_url"},
+			{Head: "TERMINAL LABELS", Path: "status.terminal_labels"},
 			{Head: "ONE ASSIGNEE", Path: "status.one_assignee"},
 			{Head: "TIME ZONE", Path: "status.time_zone"},
 		},

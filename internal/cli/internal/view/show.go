@@ -20,6 +20,7 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 	rows := [][2]string{
 		{"card", CardName(card)},
 		{"key", card.Str("key")},
+		{"url", card.Str("url")},
 		{"version", card.Str("version")},
 		{"title", card.Str("title")},
 		{"column", card.Str("column") + " of the board " + card.Str("board")},

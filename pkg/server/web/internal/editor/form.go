@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -237,7 +236,6 @@ func (b *Builder) fillArgs(edited url.Values) {
 func (b *Builder) reshape(edited url.Values) {
 	d := &b.Draft
 	left := b.board()
-	testedOverdue := b.hasPhrase(phrasebook.Overdue, false)
 	if edited.Has("on.board") {
 		*d.board() = edited.Get("on.board")
 	}
@@ -256,9 +254,6 @@ func (b *Builder) reshape(edited url.Values) {
 		d.chooseStart(edited.Get("event"))
 	}
 	b.followBoard(left, edited)
-	if !testedOverdue && slices.ContainsFunc(d.Phrases, func(p phrase) bool { return p.ID == phrasebook.Overdue && !p.Not }) {
-		b.skipCompleted()
-	}
 	if newlyScheduled := d.Event == eventSchedule && d.Opened != eventSchedule; newlyScheduled && d.acts() && !b.offersStep(stepCreate) { // no step goes with it
 		d.Bot = ""
 	}

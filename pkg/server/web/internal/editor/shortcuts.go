@@ -2,10 +2,8 @@ package editor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // shortcuts are entries of the menu "What happens" that choose a start together with a phrase. People look for these
@@ -35,9 +33,8 @@ type takenShortcut struct {
 	Value string `json:"value"`
 	// Added is the phrase, unless the draft had it before.
 	Added phrasebook.ID `json:"added"`
-	// Days are the schedule's former ones, and Skipped the labels that skipCompleted has added.
-	Days    string   `json:"days"`
-	Skipped []string `json:"skipped"`
+	// Days are the schedule's former ones.
+	Days string `json:"days"`
 }
 
 // startChoice returns the chosen entry of the menu "What happens".
@@ -82,34 +79,7 @@ func (d *Draft) leaveShortcut() {
 	taken := d.Shortcut
 	d.Shortcut = takenShortcut{}
 	d.Phrases = slices.DeleteFunc(slices.Clone(d.Phrases), func(p phrase) bool { return p.ID == taken.Added && !p.Not })
-	if len(taken.Skipped) > 0 {
-		d.If.LabelsNone = only(d.If.LabelsNone, func(label string) bool { return !slices.Contains(taken.Skipped, label) })
-	}
 	if taken.Days != "" && d.Days == everyDay {
 		d.Days = taken.Days
-	}
-}
-
-// completedNames are the folded names of a label with which an application marks finished work in any column.
-var completedNames = []string{"completed", "complete", "done"}
-
-// skipCompleted adds a line that excludes such a label, if the board has one. A completed card is not overdue.
-func (b *Builder) skipCompleted() {
-	if b.board() == "" {
-		return
-	}
-	d, directory := &b.Draft, b.Directory(b.board(), LabelList)
-	named := b.resolve(LabelList, d.entries(slices.Concat(d.If.LabelsAll, d.If.LabelsAny, d.If.LabelsNone)))
-	for _, o := range directory.Options() {
-		name := directory.name(o.Value)
-		if _, withinGroup, grouped := strings.Cut(name, ": "); grouped {
-			name = withinGroup
-		}
-		if slices.Contains(completedNames, tracker.Fold(name)) && !tracker.ContainsFold(named, o.Value) {
-			d.If.LabelsNone = append(filled(d.If.LabelsNone), o.Text)
-			if d.Shortcut.Added == phrasebook.Overdue {
-				d.Shortcut.Skipped = append(d.Shortcut.Skipped, o.Text)
-			}
-		}
 	}
 }

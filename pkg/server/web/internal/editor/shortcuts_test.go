@@ -12,7 +12,7 @@ import (
 func TestPassingAShortcutLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	a := newApplication()
-	site := a.declare("Website", []Option{{"1", "To do"}}, []Option{{"tick", "State: Completed"}})
+	site := a.declare("Website", []Option{{"1", "To do"}}, nil)
 	weekly := trigger.SubscriptionSpec{On: onEvents{BoardID: site, Schedule: "0 9 * * 1"}, Do: &trigger.CardAction{Comment: "Hello"}}
 	b := a.open(&weekly, false)
 	for _, s := range shortcuts {
@@ -20,7 +20,6 @@ func TestPassingAShortcutLeavesNothingBehind(t *testing.T) {
 		require.Equal(t, s.value, b.Values().Get("event"))
 		require.Len(t, b.Draft.Phrases, 1)
 	}
-	require.Equal(t, []string{"tick"}, b.Spec.If.LabelsNone)
 	require.Empty(t, b.send(t, "event", eventSweep))
 	require.Equal(t, weekly, b.Spec)
 }

@@ -40,21 +40,33 @@ type boardApplication struct {
 	tenantID string
 	change   tracker.BoardChange
 	digest   string
+	// fromOutbox is set if an object mapper may have written the change.
+	fromOutbox bool
 	// storedLists is set once an attempt may have stored a list.
 	storedLists bool
 }
 
 // ApplyBoardChange applies a board's snapshot with one conditional write of the board (E10, board changes). A rejected
 // change gets a *trigger.VersionError or a *tracker.FieldError. After any other error, a repeat finishes the work.
-func ApplyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.BoardChange) (changed BoardChanged, err error) {
+func ApplyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.BoardChange) (BoardChanged, error) {
+	return applyBoardChange(ctx, store, b, tenantID, change, false)
+}
+
+// ApplyOutboxBoardChange is ApplyBoardChange for a document of board_outbox. Object mappers store an empty array for a
+// field that the application has never set, so an empty list counts as absent unless the board has that list.
+func ApplyOutboxBoardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.BoardChange) (BoardChanged, error) {
+	return applyBoardChange(ctx, store, b, tenantID, change, true)
+}
+
+func applyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.BoardChange, fromOutbox bool) (changed BoardChanged, err error) {
 	if err := change.Validate(); err != nil {
 		return changed, err
 	}
-	x := &boardApplication{store: store, lists: capability.Of(store).BoardLists, tenantID: tenantID, change: change.Normalized()}
+	x := &boardApplication{fromOutbox: fromOutbox, store: store, lists: capability.Of(store).BoardLists, tenantID: tenantID, change: change.Normalized()}
 	if x.lists == nil {
 		return changed, tracker.Fieldf("board", "needs a store that implements trigger.BoardListStore")
 	}
-	x.digest = digestOf(x.change)
+	x.digest = digestOfChange(x.change)
 	err = tracker.ErrConflict
 	for range retry.Attempts(ctx) {
 		if changed, err = x.attempt(ctx); !errors.Is(err, tracker.ErrConflict) {
@@ -67,10 +79,21 @@ func ApplyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, 
 	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && changed.Written {
 		err = outbox.BoardOutboxDeleteRejected(ctx, tenantID, change.Board, change.Version)
 	}
-	if err == nil && changed.Board.Declared.TimersPending {
+	if err == nil && (changed.Board.Declared.TimersPending || len(changed.Board.Declared.PendingLabels) > 0) {
 		err = x.settleTimers(ctx, b, changed.Board)
 	}
 	return changed, err
+}
+
+// digestOfChange returns the same hash for an empty and an absent list, as the stored digests have it.
+func digestOfChange(change tracker.BoardChange) string {
+	if len(change.People) == 0 {
+		change.People = nil
+	}
+	if len(change.Labels) == 0 {
+		change.Labels = nil
+	}
+	return digestOf(change)
 }
 
 // digestOf returns a hash of a change or a list, which have only strings, numbers and flags.
@@ -109,7 +132,9 @@ func (x *boardApplication) attempt(ctx context.Context) (BoardChanged, error) {
 func (x *boardApplication) save(ctx context.Context, was, next *tracker.Board) error {
 	save := func() error { return x.store.Boards().Save(ctx, next) }
 	becomesTerminal := func(c tracker.Column) bool { return c.Terminal && !was.IsTerminal(c.ID) }
-	if was == nil || !slices.ContainsFunc(next.Columns, becomesTerminal) {
+	labels := next.Declared.TerminalLabels
+	mayFinishCards := slices.ContainsFunc(next.Columns, becomesTerminal) || len(was.TerminalLabels(labels)) < len(labels)
+	if was == nil || !mayFinishCards {
 		return save()
 	}
 	return unblock.After(ctx, x.store, x.store, x.tenantID, save)
@@ -150,7 +175,7 @@ func (x *boardApplication) nextBoard(was *tracker.Board, now time.Time) *tracker
 	}
 	declared := &tracker.Declaration{
 		Version: c.Version, Digest: x.digest, Title: c.Title, CardURL: c.CardURL, Retired: c.Delete, LabelGroups: groupsOf(c.Labels),
-		SwitchedAt: before.SwitchedAt, TimersPending: before.TimersPending, OneAssignee: c.OneAssignee,
+		SwitchedAt: before.SwitchedAt, TimersPending: before.TimersPending, OneAssignee: c.OneAssignee, TerminalLabels: terminalOf(c.Labels),
 	}
 	if zone, err := cron.Zone(c.TimeZone); err == nil {
 		declared.TimeZone = zone.String()
@@ -160,6 +185,11 @@ func (x *boardApplication) nextBoard(was *tracker.Board, now time.Time) *tracker
 	if c.Delete { // the history of its cards still names the board
 		declared.Title = before.Title
 		declared.CardURL = before.CardURL
+		declared.TerminalLabels = before.TerminalLabels
+	}
+	if was != nil {
+		switched := waiting.Toggled(before.TerminalLabels, declared.TerminalLabels)
+		declared.PendingLabels = waiting.Toggled(before.PendingLabels, switched)
 	}
 	if was != nil && before.Retired != c.Delete {
 		declared.SwitchedAt = now
@@ -173,6 +203,16 @@ func (x *boardApplication) nextBoard(was *tracker.Board, now time.Time) *tracker
 	next.Revision++
 	next.UpdatedAt = now
 	return &next
+}
+
+// terminalOf returns the ids of the terminal labels.
+func terminalOf(labels []tracker.BoardLabel) (ids []string) {
+	for _, label := range labels {
+		if label.Terminal {
+			ids = append(ids, label.ID)
+		}
+	}
+	return ids
 }
 
 // groupsOf returns the ids of each group's labels.
@@ -193,7 +233,7 @@ func groupsOf(labels []tracker.BoardLabel) (groups [][]string) {
 	return groups
 }
 
-// settleTimers lets the timers follow the board's latest switch, and then clears the request.
+// settleTimers lets the timers follow the board's latest switch and its terminal labels, and then clears the request.
 func (x *boardApplication) settleTimers(ctx context.Context, b *board.Board, switched *tracker.Board) error {
 	if err := waiting.FollowSwitch(ctx, x.store, b, switched); err != nil {
 		return fmt.Errorf("update the timers of board %s: %w", switched.Name(), err)
@@ -201,6 +241,7 @@ func (x *boardApplication) settleTimers(ctx context.Context, b *board.Board, swi
 	settled := *switched
 	settled.Declared = new(*switched.Declared)
 	settled.Declared.TimersPending = false
+	settled.Declared.PendingLabels = nil
 	settled.Revision++
 	if err := x.store.Boards().Save(ctx, &settled); !errors.Is(err, tracker.ErrConflict) {
 		return err

@@ -16,7 +16,10 @@ import (
 
 // storeLists stores the change's lists that differ from the board's, and makes next refer to them. was may be nil.
 func (x *boardApplication) storeLists(ctx context.Context, was, next *tracker.Board) (err error) {
-	people := make([]declared.Entry, len(x.change.People))
+	var people []declared.Entry
+	if x.change.People != nil {
+		people = make([]declared.Entry, len(x.change.People))
+	}
 	for i, person := range x.change.People {
 		people[i] = declared.Entry{ID: person.ID, Name: person.Name}
 	}
@@ -28,7 +31,8 @@ func (x *boardApplication) storeLists(ctx context.Context, was, next *tracker.Bo
 }
 
 func (x *boardApplication) storeList(ctx context.Context, was *tracker.Board, kind declared.Kind, entries []declared.Entry) (tracker.ListRef, error) {
-	if len(entries) == 0 {
+	mayBeDefault := len(entries) == 0 && x.fromOutbox && kind.Ref(was).ID == ""
+	if entries == nil || mayBeDefault || x.change.Delete {
 		return tracker.ListRef{}, nil
 	}
 	ref := tracker.ListRef{Digest: digestOf(entries)}

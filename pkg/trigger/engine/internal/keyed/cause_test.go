@@ -114,7 +114,7 @@ func TestCause_ASweepSkipsTheCardsThatItHasLedTo(t *testing.T) {
 		w.launchedWithin(0)
 
 		w.apply(tracker.CardChange{Key: keys[0], Version: 2, Actor: "u", Move: "ready"})
-		w.apply(tracker.CardChange{Key: keys[1], Version: 2, Move: "ready"})
+		w.apply(tracker.CardChange{Key: keys[1], Version: 2, Actor: "bot:sorter", Move: "ready"})
 		assert.ElementsMatch(t, []string{"a first", "a " + keys[0]}, w.launchedWithin(time.Hour), "a person's move ends the chain")
 	})
 }
@@ -217,7 +217,7 @@ func TestAt_OnlyTheStormGuardUsesIt(t *testing.T) {
 		}
 
 		time.Sleep(time.Second)
-		changed = w.apply(tracker.CardChange{Key: "a", Version: 2, At: earlier, AddLabels: []string{"stale"}})
+		changed = w.apply(tracker.CardChange{Key: "a", Version: 2, Actor: "bot:stale", At: earlier, AddLabels: []string{"stale"}})
 		assert.Equal(t, []tracker.BotLabel{{Label: "stale", At: changed.Event.At}}, changed.Card.BotLabels)
 		changed = w.apply(tracker.CardChange{Key: "a", Version: 3, At: earlier.AddDate(9000, 0, 0), Delete: true})
 		assert.Equal(t, changed.Event.At, changed.Event.OccurredAt, "a future time counts as now")

@@ -20,21 +20,27 @@ import (
 // itself is the actor of what is neither a person's nor a bot's activity.
 var itself = tracker.Actor{Kind: tracker.ActorSystem, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
 
+// nameless is the actor of a change that names none, such as a reply by e-mail.
+var nameless = tracker.Actor{Kind: tracker.ActorHuman, ID: tracker.ViaApplication, Name: "someone", Via: tracker.ViaApplication}
+
 func (x *application) actor() tracker.Actor {
-	if x.launch != nil {
+	botName, isBot := strings.CutPrefix(x.change.Actor, tracker.BotPrefix)
+	switch {
+	case x.launch != nil:
 		id := x.launch.SubscriptionID
 		return tracker.Actor{Kind: tracker.ActorSystem, ID: id, Name: tracker.NameOf(id), Via: tracker.ViaApplication}
-	}
-	if x.change.Actor == "" {
-		return tracker.Actor{Kind: tracker.ActorBot, ID: tracker.ViaApplication, Via: tracker.ViaApplication}
+	case isBot, x.change.Refusal: // a refusal has no actor
+		return tracker.Actor{Kind: tracker.ActorBot, ID: cmp.Or(botName, tracker.ViaApplication), Via: tracker.ViaApplication}
+	case x.change.Actor == "", x.change.Actor == nameless.ID:
+		return nameless
 	}
 	return tracker.Actor{Kind: tracker.ActorHuman, ID: x.change.Actor, Via: tracker.ViaApplication}
 }
 
 func (x *application) newCard() *tracker.Card {
 	card := &tracker.Card{TenantID: x.tenantID, ID: x.cardID, AppKey: x.change.Key, Title: x.change.Key}
-	if x.launch == nil {
-		card.OpenedBy = x.change.Actor
+	if actor := x.actor(); actor.Kind == tracker.ActorHuman {
+		card.OpenedBy = actor.Login()
 	}
 	return card
 }
@@ -57,6 +63,7 @@ func (x *application) imported(ctx context.Context, card *tracker.Card, now time
 	if err != nil {
 		return nil, nil, err
 	}
+	returns := card == nil && x.arrival.Returns
 	card = cmp.Or(card, x.newCard())
 	before := card.Clone()
 	if err := x.setContent(ctx, card, x.change.Import); err != nil {
@@ -64,6 +71,10 @@ func (x *application) imported(ctx context.Context, card *tracker.Card, now time
 	}
 	card.OpenedBy = cmp.Or(x.change.Import.Author, card.OpenedBy)
 	card.OpenedAt = cmp.Or(x.change.Import.CreatedAt, card.OpenedAt)
+	if returns {
+		card.OpenedBy = x.change.Import.Author // the actor has only brought the card back
+		return card, x.eventOfReturn(card, now), nil
+	}
 	event := tracker.EventOfChange(tracker.KindImported, before, card)
 	event.Contains = nil // they would fire triggers
 	event.Actor = itself
@@ -74,6 +85,14 @@ func (x *application) imported(ctx context.Context, card *tracker.Card, now time
 	}
 	noteBoardMove(event, before, card)
 	return card, event, nil
+}
+
+// eventOfReturn returns the move of a card into its column from outside any. The card has had all else before.
+func (x *application) eventOfReturn(card *tracker.Card, now time.Time) *tracker.BoardEvent {
+	before := card.Snapshot()
+	before.ColumnID = ""
+	before.CreatedAt = cmp.Or(card.OpenedAt, now)
+	return &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: x.actor(), Before: before, ToColumn: card.ColumnID}
 }
 
 // discardsChanges reports whether the outbox has changes that lie between a card, which may be nil, and the import.
@@ -106,6 +125,9 @@ func (x *application) edited(ctx context.Context, card *tracker.Card) (*tracker.
 	x.setTexts(card, c.Title, c.Body)
 	if c.DisplayName != nil {
 		card.DisplayName = tracker.DisplayName(*c.DisplayName)
+	}
+	if c.URL != nil {
+		card.AppURL = *c.URL
 	}
 	board, err := x.boardOf(ctx, card)
 	if err != nil {
@@ -179,6 +201,7 @@ func (x *application) setContent(ctx context.Context, card *tracker.Card, conten
 	}
 	x.setTexts(card, &content.Title, &content.Body)
 	card.DisplayName = tracker.DisplayName(content.DisplayName)
+	card.AppURL = content.URL
 	card.Labels = nil
 	card.Assignees = nil
 	had := slices.Clone(card.Links)

@@ -51,6 +51,9 @@ type Arrival struct {
 	// Provisional says that the caller retries after a gap. A missing card then counts as a gap, without a query for
 	// its deletion, so that a flood of such changes costs few commands.
 	Provisional bool
+	// Returns says that an import brings its card back, as from an archive. If triggerd lacks the card or has deleted it,
+	// the change's actor then moves the card into its column. The import of an existing card ignores Returns.
+	Returns bool
 }
 
 // application is one call of Apply.
@@ -150,7 +153,7 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 		return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
 	}
 	event.OccurredAt = cmp.Or(x.ownTime(now), event.OccurredAt, x.arrival.At)
-	event.Bulk = x.bulk(event.Bulk)
+	event.Bulk = x.bulk(event)
 	if event.Actor.Kind == tracker.ActorBot && c.Create == nil { // it may be the reaction to a launch
 		if event.Cause, err = rows.InheritedCause(ctx, x.store, x.tenantID, card.BoardID, x.cardID, now); err != nil {
 			return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
@@ -170,12 +173,13 @@ func (x *application) ownTime(now time.Time) time.Time {
 	return time.UnixMilli(max(x.madeAt.UnixMilli(), 0)).UTC()
 }
 
-// bulk returns the tracker.BoardEvent.Bulk of the change. inherited is that of the change's cause.
-func (x *application) bulk(inherited string) string {
+// bulk returns the tracker.BoardEvent.Bulk of the change's event, which so far has that of the change's cause.
+func (x *application) bulk(event *tracker.BoardEvent) string {
+	inherited := event.Bulk
 	switch {
 	case x.change.Bulk != "":
 		return bulkwork.Change + x.change.Bulk
-	case x.change.Import != nil:
+	case event.Kind == tracker.KindImported:
 		return bulkwork.Import
 	case inherited != "", !x.madeAt.IsZero():
 		return inherited

@@ -125,8 +125,8 @@ func TestAChangeFiresEveryKindThatItContains(t *testing.T) {
 			assert.True(t, w.apply(step.change).Event.FromApplication())
 			assert.ElementsMatch(t, step.want, w.launchedWithin(5*time.Second), "version %d", i+1)
 		}
-		w.apply(tracker.CardChange{Key: "b", Version: 1, Create: in("todo")})
-		assert.Empty(t, w.launchedWithin(5*time.Second), "a change without an actor is a bot's")
+		w.apply(tracker.CardChange{Key: "b", Version: 1, Actor: "bot:migration", Create: in("todo")})
+		assert.Empty(t, w.launchedWithin(5*time.Second), "a bot's change fires no ordinary rule")
 	})
 }
 
@@ -134,13 +134,15 @@ func TestOnlyAPersonsChangeIsActivity(t *testing.T) {
 	run(t, map[string]trigger.SubscriptionSpec{"stale": {Idle: "1m"}}, func(t *testing.T, w *world) {
 		w.apply(tracker.CardChange{Key: "person", Version: 1, Actor: "u", Create: in("todo")})
 		w.apply(tracker.CardChange{Key: "bot", Version: 1, Actor: "u", Create: in("todo")})
+		w.apply(tracker.CardChange{Key: "nameless", Version: 1, Create: in("todo")})
 		for version := int64(2); version < 20; version++ {
 			time.Sleep(10 * time.Second)
 			w.apply(tracker.CardChange{Key: "person", Version: version, Actor: "u", Comment: "still here"})
-			w.apply(tracker.CardChange{Key: "bot", Version: version, Comment: "still here"})
+			w.apply(tracker.CardChange{Key: "nameless", Version: version, Comment: "still here"})
+			w.apply(tracker.CardChange{Key: "bot", Version: version, Actor: "bot:mailer", Comment: "still here"})
 		}
 		assert.Equal(t, []string{"stale bot"}, w.launchedWithin(50*time.Second))
-		assert.Equal(t, []string{"stale person"}, w.launchedWithin(20*time.Second))
+		assert.ElementsMatch(t, []string{"stale person", "stale nameless"}, w.launchedWithin(20*time.Second))
 	})
 }
 

@@ -100,7 +100,7 @@ func (p *boardPage) take(ctx context.Context, e cardoutbox.BoardEntry) error {
 	case e.IsSummary():
 		return p.takeLarge(ctx, e)
 	}
-	changed, err := keyed.ApplyBoardChange(ctx, p.events.Store, p.events.Board, p.tenant.id, e.Change)
+	changed, err := keyed.ApplyOutboxBoardChange(ctx, p.events.Store, p.events.Board, p.tenant.id, e.Change)
 	if changed.Written && changed.Board.Declared.UnknownTimeZone != "" {
 		p.logger.Warn().Str("tenant", p.tenant.id).Str("board", e.Change.Board).Msg("outbox: a board's time_zone is unknown, and is ignored")
 	}

@@ -28,7 +28,7 @@ func CardOf(row *trigger.Effect) *tracker.Card {
 		TenantID: row.TenantID, ID: row.CardID, Incarnation: s.Incarnation, Rev: s.Rev, BoardID: s.BoardID, ColumnID: s.ColumnID,
 		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due, External: s.External, Deleted: true,
 		OpenedBy: s.Author, Planning: s.Planning, OpenedAt: s.CreatedAt,
-		PullRequest: s.PullRequest, Locked: s.Locked, LockReason: s.LockReason, AppKey: s.AppKey,
+		PullRequest: s.PullRequest, Locked: s.Locked, LockReason: s.LockReason, AppKey: s.AppKey, AppURL: s.AppURL,
 	}
 }
 

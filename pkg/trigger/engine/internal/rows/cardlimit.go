@@ -19,7 +19,7 @@ const cardLimitPage = 25
 // take the last launch. undecided means that the limit is reached only if unscreened rows launch. The row
 // must then wait for them: a hold would let outsiders' events block a trusted person's launch.
 func CountForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (over, undecided bool, err error) {
-	most := sub.PerCard()
+	most := row.PerCard(sub)
 	if most == 0 || row.CardID == "" || row.LaunchAnyway || ByPerson(row) {
 		return false, false, nil
 	}

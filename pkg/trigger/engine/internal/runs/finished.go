@@ -55,7 +55,7 @@ func (r *Runs) finishOf(ctx context.Context, row trigger.Effect, deletedBy track
 	if err != nil {
 		return nil, err
 	}
-	if !board.IsTerminal(card.ColumnID) {
+	if !board.IsFinished(card.ColumnID, card.Labels) {
 		return nil, nil
 	}
 	row.Left = nil // it may be from before the exit, and then stops nothing

@@ -16,21 +16,25 @@ import (
 // Retiring a declared board ends its timers, and its return starts them from zero (W17, waits). FollowSwitch writes
 // that. The announcer and the worker test it again for each due timer, because a tail that lags can add rows later.
 
-// FollowSwitch applies the retirement or the return of a board to the timers of its cards. It may be repeated, also
-// after a later switch.
+// FollowSwitch applies the retirement or the return of a board, or else a change of its terminal labels, to the timers
+// of its cards. It may be repeated, also after a later switch.
 func FollowSwitch(ctx context.Context, store trigger.Store, b *board.Board, on *tracker.Board) error {
 	subs, err := store.Subscriptions().List(ctx, on.TenantID)
 	if err != nil {
 		return fmt.Errorf("list the timers of board %s: %w", on.Name(), err)
 	}
 	s := boardSwitch{Waits: &Waits{Store: store, Relay: b.Relay}, cards: b, on: on}
+	follow := s.follow
+	if !on.Declared.TimersPending { // a switch ends or starts all timers
+		follow = s.followLabels
+	}
 	for i := range subs {
 		sub := &subs[i]
 		appliesToBoard := sub.On.BoardID == "" || sub.On.BoardID == on.ID
 		if !sub.Timed() || sub.Timer.ID == "" || sub.Disabled || !appliesToBoard {
 			continue
 		}
-		if err := s.follow(ctx, sub); err != nil {
+		if err := follow(ctx, sub); err != nil {
 			return fmt.Errorf("update the timers of trigger %s on board %s: %w", sub.Name(), on.Name(), err)
 		}
 	}

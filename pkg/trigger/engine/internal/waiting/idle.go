@@ -39,6 +39,8 @@ func replaced(row *trigger.Effect, ofCard []trigger.Effect) bool {
 		switch {
 		case o.SubscriptionID != row.SubscriptionID, o.Timer != row.Timer, o.Outcome == trigger.OutcomeNoLongerMatches:
 			return false
+		case o.Outcome == trigger.OutcomeCardGone: // the card has returned since
+			return false
 		case o.EventSeq > row.EventSeq:
 			return true
 		}

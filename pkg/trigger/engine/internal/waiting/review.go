@@ -158,7 +158,7 @@ func (w *Waits) blockerChanges(ctx context.Context, tenantID string, events []tr
 	}
 	var cardIDs, finished, boardIDs []string
 	for i := range events {
-		if e := &events[i]; e.Source == trigger.SourceBoard && e.Moved() {
+		if e := &events[i]; e.Source == trigger.SourceBoard && e.MayFinish() {
 			boardIDs = rows.AddBoardIDs(boardIDs, &e.BoardEvent)
 		}
 	}
@@ -174,7 +174,7 @@ func (w *Waits) blockerChanges(ctx context.Context, tenantID string, events []tr
 		if e.Kind == tracker.KindDeleted || e.Before != nil && !slices.Equal(e.Before.BlockedBy, e.After.BlockedBy) {
 			cardIDs = append(cardIDs, e.CardID)
 		}
-		if e.Kind == tracker.KindDeleted || (e.Moved() && boards[e.After.BoardID].IsTerminal(e.After.ColumnID)) {
+		if e.Kind == tracker.KindDeleted || (e.MayFinish() && boards[e.After.BoardID].IsFinished(e.After.ColumnID, e.After.Labels)) {
 			finished = append(finished, e.CardID)
 		}
 	}
