@@ -64,8 +64,9 @@ declare namespace connect {
     title?: Optional<string>;
     columns?: readonly { id: Id; name?: Optional<string>; terminal?: Optional<boolean> }[];
     people?: readonly { id: Id; name?: Optional<string> }[];
-    labels?: readonly { id: Id; name?: Optional<string>; group?: Optional<string> }[];
-    /** The address of a card in your application. triggerd replaces `${card.key}`. */
+    /** A card with a `terminal` label is finished. */
+    labels?: readonly { id: Id; name?: Optional<string>; group?: Optional<string>; terminal?: Optional<boolean> }[];
+    /** The address of a card in your application. triggerd replaces `{key}` or `${card.key}`. */
     card_url?: Optional<string>;
     /** Assigning a person replaces the card's assignee. */
     one_assignee?: Optional<boolean>;
@@ -79,6 +80,8 @@ declare namespace connect {
     title?: Optional<string>;
     body?: Optional<string>;
     display_name?: Optional<Id>;
+    /** The card's own address, which overrides the board's `card_url`. */
+    url?: Optional<string>;
     /** Entries that are null or undefined are left out, also in `assignees`. */
     labels?: Optional<readonly Optional<Id>[]>;
     assignees?: Optional<readonly Optional<Id>[]>;
@@ -127,7 +130,10 @@ declare namespace connect {
     boards?: Filter | undefined;
     /** Selects the cards that the write may change. */
     cards?: Filter | undefined;
-    /** The user who makes the change. Without it, ordinary rules ignore the change. */
+    /**
+     * The user who makes the change, or "bot:NAME" for a change that fires no ordinary rule. Without it, the change is
+     * a nameless person's, unless it touches more than 100 cards.
+     */
     actor?: Optional<Id>;
     /** The header `webhook-id` of the launch that the write carries out. */
     cause?: Optional<string>;

@@ -65,6 +65,7 @@ function cardOf(fields, settings) {
     title: fields.title?.slice(0, maxTitle) ?? "",
     body: fields.body?.slice(0, maxBody) ?? "",
     display_name: String(fields.display_name ?? ""),
+    ...(fields.url ? { url: fields.url } : {}),
   };
 }
 
@@ -91,6 +92,7 @@ function editOf(from, to) {
   for (const field of /** @type {const} */ (["board", "title", "body", "display_name", "due"])) {
     if (from[field] !== summary[field]) edit[field] = to[field];
   }
+  if (from.url !== to.url) edit.url = to.url ?? "";
   if (from.locked !== to.locked) edit.locked = to.locked;
   if (from.column !== to.column || from.board !== to.board) edit.move = to.column;
   if (!isDeepStrictEqual(from.labels, to.labels)) {

@@ -3,6 +3,9 @@ const { editOf, stateOf, summaryOf } = require("./cards.js");
 /** @import connect from "../index.js" */
 /** @import { Card, Change, Origin, State, Summary, VersionRecord } from "./types.js" */
 
+/** @type {Origin} The origin of a difference that the package has only discovered. It fires no ordinary rule. */
+const repair = { actor: "bot:application" };
+
 /** What the application knows about triggerd's copy of a card. It collects the changes of one transaction. */
 class Copy {
   /** @type {Change[]} */
@@ -111,3 +114,4 @@ class Copy {
 }
 
 exports.Copy = Copy;
+exports.repair = repair;

@@ -2,6 +2,7 @@
 
 const { listCopies } = require("./api.js");
 const { textsOf } = require("./cards.js");
+const { repair } = require("./copy.js");
 const { failure } = require("./requirements.js");
 const { cardPrefix, idOf, inTransaction, readByKey } = require("./transaction.js");
 
@@ -39,7 +40,7 @@ async function importAll(app, tenant) {
  * @param {string[]} copyKeys
  */
 async function allKeys(app, tenant, collection, copyKeys) {
-  const docs = await readByKey(collection, app.ofTenant(tenant), { projection: { _id: 1 } });
+  const docs = await readByKey(app, collection, app.ofTenant(tenant), { projection: { _id: 1 } });
   if (docs.size === 0) await inTransaction(app, tenant, (tx) => tx.checkTenantField(collection, {}));
   const keys = textsOf([...docs.keys(), ...copyKeys]);
   const rejected = keys.find((key) => idOf(app, key, collection) === undefined);
@@ -82,7 +83,7 @@ async function importCards(tx, keys) {
       copy.import(card, fields.history);
       bytes += Buffer.byteLength(card.body);
     } else {
-      copy.delete({});
+      copy.delete(repair);
     }
     sent.push(copy);
     if (bytes >= batchBytes) break;

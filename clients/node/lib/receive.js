@@ -1,8 +1,9 @@
 // Stores a launch of the feed.
 
 const { changedByResult, presentOf, stateOf, textsOf, without } = require("./cards.js");
+const { repair } = require("./copy.js");
 const { failure } = require("./requirements.js");
-const { idOf, inTransaction } = require("./transaction.js");
+const { idOf, inTransaction, keepingLongs } = require("./transaction.js");
 
 /** @import { Document } from "mongodb" */
 /** @import connect from "../index.js" */
@@ -30,7 +31,7 @@ async function receive(app, tenant, { type, event, state, comment }) {
       if (comment) await addComment(tx, comment, doc);
       await storeState(tx, copy, doc, state);
     } else if (copy.agreed || copy.version === state.version) {
-      copy.delete({}); // the deletion has bypassed save
+      copy.delete(repair); // the deletion has bypassed save
     }
     await tx.sendCards([copy]);
   });
@@ -62,7 +63,7 @@ async function storeState(tx, copy, doc, state) {
   const isNewer = state.version === copy.version && state.rev > copy.rev;
   const changed = isNewer ? changedByResult(copy.agreed, own, stateOf(state)) : {};
   if (isNewer) copy.accept(changed, state.rev);
-  copy.editIfDifferent({ ...own, ...changed }, {}); // a missed write
+  copy.editIfDifferent({ ...own, ...changed }, repair); // a missed write
   if (Object.keys(changed).length === 0) return;
 
   const stored = await update(tx, doc, inOwnTypes(changed, fields, state));
@@ -106,7 +107,7 @@ async function update(tx, doc, result) {
   const stored = await app.cards.findOneAndUpdate(
     filter,
     { $set: Object.fromEntries(defined) },
-    { session, ignoreUndefined: true, promoteLongs: false, returnDocument: "after" },
+    { session, ignoreUndefined: true, ...keepingLongs(app, app.cards), returnDocument: "after" },
   );
   if (!stored) throw failure("toUpdate must not delete or archive its card: return the fields to $set instead");
   return stored;

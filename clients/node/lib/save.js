@@ -2,6 +2,7 @@
 
 const { isDeepStrictEqual } = require("node:util");
 const { textsOf } = require("./cards.js");
+const { repair } = require("./copy.js");
 const { inTransaction, readByKey } = require("./transaction.js");
 
 /** @import { ClientSession, Collection, Document } from "mongodb" */
@@ -13,6 +14,9 @@ const { inTransaction, readByKey } = require("./transaction.js");
 /** @typedef {Map<string, Stored>} Docs documents by their keys */
 
 const maxComment = 4096;
+
+// A write without an actor that touches more cards is a migration.
+const maxNamelessCards = 100;
 
 /**
  * @template T
@@ -68,11 +72,14 @@ async function readAgain(tx, collection, filter, before) {
  * @param {connect.Scope} scope
  */
 async function sendCards(tx, selectedBefore, after, scope) {
-  const origin = { actor: scope.actor?.toString(), cause: scope.cause ?? undefined };
   const comment = scope.comment?.slice(0, maxComment);
   const unselected = await readUnselected(tx, selectedBefore, after);
   const before = new Map([...selectedBefore, ...unselected]);
-  const copies = await tx.copiesOf(keysOf(before, after), before);
+  const keys = keysOf(before, after);
+  const touched = keys.filter((key) => comment || !isDeepStrictEqual(before.get(key), after.get(key)));
+  const defaultActor = touched.length > maxNamelessCards ? "bot:migration" : undefined;
+  const origin = { actor: scope.actor?.toString() || defaultActor, cause: scope.cause ?? undefined };
+  const copies = await tx.copiesOf(keys, before);
   for (const copy of copies) {
     const former = before.get(copy.key);
     const doc = after.get(copy.key);
@@ -100,7 +107,7 @@ async function sendCards(tx, selectedBefore, after, scope) {
 async function readUnselected(tx, before, after) {
   const ids = [...after].filter(([key]) => !before.has(key)).map(([, doc]) => doc._id);
   if (ids.length === 0) return new Map();
-  return readByKey(tx.app.cards, { _id: { $in: ids } }, { readConcern: "local" });
+  return readByKey(tx.app, tx.app.cards, { _id: { $in: ids } }, { readConcern: "local" });
 }
 
 /**
@@ -142,7 +149,7 @@ async function sendEdit(tx, copy, former, doc, origin, comment) {
   const isChanged = Boolean(comment) || !isDeepStrictEqual(former, doc);
   const { card, fields } = await tx.convert(former);
   if (copy.agreed) {
-    copy.editIfDifferent(card, {}); // a missed write
+    copy.editIfDifferent(card, repair); // a missed write
   } else if (isChanged) {
     copy.import(card, fields.history);
   }

@@ -52,7 +52,8 @@ class Transaction {
    * @param {Document} filter
    */
   read(collection, filter) {
-    return readByKey(collection, { $and: [this.app.ofTenant(this.tenant), filter] }, { session: this.session });
+    const ofTenant = { $and: [this.app.ofTenant(this.tenant), filter] };
+    return readByKey(this.app, collection, ofTenant, { session: this.session });
   }
 
   /**
@@ -170,14 +171,27 @@ function inTransaction(app, tenant, work) {
 }
 
 /**
- * Returns documents by their keys. A Long stays a Long, so that a result doesn't change a value's type.
+ * Returns the options with which a Long stays a Long, so that a result doesn't change a value's type. With useBigInt64,
+ * a bigint does that, and the driver rejects promoteLongs.
+ * @param {App} app
+ * @param {Collection} collection
+ */
+function keepingLongs(app, collection) {
+  const { useBigInt64 } = collection.bsonOptions ?? clientOf(app).bsonOptions; // Mongoose's collections have none
+  return useBigInt64 ? {} : { promoteLongs: false };
+}
+
+/**
+ * Returns documents by their keys.
+ * @param {App} app
  * @param {Collection} collection
  * @param {Document} filter
  * @param {FindOptions} options
  * @returns {Promise<Map<string, Stored>>}
  */
-async function readByKey(collection, filter, options) {
-  const docs = await collection.find(filter, { promoteLongs: false, readPreference: "primary", ...options }).toArray();
+async function readByKey(app, collection, filter, options) {
+  const cursor = collection.find(filter, { ...keepingLongs(app, collection), readPreference: "primary", ...options });
+  const docs = await cursor.toArray();
   return new Map(docs.map((doc) => [String(doc._id), doc]));
 }
 
@@ -204,5 +218,6 @@ function cardPrefix(tenant) {
 exports.Transaction = Transaction;
 exports.inTransaction = inTransaction;
 exports.readByKey = readByKey;
+exports.keepingLongs = keepingLongs;
 exports.idOf = idOf;
 exports.cardPrefix = cardPrefix;

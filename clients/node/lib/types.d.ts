@@ -31,6 +31,8 @@ export interface Card extends State {
   title: string;
   body: string;
   display_name: string;
+  /** It is absent unless the card has its own address. */
+  url?: string;
 }
 
 /** A card with hashes in place of its texts. */

@@ -2,6 +2,9 @@ const assert = require("node:assert/strict");
 const { test } = require("node:test");
 const { cards, boards, versions, newCustomer, customerWithCard, commandsOf } = require("./fixture.js");
 
+// The actor of the differences that the package discovers.
+const actor = "bot:application";
+
 test("a result changes only its fields, and sends nothing", async () => {
   const results = [];
   const toUpdate = (result) => results[results.push(result) - 1];
@@ -30,7 +33,14 @@ test("a result reverts no missed write, and loses to it in the same field", asyn
   await receive({ column: "done", locked: true });
   assert.deepEqual(await stored(), { ...doc, ...missed, locked: true });
   assert.deepEqual(await take("card_outbox", { _id: 0, tenant_id: 0, key: 0, at: 0 }), [
-    { version: 2, move: "review", assign: ["ravi"], unassign: [], state: { ...initial, ...missed, locked: true } },
+    {
+      version: 2,
+      actor,
+      move: "review",
+      assign: ["ravi"],
+      unassign: [],
+      state: { ...initial, ...missed, locked: true },
+    },
   ]);
 });
 
@@ -39,7 +49,7 @@ test("a result doesn't move a card that a missed write has put on another board"
   await bypass({ board: "other" });
   await receive({ column: "done" });
   assert.equal((await stored()).column, "todo");
-  assert.deepEqual(await take(), [{ version: 2, board: "other", move: "todo" }]);
+  assert.deepEqual(await take(), [{ version: 2, actor, board: "other", move: "todo" }]);
 });
 
 test("a write that lands while a result is being stored isn't reverted", async () => {
@@ -53,7 +63,7 @@ test("a write that lands while a result is being stored isn't reverted", async (
   });
   await receive({ column: "done" });
   assert.equal((await stored()).column, "review");
-  assert.deepEqual(await take(), [{ version: 2, move: "review" }]);
+  assert.deepEqual(await take(), [{ version: 2, actor, move: "review" }]);
 });
 
 test("a refused value is taken back, after the missed write", async () => {
@@ -63,7 +73,7 @@ test("a refused value is taken back, after the missed write", async () => {
   await receive({ version: 3, rev: 9, column: "full", locked: true });
   assert.deepEqual(await stored(), { ...doc, title: "Missed", locked: true });
   assert.deepEqual(await take(), [
-    { version: 2, title: "Missed" },
+    { version: 2, actor, title: "Missed" },
     { version: 3, refusal: true, move: "todo" },
     { version: 4, refusal: true, move: "todo" },
   ]);
@@ -75,13 +85,13 @@ test("a result for a missing card sends its deletion once", async () => {
   await receive({ locked: true });
   await receive({ locked: true });
   const changes = await take();
-  assert.deepEqual(changes, [{ version: changes[0].version, delete: true }]);
+  assert.deepEqual(changes, [{ version: changes[0].version, actor, delete: true }]);
   assert.equal((await stored()).locked, false);
 
   const unrecorded = newCustomer();
   const version = 2 * Date.now();
   await unrecorded.receive({ version });
-  assert.deepEqual(await unrecorded.take(), [{ version: version + 1, delete: true }]);
+  assert.deepEqual(await unrecorded.take(), [{ version: version + 1, actor, delete: true }]);
 });
 
 test("a test launch, or a key that idOf rejects, deletes nothing", async () => {

@@ -61,14 +61,48 @@ test("a title that is cut inside an emoji is sent once", async () => {
   assert.deepEqual(await take(), [{ version: 3, actor: "mona", move: "done" }]);
 });
 
-test("a missed write is sent first, without an actor", async () => {
+test("a missed write is sent first, as a bot's change", async () => {
   const { bypass, edit, take } = await customerWithCard();
   await bypass({ column: "done", body: "Migrated" });
   await edit({ title: "Corrected" }, { cause: "launch-7" });
   assert.deepEqual(await take(), [
-    { version: 2, move: "done", body: "Migrated" },
+    { version: 2, actor: "bot:application", move: "done", body: "Migrated" },
     { version: 3, actor: "mona", cause: "launch-7", title: "Corrected" },
   ]);
+});
+
+test("a write without an actor is a migration if it changes more than 100 cards", async () => {
+  const { tenant, doc, save, take } = newCustomer();
+  const docs = Array.from({ length: 101 }, (_, n) => ({ ...doc, _id: `${tenant}-${n}`, n }));
+  const actorsOf = async (write, actor) => {
+    await save(write, { cards: {}, actor });
+    return [...new Set((await take()).map((change) => change.actor))];
+  };
+  const move = (filter, column) => (session) =>
+    cards.updateMany({ team: tenant, ...filter }, { $set: { column } }, { session });
+  assert.deepEqual(await actorsOf((session) => cards.insertMany(docs, { session })), ["bot:migration"]);
+  assert.deepEqual(await actorsOf(move({ n: { $lt: 100 } }, "doing")), [undefined]);
+  assert.deepEqual(await actorsOf(move({}, "done"), "mona"), ["mona"]);
+});
+
+test("a card's own address is sent when it changes", async () => {
+  const { edit, take } = await customerWithCard();
+  await edit({ url: "https://app.example/c/x9" });
+  await edit({ position: 3 });
+  await edit({ url: null });
+  const changes = await take("card_outbox", { _id: 0, url: 1 });
+  assert.deepEqual(changes, [{ url: "https://app.example/c/x9" }, {}, { url: "" }]);
+});
+
+test("a client with useBigInt64 saves and receives", async (t) => {
+  const client = await new MongoClient(uri, { useBigInt64: true }).connect();
+  t.after(() => client.close());
+  const collection = (name) => client.db(db.databaseName).collection(name);
+  const own = { client, cards: collection("cards"), boards: collection("boards"), versions: collection("versions") };
+  const { doc, save, receive, stored } = newCustomer(own);
+  await save((session) => own.cards.insertOne({ ...doc, estimate: 5n }, { session }));
+  await receive({ column: "done" });
+  assert.equal((await stored()).column, "done");
 });
 
 test("a failed write sends nothing", async () => {
