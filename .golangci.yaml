@@ -97,7 +97,7 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/docs$, desc: editing a page must rebuild only the program}
         product:
-          files: ["!**/internal/{testing,tools}/**", "!**/storetest/**", "!$test"]
+          files: ["!**/internal/{testing,tools}/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/testing, desc: test support is the top layer}
@@ -155,7 +155,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/service/capability
+            - github.com/triggerd/triggerd/internal/service/storeports
             - github.com/triggerd/triggerd/internal/service/chain
             - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/failures
@@ -172,7 +172,7 @@ linters:
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/naming
             - github.com/triggerd/triggerd/internal/rule/ruletype
-            - github.com/triggerd/triggerd/internal/service/capability
+            - github.com/triggerd/triggerd/internal/service/storeports
             - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/history
@@ -217,7 +217,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/rule
-            - github.com/triggerd/triggerd/internal/service/capability
+            - github.com/triggerd/triggerd/internal/service/storeports
             - github.com/triggerd/triggerd/internal/service/declared
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/member
@@ -249,7 +249,7 @@ linters:
             - {pkg: net, desc: the engine knows no network}
             - {pkg: database/sql, desc: the engine knows no database}
         storetest:
-          files: ["**/pkg/trigger/storetest/*.go", "!$test"]
+          files: ["**/internal/testing/storetest/*.go", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: what a store has to do needs no engine}
@@ -385,7 +385,7 @@ linters:
   exclusions:
     generated: strict
     rules:
-      - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/|internal/testing/clitest/
+      - path: _test\.go|internal/testing/storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/|internal/testing/clitest/
         linters: [gosec, noctx, unparam]
       - path: internal/tools/runtests/links\.go
         text: G302|G703 # it copies programs, at paths that the go command and runtests choose

@@ -20,7 +20,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -53,7 +52,6 @@ type Params struct {
 type Watcher struct {
 	*loop.Loop
 	p      Params
-	store  *capability.Store
 	search suspects.Search
 	// unchecked has the tenants of the latest search. It is true for those that have changed, until this watcher has
 	// checked them.
@@ -64,7 +62,7 @@ type Watcher struct {
 
 // New returns a watcher that is ready to Start.
 func New(p Params) *Watcher {
-	w := &Watcher{p: p, store: capability.Adapt(p.Store)}
+	w := &Watcher{p: p}
 	// The delay lets polls and runners catch up after a restart.
 	w.Loop = loop.New(loop.Config{Logger: p.Logger, Interval: interval, Delay: interval, Failed: "alerts: a round failed; will retry"}, w.round)
 	return w
@@ -72,7 +70,7 @@ func New(p Params) *Watcher {
 
 // round checks those of the tenants that may have a problem, and returns the first error.
 func (w *Watcher) round(ctx context.Context) error {
-	tenants, err := w.store.TenantsAlerted(ctx)
+	tenants, err := w.p.Store.TenantsAlerted(ctx)
 	if err != nil {
 		return fmt.Errorf("list the tenants with alerts: %w", err)
 	}

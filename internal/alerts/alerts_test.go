@@ -477,22 +477,28 @@ func TestW30_CrashOrStallAtEveryStep(t *testing.T) { //nolint:tparallel // unwat
 	}
 }
 
+// onlyAlertIndex is a store in which any call but TenantsAlerted fails.
+type onlyAlertIndex struct {
+	trigger.Store // nil
+	index         trigger.AlertIndex
+}
+
+func (s onlyAlertIndex) TenantsAlerted(ctx context.Context) ([]string, error) {
+	return s.index.TenantsAlerted(ctx)
+}
+
 func TestW30_OnlyTenantsWithATriggerAreChecked(t *testing.T) {
 	unwatched(t, func(t *testing.T, w *world) {
 		w.work(1, rejection("busy"))
-		withoutIndex := w.watcher(struct{ trigger.Store }{w.store})
-		require.NoError(t, withoutIndex.round(t.Context()))
+		watcher := w.watcher(w.store)
+		require.NoError(t, watcher.round(t.Context()))
 		w.expect(time.Minute, "^opened")
 
 		w.Edit(t, "tell-ops", func(s *trigger.Subscription) { s.Disabled = true })
-		onlyIndex := struct {
-			trigger.Store // nil, so that any call fails
-			trigger.AlertIndex
-		}{AlertIndex: w.store}
-		require.NoError(t, w.watcher(onlyIndex).round(t.Context()))
+		require.NoError(t, w.watcher(onlyAlertIndex{index: w.store}).round(t.Context()))
 
 		w.subscribe("another")
-		require.NoError(t, withoutIndex.round(t.Context()))
+		require.NoError(t, watcher.round(t.Context()))
 		w.expect(time.Minute, "^opened")
 	})
 }

@@ -28,8 +28,7 @@ func (w *Watcher) Suspect(tenantID string) { w.suspected.Put(tenantID, w.p.Store
 // has an announced problem (T6). A new watcher looks at all tenants, because it may have missed a change, or have
 // another seal key than its predecessor.
 func (w *Watcher) suspects(ctx context.Context, tenants []string) (ids []string, _ error) {
-	index := w.store.Suspects
-	if index == nil || len(tenants) == 0 {
+	if len(tenants) == 0 {
 		w.search = suspects.Search{}
 		return tenants, nil
 	}
@@ -46,7 +45,7 @@ func (w *Watcher) suspects(ctx context.Context, tenants []string) (ids []string,
 			others[id] += text
 		}
 	}
-	found, err := w.search.Next(ctx, index, w.p.Store.Now(), others)
+	found, err := w.search.Next(ctx, w.p.Store, w.p.Store.Now(), others)
 	if err != nil {
 		return nil, err
 	}

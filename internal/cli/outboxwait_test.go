@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/base/storeports"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -24,11 +23,7 @@ import (
 // unreadableOutbox makes each saving of a trigger warn at once.
 type unreadableOutbox struct{ *boardmem.Store }
 
-func (unreadableOutbox) InternalPorts() storeports.Ports { return unreadableBacklog{} }
-
-type unreadableBacklog struct{ storeports.Ports }
-
-func (unreadableBacklog) Backlog(context.Context, string) (cardoutbox.Backlog, error) {
+func (unreadableOutbox) Backlog(context.Context, string) (cardoutbox.Backlog, error) {
 	return nil, errors.New("unreachable")
 }
 

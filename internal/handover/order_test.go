@@ -173,7 +173,7 @@ func TestA2_ResumingAPolicyKeepsTheOrder(t *testing.T) {
 			return nil
 		}}
 		w.Dead.Outbox = slow
-		w.Dead.Tables = slow
+		w.Dead.Store = slow
 		w.resumePolicy(false)
 		time.Sleep(time.Minute)
 		assert.Equal(w.t, "review", w.card("c0").ColumnID)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -33,6 +32,8 @@ type FleetWatch struct {
 	*loop.Loop
 
 	Store interface {
+		trigger.DueIndex
+		trigger.OperatorIndex
 		Fleet() trigger.Table[trigger.Fleet]
 		Pauses() trigger.Table[trigger.Pause]
 		FleetCount(ctx context.Context, now time.Time, pauses []trigger.Pause, most int) (trigger.FleetNumbers, error)
@@ -152,11 +153,7 @@ func (w *FleetWatch) count(ctx context.Context, now time.Time, previous *trigger
 // addOverdue adds the lag of timers, schedules and run events, and a problem for each tenant whose lag is long. The
 // health check would be too late for that, because it rests for minutes on a slow database.
 func (w *FleetWatch) addOverdue(ctx context.Context, n *trigger.FleetNumbers, now time.Time) error {
-	index := capability.Of(w.Store).Due
-	if index == nil {
-		return nil
-	}
-	tenants, err := index.TenantsOverdue(ctx, "", now, fleetMax)
+	tenants, err := w.Store.TenantsOverdue(ctx, "", now, fleetMax)
 	var problems int64
 	for _, t := range tenants {
 		lag := now.Sub(t.Since)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -100,7 +99,7 @@ func (w *FleetWatch) latestHealth(stored *trigger.Fleet) *trigger.FleetHealth {
 
 // withCounted returns the problems of a health check, corrected by the counts, which are newer and cover all tenants.
 // otherPauses is the number of subscriptions that are paused, but not by the storm guard.
-func withCounted(problems map[string]map[string]int64, counted failures.Counts, otherPauses int64) map[string]map[string]int64 {
+func withCounted(problems map[string]map[string]int64, counted trigger.FailureCounts, otherPauses int64) map[string]map[string]int64 {
 	if problems == nil {
 		return nil
 	}

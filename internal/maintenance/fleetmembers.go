@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -13,7 +11,7 @@ import (
 // total, so the operator's part is counted, and the share is the rest. Neither a capped total nor a member's failure
 // between two counts can then raise or hide an alert (W30, alerts).
 func (w *FleetWatch) addProblems(ctx context.Context, n *trigger.FleetNumbers, health *trigger.FleetHealth) error {
-	all := failures.Counts{
+	all := trigger.FailureCounts{
 		Failed: n.Effects[trigger.FleetFailed], Unconfirmed: n.Effects[trigger.FleetReconcile], Storms: n.PausedSubscriptions[trigger.PausedByGuard],
 	}
 	operator, err := w.countOperator(ctx, all)
@@ -37,16 +35,15 @@ func (w *FleetWatch) addProblems(ctx context.Context, n *trigger.FleetNumbers, h
 }
 
 // countOperator returns the operator's part of some counts.
-func (w *FleetWatch) countOperator(ctx context.Context, all failures.Counts) (failures.Counts, error) {
-	index := capability.Of(w.Store).Operator
-	if index == nil || all == (failures.Counts{}) {
+func (w *FleetWatch) countOperator(ctx context.Context, all trigger.FailureCounts) (trigger.FailureCounts, error) {
+	if all == (trigger.FailureCounts{}) {
 		return all, nil
 	}
-	own, err := index.OperatorCount(ctx, fleetMax)
+	own, err := w.Store.OperatorCount(ctx, fleetMax)
 	if err != nil {
 		return own, fmt.Errorf("count the operator's failures: %w", err)
 	}
-	return failures.Counts{Failed: min(own.Failed, all.Failed), Unconfirmed: min(own.Unconfirmed, all.Unconfirmed), Storms: min(own.Storms, all.Storms)}, nil
+	return trigger.FailureCounts{Failed: min(own.Failed, all.Failed), Unconfirmed: min(own.Unconfirmed, all.Unconfirmed), Storms: min(own.Storms, all.Storms)}, nil
 }
 
 // subtract returns each count of problems without its part; nil if there are no counts.

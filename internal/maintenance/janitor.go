@@ -18,8 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -398,8 +397,8 @@ func liftAll(ctx context.Context, heads trigger.Heads, tenants trigger.Table[tri
 // Behind a router it always uses a cohort, because a single lift asks several shards.
 func liftSome(ctx context.Context, heads trigger.Heads, log zerolog.Logger, tenantIDs []string) []error {
 	errs := make([]error, len(tenantIDs))
-	cluster := capability.Of(heads).Shards
-	if routed := cluster != nil && cluster.Routed(); !routed && chain.Of(heads) == nil {
+	cluster := storeports.Of(heads).Shards
+	if routed := cluster != nil && cluster.Routed(); !routed && storeports.Chains(heads) == nil {
 		for i, id := range tenantIDs {
 			errs[i] = board.LiftHead(ctx, heads, log, id)
 		}

@@ -63,6 +63,21 @@ func (s *sandbox) CardsBlockedBy(context.Context, string, []string) ([]string, e
 	return nil, nil
 }
 
+// A plan has no lines, links or output of runs.
+
+func (*sandbox) EffectsInLines(context.Context, string, []string, int) (map[string][]trigger.Effect, error) {
+	return nil, nil
+}
+
+func (*sandbox) CardsLinked(context.Context, string, string) ([]string, error) { return nil, nil }
+
+func (*sandbox) RunOutputGet(context.Context, string, string) (*trigger.RunOutput, error) {
+	return nil, tracker.ErrNotFound
+}
+
+// InternalPorts keeps the engine from the real store's outboxes.
+func (*sandbox) InternalPorts() trigger.InternalPorts { return nil }
+
 func (s *sandbox) failed(err error) error {
 	s.sourceErr = cmp.Or(s.sourceErr, err)
 	return err
@@ -83,9 +98,6 @@ func (s *sandbox) CardsGet(ctx context.Context, tenantID string, ids []string) (
 func (s *sandbox) CardComments(context.Context, string, string) ([]tracker.Comment, error) {
 	return nil, nil
 }
-
-// LogsCardEvents tells the board that CardsWrite needs no relay.
-func (s *sandbox) LogsCardEvents() {}
 
 func (s *sandbox) CardsWrite(_ context.Context, writes ...tracker.CardWrite) []error {
 	for _, w := range writes {

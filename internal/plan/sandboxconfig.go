@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -112,10 +111,6 @@ type storedLists struct {
 }
 
 func (l *storedLists) Get(ctx context.Context, tenantID, id string) (*trigger.BoardList, error) {
-	lists := capability.Of(l.box.source).BoardLists
-	if lists == nil {
-		return nil, l.box.failed(errors.ErrUnsupported)
-	}
-	list, err := lists.BoardLists().Get(ctx, tenantID, id)
+	list, err := l.box.source.BoardLists().Get(ctx, tenantID, id)
 	return list, l.box.failed(err)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 )
 
 // If nobody acts, a stuck change stays in the outbox, and so its card's timers keep waiting (W17, waits). The plan
@@ -14,7 +14,7 @@ var _ cardoutbox.PendingReader = (*sandbox)(nil)
 
 // PendingVersions implements cardoutbox.PendingReader for the cards with a stuck change.
 func (s *sandbox) PendingVersions(ctx context.Context, tenantID string, keys []string) (map[string]cardoutbox.Pending, error) {
-	source := capability.Of(s.source)
+	source := storeports.Of(s.source)
 	if source.CardOutbox == nil || source.PendingChanges == nil {
 		return nil, nil
 	}

@@ -18,7 +18,7 @@ import (
 type Decider struct {
 	Board  *engine.Board
 	Outbox trigger.EffectOutbox
-	Tables trigger.Tables
+	Store  trigger.Store
 }
 
 // Decide is trigger.Decide. The same write gives a launch its trigger's present bot, or holds a launch that a worker
@@ -35,8 +35,8 @@ func (r Decider) Decide(ctx context.Context, d trigger.Decision) (*trigger.Effec
 }
 
 func (r Decider) complete(ctx context.Context, row *trigger.Effect, step trigger.Step) (trigger.Step, error) {
-	sub, subErr := find(ctx, r.Tables.Subscriptions(), row.TenantID, row.SubscriptionID)
-	bot, botErr := find(ctx, r.Tables.Bots(), row.TenantID, row.BotID)
+	sub, subErr := find(ctx, r.Store.Subscriptions(), row.TenantID, row.SubscriptionID)
+	bot, botErr := find(ctx, r.Store.Bots(), row.TenantID, row.BotID)
 	if err := errors.Join(subErr, botErr); err != nil {
 		return step, err
 	}
@@ -54,7 +54,7 @@ func (r Decider) complete(ctx context.Context, row *trigger.Effect, step trigger
 
 // fates uses a new evaluator, because an evaluator would mistake a draft for its stored revision.
 func (r Decider) fates(ctx context.Context, sub *trigger.Subscription, rows []trigger.Effect) ([]trigger.Fate, error) {
-	v := &engine.Evaluator{Board: r.Board, Outbox: r.Outbox, Config: r.Tables, Logger: zerolog.Nop()}
+	v := &engine.Evaluator{Board: r.Board, Store: r.Store, Config: r.Store, Logger: zerolog.Nop()}
 	return v.Fates(ctx, sub, rows)
 }
 

@@ -97,7 +97,7 @@ func retargets(was, next *trigger.Subscription) bool {
 
 // readerOf returns a Decider for its method fates.
 func readerOf(store trigger.Store) Decider {
-	return Decider{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Tables: store}
+	return Decider{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Store: store}
 }
 
 // Withdraw ends and holds the launches that Foresee has counted, and holds those that now need an approval. Call it

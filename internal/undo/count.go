@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -97,15 +96,14 @@ func (t *trace) isCanceled(row *trigger.Effect) bool {
 // countReleased lists the launches that began because a caused move had finished their blocker. Those that have not
 // begun wait for the restored blocker again.
 func (p *page) countReleased(ctx context.Context, out *Summary) error {
-	index := capability.Of(p.Store).Blockers
-	if index == nil || !slices.ContainsFunc(p.subs, func(s trigger.Subscription) bool { return s.WaitForBlockers }) {
+	if !slices.ContainsFunc(p.subs, func(s trigger.Subscription) bool { return s.WaitForBlockers }) {
 		return nil
 	}
 	blockers := make(map[string]*trace)
 	for _, t := range p.traces {
 		blockers[t.card.ID] = t
 	}
-	ids, err := index.CardsBlockedBy(ctx, p.TenantID, p.cardIDs())
+	ids, err := p.Store.CardsBlockedBy(ctx, p.TenantID, p.cardIDs())
 	if err != nil {
 		return err
 	}

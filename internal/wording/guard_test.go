@@ -100,7 +100,7 @@ func TestNoCodeMatchesOnMessages(t *testing.T) {
 			switch {
 			case err != nil:
 				return err
-			case slices.Contains([]string{"internal/testing", "internal/tools", "pkg/trigger/storetest"}, name):
+			case slices.Contains([]string{"internal/testing", "internal/tools", "internal/testing/storetest"}, name):
 				return fs.SkipDir
 			case !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go"), slices.Contains(foreignText, name):
 				return nil

@@ -5,24 +5,18 @@
 package boardmem
 
 import (
-	"context"
-
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Store is created by New, Open or Read. Without a file, all documents are in memory. With one, only the
 // indexes, the configuration and a cache are. It is safe for concurrent use.
 //
-// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.BoardListStore], [trigger.BudgetSummer], [trigger.ChangeIndex],
-// [trigger.ConnectedHooks], [trigger.DueIndex], [trigger.FleetIndex], [trigger.LaunchCounter], [trigger.LineReader], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
-// [trigger.RunOutputs], [trigger.SuspectIndex] and [trigger.UsageSummer]. It has two more:
+// It has the methods of [trigger.Store], [trigger.LaunchCounter] and [trigger.UsageSummer], and one more:
 //
 //	Close() error
-//	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
 //
 // Close closes the file. A call that needs the file after that never returns, so that nothing is
-// acknowledged while the process ends. Dump calls put for each document, from one snapshot; Load reads them back.
+// acknowledged while the process ends.
 type Store struct {
 	ports
 }
@@ -32,28 +26,8 @@ type Store struct {
 // For the same reason, the constructors are not inlined.
 type ports interface {
 	trigger.Store
-
-	trigger.AlertIndex
-	trigger.BlockerIndex
-	trigger.BoardListStore
-	trigger.BudgetSummer
-	trigger.ChangeIndex
-	trigger.ConnectedHooks
-	trigger.DueIndex
-	trigger.FleetIndex
 	trigger.LaunchCounter
-	trigger.LineReader
-	trigger.LinkIndex
-	trigger.OpenPullIndex
-	trigger.QueueIndex
-	trigger.RunIndex
-	trigger.RunOutputs
-	trigger.SuspectIndex
 	trigger.UsageSummer
-	failures.OperatorIndex
-
-	InsertsWithSlots() bool
-	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
 	Close() error
 }
 
@@ -85,6 +59,9 @@ func Read(path string) (*Store, error) {
 	}
 	return wrap(s), nil
 }
+
+// InternalPorts implements trigger.Store. No other process can use the data.
+func (*store) InternalPorts() trigger.InternalPorts { return nil }
 
 func wrap(s *store) *Store {
 	return &Store{ports: s}

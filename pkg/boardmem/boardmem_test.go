@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-// The users of an optional interface detect it at run time, and would not notice that ports lacks it.
+// Package storeports detects the extras at run time, and would not notice that ports lacks it.
 func TestStoreHasEveryExportedMethod(t *testing.T) {
 	t.Parallel()
 	for method := range reflect.TypeFor[*store]().Methods() {

@@ -35,7 +35,7 @@ type effectDocs struct {
 	troubled, doneRuns *index[trigger.Effect]
 	// feedByCard has the rows that byCard lacks, by card and by whether they are over.
 	feedByCard *index[trigger.Effect]
-	// ofOperator has the rows of failures.OperatorIndex, by state.
+	// ofOperator has the rows of trigger.OperatorIndex, by state.
 	ofOperator *index[trigger.Effect]
 }
 

@@ -37,9 +37,6 @@ func (s *store) EffectMaterialize(_ context.Context, tenantID string, rows []tri
 	return refs, nil
 }
 
-// InsertsWithSlots tells the engine that EffectMaterialize fails for a row whose slot is taken. It is not meant for other callers.
-func (s *store) InsertsWithSlots() bool { return true }
-
 // due returns the lane's rows of a state that are due, oldest first.
 func (s *store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effect {
 	ofLane := upTo(p.Now, queue(p.TenantID, p.Lane, state, true)...)

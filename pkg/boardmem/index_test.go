@@ -160,6 +160,16 @@ func calls(now time.Time) map[string][][]any {
 		"ChangesList":        {{tenant, "s", time.Time{}, 3}},
 		"UsageSum":           {{tenant, time.Time{}, 3}},
 		"ClockSync":          {{}},
+
+		"BoardsDeclaredCount": {{tenant}},
+		"BotUsageSince":       {{tenant, "b", now.Add(-time.Hour)}},
+		"CardLinksGet":        {{tenant, []string{card}}},
+		"CardsWithOpenPulls":  {{tenant, 3}},
+		"EffectsInLine":       {{tenant, "line", 2}},
+		"EffectsInLines":      {{tenant, []string{"line", "none"}, 2}},
+		"RunsList":            {{tenant, "", "", 3}, {tenant, "b", "", 3}},
+		"RunsWithUsage":       {{tenant, "b", now.Add(-time.Hour)}},
+		"Dump":                {}, // it reads every document
 	}
 }
 

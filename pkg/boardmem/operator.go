@@ -3,7 +3,6 @@ package boardmem
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -11,7 +10,7 @@ func isOperatorFailure(e *trigger.Effect) bool {
 	return (e.NeedsRetry() || e.State == trigger.StateReconcile) && !e.FailsForMembers()
 }
 
-// OperatorSurvey implements failures.OperatorIndex. It reads no documents.
+// OperatorSurvey implements trigger.OperatorIndex. It reads no documents.
 func (s *store) OperatorSurvey(context.Context) (trigger.Survey, error) {
 	defer s.lock()()
 	const failed = string(trigger.StateFailed)
@@ -26,12 +25,12 @@ func (s *store) OperatorSurvey(context.Context) (trigger.Survey, error) {
 	return out, nil
 }
 
-// OperatorCount implements failures.OperatorIndex.
-func (s *store) OperatorCount(_ context.Context, most int) (failures.Counts, error) {
+// OperatorCount implements trigger.OperatorIndex.
+func (s *store) OperatorCount(_ context.Context, most int) (trigger.FailureCounts, error) {
 	defer s.lock()()
 	rows := func(state trigger.State) int64 {
 		return int64(min(s.effects.ofOperator.count(prefixed(string(state))), most))
 	}
 	storms := min(s.suspects.ofOperator.count(prefixed("true")), most)
-	return failures.Counts{Failed: rows(trigger.StateFailed), Unconfirmed: rows(trigger.StateReconcile), Storms: int64(storms)}, nil
+	return trigger.FailureCounts{Failed: rows(trigger.StateFailed), Unconfirmed: rows(trigger.StateReconcile), Storms: int64(storms)}, nil
 }

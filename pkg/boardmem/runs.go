@@ -10,8 +10,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.RunIndex = (*store)(nil)
-
 var recordFields = sync.OnceValue(func() fieldSet {
 	return newFieldSet(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
 })

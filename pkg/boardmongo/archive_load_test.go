@@ -28,15 +28,15 @@ import (
 // workshop is a store with an engine. A card with the label ship launches a bot, which consumes the label, and
 // an action comments on it.
 type workshop struct {
-	archive.Source
+	trigger.Store
 	engine *engine.Engine
 
 	mu       sync.Mutex
 	launched map[string][]string // the keys of the launches, by card
 }
 
-func newWorkshop(store archive.Source) *workshop {
-	w := &workshop{Source: store, launched: make(map[string][]string)}
+func newWorkshop(store trigger.Store) *workshop {
+	w := &workshop{Store: store, launched: make(map[string][]string)}
 	w.engine = engine.New(engine.Params{Store: store, Launcher: w, Sealer: unsealed{}, Logger: zerolog.Nop(), Name: "one", Timing: engine.TimingDefault()})
 	return w
 }
@@ -164,13 +164,13 @@ func (w *workshop) delivered(t *testing.T, id string) bool {
 
 // interrupted is a store in which something happens right after Dump has read a collection.
 type interrupted struct {
-	archive.Source
+	trigger.Store
 	after  string
 	happen func()
 }
 
 func (s *interrupted) Dump(ctx context.Context, put archive.Put) (bool, error) {
-	return s.Source.Dump(ctx, func(collection string, doc []byte) error {
+	return s.Store.Dump(ctx, func(collection string, doc []byte) error {
 		if collection == s.after {
 			s.after = ""
 			s.happen()
@@ -180,18 +180,18 @@ func (s *interrupted) Dump(ctx context.Context, put archive.Put) (bool, error) {
 }
 
 // backupSources returns a store of each kind, and the view of it that is backed up.
-var backupSources = map[string]func(t *testing.T) (store, view archive.Source){
-	"file": func(t *testing.T) (store, view archive.Source) {
+var backupSources = map[string]func(t *testing.T) (store, view trigger.Store){
+	"file": func(t *testing.T) (store, view trigger.Store) {
 		t.Helper()
 		store = openDataFile(t, filepath.Join(t.TempDir(), "source.db"))
 		return store, store
 	},
-	"mongodb": func(t *testing.T) (store, view archive.Source) {
+	"mongodb": func(t *testing.T) (store, view trigger.Store) {
 		t.Helper()
 		store = testdb.Store(t)
 		return store, store
 	},
-	noSnapshot: func(t *testing.T) (store, view archive.Source) {
+	noSnapshot: func(t *testing.T) (store, view trigger.Store) {
 		t.Helper()
 		mongo := testdb.Store(t)
 		other, err := boardmongo.Connect(t.Context(), paramsOf(t, mongo))

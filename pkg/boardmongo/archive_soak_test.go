@@ -18,14 +18,15 @@ import (
 	"github.com/triggerd/triggerd/internal/service/archive"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // slowly is a store whose dump pauses between collections, so that many changes happen in between.
-type slowly struct{ archive.Source }
+type slowly struct{ trigger.Store }
 
 func (s slowly) Dump(ctx context.Context, put archive.Put) (bool, error) {
 	last := ""
-	return s.Source.Dump(ctx, func(collection string, doc []byte) error {
+	return s.Store.Dump(ctx, func(collection string, doc []byte) error {
 		if collection != last {
 			last = collection
 			time.Sleep(20 * time.Millisecond)

@@ -27,7 +27,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func backupOf(t *testing.T, source archive.Source) []byte {
+func backupOf(t *testing.T, source trigger.Store) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	require.NoError(t, archive.Write(t.Context(), &out, source))
@@ -52,14 +52,14 @@ func openDataFile(t *testing.T, path string) *boardmem.Store {
 }
 
 // restoreInto restores an archive into a new store of each kind.
-var restoreInto = map[string]func(t *testing.T, data []byte) archive.Source{
-	"mongodb": func(t *testing.T, data []byte) archive.Source {
+var restoreInto = map[string]func(t *testing.T, data []byte) trigger.Store{
+	"mongodb": func(t *testing.T, data []byte) trigger.Store {
 		t.Helper()
 		store, r := testdb.Store(t), restoreOf(data)
 		require.NoError(t, boardmongo.Load(t.Context(), paramsOf(t, store), r.Documents, r.Finish))
 		return store
 	},
-	"file": func(t *testing.T, data []byte) archive.Source {
+	"file": func(t *testing.T, data []byte) trigger.Store {
 		t.Helper()
 		path, r := filepath.Join(t.TempDir(), "triggerd.db"), restoreOf(data)
 		require.NoError(t, boardmem.Load(t.Context(), path, r.Documents, r.Finish))
@@ -68,7 +68,7 @@ var restoreInto = map[string]func(t *testing.T, data []byte) archive.Source{
 }
 
 // documentsOf returns the documents of a backup, by collection and id.
-func documentsOf(t *testing.T, source archive.Source) map[string]bson.M {
+func documentsOf(t *testing.T, source trigger.Store) map[string]bson.M {
 	t.Helper()
 	docs := make(map[string]bson.M)
 	_, err := archive.Read(bytes.NewReader(backupOf(t, source)), func(collection string, raw []byte) error {
@@ -90,7 +90,7 @@ func fieldNames(docs map[string]bson.M) map[string][]string {
 }
 
 // fillEveryCollection finds the tables by reflection, so that it includes those that are added later.
-func fillEveryCollection(t *testing.T, store archive.Source) {
+func fillEveryCollection(t *testing.T, store trigger.Store) {
 	t.Helper()
 	ctx := t.Context()
 	for method := range reflect.TypeFor[trigger.Tables]().Methods() {
@@ -118,10 +118,9 @@ func fillEveryCollection(t *testing.T, store archive.Source) {
 	_, err = store.EffectMaterialize(ctx, "acme", []trigger.Effect{row})
 	require.NoError(t, errors.Join(err,
 		store.CardsWrite(ctx, tracker.CardWrite{Next: card, Event: &tracker.BoardEvent{EID: "board:1"}, Comment: &tracker.Comment{ID: "first"}})[0],
-		store.(trigger.BoardListStore).BoardLists().Save(ctx, &trigger.BoardList{TenantID: "acme", ID: "work:people:1", Revision: 1}),
 		store.EventFillVoids(ctx, "acme", []int64{1}),
 		store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: "acme", Lane: "bot:b", Due: time.Now()}}),
-		store.(trigger.RunOutputs).RunOutputPut(ctx, &trigger.RunOutput{TenantID: "acme", EffectID: row.ID, Text: "done"}),
+		store.RunOutputPut(ctx, &trigger.RunOutput{TenantID: "acme", EffectID: row.ID, Text: "done"}),
 	))
 }
 

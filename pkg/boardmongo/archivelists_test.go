@@ -85,7 +85,7 @@ func TestDeclaredBoardsSurviveARestoreIntoEitherStore(t *testing.T) {
 	file := restoreInto["file"](t, backupOf(t, source))
 	back := restoreInto["mongodb"](t, backupOf(t, file))
 	for _, store := range []trigger.Store{file, back} {
-		list, err := store.(trigger.BoardListStore).BoardLists().Get(t.Context(), "acme", people.ID)
+		list, err := store.BoardLists().Get(t.Context(), "acme", people.ID)
 		require.NoError(t, err)
 		require.Equal(t, []tracker.BoardLabel{{ID: "a1"}}, list.Entries)
 		require.Empty(t, problemsOf(t, store))
@@ -108,7 +108,7 @@ func TestFsckChecksDeclaredBoards(t *testing.T) {
 			declare(t, store, "good", 1)
 			lost := declare(t, store, "lost", 1)
 			require.NoError(t, errorOf(declared.Labels(ctx, store, lost)), "it is now cached")
-			require.NoError(t, store.(trigger.BoardListStore).BoardLists().Delete(ctx, "acme", lost.Declared.Labels.ID, 1))
+			require.NoError(t, store.BoardLists().Delete(ctx, "acme", lost.Declared.Labels.ID, 1))
 			for name, ago := range map[string]time.Duration{"interrupted": time.Hour, "switching": 0} {
 				b := declare(t, store, name, 1)
 				b.Declared.TimersPending = true

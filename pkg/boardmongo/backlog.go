@@ -13,7 +13,7 @@ import (
 // backlogVersionRows is how many pending rows a version can cover.
 const backlogVersionRows = 50_000
 
-// BacklogVersion implements ops.BacklogIndex. It reads only index keys.
+// BacklogVersion implements storeports.BacklogIndex. It reads only index keys.
 func (s *Store) BacklogVersion(ctx context.Context, tenantID string) (rows int, version int64, err error) {
 	milliseconds := bson.D{{Key: "$convert", Value: bson.D{{Key: "input", Value: "$not_before"}, {Key: "to", Value: "long"}, {Key: "onError", Value: 0}}}}
 	found, err := aggregate[tally](ctx, s, collEffects, indexLive, mongo.Pipeline{

@@ -10,8 +10,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.BoardListStore = (*Store)(nil)
-
 // BoardLists implements trigger.BoardListStore.
 func (s *Store) BoardLists() trigger.Table[trigger.BoardList] {
 	return table[trigger.BoardList]{s, collBoardLists}

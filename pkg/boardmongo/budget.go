@@ -13,8 +13,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.BudgetSummer = (*Store)(nil)
-
 // BotUsageSince implements trigger.BudgetSummer.
 func (s *Store) BotUsageSince(ctx context.Context, tenantID, botID string, midnight time.Time) (used *trigger.RunUsage, _ error) {
 	groups, err := readEach(ctx, s, collEffects, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {

@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -21,7 +22,7 @@ func newChaining(t *testing.T) (*sharing, chain.Store) {
 	t.Helper()
 	s := newSharing(t)
 	s.needBulkWrite()
-	return s, chain.Of(s.Store)
+	return s, storeports.Chains(s.Store)
 }
 
 // move creates a tenant, and returns the next move of its card.
@@ -129,15 +130,15 @@ func TestWhenAStoreSendsNoChains(t *testing.T) {
 	t.Parallel()
 	s, chains := newChaining(t)
 	require.NotNil(t, chains)
-	require.Nil(t, chain.Of(s), "another type embeds the store")
+	require.Nil(t, storeports.Chains(s), "another type embeds the store")
 	s.Overload()
-	require.Nil(t, chain.Of(s.Store), "under overload")
+	require.Nil(t, storeports.Chains(s.Store), "under overload")
 	s = newSharing(t)
 	s.Starve()
-	require.Nil(t, chain.Of(s.Store), "on a starved database")
+	require.Nil(t, storeports.Chains(s.Store), "on a starved database")
 	s = newSharing(t)
 	s.BehindRouter()
-	require.Nil(t, chain.Of(s.Store), "behind a router")
+	require.Nil(t, storeports.Chains(s.Store), "behind a router")
 }
 
 // retitle returns a change that creates a card, or sets its title.

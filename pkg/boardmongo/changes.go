@@ -14,8 +14,6 @@ import (
 // indexChanges has the rows of the actions that have changed a card. Launches don't pay for it.
 const indexChanges = "changes"
 
-var _ trigger.ChangeIndex = (*Store)(nil)
-
 var changedCard = bson.E{Key: "outcome", Value: in([]trigger.Outcome{trigger.OutcomeApplied, trigger.OutcomeMoveSkipped})}
 
 // ChangesList implements trigger.ChangeIndex.

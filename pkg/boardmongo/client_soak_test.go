@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/storetest"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/storetest"
 )
 
 func TestSoakCallersClient(t *testing.T) {

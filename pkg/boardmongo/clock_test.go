@@ -181,7 +181,7 @@ func TestW4_BrokenConnectionsDoNotStopTakeovers(t *testing.T) {
 		taken := make(chan struct{}, 10)
 		worker := &engine.EffectWorker{
 			Outbox: store, Lanes: store, Pauses: store.Pauses(), Epochs: &watch, Clock: store, Name: "w", Logger: zerolog.Nop(),
-			Evaluator: &engine.Evaluator{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Config: store},
+			Evaluator: &engine.Evaluator{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Store: store, Config: store},
 			Settled:   func(trigger.Effect, trigger.Settle) { taken <- struct{}{} },
 		}
 		require.NoError(t, worker.Start(ctx))

@@ -78,7 +78,7 @@ func TestW4_DamagedRowsHoldUpNobody(t *testing.T) {
 			settled := make(chan trigger.Settle, 100)
 			worker := &engine.EffectWorker{
 				Outbox: store, Lanes: store, Pauses: store.Pauses(), Epochs: store, Clock: store, Name: "w", Logger: zerolog.New(zerolog.SyncWriter(log)),
-				Evaluator: &engine.Evaluator{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Outbox: store, Config: store},
+				Evaluator: &engine.Evaluator{Board: &engine.Board{Cards: store, Log: store, Clock: store}, Store: store, Config: store},
 				Settled:   func(_ trigger.Effect, s trigger.Settle) { settled <- s },
 			}
 			late, err := store.LanesLate(t.Context())

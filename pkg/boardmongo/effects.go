@@ -63,9 +63,6 @@ func (s *Store) EffectMaterialize(ctx context.Context, tenantID string, rows []t
 	return nil, fmt.Errorf("insert %d rows of %s: %w", len(rows), tenantID, err)
 }
 
-// InsertsWithSlots tells the engine that EffectMaterialize fails for a row whose slot is taken. It is not meant for other callers.
-func (s *Store) InsertsWithSlots() bool { return true }
-
 func (s *Store) effectRefs(ctx context.Context, tenantID string, ids []string) ([]trigger.EffectRef, error) {
 	rows, err := s.findRows(ctx, bson.D{{Key: "_id", Value: in(ids)}, {Key: "tenant_id", Value: tenantID}},
 		options.Find().SetProjection(asc("lane", "state", "not_before", "claim_id")))

@@ -1,9 +1,9 @@
 package boardmongo
 
-import "github.com/triggerd/triggerd/internal/base/storeports"
+import "github.com/triggerd/triggerd/pkg/trigger"
 
-// internalPorts implements storeports.Ports.
-type internalPorts struct{ store *Store }
+// internalPorts has the store's methods, and those that only package storeports may find.
+type internalPorts struct{ *Store }
 
-// InternalPorts is for triggerd's own packages. The methods of its result may change in any release.
-func (s *Store) InternalPorts() storeports.Ports { return internalPorts{store: s} }
+// InternalPorts implements trigger.Store. The methods of its result may change in any release.
+func (s *Store) InternalPorts() trigger.InternalPorts { return internalPorts{s} }

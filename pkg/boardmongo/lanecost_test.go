@@ -143,7 +143,7 @@ func drainLane(t *testing.T, hanging int) *laneCost {
 	require.NoError(t, err)
 	w := &engine.EffectWorker{
 		Outbox: watched, Lanes: watched, Pauses: watched.Pauses(), Epochs: watched, Clock: watched, Logger: testLog(t), Name: "w", Grace: time.Millisecond,
-		Evaluator: &engine.Evaluator{Board: board, Outbox: watched, Config: watched, Launcher: lanesLauncher{}, Sealer: openSealer{}, Logger: testLog(t)},
+		Evaluator: &engine.Evaluator{Board: board, Store: watched, Config: watched, Launcher: lanesLauncher{}, Sealer: openSealer{}, Logger: testLog(t)},
 		Settled: func(row trigger.Effect, s trigger.Settle) {
 			if row.BotID == "healthy" && s.To == trigger.StateDone {
 				done <- struct{}{}

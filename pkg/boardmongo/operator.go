@@ -8,11 +8,8 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-var _ failures.OperatorIndex = (*Store)(nil)
 
 // indexOperator has the rows that operatorRows matches.
 const indexOperator = "operator_failures"
@@ -29,7 +26,7 @@ var (
 	notByMember         = bson.E{Key: "by_member", Value: bson.D{{Key: "$ne", Value: true}}}
 )
 
-// OperatorSurvey implements failures.OperatorIndex. It reads no row of the members.
+// OperatorSurvey implements trigger.OperatorIndex. It reads no row of the members.
 func (s *Store) OperatorSurvey(ctx context.Context) (out trigger.Survey, err error) {
 	failed, allFailed, err := s.countByTenant(ctx, indexOperator, operatorFailed)
 	if err != nil {
@@ -47,8 +44,8 @@ func (s *Store) OperatorSurvey(ctx context.Context) (out trigger.Survey, err err
 	return out, err
 }
 
-// OperatorCount implements failures.OperatorIndex.
-func (s *Store) OperatorCount(ctx context.Context, most int) (out failures.Counts, _ error) {
+// OperatorCount implements trigger.OperatorIndex.
+func (s *Store) OperatorCount(ctx context.Context, most int) (out trigger.FailureCounts, _ error) {
 	storms := bson.D{anyGuardedTrigger[0], {Key: "paused_by", Value: trigger.StormGuard}, notByMember}
 	for _, c := range []struct {
 		coll, index string

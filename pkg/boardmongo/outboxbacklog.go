@@ -33,7 +33,7 @@ type outboxBacklog struct {
 
 // Backlog implements cardoutbox.BacklogReader with one command, unless there are over a thousand changes.
 func (p internalPorts) Backlog(ctx context.Context, tenantID string) (cardoutbox.Backlog, error) {
-	b := &outboxBacklog{store: p.store, tenantID: tenantID}
+	b := &outboxBacklog{store: p.Store, tenantID: tenantID}
 	if found, err := b.readIDs(ctx); !found {
 		return nil, err
 	}

@@ -21,8 +21,6 @@ const (
 	indexUsage = "runs_with_usage"
 )
 
-var _ trigger.RunIndex = (*Store)(nil)
-
 var recordFields = sync.OnceValue(func() bson.D {
 	return asc(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
 })

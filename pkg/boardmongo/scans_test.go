@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -17,7 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-var _ ops.BacklogIndex = (*boardmongo.Store)(nil)
+var _ storeports.BacklogIndex = (*boardmongo.Store)(nil)
 
 // fetchedBy returns how many documents of a collection the commands of call fetch.
 func fetchedBy(t *testing.T, store *boardmongo.Store, sent *commands, coll string, call func()) (documents int) {

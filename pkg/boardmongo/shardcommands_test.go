@@ -13,6 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
 	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -276,7 +277,7 @@ func TestT6_OnlyAMarkedSearchAcceptsPartialResults(t *testing.T) {
 		assert.EqualValues(t, 30_000, command.Lookup("maxTimeMS").AsInt64(), name)
 		assert.Contains(t, command.Lookup("readConcern").String(), `"level": "majority","afterClusterTime"`, name)
 	}
-	assert.False(t, s.InternalPorts().ShardDown(ctx))
+	assert.False(t, storeports.Of(s).Shards.ShardDown(ctx))
 }
 
 func TestAPartialSearchWorksWithTheClientsOwnTimeout(t *testing.T) {

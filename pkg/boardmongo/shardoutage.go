@@ -17,7 +17,7 @@ import (
 const codeDuplicateField = 40413
 
 // Routed implements shards.Cluster.
-func (p internalPorts) Routed() bool { return p.store.router.Load() }
+func (p internalPorts) Routed() bool { return p.Store.router.Load() }
 
 // ShardDown implements shards.Cluster. It asks each shard of each sharded collection for a key that no document has.
 func (p internalPorts) ShardDown(ctx context.Context) bool {
@@ -27,7 +27,7 @@ func (p internalPorts) ShardDown(ctx context.Context) bool {
 	ctx, omission := shards.AllowPartial(ctx)
 	var probes sync.WaitGroup
 	for _, coll := range shardedColls {
-		probes.Go(task.Guard(nil, func() { _, _ = findEach(ctx, p.store, coll, bson.D{{Key: "_id", Value: ""}}, rawOf) }))
+		probes.Go(task.Guard(nil, func() { _, _ = findEach(ctx, p.Store, coll, bson.D{{Key: "_id", Value: ""}}, rawOf) }))
 	}
 	probes.Wait()
 	return omission.Happened()

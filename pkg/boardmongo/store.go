@@ -80,25 +80,7 @@ type Store struct {
 	tables
 }
 
-var (
-	_ trigger.Store = (*Store)(nil)
-
-	// The optional interfaces. Their users detect them at run time, and would not notice a wrong method.
-	_ trigger.BlockerIndex   = (*Store)(nil)
-	_ trigger.CombinedReader = (*Store)(nil)
-	_ trigger.ConnectedHooks = (*Store)(nil)
-	_ trigger.LinkIndex      = (*Store)(nil)
-	_ trigger.QueueIndex     = (*Store)(nil)
-	_ trigger.RunOutputs     = (*Store)(nil)
-	_ trigger.SeqReserver    = (*Store)(nil)
-
-	// These are private to the server and to the rotation of seal keys.
-	_ interface {
-		CheckFormat(ctx context.Context) error
-		ObserveCommands(f func(name string, took time.Duration, ok bool))
-		TenantsWithSecrets(ctx context.Context) ([]string, error)
-	} = (*Store)(nil)
-)
+var _ trigger.Store = (*Store)(nil)
 
 // Connect opens a store and waits until the database answers, at most for the timeout of
 // one operation. It rejects a database of an unsupported format, and writes nothing. Its errors

@@ -18,12 +18,12 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/storetest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
-	"github.com/triggerd/triggerd/pkg/trigger/storetest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -13,8 +13,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.FleetIndex = (*Store)(nil)
-
 // surveyPage is how many rows one command of countByTenant counts, and surveyPages how many commands it sends.
 const (
 	surveyPage  = 1000

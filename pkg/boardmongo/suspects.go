@@ -12,8 +12,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.SuspectIndex = (*Store)(nil)
-
 // indexTroubled has the rows that troubledRows matches.
 const indexTroubled = "troubled"
 
@@ -39,7 +37,7 @@ var (
 	}}}
 )
 
-// suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey, Delays and failures.OperatorIndex use.
+// suspectIndexes returns the indexes that only TenantsSuspect, TenantsSurvey, Delays and trigger.OperatorIndex use.
 func suspectIndexes() []index {
 	return append(versionIndexes(), []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},

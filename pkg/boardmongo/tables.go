@@ -56,7 +56,7 @@ func (t table[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
 	return decodeOne[T](t.coll, docs, err)
 }
 
-// GetMany implements capability.ManyGetter.
+// GetMany implements storeports.ManyGetter.
 func (t table[T]) GetMany(ctx context.Context, tenantID string, ids []string) (found []T, _ error) {
 	for some := range slices.Chunk(ids, maxShared) {
 		keys := make([]string, len(some))

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/event"
 
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -107,7 +107,7 @@ func TestCommandsOfOneChange(t *testing.T) {
 					p.Sealer = b.Sealer
 				})
 			}
-			chains := chain.Of(store) != nil
+			chains := storeports.Chains(store) != nil
 			if !chains {
 				c.want = unchained(c.want)
 			}

@@ -16,10 +16,7 @@ import (
 // At level info, a healthy replica logs only its start and its stop.
 func TestQuietAtInfo(t *testing.T) {
 	t.Parallel()
-	b := build(t, func(b *bundle, p *Params) {
-		p.Logger = p.Logger.Level(zerolog.InfoLevel)
-		p.Store = b.Mem // a wrapper gets a warning for each optional interface that it hides
-	})
+	b := build(t, func(_ *bundle, p *Params) { p.Logger = p.Logger.Level(zerolog.InfoLevel) })
 	b.Subscribe(t)
 	require.NoError(t, b.server.Start(t.Context()))
 	t.Cleanup(b.server.Stop)

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/storeformat"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -92,7 +92,7 @@ func (r *readiness) record(err error) error {
 
 func (r *readiness) check(ctx context.Context) error {
 	store := r.p.Store
-	if shared := capability.Of(store).Format; shared != nil {
+	if shared := storeports.Of(store).Format; shared != nil {
 		if err := shared.CheckFormat(ctx); err != nil {
 			return err
 		}

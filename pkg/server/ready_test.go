@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/storeformat"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -89,7 +88,6 @@ func TestReadyzFailsWhenTheReplicaCannotWork(t *testing.T) {
 func TestMongoDBReportsAChangedFormat(t *testing.T) {
 	t.Parallel()
 	store := testdb.Store(t)
-	require.Implements(t, (*capability.FormatChecker)(nil), store)
 	require.NoError(t, store.CheckFormat(t.Context()))
 	mark := func(marker map[string]any) {
 		_, err := store.Database().Collection("schema").ReplaceOne(t.Context(), map[string]any{"_id": "format"}, marker)

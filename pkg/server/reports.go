@@ -127,8 +127,6 @@ func (s *Server) output(w http.ResponseWriter, r *http.Request) {
 	switch err := s.engine.Runs.SaveOutput(ctx, output, claim); {
 	case errors.Is(err, trigger.ErrStop):
 		api.WriteProblem(w, http.StatusGone, "the run has ended, and its output can no longer be replaced")
-	case errors.Is(err, errors.ErrUnsupported):
-		api.WriteProblem(w, http.StatusMethodNotAllowed, "this server's store does not keep the output of runs")
 	case err != nil:
 		s.logUnstored(r, tenantID, effectID, err)
 		api.WriteProblem(w, http.StatusServiceUnavailable, "the output could not be stored, but the write may still apply: retry")

@@ -30,8 +30,8 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/socket"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -233,7 +233,7 @@ func New(p Params) (*Server, error) {
 		p: p, log: p.Logger, failed: make(chan error, 1), meters: newMeters(),
 		base: strings.TrimRight(p.PublicURL, "/"), sleep: time.Sleep,
 	}
-	if store := capability.Of(p.Store).Commands; store != nil {
+	if store := storeports.Of(p.Store).Commands; store != nil {
 		store.ObserveCommands(s.meters.command)
 		s.observed = true
 	}

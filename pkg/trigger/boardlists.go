@@ -6,7 +6,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// BoardListStore is implemented by a store that can have declared boards (ADR 55).
+// BoardListStore stores what declared boards need beside the board itself (ADR 55).
 type BoardListStore interface {
 	// BoardLists has the people and the labels of declared boards.
 	BoardLists() Table[BoardList]

@@ -3,7 +3,6 @@ package trigger
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -61,8 +60,7 @@ func (b Budget) ReachedBy(used *RunUsage) bool {
 	return (b.Cost > 0 && cost >= b.Cost) || (b.Tokens > 0 && tokens >= b.Tokens)
 }
 
-// BudgetSummer is an optional interface of a Store that is a RunIndex. Without it, each check of a daily budget
-// fetches all of the day's runs.
+// BudgetSummer sums the usage that counts toward a daily budget.
 type BudgetSummer interface {
 	// BotUsageSince adds up Run.UsageSince for the rows of RunsWithUsage; nil if none has such usage.
 	BotUsageSince(ctx context.Context, tenantID, botID string, midnight time.Time) (*RunUsage, error)
@@ -84,25 +82,10 @@ func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time
 	if b.DailyBudget.IsZero() {
 		return nil, nil
 	}
-	index, ok := outbox.(RunIndex)
-	if !ok {
-		return nil, errors.New("daily_budget needs a store that implements trigger.RunIndex")
-	}
-	if used, err = b.usageSince(ctx, index, now.Truncate(duration.Day)); err != nil {
+	if used, err = outbox.BotUsageSince(ctx, b.TenantID, b.ID, now.Truncate(duration.Day)); err != nil {
 		return nil, fmt.Errorf("sum today's usage of the bot %s: %w", b.Name(), err)
 	}
 	return used, nil
-}
-
-func (b *Bot) usageSince(ctx context.Context, index RunIndex, midnight time.Time) (used *RunUsage, _ error) {
-	if store, ok := index.(BudgetSummer); ok {
-		return store.BotUsageSince(ctx, b.TenantID, b.ID, midnight)
-	}
-	rows, err := index.RunsWithUsage(ctx, b.TenantID, b.ID, midnight)
-	for i := range rows {
-		used = used.Add(rows[i].Run.UsageSince(midnight))
-	}
-	return used, err
 }
 
 // Begun reports whether the launch has had a run, or its bot may have started one. Runs that were deferred before

@@ -21,8 +21,7 @@ type EventOutbox interface {
 	OutboxRejected(ctx context.Context, tenantIDs []string) ([]OutboxRejection, error)
 }
 
-// OutboxCounter is an optional interface of an EventOutbox. Without it, the storm guard counts a backlog as if
-// it had just been inserted.
+// OutboxCounter lets the storm guard tell a backlog in an EventOutbox from documents that have just been inserted.
 type OutboxCounter interface {
 	// OutboxCount counts a tenant's documents that are not rejected.
 	OutboxCount(ctx context.Context, tenantID string) (int, error)

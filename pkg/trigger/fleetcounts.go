@@ -171,7 +171,7 @@ func (e *Effect) Counts() (c LaunchCount) {
 	return c
 }
 
-// LaunchCounter is an optional interface of a Store. Without it, the overview and the health of bots
+// LaunchCounter is an extra of the embedded store. On MongoDB, the overview and the health of bots
 // count a tenant's latest 10,000 rows.
 type LaunchCounter interface {
 	// LaunchesCount adds up the Counts of the rows with after < CreatedAt <= until: those of a bot, or

@@ -2,8 +2,7 @@ package trigger
 
 import "context"
 
-// FleetIndex is an optional interface of a Store. Without it, the health check of a large fleet can't prefer
-// failures to holds, and a list of the fleet's rows reads every tenant.
+// FleetIndex finds the problems of a large fleet without reading every tenant.
 type FleetIndex interface {
 	// TenantsSurvey sorts the tenants by what they have to report. Its cost must not depend on idle tenants.
 	TenantsSurvey(ctx context.Context, q SuspectQuery) (Survey, error)
@@ -30,3 +29,16 @@ type Survey struct {
 	// Partial is set if Failed or Held stopped at a limit, after at least 50 tenants.
 	Partial bool
 }
+
+// OperatorIndex finds the operator's failures, however many the members have (W30, alerts). It leaves out members'
+// subscriptions, and the rows for which Effect.FailsForMembers holds.
+type OperatorIndex interface {
+	// OperatorSurvey returns the fields Failed, Unconfirmed, Triggers and Partial of a Survey.
+	OperatorSurvey(ctx context.Context) (Survey, error)
+	// OperatorCount counts in all tenants, and stops each number at most.
+	OperatorCount(ctx context.Context, most int) (FailureCounts, error)
+}
+
+// FailureCounts has the numbers of failed rows that were not made good, of unconfirmed rows, and of the subscriptions that
+// the storm guard has paused.
+type FailureCounts struct{ Failed, Unconfirmed, Storms int64 }

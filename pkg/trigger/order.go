@@ -23,8 +23,7 @@ const (
 // featureOrder is required by subscriptions with an Order.
 const featureOrder = "order"
 
-// QueueIndex is an optional interface of a Store. Without it, launches can't be ordered or routed:
-// a store that implements it also applies ClaimParams.Routing.
+// QueueIndex finds the rows of a line of ordered launches.
 type QueueIndex interface {
 	// EffectsInLine returns the first limit rows, by id, that have the order key and are InLine. They
 	// have at least what EffectUpdateMany compares, their lane and their reason. It is one read, whose
@@ -33,8 +32,7 @@ type QueueIndex interface {
 	EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]Effect, error)
 }
 
-// LineReader is an optional interface of a Store that is a QueueIndex. Without it, a batch of ordered launches
-// needs a read for each line.
+// LineReader reads the lines of a batch of ordered launches together.
 type LineReader interface {
 	// EffectsInLines is EffectsInLine for several distinct order keys, by key. Short lines share one read.
 	EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]Effect, error)

@@ -8,8 +8,7 @@ import (
 // OverdueAfter is how long a timer, a schedule or the event of a run may be due before that counts as a problem.
 const OverdueAfter = time.Minute
 
-// DueIndex is an optional interface of a Store. Without it, one tenant's backlog of timers and run events delays
-// those of other tenants, and nothing reports their lag.
+// DueIndex serves timers and run events beside another tenant's backlog, and reports their lag.
 type DueIndex interface {
 	// EffectsDue is EffectsUnannounced without the rows of some tenants, by AnnounceAt. The rows need only have
 	// their ID and TenantID.

@@ -178,7 +178,7 @@ type ClaimParams struct {
 	NoBusy bool
 	// NotCards has the cards, by id, whose rows are not claimed.
 	NotCards map[string]bool
-	// Routing, if set, selects among the other rows. Only a QueueIndex gets one.
+	// Routing, if set, selects among the other rows.
 	Routing *Routing
 	// BulkLast claims rows of bulk work only if no other row is due, and NoBulk claims none. A store may ignore both.
 	BulkLast, NoBulk bool
@@ -268,8 +268,18 @@ func (s *Settle) definite() bool {
 // Lists are without the request bodies (Plan, Rendered, Exchanges), which can be large, where
 // the comment says so.
 type EffectOutbox interface {
+	BudgetSummer
+	ChangeIndex
+	DueIndex
+	FleetIndex
+	LineReader
+	QueueIndex
+	RunIndex
+	RunOutputs
+
 	// EffectMaterialize inserts the rows that do not exist yet. It never changes an
 	// existing row (R3, no overwrite). It returns all of them as they are now stored.
+	// It fails for a row whose slot is taken (W13, limits).
 	EffectMaterialize(ctx context.Context, tenantID string, rows []Effect) ([]EffectRef, error)
 	// EffectClaim claims up to Limit pending rows that are due and of known kinds, as
 	// ClaimParams.Claim says, and returns them. If an error leaves open what was
@@ -351,8 +361,8 @@ type EffectSeq struct {
 }
 
 // Store is everything that a replica stores. Package boardmem has one in memory,
-// package boardmongo one on MongoDB. To write another, implement these interfaces and
-// let package storetest check them.
+// package boardmongo one on MongoDB. To observe or change some calls, embed one of them in a
+// struct as a Store. Any release may add methods.
 type Store interface {
 	Clock
 	tracker.CardStore
@@ -363,6 +373,11 @@ type Store interface {
 	Schedules
 	Tables
 	Epochs
+	BlockerIndex
+	LinkIndex
+	OpenPullIndex
+	OperatorIndex
+	SuspectIndex
 	// TenantPurge deletes up to limit documents of the tenant and returns how many it
 	// deleted: fewer than limit only if nothing is left. It begins with hooks and cards,
 	// because these create others, and ends with the head. It also deletes
@@ -371,6 +386,17 @@ type Store interface {
 	// FleetCount returns numbers over all tenants, except FleetNumbers.Pauses. It makes a
 	// fixed number of reads, each of up to limit documents.
 	FleetCount(ctx context.Context, now time.Time, pauses []Pause, limit int) (FleetNumbers, error)
+	// Dump calls put for each document of each collection, and reports whether they are from one instant.
+	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
+	// InternalPorts returns nil if no other process can use the store's data. A wrapper must not replace it.
+	InternalPorts() InternalPorts
+}
+
+// InternalPorts is what triggerd's own packages need of a database that several processes share. Package
+// internal/service/storeports finds its other methods.
+type InternalPorts interface {
+	// CheckFormat returns an error if another process has changed the data to an unsupported format.
+	CheckFormat(ctx context.Context) error
 }
 
 // StoreTimeoutDefault is the default timeout of a database operation.
@@ -390,7 +416,7 @@ type Outward interface {
 // featureLinks is required by subscriptions that name tracker.KindMerged.
 const featureLinks = "links"
 
-// LinkIndex is an optional interface of a Store. Without it, hooks can't link pull requests.
+// LinkIndex finds cards by their links.
 type LinkIndex interface {
 	// CardsLinked returns the ids of the cards that have a link with the key (tracker.LinkKey), in any
 	// order. Deleted cards may be among them.

@@ -84,15 +84,14 @@ type AnnouncedProblem struct {
 	ClearedAt  time.Time     `json:"cleared_at,omitempty,omitzero"`
 }
 
-// AlertIndex is an optional interface of a Store. Without it, a server reads the subscriptions of every tenant
-// to find those that ask for problems.
+// AlertIndex finds the tenants that ask for problems.
 type AlertIndex interface {
 	// TenantsAlerted returns the tenants that have an enabled subscription which requires FeatureProblems, each
 	// once and in any order. Its cost must not depend on the other subscriptions.
 	TenantsAlerted(ctx context.Context) ([]string, error)
 }
 
-// SuspectIndex is an optional interface of a Store. Without it, a server checks every tenant with alerts in each round.
+// SuspectIndex spares the alerts a check of every tenant in each round.
 type SuspectIndex interface {
 	// TenantsSuspect returns the tenants that may have a problem. It may name others too. Its cost must not depend
 	// on idle tenants, or on the length of a backlog.

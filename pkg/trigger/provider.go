@@ -55,7 +55,7 @@ func (h *Hook) Owner() string {
 	return owner + address.SubPath(h.Server)
 }
 
-// ConnectedHooks is an optional interface of a Store. Without it, only GitHub's hooks can have a token.
+// ConnectedHooks finds the hooks that can call their trackers.
 type ConnectedHooks interface {
 	// HooksConnected is Tables.HooksWithToken, and also lists the hooks with a Credential.
 	HooksConnected(ctx context.Context) ([]HookRef, error)

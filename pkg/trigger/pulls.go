@@ -15,7 +15,7 @@ const featureReviewed = "reviewed"
 // featurePullLinked is the same for tracker.KindPullLinked.
 const featurePullLinked = "pull_linked"
 
-// OpenPullIndex is an optional interface of a Store. Without it, open pull requests are not polled.
+// OpenPullIndex finds the pull requests to poll.
 type OpenPullIndex interface {
 	// CardsWithOpenPulls returns the cards that have a link in the state tracker.PullOpen and are not
 	// deleted, in any order: up to limit of them, or all for 0. Only their ID, BoardID, ColumnID, Links and

@@ -23,8 +23,7 @@ type RunDay struct {
 	Questions int       `json:"questions,omitempty"`
 }
 
-// RunIndex is an optional interface of a Store. Without it, the launches of a bot with a daily budget don't
-// start, and statistics read all rows. Its rows have the fields of ViewRecord.
+// RunIndex finds the rows that have a run. Its rows have the fields of ViewRecord.
 type RunIndex interface {
 	// RunsList returns up to limit rows that have a Run, by descending id. If set, botID selects those of
 	// a bot, and beforeID those with a lower id.

@@ -193,7 +193,7 @@ type RunOutput struct {
 	Earlier string `json:"earlier,omitempty"`
 }
 
-// RunOutputs is an optional interface of a Store. It keeps outputs apart from their rows, so that
+// RunOutputs keeps outputs apart from their rows, so that
 // lists and claims don't read them. EffectRemoveMany and TenantPurge delete them with the rows.
 type RunOutputs interface {
 	// RunOutputPut stores the output of a row, and replaces an earlier one. It keeps that of a later Generation.

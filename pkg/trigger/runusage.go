@@ -146,8 +146,7 @@ func (s *UsageSum) With(u *RunUsage) *UsageSum {
 	return &UsageSum{RunUsage: *s.Add(u), Launches: s.Launches + 1, AtLeast: s.AtLeast}
 }
 
-// UsageSummer is an optional interface of a Store that is a LaunchCounter. Without it, the overview of such a
-// store has no usage.
+// UsageSummer is an extra of the embedded store, for the overview. On MongoDB, that sums the rows that it reads.
 type UsageSummer interface {
 	// UsageSum adds up the Run.Usage of the rows that were created after a time, newest first; nil if none has
 	// one. It reads no other rows, and at most limit.

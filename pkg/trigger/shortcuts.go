@@ -7,14 +7,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// SeqReserver is an optional interface of a Store that several replicas share.
+// SeqReserver is an extra of the MongoDB store, which several replicas share.
 type SeqReserver interface {
 	// SeqReserve is SeqAllocate for a writer that will match the events itself. If the head was clean, its
 	// DrainAfter becomes the database's time plus hold. cursor is the head's, or 0 if it is unknown.
 	SeqReserve(ctx context.Context, tenantID string, n int, lost bool, hold time.Duration) (first, cursor int64, err error)
 }
 
-// CombinedReader is an optional interface of a Store that can read several tables in one command. Each
+// CombinedReader is an extra of the MongoDB store, which can read several tables in one command. Each
 // result is as current as that of a separate read.
 type CombinedReader interface {
 	// MatchConfigGet returns what a tail needs for a batch of events.

@@ -39,6 +39,10 @@ type Table[T any] interface {
 // Tables has a table for each kind of document that is written as a whole. A store
 // needs to implement Table only once.
 type Tables interface {
+	AlertIndex
+	BoardListStore
+	ConnectedHooks
+
 	// These tables have what people configure, by name.
 
 	Boards() Table[tracker.Board]

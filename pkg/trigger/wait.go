@@ -82,7 +82,7 @@ const KindTimerStarted tracker.Kind = "timer.started"
 // featureWaits is required by subscriptions whose rows may wait.
 const featureWaits = "waits"
 
-// BlockerIndex is an optional interface of a Store. Without it, subscriptions can't wait for blockers.
+// BlockerIndex finds the cards that wait for blockers.
 type BlockerIndex interface {
 	// CardsBlockedBy returns the ids of the cards whose BlockedBy has one of the cards, in any order.
 	CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error)

@@ -2,7 +2,7 @@ package batch
 
 import "time"
 
-// Timed is an optional interface of a store that measures its commands.
+// Timed is a store that measures its commands.
 type Timed interface {
 	// CommandDuration returns how long a write usually takes now, or 0 if none has ended lately.
 	CommandDuration() time.Duration
@@ -18,10 +18,10 @@ type Limit struct {
 	Min, Max time.Duration
 }
 
-// On returns the present limit for a store. It is Min unless the store is Timed.
-func (l Limit) On(store any) time.Duration {
-	if timed, ok := store.(Timed); ok {
-		return l.at(timed.CommandDuration())
+// On returns the present limit for a store. It is Min for nil.
+func (l Limit) On(store Timed) time.Duration {
+	if store != nil {
+		return l.at(store.CommandDuration())
 	}
 	return l.Min
 }

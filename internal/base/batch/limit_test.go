@@ -28,7 +28,7 @@ func (s *timedStore) settleAt(calls int, took time.Duration) {
 func TestALimitFollowsTheDatabase(t *testing.T) {
 	limit := batch.Limit{Commands: 10, Min: 200 * ms, Max: 2000 * ms}
 	run(t, func(t *testing.T, _ *database) {
-		require.Equal(t, limit.Min, limit.On("a store that measures nothing"))
+		require.Equal(t, limit.Min, limit.On(nil))
 		for took, want := range map[time.Duration]time.Duration{ms: limit.Min, 70 * ms: 700 * ms, 900 * ms: limit.Max} {
 			var s timedStore
 			s.settleAt(1, took)

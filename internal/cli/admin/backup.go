@@ -91,7 +91,7 @@ func (c *BackupCmd) stream(ctx context.Context, std output.Streams, read func(io
 	defer closeFn()
 	r, w := io.Pipe()
 	written := make(chan error, 1)
-	go func() { written <- errors.Join(archive.Write(ctx, w, store.(archive.Source)), w.Close()) }()
+	go func() { written <- errors.Join(archive.Write(ctx, w, store), w.Close()) }()
 	err = errors.Join(read(r), r.Close())
 	if cause := <-written; cause != nil && !errors.Is(cause, io.ErrClosedPipe) {
 		return cause

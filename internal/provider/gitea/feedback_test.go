@@ -36,7 +36,7 @@ var feedbackContract = map[string]func(*testing.T, *following){
 	"long lists": testLongLists, "canceled jobs": testCanceledJobs, "threads": testThreads, "workflows": testWorkflows, "delay": testDelay,
 }
 
-func runFeedbackContract(t *testing.T, s *giteatest.Server, store func(*testing.T) linkingStore) {
+func runFeedbackContract(t *testing.T, s *giteatest.Server, store func(*testing.T) trigger.Store) {
 	t.Helper()
 	for name, test := range feedbackContract {
 		t.Run(name, func(t *testing.T) {
@@ -46,7 +46,7 @@ func runFeedbackContract(t *testing.T, s *giteatest.Server, store func(*testing.
 	}
 }
 
-func inMemory(*testing.T) linkingStore { return boardmem.New() }
+func inMemory(*testing.T) trigger.Store { return boardmem.New() }
 
 func TestFeedback(t *testing.T) {
 	t.Parallel()
@@ -65,19 +65,13 @@ func TestFeedbackOnMongoDB(t *testing.T) {
 	require.Equal(t, before, after, "an idle poll stores nothing")
 }
 
-type linkingStore interface {
-	trigger.Store
-	trigger.LinkIndex
-	trigger.OpenPullIndex
-}
-
 // aheadStore is a store whose clock a test can advance.
 type aheadStore struct {
-	linkingStore
+	trigger.Store
 	ahead time.Duration
 }
 
-func (s *aheadStore) Now() time.Time { return s.linkingStore.Now().Add(s.ahead) }
+func (s *aheadStore) Now() time.Time { return s.Store.Now().Add(s.ahead) }
 
 // following is a board that follows a fixture's repository, which has one issue.
 type following struct {
@@ -92,9 +86,9 @@ type following struct {
 	interval time.Duration
 }
 
-func follow(t *testing.T, s *giteatest.Server, store linkingStore) *following {
+func follow(t *testing.T, s *giteatest.Server, store trigger.Store) *following {
 	t.Helper()
-	f := &following{fixture: newFixture(t, s), store: &aheadStore{linkingStore: store}}
+	f := &following{fixture: newFixture(t, s), store: &aheadStore{Store: store}}
 	ctx, sealer, hook := t.Context(), servertest.New(t).Sealer, f.hook
 	columns := tracker.ColumnsFor([]string{"Open", "Done"})
 	require.NoError(t, store.Boards().Save(ctx, &tracker.Board{TenantID: "acme", ID: "work", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))

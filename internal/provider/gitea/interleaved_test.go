@@ -21,13 +21,13 @@ import (
 
 // pausing is a store and a transport that calls pause before it reads a card or sends a request.
 type pausing struct {
-	linkingStore
+	trigger.Store
 	pause func()
 }
 
 func (p pausing) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
 	p.pause()
-	return p.linkingStore.CardsGet(ctx, tenantID, ids)
+	return p.Store.CardsGet(ctx, tenantID, ids)
 }
 
 func (p pausing) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -39,7 +39,7 @@ func (p pausing) RoundTrip(r *http.Request) (*http.Response, error) {
 func (f *following) lookUpInSteps(t *testing.T, issue *tracker.External) (advance func(steps int) bool) {
 	t.Helper()
 	next, stop := iter.Pull(func(yield func(struct{}) bool) {
-		paused := pausing{linkingStore: f.store, pause: func() { yield(struct{}{}) }}
+		paused := pausing{Store: f.store, pause: func() { yield(struct{}{}) }}
 		params := f.handler.Params
 		params.Cards = inbound.Cards{Store: paused, Board: engine.NewBoard(paused, zerolog.Nop())}
 		params.Transport = paused

@@ -24,7 +24,7 @@ const pushedByOutsider = "pushed by " + giteatest.Outsider
 
 // followPull returns an outsider's pull request with a card, whose files a trigger reads. The server's clock is behind
 // by lag.
-func followPull(t *testing.T, store linkingStore, lag *atomic.Int64) (*following, *giteatest.Pull) {
+func followPull(t *testing.T, store trigger.Store, lag *atomic.Int64) (*following, *giteatest.Pull) {
 	t.Helper()
 	f := follow(t, giteatest.StandIn(t, func() time.Time { return time.Now().Add(-time.Duration(lag.Load())) }), store)
 	f.hook.PullRequests = true

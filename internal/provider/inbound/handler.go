@@ -19,9 +19,9 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -318,7 +318,7 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 // the delivery may have been compared with a card that an unconfirmed write has changed (E1).
 func (h *Handler) confirmUnchanged(ctx context.Context, d *Request, answer *Answer) error {
 	wrote := answer.Status == trigger.DeliveryAccepted && (answer.Event != "" || answer.Effect != "")
-	store := capability.Of(h.Store).Majority
+	store := storeports.Of(h.Store).Majority
 	if wrote || store == nil {
 		return nil
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -195,8 +194,8 @@ func (s *Scheduler) next(ctx context.Context) (*entry, error) {
 // list updates s.hooks to those that can be polled. A new or edited hook is due now.
 func (s *Scheduler) list(ctx context.Context, now time.Time) error {
 	list := s.Store.HooksWithToken
-	if all := capability.Of(s.Store).Connected; all != nil && s.Trackers != nil {
-		list = all.HooksConnected
+	if s.Trackers != nil {
+		list = s.Store.HooksConnected
 	}
 	refs, err := list(ctx)
 	if err != nil {

@@ -21,19 +21,12 @@ const page = 200
 
 var errRunAgain = errors.New("run it again")
 
-// Source is a store that can be backed up.
-type Source interface {
-	trigger.Store
-	// Dump calls put for each document of each collection, and reports whether they are from one instant.
-	Dump(ctx context.Context, put Put) (snapshot bool, err error)
-}
-
 // local has the collections that describe an installation's processes and indexes, not its data.
 var local = []string{"schema", "replicas", "fleet"}
 
 // Write writes a backup of a store that may be in use. If reading the store fails, the archive ends
 // with an error, and can't be restored.
-func Write(ctx context.Context, out io.Writer, store Source) error {
+func Write(ctx context.Context, out io.Writer, store trigger.Store) error {
 	zip, _ := gzip.NewWriterLevel(out, gzip.BestSpeed) // the level is valid
 	w := &writer{zip, sha256.New()}
 	if err := w.record(Header{magic, version, storeformat.Current, store.Now()}); err != nil {
@@ -49,7 +42,7 @@ func Write(ctx context.Context, out io.Writer, store Source) error {
 	return errors.Join(err, w.record(end), zip.Close())
 }
 
-func (w *writer) documents(ctx context.Context, store Source) (snapshot bool, err error) {
+func (w *writer) documents(ctx context.Context, store trigger.Store) (snapshot bool, err error) {
 	heads, err := allHeads(ctx, store)
 	if err != nil {
 		return false, err

@@ -19,19 +19,11 @@ import (
 // ErrStopped says that a chain has not confirmed a write. It is no conflict: the write may have been applied.
 var ErrStopped = errors.New("the chained write was not confirmed")
 
-// Provider is an optional interface of a trigger.Store.
+// Provider is an extra of the MongoDB store. storeports.Chains finds it.
 type Provider interface {
 	// Chained returns nil if chains are impossible or would save nothing now. It also returns nil if outer is
 	// not the provider itself but embeds it, because chains would bypass the methods of outer.
 	Chained(outer Provider) Store
-}
-
-// Of returns the chains of a store for immediate use, or nil.
-func Of(store any) Store {
-	if provider, ok := store.(Provider); ok {
-		return provider.Chained(provider)
-	}
-	return nil
 }
 
 // Store has the chain of a move, and the combined reads before and after it.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -20,7 +20,7 @@ const (
 // ReadBoards returns some boards by id, without the missing ones. ids may repeat, or be empty. A tenant can have a thousand
 // boards, so the work on a card's change uses this instead of a list.
 func ReadBoards(ctx context.Context, table trigger.Table[tracker.Board], tenantID string, ids ...string) (map[string]*tracker.Board, error) {
-	found, err := capability.GetMany(ctx, table, tenantID, ids)
+	found, err := storeports.GetMany(ctx, table, tenantID, ids)
 	boards := make(map[string]*tracker.Board, len(found))
 	for i := range found {
 		boards[found[i].ID] = &found[i]

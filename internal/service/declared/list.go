@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -155,11 +154,7 @@ func readRef(ctx context.Context, store trigger.Tables, tenantID string, kind Ki
 	if list := lists.get(key); list != nil {
 		return list, nil
 	}
-	tables := capability.Of(store).BoardLists
-	if tables == nil {
-		return nil, errors.New("the store does not implement trigger.BoardListStore")
-	}
-	stored, err := tables.BoardLists().Get(ctx, tenantID, ref.ID)
+	stored, err := store.BoardLists().Get(ctx, tenantID, ref.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -110,7 +109,7 @@ func (n *Names) name(kind Kind, boardID, id string) (name string, ok bool) {
 
 // list returns a board's list; nil if the board has none, or if that can't be read.
 func (n *Names) list(kind Kind, board *tracker.Board) *List {
-	if kind.Ref(board).ID == "" || n.store == nil || n.err != nil || capability.Of(n.store).BoardLists == nil {
+	if kind.Ref(board).ID == "" || n.store == nil || n.err != nil {
 		return nil
 	}
 	list, err := Read(n.ctx, n.store, board, kind)

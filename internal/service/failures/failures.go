@@ -1,4 +1,4 @@
-// Package failures has the optional interface of a store that counts failed rows without returning each of them,
+// Package failures has the extra of the MongoDB store that counts failed rows without returning each of them,
 // and finds the rows of all tenants that wait for a failing receiver.
 package failures
 

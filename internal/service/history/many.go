@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,7 +17,7 @@ const togetherMax = 5000
 // it has enough of them. It takes one command, unless the cards have very many events.
 func ByCard(ctx context.Context, log trigger.EventLog, tenantID string, cardIDs []string, after int64, enough int) (map[string][]trigger.Event, error) {
 	byCard := make(map[string][]trigger.Event, len(cardIDs))
-	if many := capability.Of(log).Histories; many != nil && len(cardIDs) > 1 {
+	if many := storeports.Of(log).Histories; many != nil && len(cardIDs) > 1 {
 		events, err := many.EventListByCards(ctx, tenantID, cardIDs, after, togetherMax)
 		if err != nil {
 			return nil, err

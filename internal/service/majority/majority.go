@@ -19,7 +19,7 @@ const (
 	Advice = "Run rs.status() in mongosh, and restore the members that are down or lagging."
 )
 
-// Store is an optional interface of a trigger.Store.
+// Store is an extra of the MongoDB store. Package storeports finds it.
 type Store interface {
 	// MajorityAwait waits until a majority has all earlier writes of a tenant's cards.
 	MajorityAwait(ctx context.Context, tenantID string) error

@@ -6,21 +6,25 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // View is a store as members see it. What is computed from it, such as a sentence, a search or a plan, can't reveal
 // anything else. It is for the reads of the API, and not for an engine.
+//
+// It embeds nothing, so that it doesn't compile until somebody has decided what members see of a new method.
 type View struct {
-	trigger.Store
+	Store trigger.Store
 	// OnlyTheirs restricts the lists of a state's rows to those of members' triggers.
 	OnlyTheirs bool
 }
 
-// errView keeps a partial document from replacing the whole one.
-var errView = errors.New("a member's view of the store can't be written")
+var _ trigger.Store = View{}
+
+// errView keeps a partial document from replacing the whole one, and members from the data of other tenants.
+var errView = errors.New("a member's view of the store does not allow this call")
 
 // each returns what members see of a list.
 func each[T any](list []T, shown func(*T) T) []T {
@@ -125,70 +129,77 @@ func (View) CardsWrite(_ context.Context, writes ...tracker.CardWrite) []error {
 	return slices.Repeat([]error{errView}, len(writes))
 }
 
-// Capabilities is for capability.Of. It forwards the optional interfaces that return only ids and counts, and wraps
-// the needed others.
-func (v View) Capabilities() capability.Set {
-	all := capability.Of(v.Store)
-	out := capability.Set{
-		Blockers: all.Blockers, BoardLists: all.BoardLists, Links: all.Links, Launches: all.Launches, Majority: all.Majority, Timed: all.Timed, SingleProcess: all.SingleProcess,
-	}
-	wrapped := optional{all, v.Store}
-	if all.Queues != nil {
-		out.Queues = wrapped
-	}
-	if all.Outputs != nil {
-		out.Outputs = wrapped
-	}
-	if all.Changes != nil {
-		out.Changes = wrapped
-	}
-	if all.Runs != nil {
-		out.Runs = runIndex{all.Runs}
-	}
-	if all.Histories != nil {
-		out.Histories = wrapped
-	}
-	return out
+// CardsWithOpenPulls implements trigger.OpenPullIndex. Members' inboxes list no followed pull requests.
+func (View) CardsWithOpenPulls(context.Context, string, int) ([]tracker.Card, error) { return nil, nil }
+
+// TenantsOverdue implements trigger.DueIndex. The lag of the replicas is the operator's concern.
+func (View) TenantsOverdue(context.Context, string, time.Time, int) ([]trigger.Overdue, error) {
+	return nil, nil
 }
 
-// optional has the optional interfaces of a View.
-type optional struct {
-	all   capability.Set
-	store trigger.Store
-}
-
-func (o optional) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
-	rows, err := o.all.EffectsInLine(ctx, tenantID, orderKey, limit)
+// EffectsInLine implements trigger.QueueIndex.
+func (v View) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
+	rows, err := v.Store.EffectsInLine(ctx, tenantID, orderKey, limit)
 	return each(rows, Row), err
 }
 
-func (o optional) ChangesList(ctx context.Context, tenantID, subscriptionID string, after time.Time, limit int) ([]trigger.Effect, error) {
-	rows, err := o.all.Changes.ChangesList(ctx, tenantID, subscriptionID, after, limit)
+// EffectsInLines implements trigger.LineReader.
+func (v View) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	lines, err := v.Store.EffectsInLines(ctx, tenantID, orderKeys, limit)
+	shown := make(map[string][]trigger.Effect, len(lines))
+	for key, rows := range lines {
+		shown[key] = each(rows, Row)
+	}
+	return shown, err
+}
+
+// ChangesList implements trigger.ChangeIndex.
+func (v View) ChangesList(ctx context.Context, tenantID, subscriptionID string, after time.Time, limit int) ([]trigger.Effect, error) {
+	rows, err := v.Store.ChangesList(ctx, tenantID, subscriptionID, after, limit)
 	return each(rows, Row), err
 }
 
-func (o optional) EventListByCards(ctx context.Context, tenantID string, cardIDs []string, after int64, limit int) ([]trigger.Event, error) {
-	events, err := o.all.Histories.EventListByCards(ctx, tenantID, cardIDs, after, limit)
-	return each(events, Event), err
+// RunsList implements trigger.RunIndex.
+func (v View) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+	rows, err := v.Store.RunsList(ctx, tenantID, botID, beforeID, limit)
+	return each(rows, Row), err
 }
 
-func (o optional) RunOutputGet(ctx context.Context, tenantID, effectID string) (*trigger.RunOutput, error) {
-	row, err := o.store.EffectGet(ctx, tenantID, effectID)
+// RunsWithUsage implements trigger.RunIndex.
+func (v View) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	rows, err := v.Store.RunsWithUsage(ctx, tenantID, botID, since)
+	return each(rows, Row), err
+}
+
+// RunOutputGet implements trigger.RunOutputs.
+func (v View) RunOutputGet(ctx context.Context, tenantID, effectID string) (*trigger.RunOutput, error) {
+	row, err := v.Store.EffectGet(ctx, tenantID, effectID)
 	if err != nil {
 		return nil, err
 	}
 	if !SeesAll(row) {
 		return nil, tracker.ErrNotFound
 	}
-	return o.all.RunOutputGet(ctx, tenantID, effectID)
+	return v.Store.RunOutputGet(ctx, tenantID, effectID)
 }
 
-func (optional) RunOutputPut(context.Context, *trigger.RunOutput) error { return errView }
+// InternalPorts implements trigger.Store. It hides the outboxes, which have the application's documents.
+func (View) InternalPorts() trigger.InternalPorts { return nil }
 
-// runIndex forwards the usage for daily budgets, which only members' bots have in a View.
-type runIndex struct{ trigger.RunIndex }
+// VisiblePorts implements storeports.View.
+func (v View) VisiblePorts() storeports.Ports {
+	all := storeports.Of(v.Store)
+	visible := storeports.Ports{Launches: all.Launches, Majority: all.Majority, Timed: all.Timed}
+	if all.Histories != nil {
+		visible.Histories = histories{all.Histories}
+	}
+	return visible
+}
 
-func (x runIndex) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
-	rows, err := x.RunIndex.RunsList(ctx, tenantID, botID, beforeID, limit)
-	return each(rows, Row), err
+// histories lists events as members see them.
+type histories struct{ stored storeports.HistoryLister }
+
+func (h histories) EventListByCards(ctx context.Context, tenantID string, cardIDs []string, after int64, limit int) ([]trigger.Event, error) {
+	events, err := h.stored.EventListByCards(ctx, tenantID, cardIDs, after, limit)
+	return each(events, Event), err
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -49,12 +49,11 @@ type Waiter struct {
 }
 
 // For returns the waiter for a store's own outboxes, if it has any.
-func For(store trigger.Tables) *Waiter {
-	w := &Waiter{}
-	if source := capability.Of(store).OutboxBacklog; source != nil {
+func For(store trigger.Store) *Waiter {
+	w := &Waiter{Heads: store}
+	if source := storeports.Of(store).OutboxBacklog; source != nil {
 		w.Sources = append(w.Sources, source)
 	}
-	w.Heads, _ = store.(HeadReader)
 	return w
 }
 

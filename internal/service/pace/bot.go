@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/botpace"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -99,7 +100,7 @@ func (b *Bot) knownRoom(r botpace.Request, most int) (n int, again time.Time) {
 	defer b.mu.Unlock()
 	state := b.known
 	now := b.store.Now()
-	lead := claimLead.On(b.store)
+	lead := claimLead.On(storeports.Timed(b.store))
 	if r.Probe { // a newer launch may still arrive
 		lead = 0
 	}
@@ -185,7 +186,7 @@ func (b *Bot) rest() (until, pausedUntil time.Time) {
 func (b *Bot) take(ctx context.Context, r botpace.Request) (botpace.Permit, error) {
 	b.addAwaiting(1)
 	defer b.addAwaiting(-1)
-	patience := claimLead.On(b.store) + 2*claimSpan
+	patience := claimLead.On(storeports.Timed(b.store)) + 2*claimSpan
 	return b.change(ctx, func(s *botpace.State, now time.Time) botpace.Permit {
 		permit, _ := s.Take(r, now, patience)
 		return permit

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/handover"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Store is a store in which some resources of one tenant are added or replaced.
+// Store is a store in which some resources of one tenant are added or replaced. It hides nothing, so it embeds its
+// store, which for a member is a member.View.
 type Store struct {
 	trigger.Store
 	NewBoards      []tracker.Board
@@ -21,11 +21,6 @@ type Store struct {
 	NewProjections []trigger.Projection
 	// Handover is set if the resources come from a policy's file, which may drop or rename triggers.
 	Handover *handover.Handover
-}
-
-// Capabilities is for capability.Of. It forwards only what no planned resource changes.
-func (s *Store) Capabilities() capability.Set {
-	return capability.Set{BoardLists: capability.Of(s.Store).BoardLists}
 }
 
 // Boards implements trigger.Tables.

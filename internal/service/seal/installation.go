@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -27,7 +27,7 @@ func (s *Sealer) KeyIDs() string {
 
 // CheckReplicas returns a *trigger.RefusedError if a running replica could not open what s seals.
 func (s *Sealer) CheckReplicas(ctx context.Context, store trigger.Store) error {
-	if capability.Of(store).SingleProcess {
+	if storeports.Of(store).Format == nil {
 		return nil // no replica runs while this process has the file
 	}
 	replicas, err := store.Replicas().List(ctx, "")

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,7 +26,7 @@ func tenants(ctx context.Context, store trigger.Tables) iter.Seq2[string, error]
 		}
 		return ids, err
 	}
-	if index := capability.Of(store).Secrets; index != nil {
+	if index := storeports.Of(store).Secrets; index != nil {
 		next = func(after string) ([]string, error) {
 			if after != "" {
 				return nil, nil

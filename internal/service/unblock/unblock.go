@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -18,27 +17,23 @@ const refreshAfterCrash = time.Minute
 
 // After calls save, which makes a column terminal, and then has the tenant's blocked launches checked. No event
 // reports such a change, although it finishes the column's cards.
-func After(ctx context.Context, store trigger.Tables, clock trigger.Clock, tenantID string, save func() error) error {
+func After(ctx context.Context, store trigger.Store, tenantID string, save func() error) error {
 	// The first request is for a crash after the save. So the second one may fail.
-	if err := refresh(ctx, store, clock, tenantID, refreshAfterCrash); err != nil {
+	if err := refresh(ctx, store, tenantID, refreshAfterCrash); err != nil {
 		return err
 	}
-	defer func() { _ = refresh(ctx, store, clock, tenantID, 0) }()
+	defer func() { _ = refresh(ctx, store, tenantID, 0) }()
 	return save()
 }
 
 // refresh has the scheduler check the tenant's blocked launches after a delay.
-func refresh(ctx context.Context, store trigger.Tables, clock trigger.Clock, tenantID string, delay time.Duration) error {
-	schedules := capability.Behind(store, clock).Schedules
-	if schedules == nil {
-		return nil
-	}
+func refresh(ctx context.Context, store trigger.Store, tenantID string, delay time.Duration) error {
 	for range retry.Attempts(ctx) {
 		subs, err := store.Subscriptions().List(ctx, tenantID)
 		complete := true
 		for i := range subs {
 			if s := &subs[i]; s.WaitForBlockers {
-				moved, failed := schedules.ScheduleMove(ctx, s, s.Schedule.RefreshAt(clock.Now().Add(delay)))
+				moved, failed := store.ScheduleMove(ctx, s, s.Schedule.RefreshAt(store.Now().Add(delay)))
 				complete = complete && moved
 				err = errors.Join(err, failed)
 			}

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
@@ -81,14 +80,14 @@ func (d declarer) requireWhole(version int64) {
 	require.Equal(d.t, []declared.Entry{{ID: want.People[0].ID}}, people.Entries())
 	require.Equal(d.t, want.Labels, labels.Entries())
 	for _, ref := range []tracker.ListRef{stored.Declared.People, stored.Declared.Labels} {
-		_, err := capability.Of(d.store).BoardLists.BoardLists().Get(d.t.Context(), d.tenantID, ref.ID)
+		_, err := d.store.BoardLists().Get(d.t.Context(), d.tenantID, ref.ID)
 		require.NoError(d.t, err, "only the cache has the list %s", ref.ID)
 	}
 }
 
 func (d declarer) lists() []trigger.BoardList {
 	d.t.Helper()
-	lists, err := capability.Of(d.store).BoardLists.BoardLists().List(d.t.Context(), d.tenantID)
+	lists, err := d.store.BoardLists().List(d.t.Context(), d.tenantID)
 	require.NoError(d.t, err)
 	return lists
 }
@@ -135,7 +134,6 @@ func TestE10_TheHighestVersionWins(t *testing.T) {
 // cutStore fails one call of the boards or their lists.
 type cutStore struct {
 	trigger.Store
-	trigger.BoardListStore
 	// left counts down to the call that fails. after says whether that call is made first.
 	left  int
 	after bool
@@ -158,7 +156,7 @@ func (s *cutStore) Boards() trigger.Table[tracker.Board] {
 }
 
 func (s *cutStore) BoardLists() trigger.Table[trigger.BoardList] {
-	return intercept.Table(s.BoardListStore.BoardLists(), s.around)
+	return intercept.Table(s.Store.BoardLists(), s.around)
 }
 
 func TestE10_AnInterruptedBoardChangeIsWholeOrAbsent(t *testing.T) {
@@ -169,7 +167,7 @@ func TestE10_AnInterruptedBoardChangeIsWholeOrAbsent(t *testing.T) {
 			for call := 1; ; call++ {
 				version++
 				cut := d
-				cut.store = &cutStore{Store: d.store, BoardListStore: capability.Of(d.store).BoardLists, left: call, after: after}
+				cut.store = &cutStore{Store: d.store, left: call, after: after}
 				if _, err := cut.try(numberedSnapshot(version)); err == nil {
 					require.Greater(t, call, 4, "too few calls were cut")
 					break
@@ -193,7 +191,7 @@ func TestE10_AReaderFollowsAReplacedList(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, []declared.Entry{{ID: "u2"}}, people.Entries())
 
-		require.NoError(t, capability.Of(d.store).BoardLists.BoardLists().Delete(t.Context(), d.tenantID, current.Declared.Labels.ID, 1))
+		require.NoError(t, d.store.BoardLists().Delete(t.Context(), d.tenantID, current.Declared.Labels.ID, 1))
 		_, err = declared.Labels(t.Context(), d.store, current)
 		require.ErrorIs(t, err, declared.ErrListMissing)
 		same := numberedSnapshot(2)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -23,8 +23,8 @@ import (
 // withoutBacklog is a store whose savings don't wait.
 type withoutBacklog struct{ *boardmongo.Store }
 
-func (s withoutBacklog) Capabilities() capability.Set {
-	all := capability.Of(s.Store)
+func (s withoutBacklog) VisiblePorts() storeports.Ports {
+	all := storeports.Of(s.Store)
 	all.OutboxBacklog = nil
 	return all
 }
@@ -72,7 +72,7 @@ func TestT7_MongoDBsBacklogHasTheEarlierChangesThatAreNotStuck(t *testing.T) {
 			bson.M{"tenant_id": tenant, "_waiting": "behind", "_cause": "", "_retry_at": future},
 		)
 	}
-	backlog, err := store.InternalPorts().Backlog(ctx, tenant)
+	backlog, err := storeports.Of(store).OutboxBacklog.Backlog(ctx, tenant)
 	require.NoError(t, err)
 	require.Nil(t, backlog)
 
@@ -92,7 +92,7 @@ func TestT7_MongoDBsBacklogHasTheEarlierChangesThatAreNotStuck(t *testing.T) {
 	} {
 		c.doc["tenant_id"] = tenant
 		insert(c.coll, c.doc)
-		backlog, err = store.InternalPorts().Backlog(ctx, tenant)
+		backlog, err = storeports.Of(store).OutboxBacklog.Backlog(ctx, tenant)
 		require.NoError(t, err)
 		require.NotNil(t, backlog, c.doc)
 		insert(c.coll, bson.M{"_id": "later", "tenant_id": tenant})
@@ -110,7 +110,7 @@ func TestT7_MongoDBsBacklogHasTheEarlierChangesThatAreNotStuck(t *testing.T) {
 		docs[i] = bson.M{"_id": i + 1, "tenant_id": tenant}
 	}
 	insert("card_outbox", docs...)
-	backlog, err = store.InternalPorts().Backlog(ctx, tenant)
+	backlog, err = storeports.Of(store).OutboxBacklog.Backlog(ctx, tenant)
 	require.NoError(t, err)
 	for _, applied := range []int{1000, many - 1, many} {
 		require.True(t, remains(), "before %d", applied)

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/base/storeports"
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -30,8 +29,6 @@ type backlogStore struct {
 	askedMu sync.Mutex
 	asked   []string
 }
-
-func (s *backlogStore) InternalPorts() storeports.Ports { return backlogPorts{store: s} }
 
 func (s *backlogStore) EffectMaterialize(ctx context.Context, tenantID string, rows []trigger.Effect) ([]trigger.EffectRef, error) {
 	if s.tailStalls.Load() {
@@ -54,20 +51,15 @@ func (s *backlogStore) queued() []committed {
 	return slices.Clone(s.changes)
 }
 
-type backlogPorts struct {
-	storeports.Ports
-	store *backlogStore
-}
-
-func (p backlogPorts) Backlog(_ context.Context, tenantID string) (cardoutbox.Backlog, error) {
-	p.store.askedMu.Lock()
-	defer p.store.askedMu.Unlock()
-	p.store.asked = append(p.store.asked, tenantID)
-	queued := p.store.queued()
+func (s *backlogStore) Backlog(_ context.Context, tenantID string) (cardoutbox.Backlog, error) {
+	s.askedMu.Lock()
+	defer s.askedMu.Unlock()
+	s.asked = append(s.asked, tenantID)
+	queued := s.queued()
 	if len(queued) == 0 {
 		return nil, nil
 	}
-	return queueUpTo{store: p.store, last: queued[len(queued)-1]}, nil
+	return queueUpTo{store: s, last: queued[len(queued)-1]}, nil
 }
 
 // queueUpTo is the backlog that ends with a change.

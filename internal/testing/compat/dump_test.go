@@ -49,7 +49,7 @@ func dump(t *testing.T, s trigger.Store) []byte {
 	read("effects")(s.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 1000}))
 	for _, row := range all["effects"].([]trigger.Effect) {
 		read("effect " + row.ID)(s.EffectGet(ctx, tenant, row.ID))
-		if output, err := s.(trigger.RunOutputs).RunOutputGet(ctx, tenant, row.ID); !errors.Is(err, tracker.ErrNotFound) {
+		if output, err := s.RunOutputGet(ctx, tenant, row.ID); !errors.Is(err, tracker.ErrNotFound) {
 			read("output of "+row.ID)(output, err)
 		}
 	}
@@ -70,19 +70,18 @@ func dump(t *testing.T, s trigger.Store) []byte {
 func dumpRuns(t *testing.T, s trigger.Store, cards []tracker.Card, all map[string]any) {
 	t.Helper()
 	ctx := t.Context()
-	index := s.(trigger.RunIndex)
 	var err error
-	all["runs"], err = index.RunsList(ctx, tenant, "", "", 1000)
+	all["runs"], err = s.RunsList(ctx, tenant, "", "", 1000)
 	require.NoError(t, err)
 	for _, bot := range all["bots"].([]trigger.Bot) {
-		rows, err := index.RunsWithUsage(ctx, tenant, bot.ID, time.Time{})
+		rows, err := s.RunsWithUsage(ctx, tenant, bot.ID, time.Time{})
 		require.NoError(t, err)
 		for _, row := range rows {
 			all["usage of "+row.ID] = row.Run.ByDay()
 		}
 	}
 	for _, card := range cards {
-		all["links of "+card.ID], err = index.CardLinksGet(ctx, tenant, []string{card.ID})
+		all["links of "+card.ID], err = s.CardLinksGet(ctx, tenant, []string{card.ID})
 		require.NoError(t, err)
 	}
 }

@@ -121,6 +121,6 @@ func (u *upgraded) checkRetention(t *testing.T) {
 	require.NoError(t, janitor.Clean(ctx))
 	_, err := u.store.EffectGet(ctx, tenant, u.Keys["done"])
 	require.ErrorIs(t, err, tracker.ErrNotFound)
-	_, err = u.store.(trigger.RunOutputs).RunOutputGet(ctx, tenant, u.row(t, "logged").ID)
+	_, err = u.store.RunOutputGet(ctx, tenant, u.row(t, "logged").ID)
 	require.NoError(t, err)
 }

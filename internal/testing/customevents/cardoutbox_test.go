@@ -298,7 +298,7 @@ func TestStorm_CardOutboxBacklog(t *testing.T) {
 
 func TestCardOutboxSurvivesBackupsAndEndsWithItsTenant(t *testing.T) {
 	t.Parallel()
-	backup := func(store archive.Source) *archive.Restore {
+	backup := func(store trigger.Store) *archive.Restore {
 		var file bytes.Buffer
 		require.NoError(t, archive.Write(t.Context(), &file, store))
 		return &archive.Restore{Archive: &file, Progress: func(string, []byte) error { return nil }, Resume: true}

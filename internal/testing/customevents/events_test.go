@@ -62,7 +62,7 @@ func TestE7_DataReachesTheBotVerbatim(t *testing.T) {
 
 		r.idle()
 		var backup bytes.Buffer
-		require.NoError(t, archive.Write(t.Context(), &backup, store.(archive.Source)))
+		require.NoError(t, archive.Write(t.Context(), &backup, store))
 		path := filepath.Join(t.TempDir(), "restored.db")
 		restore := archive.Restore{Archive: &backup, Progress: func(string, []byte) error { return nil }}
 		require.NoError(t, boardmem.Load(t.Context(), path, restore.Documents, restore.Finish))

@@ -232,7 +232,7 @@ func TestE7_OutboxSendsInOrderDespiteACrashAndOthersFloods(t *testing.T) {
 
 func TestOutboxSurvivesBackupsOfBothStores(t *testing.T) {
 	t.Parallel()
-	backup := func(store archive.Source) *archive.Restore {
+	backup := func(store trigger.Store) *archive.Restore {
 		var file bytes.Buffer
 		require.NoError(t, archive.Write(t.Context(), &file, store))
 		return &archive.Restore{Archive: &file, Progress: func(string, []byte) error { return nil }, Resume: true}

@@ -164,7 +164,7 @@ func (r *replica) execute() (input, prompt string) {
 func restore(t *testing.T, store trigger.Store) trigger.Store {
 	t.Helper()
 	var backup bytes.Buffer
-	require.NoError(t, archive.Write(t.Context(), &backup, store.(archive.Source)))
+	require.NoError(t, archive.Write(t.Context(), &backup, store))
 	path := filepath.Join(t.TempDir(), "restored.db")
 	r := &archive.Restore{Archive: &backup, Progress: func(string, []byte) error { return nil }}
 	require.NoError(t, boardmem.Load(t.Context(), path, r.Documents, r.Finish))

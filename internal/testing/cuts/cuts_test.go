@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -321,7 +321,7 @@ func TestCuts(t *testing.T) {
 				p := <-places
 				defer func() { places <- p }()
 				counts[i], _ = tell(t, p, &stories[i], cut{})
-				if stories[i].name == moveStory.name && chain.Of(p.store) != nil {
+				if stories[i].name == moveStory.name && storeports.Chains(p.store) != nil {
 					require.Contains(t, counts[i], statement+"insert board_events", "the move was not chained")
 				}
 			})

@@ -11,7 +11,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 var polledTenants = []string{tenant, "beta", "gamma"}
@@ -90,11 +89,7 @@ func (w *world) cardOutbox() *mongo.Collection {
 
 // readOutbox runs the reader until the outbox is empty, or for about the time between two polls.
 func readOutbox(ctx context.Context, w *world, r *replica) error {
-	reader := r.EventOutbox
-	if _, hidesOutbox := r.store.(later); hidesOutbox {
-		reader = engine.New(engine.Params{Store: w.store, Name: "reader"}).EventOutbox
-	}
-	defer r.start(w.t, reader)()
+	defer r.start(w.t, r.EventOutbox)()
 	for range 50 {
 		if left, err := w.cardOutbox().CountDocuments(ctx, bson.D{}); err != nil || left == 0 {
 			return err

@@ -61,7 +61,7 @@ func (b *Bundle) newTail(log io.Writer) *engine.Tail {
 
 func (b *Bundle) evaluator() *engine.Evaluator {
 	return &engine.Evaluator{
-		Board: b.Board, Outbox: b.Faults, Config: b.Faults, Launcher: b.Launches, Outward: b.outside, Sealer: plainSealer{}, Logger: zerolog.Nop(), Tail: b.Tail,
+		Board: b.Board, Store: b.Faults, Config: b.Faults, Launcher: b.Launches, Outward: b.outside, Sealer: plainSealer{}, Logger: zerolog.Nop(), Tail: b.Tail,
 	}
 }
 

@@ -21,7 +21,7 @@ func (f *Faults) Bulks() trigger.Table[trigger.Bulk] {
 // DeadLetters returns the operator's actions on the bundle's store.
 func (b *Bundle) DeadLetters() *ops.DeadLetters {
 	return &ops.DeadLetters{
-		Outbox: b.Faults, Lanes: b.Faults, Tables: b.Faults, Heads: b.Faults, Clock: b.Faults, Logger: zerolog.Nop(),
+		Outbox: b.Faults, Lanes: b.Faults, Store: b.Faults, Clock: b.Faults, Logger: zerolog.Nop(),
 		Board: b.Board, BulkRate: 1_000_000,
 	}
 }

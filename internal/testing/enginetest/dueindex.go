@@ -10,11 +10,6 @@ import (
 // EffectsDue implements trigger.DueIndex.
 func (f *Faults) EffectsDue(ctx context.Context, due time.Time, exceptTenants []string, limit int) ([]trigger.Effect, error) {
 	return UnlessDead(f, func() ([]trigger.Effect, error) {
-		return f.Store.(trigger.DueIndex).EffectsDue(ctx, due, exceptTenants, limit)
+		return f.Store.EffectsDue(ctx, due, exceptTenants, limit)
 	})
-}
-
-// TenantsOverdue implements trigger.DueIndex.
-func (f *Faults) TenantsOverdue(ctx context.Context, tenantID string, due time.Time, limit int) ([]trigger.Overdue, error) {
-	return f.Store.(trigger.DueIndex).TenantsOverdue(ctx, tenantID, due, limit)
 }

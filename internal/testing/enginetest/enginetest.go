@@ -1,6 +1,6 @@
 // Package enginetest has the scenarios of the whole engine, and the harness that the tests of its parts share.
 // Scenarios about emission, crashes and takeovers are methods of Bundle and run on every store; the others are
-// ordinary tests on the embedded one. What a store must do by itself is in pkg/trigger/storetest.
+// ordinary tests on the embedded one. What a store must do by itself is in internal/testing/storetest.
 //
 // A test starts with Embedded to call the engine's parts step by step, or with Virtual to run their loops in
 // virtual time.
@@ -9,8 +9,8 @@ package enginetest
 import (
 	"testing"
 
+	"github.com/triggerd/triggerd/internal/testing/storetest"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/storetest"
 )
 
 // Run runs the scenarios that depend on the store. open returns an empty store,

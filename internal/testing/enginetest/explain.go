@@ -25,6 +25,14 @@ type readOnly struct {
 
 func (r readOnly) Now() time.Time { return r.from.Now() }
 
+func (readOnly) InternalPorts() trigger.InternalPorts { return nil }
+
+func (r readOnly) BoardLists() trigger.Table[trigger.BoardList] { return r.from.BoardLists() }
+
+func (r readOnly) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	return r.from.EffectsInLines(ctx, tenantID, orderKeys, limit)
+}
+
 func (r readOnly) Boards() trigger.Table[tracker.Board] { return r.from.Boards() }
 
 func (r readOnly) Bots() trigger.Table[trigger.Bot] { return r.from.Bots() }

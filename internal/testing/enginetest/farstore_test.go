@@ -84,11 +84,6 @@ func (s *farStore) EffectsDue(ctx context.Context, due time.Time, exceptTenants 
 	return s.Store.EffectsDue(ctx, due, exceptTenants, limit)
 }
 
-func (s *farStore) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
-	s.call("EffectsInLine", tenantID)
-	return s.Store.EffectsInLine(ctx, tenantID, orderKey, limit)
-}
-
 func (s *farStore) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
 	s.call("EffectsInLines", tenantID)
 	return s.Store.EffectsInLines(ctx, tenantID, orderKeys, limit)

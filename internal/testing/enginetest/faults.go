@@ -368,30 +368,9 @@ func (f *Faults) EffectSettleMany(ctx context.Context, settles []trigger.Settle)
 	return stands, err
 }
 
-// BoardLists implements trigger.BoardListStore.
-func (f *Faults) BoardLists() trigger.Table[trigger.BoardList] {
-	return f.Store.(trigger.BoardListStore).BoardLists()
-}
-
-// BoardsDeclaredCount implements trigger.BoardListStore.
-func (f *Faults) BoardsDeclaredCount(ctx context.Context, tenantID string) (int, error) {
-	return f.Store.(trigger.BoardListStore).BoardsDeclaredCount(ctx, tenantID)
-}
-
-// CardsBlockedBy implements trigger.BlockerIndex.
-func (f *Faults) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
-	return f.Store.(trigger.BlockerIndex).CardsBlockedBy(ctx, tenantID, cardIDs)
-}
-
-// EffectsInLine implements trigger.QueueIndex.
-func (f *Faults) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
-	return UnlessDead(f, func() ([]trigger.Effect, error) {
-		return f.Store.(trigger.QueueIndex).EffectsInLine(ctx, tenantID, orderKey, limit)
+// EffectsInLines implements trigger.LineReader.
+func (f *Faults) EffectsInLines(ctx context.Context, tenantID string, orderKeys []string, limit int) (map[string][]trigger.Effect, error) {
+	return UnlessDead(f, func() (map[string][]trigger.Effect, error) {
+		return f.Store.EffectsInLines(ctx, tenantID, orderKeys, limit)
 	})
-}
-
-// InsertsWithSlots responds as the wrapped store does.
-func (f *Faults) InsertsWithSlots() bool {
-	store, ok := f.Store.(interface{ InsertsWithSlots() bool })
-	return ok && store.InsertsWithSlots()
 }

@@ -45,7 +45,7 @@ func TestSubscriptionPause(t *testing.T) {
 	// Somebody edits it between the read and the write: neither is lost.
 	edited := false
 	dead := b.DeadLetters()
-	dead.Tables = &editing{b.Faults, func() {
+	dead.Store = &editing{b.Faults, func() {
 		if edited {
 			return
 		}
@@ -74,12 +74,12 @@ func TestSubscriptionPause(t *testing.T) {
 
 // editing has somebody else write before each save.
 type editing struct {
-	trigger.Tables
+	trigger.Store
 	before func()
 }
 
 func (e *editing) Subscriptions() trigger.Table[trigger.Subscription] {
-	return intercept.Table(e.Tables.Subscriptions(), func(_ context.Context, call, _ string, do func() error) error {
+	return intercept.Table(e.Store.Subscriptions(), func(_ context.Context, call, _ string, do func() error) error {
 		if call == "Save" {
 			e.before()
 		}

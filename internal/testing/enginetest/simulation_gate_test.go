@@ -395,8 +395,6 @@ func (v *view) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigge
 	})
 }
 
-func (v *view) InsertsWithSlots() bool { return true }
-
 func (v *view) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (*trigger.Effect, error) {
 	return gatedCall(ctx, v, "EffectReclaim "+p.Lane, true, func() (*trigger.Effect, error) { return v.Store.EffectReclaim(ctx, p) })
 }

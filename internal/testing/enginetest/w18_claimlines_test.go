@@ -20,7 +20,7 @@ type lineCounter struct {
 
 func (s *lineCounter) EffectsInLines(ctx context.Context, tenantID string, keys []string, limit int) (map[string][]trigger.Effect, error) {
 	s.lines.Add(1)
-	return s.Store.(trigger.LineReader).EffectsInLines(ctx, tenantID, keys, limit)
+	return s.Store.EffectsInLines(ctx, tenantID, keys, limit)
 }
 
 func TestW18_AClaimChecksItsLinesTogether(t *testing.T) {

@@ -332,9 +332,9 @@ type countedStore struct {
 	lines, updates atomic.Int64
 }
 
-func (s *countedStore) EffectsInLine(ctx context.Context, tenantID, key string, limit int) ([]trigger.Effect, error) {
-	s.lines.Add(1)
-	return s.Faults.EffectsInLine(ctx, tenantID, key, limit)
+func (s *countedStore) EffectsInLines(ctx context.Context, tenantID string, keys []string, limit int) (map[string][]trigger.Effect, error) {
+	s.lines.Add(int64(len(keys)))
+	return s.Faults.EffectsInLines(ctx, tenantID, keys, limit)
 }
 
 func (s *countedStore) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error) {

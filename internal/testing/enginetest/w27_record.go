@@ -84,7 +84,7 @@ func (c *crew) workOn(day int) entry {
 		did.opened++
 	}
 	c.report(launch, end)
-	require.NoError(c.t, c.Real.(trigger.RunOutputs).RunOutputPut(c.t.Context(), &trigger.RunOutput{TenantID: Tenant, EffectID: launch.EffectID, Text: "make test"}))
+	require.NoError(c.t, c.Real.RunOutputPut(c.t.Context(), &trigger.RunOutput{TenantID: Tenant, EffectID: launch.EffectID, Text: "make test"}))
 	c.track(day, tracker.PullOpen)
 	return did
 }
@@ -118,7 +118,7 @@ func (b *Bundle) TestW27_FortyDays(t *testing.T) {
 	events, err := b.Real.EventListByCard(ctx, Tenant, cardOfDay(0), SeqMax, 1)
 	require.NoError(t, err)
 	require.Empty(t, events, "they have expired")
-	output, err := b.Real.(trigger.RunOutputs).RunOutputGet(ctx, Tenant, oldest)
+	output, err := b.Real.RunOutputGet(ctx, Tenant, oldest)
 	require.NoError(t, err)
 	require.Equal(t, "make test", output.Text)
 	why, err := ops.NewExplainer(b.Faults).Explain(ctx, Tenant, cardOfDay(0), "start")
@@ -161,7 +161,7 @@ func (b *Bundle) TestW27_FortyDays(t *testing.T) {
 	}
 	c.track(0, tracker.PullMerged)
 	b.Clean(t)
-	_, err = b.Real.(trigger.RunOutputs).RunOutputGet(ctx, Tenant, oldest)
+	_, err = b.Real.RunOutputGet(ctx, Tenant, oldest)
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 }
 

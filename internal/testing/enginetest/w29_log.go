@@ -10,11 +10,10 @@ import (
 
 // A replica has accepted the first run's log, and stores it only after another has stored that of the retry.
 func (b *Bundle) TestW29_ALateWriteKeepsTheNextRunsLog(t *testing.T) {
-	outputs := b.Real.(trigger.RunOutputs)
 	storedAfter := func(generation int, text string) string {
 		output := &trigger.RunOutput{TenantID: Tenant, EffectID: Tenant + "/000000000001|s1", Generation: generation, Text: text}
-		require.NoError(t, outputs.RunOutputPut(t.Context(), output))
-		stored, err := outputs.RunOutputGet(t.Context(), Tenant, output.EffectID)
+		require.NoError(t, b.Real.RunOutputPut(t.Context(), output))
+		stored, err := b.Real.RunOutputGet(t.Context(), Tenant, output.EffectID)
 		require.NoError(t, err)
 		return stored.Text
 	}

@@ -48,9 +48,9 @@ func (s *distantStore) EffectNextDue(ctx context.Context, tenantID, lane string)
 	return s.Faults.EffectNextDue(ctx, tenantID, lane)
 }
 
-func (s *distantStore) EffectsInLine(ctx context.Context, tenantID, key string, limit int) ([]trigger.Effect, error) {
+func (s *distantStore) EffectsInLines(ctx context.Context, tenantID string, keys []string, limit int) (map[string][]trigger.Effect, error) {
 	s.before("EffectsInLine", tenantID)
-	return s.Faults.EffectsInLine(ctx, tenantID, key, limit)
+	return s.Faults.EffectsInLines(ctx, tenantID, keys, limit)
 }
 
 func (s *distantStore) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error) {

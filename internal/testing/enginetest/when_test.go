@@ -146,7 +146,7 @@ func TestWhen_FlagLosesToAnEdit(t *testing.T) {
 		b.fresh(t, fmt.Sprint("c", i))
 	}
 	mend := sync.OnceFunc(func() { b.Edit(t, "s1", When(`has(card.title)`)) })
-	b.Tail.Config = &editing{Tables: b.Faults, before: mend}
+	b.Tail.Config = &editing{Store: b.Faults, before: mend}
 	b.Drain(t)
 	require.EqualValues(t, engine.FailingAfter, b.Head(t).Cursor)
 	s, err := b.Real.Subscriptions().Get(ctx, Tenant, "s1")

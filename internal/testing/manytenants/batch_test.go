@@ -12,7 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -46,7 +46,7 @@ func (l *commandLog) take() []string {
 func populated(t *testing.T, tenants int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
 	t.Helper()
 	w := newWorld(t, tenants, 1)
-	if chain.Of(w.store) == nil {
+	if storeports.Chains(w.store) == nil {
 		t.Skip("writes share commands from MongoDB 8.0")
 	}
 	var cards []*card

@@ -21,9 +21,9 @@ import (
 func onEachStore(t *testing.T, test func(*testing.T, trigger.Store)) {
 	t.Helper()
 	for name, open := range map[string]func(*testing.T) trigger.Store{
-		"embedded":                    func(*testing.T) trigger.Store { return boardmem.New() },
-		"without optional interfaces": func(*testing.T) trigger.Store { return struct{ trigger.Store }{boardmem.New()} },
-		"MongoDB":                     func(t *testing.T) trigger.Store { return testdb.Store(t) },
+		"embedded": func(*testing.T) trigger.Store { return boardmem.New() },
+		"wrapped":  func(*testing.T) trigger.Store { return struct{ trigger.Store }{boardmem.New()} },
+		"MongoDB":  func(t *testing.T) trigger.Store { return testdb.Store(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -83,11 +83,7 @@ func playChain(t *testing.T, c chain, tally *chainTally) {
 	t.Helper()
 	r := &chainRun{drillRun: newDrillRun(t, c.drill, virtualTimes), chain: c, tally: tally}
 	r.faults = &enginetest.Faults{Store: r.Mem}
-	r.replicaStore = struct {
-		*enginetest.Faults
-		trigger.LinkIndex
-		trigger.ConnectedHooks
-	}{r.faults, r.Mem, r.Mem}
+	r.replicaStore = r.faults
 	r.URL = virtualURL
 	r.Client.Transport = r
 	r.useStandIn()

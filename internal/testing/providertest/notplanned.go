@@ -1,13 +1,11 @@
 package providertest
 
 import (
-	"slices"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Abandonable is an optional interface of an Issue that is closed independently of its status.
@@ -75,13 +73,11 @@ func (w *world) addNotPlannedColumn() {
 	require.NoError(w.t, w.Mem.Hooks().Save(ctx, hook))
 }
 
-// columnsOf returns the columns to which a card has moved. It checks that 0.6.0 is kept from the right moves.
+// columnsOf returns the columns to which a card has moved.
 func (w *world) columnsOf(title string) (columns []string) {
 	for _, e := range w.Events(w.t) {
 		if e.Moved() && e.After.Title == title {
 			columns = append(columns, e.After.ColumnID)
-			concerned := e.Before.ColumnID == "dropped" || e.After.ColumnID == "dropped"
-			require.Equal(w.t, concerned, slices.Contains(e.Requires, trigger.FeatureNotPlanned))
 		}
 	}
 	return columns

@@ -30,7 +30,7 @@ const (
 )
 
 // mayNameFields matches the packages that may name a row's fields: pkg/trigger, the stores, and what is not product code.
-var mayNameFields = regexp.MustCompile(`^(pkg/trigger|pkg/trigger/storetest|pkg/boardmem|pkg/boardmongo|internal/(testing|tools)/.*)$`)
+var mayNameFields = regexp.MustCompile(`^(pkg/trigger|internal/testing/storetest|pkg/boardmem|pkg/boardmongo|internal/(testing|tools)/.*)$`)
 
 // goPackage is a package as `go list` prints it.
 type goPackage struct {

@@ -31,7 +31,7 @@ func TestFewFilesNameAWaitingReason(t *testing.T) {
 			switch {
 			case err != nil:
 				return err
-			case slices.Contains([]string{"internal/testing", "internal/tools", "pkg/trigger/storetest"}, path):
+			case slices.Contains([]string{"internal/testing", "internal/tools", "internal/testing/storetest"}, path):
 				return fs.SkipDir
 			case !strings.HasSuffix(path, ".go"), strings.HasSuffix(path, "_test.go"):
 				return nil

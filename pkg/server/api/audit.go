@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -40,7 +41,7 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 		}
 		e := a.auditEntry(ctx)
 		var move *chain.Move
-		if op.Metadata["chained"] == true && chain.Of(a.Store) != nil {
+		if op.Metadata["chained"] == true && storeports.Chains(a.Store) != nil {
 			move = &chain.Move{Audit: a.Store.Audit(), Entry: new(e)}
 			ctx = huma.WithValue(ctx, chain.MoveKey{}, move)
 		} else if err := task.Run(nil, func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {

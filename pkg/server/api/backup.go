@@ -20,10 +20,6 @@ const (
 func (a *API) registerBackup(api *routeTable) {
 	// A POST, so that the audit log records it.
 	onPost(api, "/v1/backup", func(ctx context.Context, _ *struct{}) (*huma.StreamResponse, error) {
-		source, ok := a.Store.(archive.Source)
-		if !ok {
-			return nil, huma.Error409Conflict("this store does not support backups")
-		}
 		noteChange(ctx, "backup", "fleet", nil, map[string]time.Time{"began_at": a.Store.Now()})
 		return &huma.StreamResponse{Body: func(ctx huma.Context) {
 			ctx.SetHeader("Content-Type", archiveType)
@@ -32,7 +28,7 @@ func (a *API) registerBackup(api *routeTable) {
 			_, w := humago.Unwrap(ctx)
 			rc := http.NewResponseController(w)
 			_ = rc.SetReadDeadline(time.Time{}) // the server's would end a long backup
-			if err := archive.Write(ctx.Context(), deadlineWriter{w}, source); err != nil {
+			if err := archive.Write(ctx.Context(), deadlineWriter{w}, a.Store); err != nil {
 				a.Logger.Warn().Err(err).Msg("API: a backup failed")
 				// The archive ends with the error. Break the response too, for clients that don't read it.
 				_ = rc.Flush()

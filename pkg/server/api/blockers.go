@@ -22,7 +22,7 @@ type Blocker struct {
 
 // blockers returns the card's blockers that exist.
 func (a *API) blockers(ctx context.Context, card *tracker.Card) (out []Blocker, err error) {
-	found, err := board.ReadBlockers(ctx, a.Store, a.Store.Boards(), 1, card)
+	found, err := board.ReadBlockers(ctx, a.Store, 1, card)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (a *API) blocking(tenantID string, e tracker.Edit, names *[]CardText) edit 
 		if card.Rev == 0 { // nothing is blocked by a new card yet
 			depth = 1
 		}
-		found, err := board.ReadBlockers(ctx, a.Store, a.Store.Boards(), depth, card)
+		found, err := board.ReadBlockers(ctx, a.Store, depth, card)
 		if err != nil {
 			return nil, err
 		}

@@ -131,7 +131,7 @@ func (a *API) editBoard(ctx context.Context, tenantID string, edit func(config.B
 	if err != nil {
 		return nil, err
 	}
-	dangling := l.danglingAfter(func(l *links) { err = edit(config.BoardWriter{Store: a.Store, Clock: a.Store}, l) })
+	dangling := l.danglingAfter(func(l *links) { err = edit(config.BoardWriter{Store: a.Store}, l) })
 	if _, refused := errors.AsType[*trigger.RefusedError](err); refused {
 		return nil, a.fail(err) // unlike other conflicts, it is not retried
 	}

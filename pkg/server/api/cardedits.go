@@ -7,10 +7,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -152,13 +152,13 @@ type MoveBody struct {
 
 // cardAndBoard reads a card in one command with the board of the tenant's previous move. Either may be nil.
 func (a *API) cardAndBoard(ctx context.Context, in *CardInput) (*tracker.Card, *tracker.Board, error) {
-	store := capability.Of(a.Store).Combined
+	store := storeports.Of(a.Store).Combined
 	boardID, moved := a.lastBoards.Get(in.Tenant)
 	if store == nil || !moved {
 		return nil, nil, nil
 	}
 	move := chain.MoveOf(ctx)
-	if chains := chain.Of(a.Store); chains != nil && move != nil {
+	if chains := storeports.Chains(a.Store); chains != nil && move != nil {
 		state, err := chains.MoveRead(ctx, in.Tenant, in.Card, boardID)
 		move.Head = state.Head
 		return state.Card, state.Board, err

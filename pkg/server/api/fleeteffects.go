@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -55,23 +54,13 @@ func (a *API) fleetEffects(ctx context.Context, in *fleetEffectsInput) (*one[Pag
 // fleetRows returns the rows that follow a row: the rest of its tenant's, and then those of later tenants.
 func (a *API) fleetRows(ctx context.Context, filter trigger.EffectFilter, afterID string, limit int) (rows []trigger.Effect, _ error) {
 	tenantID, _, _ := strings.Cut(afterID, "/")
-	for {
-		if tenantID != "" {
-			own, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, AfterID: afterID, Limit: limit - len(rows)})
-			rows = append(rows, own...)
-			if err != nil || len(rows) == limit {
-				return rows, err
-			}
+	if tenantID != "" {
+		own, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, AfterID: afterID, Limit: limit})
+		if err != nil || len(own) == limit {
+			return own, err
 		}
-		if index := capability.Of(a.Store).Fleet; index != nil {
-			later, err := index.EffectsOfFleet(ctx, filter, tenantID, limit-len(rows))
-			return append(rows, later...), err
-		}
-		next, err := a.Store.Tenants().Page(ctx, "", tenantID, 1)
-		if err != nil || len(next) == 0 {
-			return rows, err
-		}
-		tenantID = next[0].ID
-		afterID = ""
+		rows = own
 	}
+	later, err := a.Store.EffectsOfFleet(ctx, filter, tenantID, limit-len(rows))
+	return append(rows, later...), err
 }

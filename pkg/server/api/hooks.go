@@ -126,7 +126,7 @@ func hookResource(a *API) *resource[trigger.Hook, Hook] {
 
 // hookSave saves a hook, unless its board can't be connected.
 func (a *API) hookSave(ctx context.Context, was, next *trigger.Hook) ([]Dangling, error) {
-	if err := (config.BoardWriter{Store: a.Store, Clock: a.Store}).CheckConnectable(ctx, was, next); err != nil {
+	if err := (config.BoardWriter{Store: a.Store}).CheckConnectable(ctx, was, next); err != nil {
 		return nil, err
 	}
 	return nil, a.Store.Hooks().Save(ctx, next)

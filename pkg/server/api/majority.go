@@ -8,8 +8,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/base/shards"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/majority"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -23,7 +23,7 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 		return body, nil
 	}
 	explained := *problem
-	if store := capability.Of(a.Store).Majority; store != nil && store.MajorityUnreachable() {
+	if store := storeports.Of(a.Store).Majority; store != nil && store.MajorityUnreachable() {
 		explained.Detail = majority.ErrMissing.Error()
 		explained.Code = majority.Code
 	}
@@ -36,11 +36,11 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 // checkHealth runs a health check, and puts a missing majority first. While a shard is down, it reports only that,
 // because the check reads all shards.
 func (a *API) checkHealth(ctx context.Context, health *ops.Health, tenantID string) (*ops.HealthReport, error) {
-	if cluster := capability.Of(a.Store).Shards; cluster != nil && cluster.ShardDown(ctx) {
+	if cluster := storeports.Of(a.Store).Shards; cluster != nil && cluster.ShardDown(ctx) {
 		down := ops.Trouble{Kind: shards.DownCode, Severity: ops.SeverityCritical, Next: shardDownAdvice}
 		return &ops.HealthReport{Troubles: []ops.Trouble{down}}, nil
 	}
-	store := capability.Of(a.Store).Majority
+	store := storeports.Of(a.Store).Majority
 	if store == nil || !store.MajorityMissing(ctx) {
 		return health.Check(ctx, tenantID)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -14,7 +13,7 @@ func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error
 	if !row.Job().ForBot() {
 		return "", nil
 	}
-	output, err := capability.Of(a.Store).RunOutputGet(ctx, row.TenantID, row.ID)
+	output, err := a.Store.RunOutputGet(ctx, row.TenantID, row.ID)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return "", nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/shards"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -19,7 +19,7 @@ type shardedStore struct {
 	down bool
 }
 
-func (s *shardedStore) Capabilities() capability.Set   { return capability.Set{Shards: s} }
+func (s *shardedStore) VisiblePorts() storeports.Ports { return storeports.Ports{Shards: s} }
 func (s *shardedStore) Routed() bool                   { return true }
 func (s *shardedStore) ShardDown(context.Context) bool { return s.down }
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/declared"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -171,7 +171,7 @@ func (a *API) continueUndo(ctx context.Context, u *undo.Undo, in *undoInput) err
 	if !recent || entry.TokenID != caller(ctx).ID || !slices.Contains(entry.Changes, undoChange(u)) {
 		return invalid
 	}
-	if store := capability.Of(a.Store).Majority; store != nil { // other calls wait for a majority when they save their entry
+	if store := storeports.Of(a.Store).Majority; store != nil { // other calls wait for a majority when they save their entry
 		return store.MajorityAwait(ctx, u.TenantID)
 	}
 	return nil

@@ -16,21 +16,13 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
-	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Store is what Apply needs of a trigger.Store. If it has cards, it must also have CardCount, so
-// that no column with cards is removed.
-type Store interface {
-	trigger.Tables
-	config.Heads
-}
-
 // Params is what Apply works with. All but DryRun are required.
 type Params struct {
-	Store  Store
+	Store  trigger.Store
 	Sealer trigger.Sealer
 	Clock  trigger.Clock
 	// Getenv and ReadFile get the texts of secrets, as os.LookupEnv and

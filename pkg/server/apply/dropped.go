@@ -9,7 +9,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/handover"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -27,7 +26,7 @@ func (t *tenantPlan) endPolicy(ctx context.Context) error {
 	var finishing []step
 	t.planHandover((*handover.Handover).Collect)
 	for _, s := range p.dropped {
-		work, err := t.workOf(ctx, s)
+		work, err := handover.WorkOf(ctx, t.Store, s)
 		if err != nil {
 			return err
 		}
@@ -50,28 +49,14 @@ func (t *tenantPlan) endPolicy(ctx context.Context) error {
 	return nil
 }
 
-// wholeStore returns the store with the rows; nil if Apply got only its tables.
-func (p *Params) wholeStore() trigger.Store { return capability.Behind(p.Store, p.Clock).Store }
-
 func (t *tenantPlan) planHandover(phase func(*handover.Handover, context.Context) error) {
-	store := t.wholeStore()
-	if store == nil {
-		return
-	}
 	t.steps = append(t.steps, step{write: func(ctx context.Context) error {
-		h, err := handover.Read(ctx, store, t.spec.ID, t.file.policy, t.policy.listed)
+		h, err := handover.Read(ctx, t.Store, t.spec.ID, t.file.policy, t.policy.listed)
 		if err != nil {
 			return fmt.Errorf("read the policy %s/%s: %w", t.spec.ID, t.file.policy, err)
 		}
 		return phase(h, ctx)
 	}})
-}
-
-func (t *tenantPlan) workOf(ctx context.Context, s *trigger.Subscription) (handover.Work, error) {
-	if store := t.wholeStore(); store != nil {
-		return handover.WorkOf(ctx, store, s)
-	}
-	return handover.Work{}, nil
 }
 
 // withoutPruned returns the stored resources that the apply doesn't delete. Only those count against the tenant's size,
@@ -82,7 +67,7 @@ func withoutPruned[T any](ctx context.Context, t *tenantPlan, stored []T) ([]T, 
 	}
 	pruned := make(map[string]bool)
 	for _, s := range t.policy.dropped {
-		work, err := t.workOf(ctx, s)
+		work, err := handover.WorkOf(ctx, t.Store, s)
 		if err != nil {
 			return nil, err
 		}
@@ -178,7 +163,7 @@ func (t *tenantPlan) disableDropped(ctx context.Context, was *trigger.Subscripti
 // finishDropped deletes a dropped trigger, or leaves it disabled. It counts the launches again, since the handover has
 // changed them.
 func (t *tenantPlan) finishDropped(ctx context.Context, c *Change, was *trigger.Subscription, timers int) error {
-	work, err := t.workOf(ctx, was)
+	work, err := handover.WorkOf(ctx, t.Store, was)
 	if err != nil {
 		return err
 	}
@@ -202,10 +187,8 @@ func (t *tenantPlan) deleteDropped(ctx context.Context, was *trigger.Subscriptio
 		return tracker.ErrConflict
 	}
 	// The scheduler ends the timers only of a trigger that exists.
-	if store := t.wholeStore(); store != nil {
-		if err := engine.LookAtWaiting(ctx, store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, s); err != nil {
-			return err
-		}
+	if err := engine.LookAtWaiting(ctx, t.Store, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, s); err != nil {
+		return err
 	}
 	return t.Store.Subscriptions().Delete(ctx, s.TenantID, s.ID, s.Revision)
 }
@@ -225,8 +208,8 @@ func (t *tenantPlan) endDropping(ctx context.Context, was *trigger.Subscription)
 		s.Edited(t.now)
 		return true, nil
 	})
-	if store := t.wholeStore(); store != nil && err == nil {
-		return handover.Release(ctx, store, was)
+	if err == nil {
+		return handover.Release(ctx, t.Store, was)
 	}
 	return err
 }

@@ -47,12 +47,12 @@ type LeftOut struct {
 
 // Export describes a tenant by a file, without its secrets. It returns tracker.ErrNotFound,
 // a *trigger.RefusedError if the tenant is too large for a file, or the store's error.
-func Export(ctx context.Context, tenantID string, store Store) (*Exported, error) {
+func Export(ctx context.Context, tenantID string, store trigger.Store) (*Exported, error) {
 	return ExportWithSchema(ctx, tenantID, store, schemaURL)
 }
 
 // ExportWithSchema is Export with the address of the schema that the file names for editors.
-func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema string) (*Exported, error) {
+func ExportWithSchema(ctx context.Context, tenantID string, store trigger.Store, schema string) (*Exported, error) {
 	tenant, err := store.Tenants().Get(ctx, "", tenantID)
 	if err != nil {
 		return nil, fmt.Errorf("export %s: %w", tenantID, err)
@@ -130,7 +130,7 @@ func variablePrefix(tenantID string) string {
 }
 
 // export calls add for each resource of a kind that can be applied.
-func export[T any](ctx context.Context, store Store, refs *config.References, out *Exported, k *config.Kind[T], tenantID string, add func(config.Named, *T)) error {
+func export[T any](ctx context.Context, store trigger.Store, refs *config.References, out *Exported, k *config.Kind[T], tenantID string, add func(config.Named, *T)) error {
 	list, err := k.Table(store).List(ctx, tenantID)
 	for i := range list {
 		v := &list[i]

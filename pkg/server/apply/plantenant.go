@@ -300,7 +300,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 
 // checkConnectable reports a connection whose board has keyed cards as an error in the file.
 func (t *tenantPlan) checkConnectable(ctx context.Context, path string, was, next *trigger.Hook) error {
-	err := config.BoardWriter{Store: t.Store, Clock: t.Clock}.CheckConnectable(ctx, was, next)
+	err := config.BoardWriter{Store: t.Store}.CheckConnectable(ctx, was, next)
 	if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 		t.refuse(path, []tracker.FieldError{*fault})
 		return nil
@@ -325,7 +325,7 @@ func (t *tenantPlan) planColumns(ctx context.Context, path string, c *Change, wa
 	if len(removed) == 0 {
 		return next, nil
 	}
-	boards := config.BoardWriter{Store: t.Store, Clock: t.Clock}
+	boards := config.BoardWriter{Store: t.Store}
 	for _, col := range removed {
 		t.removed = append(t.removed, config.ColumnRef{Field: path + ".columns", BoardID: next.ID, Column: col.ID})
 		err := boards.CheckEmpty(ctx, was, col.ID)

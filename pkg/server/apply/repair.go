@@ -13,18 +13,17 @@ import (
 // planRepair notes what the edit of a trigger does to its unfinished launches, and plans those writes.
 func (t *tenantPlan) planRepair(ctx context.Context, c *Change, was, next *trigger.Subscription) {
 	c.warnIfUpdated(repair.OtherOwner(t.file.policy, next))
-	store := t.wholeStore()
 	showsResult := len(t.errs) == 0 && !t.file.skipsSecrets
-	if store == nil || c.Action != Updated || !showsResult {
+	if c.Action != Updated || !showsResult {
 		return
 	}
-	c.Notes = append(c.Notes, repair.Foresee(ctx, store, was, next)...)
+	c.Notes = append(c.Notes, repair.Foresee(ctx, t.Store, was, next)...)
 	t.last = append(t.last, step{write: func(ctx context.Context) error {
-		repair.Withdraw(ctx, store, zerolog.Nop(), was, next)
+		repair.Withdraw(ctx, t.Store, zerolog.Nop(), was, next)
 		if was.BotID == next.BotID {
 			return nil
 		}
-		return repair.Redirect(ctx, store, next)
+		return repair.Redirect(ctx, t.Store, next)
 	}})
 }
 

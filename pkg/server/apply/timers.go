@@ -23,7 +23,7 @@ func (t *tenantPlan) planTimer(c *Change, was, next *trigger.Subscription) {
 	isRunning := func(s *trigger.Subscription) bool { return s.Timed() && !isRetired(s) }
 	hasUnfinishedHandover := func(s *trigger.Subscription) bool { return !s.DroppingSince.IsZero() && handover.SameTimer(s, was) }
 	switch starts := was == nil || was.Disabled; {
-	case starts && former >= 0 && t.wholeStore() != nil:
+	case starts && former >= 0:
 		next.Schedule.Backfill.Done = true
 		c.notef("replaces %s, whose running timers count from zero again. To rename a timer without that, change only its title", p.dropped[former].Name())
 	case starts && slices.ContainsFunc(p.dropped, isRunning):

@@ -85,14 +85,13 @@ func (t *tenantPlan) planner(ctx context.Context) (*editplan.Planner, error) {
 
 // nameUndo names the undo if a trigger has changed a card in the last day. Reverting a file reverts no card.
 func (t *tenantPlan) nameUndo(ctx context.Context, c *Change, was *trigger.Subscription) error {
-	store := t.wholeStore()
 	acts := was.Do != nil || !was.Then.IsZero()
-	if store == nil || !acts || t.file.skipsSecrets {
+	if !acts || t.file.skipsSecrets {
 		return nil
 	}
 	filter := trigger.EffectFilter{State: trigger.StateDone, SubscriptionID: was.ID, UpdatedFrom: t.now.Add(-24 * time.Hour)}
 	q := trigger.EffectQuery{TenantID: was.TenantID, EffectFilter: filter, Newest: true, Limit: 200}.Select(trigger.ViewSummary)
-	for row, err := range rowscan.Each(ctx, store, q, nil) {
+	for row, err := range rowscan.Each(ctx, t.Store, q, nil) {
 		if err != nil {
 			return fmt.Errorf("read the recent actions of %s: %w", was.Name(), err)
 		}

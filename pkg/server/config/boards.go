@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/unblock"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -18,9 +17,7 @@ import (
 // and returns a *trigger.RefusedError instead. That is checked before the write and again after
 // it; if a card or a hook was added in between, the columns are restored. It refuses a declared board.
 type BoardWriter struct {
-	// Store or Clock also has CardCount, as every trigger.Store does, unless the store has no cards.
-	Store trigger.Tables
-	Clock trigger.Clock
+	Store trigger.Store
 }
 
 // RemovedColumns returns the columns of was that next lacks.
@@ -47,7 +44,7 @@ func (w BoardWriter) Save(ctx context.Context, was, next *tracker.Board) error {
 		})
 	}
 	if slices.ContainsFunc(next.Columns, becomesTerminal) {
-		return unblock.After(ctx, w.Store, w.Clock, was.TenantID, save)
+		return unblock.After(ctx, w.Store, was.TenantID, save)
 	}
 	return save()
 }
@@ -60,7 +57,7 @@ func (w BoardWriter) Delete(ctx context.Context, was *tracker.Board) error {
 	}
 	bare := *was
 	bare.Columns = nil
-	Boards.Edited(&bare, w.Clock.Now())
+	Boards.Edited(&bare, w.Store.Now())
 	if err := w.saveChecked(ctx, was, &bare, func() error { return w.checkUnused(ctx, was, "") }); err != nil {
 		return err
 	}
@@ -124,11 +121,7 @@ func (w BoardWriter) checkUnused(ctx context.Context, board *tracker.Board, colu
 
 // CheckEmpty rejects the removal of a column that has cards. The column "" stands for the whole board.
 func (w BoardWriter) CheckEmpty(ctx context.Context, board *tracker.Board, column string) error {
-	counter := capability.Behind(w.Store, w.Clock).Cards
-	if counter == nil {
-		return nil
-	}
-	n, err := counter.CardCount(ctx, board.TenantID, board.ID, column)
+	n, err := w.Store.CardCount(ctx, board.TenantID, board.ID, column)
 	if n == 0 || err != nil {
 		return err
 	}
@@ -170,7 +163,7 @@ func (w BoardWriter) restore(ctx context.Context, was *tracker.Board, columns []
 				board.Columns = slices.Insert(board.Columns, min(slices.Index(was.Columns, c), len(board.Columns)), c)
 			}
 		}
-		Boards.Edited(board, w.Clock.Now())
+		Boards.Edited(board, w.Store.Now())
 		switch err := w.write(ctx, board); {
 		case err == nil:
 			return why

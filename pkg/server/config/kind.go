@@ -11,8 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -174,9 +172,6 @@ var (
 			if found := refs.checkMemberBot(was, b); found != nil {
 				return found
 			}
-			if b.Route == trigger.RouteActor && refs.noQueueIndex {
-				return []tracker.FieldError{{Field: "route", Want: "needs a store that implements trigger.QueueIndex"}}
-			}
 			if errs := keepURLs(&was.BotSpec, &b.BotSpec); errs != nil {
 				return faults(errs...)
 			}
@@ -209,12 +204,6 @@ var (
 			}
 			found := append(checkHook(&h.HookSpec), refs.checkColumns(h)...)
 			found = append(found, faults(refs.checkNotPlanned(h))...)
-			if _, polled := providers.Of(&h.HookSpec).(provider.Tracker); polled && refs.noConnectedHooks {
-				found = append(found, tracker.FieldError{Field: "provider", Want: "needs a store that implements trigger.ConnectedHooks"})
-			}
-			if h.LinkPullRequests && refs.noLinkIndex {
-				found = append(found, tracker.FieldError{Field: "link_pull_requests", Want: "needs a store that implements trigger.LinkIndex"})
-			}
 			return found
 		},
 		Edited: func(h *trigger.Hook, now time.Time) { h.Revision, h.UpdatedAt = h.Revision+1, now },
@@ -236,12 +225,6 @@ var (
 			found = append(found, refs.checkNewIssues(s)...)
 			found = append(found, refs.checkMemberTrigger(s)...)
 			found = append(found, faults(refs.checkFeed(s))...)
-			if s.Order != "" && refs.noQueueIndex {
-				found = append(found, tracker.FieldError{Field: "order", Want: "needs a store that implements trigger.QueueIndex"})
-			}
-			if s.WaitForBlockers && refs.noBlockerIndex {
-				found = append(found, tracker.FieldError{Field: "wait_for_blockers", Want: "needs a store that implements trigger.BlockerIndex"})
-			}
 			if bot := refs.Bots[tracker.NameOf(s.BotID)]; bot != nil && s.Mode != trigger.ModePromote {
 				found = append(found, faults(botcheck.CheckArgs(&bot.BotSpec, s.Args))...)
 			}

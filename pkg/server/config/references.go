@@ -12,7 +12,6 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/rule/listed"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -49,13 +48,10 @@ type References struct {
 	mayHaveKeyedCards func(boardID string) bool
 	// chains bounds and remembers the warnings' searches for triggers that fire each other.
 	chains *chain.Finder
-	// noLinkIndex, noBlockerIndex and noQueueIndex are set if the store lacks that interface.
-	noLinkIndex, noBlockerIndex, noQueueIndex bool
-	noConnectedHooks                          bool
 }
 
 // ReadReferences reads the references of a tenant. Their number is limited.
-func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string) (*References, error) {
+func ReadReferences(ctx context.Context, tables trigger.Store, tenantID string) (*References, error) {
 	boards, err := tables.Boards().List(ctx, tenantID)
 	if err != nil {
 		return nil, err
@@ -71,13 +67,11 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 	})
 	hooks := sync.OnceValues(func() ([]trigger.Hook, error) { return tables.Hooks().List(ctx, tenantID) })
 	hookState := hookStateReader(ctx, tables, tenantID)
-	optional := capability.Of(tables)
 	byName := ByName(boards)
 	return &References{
 		lists: listed.New(ctx, tables, byName), mayHaveKeyedCards: keyedCardsReader(ctx, tables, tenantID),
 		Boards: byName, Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
-		chains: new(chain.Finder), noConnectedHooks: optional.Connected == nil, noLinkIndex: optional.Links == nil,
-		noBlockerIndex: optional.Blockers == nil, noQueueIndex: optional.Queues == nil,
+		chains: new(chain.Finder),
 	}, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -27,8 +26,8 @@ type Blockers struct {
 }
 
 // ReadBlockers reads the blockers of the cards, and theirs, up to depth steps away. It reads nothing
-// if the cards have none. Blockers.NotPlanned needs a store that also implements trigger.Tables.
-func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.Table[tracker.Board], depth int, cards ...*tracker.Card) (*Blockers, error) {
+// if the cards have none.
+func ReadBlockers(ctx context.Context, store trigger.Store, depth int, cards ...*tracker.Card) (*Blockers, error) {
 	b := &Blockers{cards: make(map[string]*tracker.Card)}
 	if !slices.ContainsFunc(cards, func(c *tracker.Card) bool { return len(c.BlockedBy) > 0 }) {
 		return b, nil
@@ -54,10 +53,10 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 		}
 	}
 	if err == nil {
-		b.boards, err = declared.ReadBoards(ctx, boards, tenantID, b.boardIDs()...)
+		b.boards, err = declared.ReadBoards(ctx, store.Boards(), tenantID, b.boardIDs()...)
 	}
 	if err == nil {
-		b.abandoned, err = readAbandoned(ctx, capability.Behind(store), tenantID)
+		b.abandoned, err = readAbandoned(ctx, store, tenantID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read blockers of %s: %w", tenantID, err)

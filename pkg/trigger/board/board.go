@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -35,6 +36,8 @@ type Board struct {
 	}
 	Clock trigger.Clock
 	Relay *Relay
+	// SkipsRelay is for a simulation, whose CardsWrite logs the events itself.
+	SkipsRelay bool
 }
 
 // New returns the board on a store, with a relay of its own.
@@ -71,11 +74,10 @@ func (b *Board) EditFrom(ctx context.Context, card *tracker.Card, f tracker.Chan
 func (b *Board) edit(ctx context.Context, tenantID, cardID string, from *tracker.Card, f tracker.Changer) (tracker.Changed, error) {
 	began := loop.WallTime()
 	w, changed, err := b.write(ctx, tenantID, cardID, from, f)
-	_, logged := b.Cards.(interface{ LogsCardEvents() }) // as the store of a simulation does
-	if err != nil || changed.Event == nil || logged {
+	if err != nil || changed.Event == nil || b.SkipsRelay {
 		return changed, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, relayWait.On(b.Cards))
+	ctx, cancel := context.WithTimeout(ctx, relayWait.On(storeports.Timed(b.Cards)))
 	defer cancel()
 	if err := b.Relay.relayWritten(ctx, stored(w), began); err != nil {
 		b.Relay.Logger.Warn().Err(err).Str("tenant", tenantID).Str("card", cardID).Msg("board: the event could not be relayed; a sweeper will relay it")

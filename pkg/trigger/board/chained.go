@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -14,7 +15,7 @@ func (b *Board) writeCard(ctx context.Context, w *tracker.CardWrite) error {
 	if move == nil {
 		return b.Cards.CardsWrite(ctx, *w)[0]
 	}
-	if store := chain.Of(b.Cards); store != nil && !move.Began() && w.PrevRev != 0 {
+	if store := storeports.Chains(b.Cards); store != nil && !move.Began() && w.PrevRev != 0 {
 		if b.Relay.writeChained(ctx, store, move, w) < chain.CardWritten {
 			return chain.ErrStopped
 		}
@@ -68,8 +69,5 @@ func (r *Relay) predictEvent(ctx context.Context, card *tracker.Card, head *trig
 	}
 	events := []trigger.Event{logEvent(card.TenantID, &card.Pending[len(card.Pending)-1])}
 	events[0].Seq = head.Seq + 1
-	if r.requireNotPlanned(ctx, events) != nil {
-		return nil
-	}
 	return events
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -117,13 +117,13 @@ func (c *cleanup) remove(store tracker.CardStore, key removalKey) {
 	delete(c.removals, key)
 	c.events -= r.events
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(store))
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(storeports.Timed(store)))
 	defer cancel()
 	if key.ofCohorts {
 		r.removeAsCohort(ctx, store)
 		return
 	}
-	if chain.Of(store) != nil {
+	if storeports.Chains(store) != nil {
 		ctx = batch.WithPatience(ctx, cleanupPatience)
 	}
 	removePending(ctx, store, key.tenantID, r.cards[key.tenantID])

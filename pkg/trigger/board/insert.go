@@ -191,9 +191,6 @@ func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt tim
 	if r.canLogLatest(card) {
 		event, cards := logEvent(card.TenantID, &card.Pending[last]), []*tracker.Card{card}
 		events := []trigger.Event{event}
-		if err := r.requireNotPlanned(ctx, events); err != nil {
-			return err
-		}
 		got, err := r.insert(ctx, card.TenantID, insertion{events: events, cards: cards, readAt: readAt})
 		switch {
 		case err == nil && r.cleanup.add(ctx, card, event.EID):

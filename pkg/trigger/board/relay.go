@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -16,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -50,11 +48,6 @@ type Relay struct {
 	logged  cache.Map[string, int64] // the seqs of the latest card events that this relay has inserted, by eid
 	lifted  cache.Map[string, bool]  // tenants whose heads this relay has lifted
 	cleanup cleanup
-	// whole is the store behind the ports.
-	whole     capability.Whole
-	wholeOnce sync.Once
-	// plainUntil has the columns that were no columns.not_planned, and when to check them again.
-	plainUntil cache.Map[columnKey, time.Time]
 	// These are the state of the relay's Board, which programs may copy and compare.
 	bottoms cache.Map[columnKey, string]
 	numbers batch.Group[int, int64]
@@ -157,9 +150,6 @@ func (r *Relay) batch(ctx context.Context, tenantID string, cards []*tracker.Car
 		for i := range c.Pending {
 			pending = append(pending, logEvent(tenantID, &c.Pending[i]))
 		}
-	}
-	if err := r.requireNotPlanned(ctx, pending); err != nil {
-		return false, err
 	}
 	if len(pending) > 0 {
 		if again, err = r.events(ctx, tenantID, pending, cards, p); again || err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -62,7 +63,7 @@ func (s *Sweeper) Sweep(ctx context.Context) (swept int, err error) {
 	search, _ := shards.AllowPartial(ctx)
 	for {
 		now := s.Clock.Now()
-		page, err := s.Cards.CardsPending(search, now.Add(-cmp.Or(s.After, sweepAfter.On(s.Cards))), sweepPage)
+		page, err := s.Cards.CardsPending(search, now.Add(-cmp.Or(s.After, sweepAfter.On(storeports.Timed(s.Cards)))), sweepPage)
 		if err != nil {
 			return swept, err
 		}

@@ -16,12 +16,9 @@ import (
 // This file connects the evaluator to package actions.
 
 func (v *Evaluator) actions() *actions.Executor {
-	x := &actions.Executor{Board: v.Board, Outbox: v.Outbox, Config: v.Config, Screen: v.screen(), Evaluator: actionsPort{v}, Outward: v.Outward}
-	resolved := v.capabilities()
-	x.Tables = resolved.tables
-	x.Store = resolved.store
-	x.Issues = resolved.issues
-	x.Finder = v.borrowed().finder
+	x := &actions.Executor{Board: v.Board, Outbox: v.Store, Config: v.Config, Screen: v.screen(), Evaluator: actionsPort{v}, Outward: v.Outward}
+	x.Store = v.Store
+	x.Issues, _ = v.root().Outward.(issueReader)
 	x.Heads = v.borrowed().heads
 	if v.view != nil { // a preview or a plan shares nothing with the worker's attempts
 		x.Queues = &v.root().queues
@@ -68,7 +65,7 @@ func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *tr
 	if row.HasThen || !row.Job().ForBot() || sub == nil || sub.Then.IsZero() {
 		return nil
 	}
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.EnableThenStep())
+	err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.EnableThenStep())
 	row.HasThen = err == nil
 	return err
 }
@@ -77,8 +74,8 @@ func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *tr
 // timer that an earlier version has started.
 func (v *Evaluator) moveToBulkLane(ctx context.Context, row *trigger.Effect) Evaluation {
 	var hook *trigger.Hook
-	if tables := v.capabilities().tables; tables != nil && rows.ComesFromOutside(row.Event) {
-		hooks, err := tables.Hooks().List(ctx, row.TenantID)
+	if rows.ComesFromOutside(row.Event) {
+		hooks, err := v.Store.Hooks().List(ctx, row.TenantID)
 		if err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
@@ -90,7 +87,7 @@ func (v *Evaluator) moveToBulkLane(ctx context.Context, row *trigger.Effect) Eva
 // moveToLane hands a claimed row back into another lane.
 func (v *Evaluator) moveToLane(ctx context.Context, row *trigger.Effect, lane string) Evaluation {
 	row.Lane = lane
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).InLane(lane))
+	err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).InLane(lane))
 	return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
 }
 

@@ -77,7 +77,7 @@ func (v *Evaluator) urlValues(
 }
 
 func (v *Evaluator) storeAddress(ctx context.Context, row *trigger.Effect, values trigger.URLValues, body string) error {
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.AddressStep(values, body).WithDigests(row)); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.AddressStep(values, body).WithDigests(row)); err != nil {
 		return rows.Lookup(err)
 	}
 	row.URLValues = values

@@ -32,7 +32,7 @@ func (c *candidate) checkBudget(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || c.Row.Begun() || c.Row.Job() != trigger.JobLaunch {
 		return nil, nil
 	}
-	used, err := c.Bot.BudgetUsed(ctx, c.v.Outbox, c.v.Board.Clock.Now())
+	used, err := c.Bot.BudgetUsed(ctx, c.v.Store, c.v.Board.Clock.Now())
 	if err != nil || !c.Bot.DailyBudget.ReachedBy(used) {
 		return nil, rows.Lookup(err)
 	}

@@ -49,7 +49,7 @@ func TestW31_AnEarlierTimerJoinsTheBulkLane(t *testing.T) {
 	}
 	_, err := store.EffectMaterialize(t.Context(), "acme", []trigger.Effect{row})
 	require.NoError(t, err)
-	v := &Evaluator{Board: &Board{Clock: store}, Outbox: store, Config: store}
+	v := &Evaluator{Board: &Board{Clock: store}, Store: store, Config: store}
 	require.Equal(t, Evaluation{Wait: time.Millisecond}, v.Evaluate(t.Context(), &row))
 	stored, err := store.EffectGet(t.Context(), "acme", row.ID)
 	require.NoError(t, err)

@@ -41,7 +41,7 @@ type Checker struct {
 // NewChecker returns a checker that reads from the store.
 func NewChecker(store trigger.Store) *Checker {
 	cards := &Board{Cards: store, Log: store, Clock: store}
-	return &Checker{&Evaluator{Board: cards, Outbox: store, Config: newClaimView(store, cards, nil)}}
+	return &Checker{&Evaluator{Board: cards, Store: store, Config: newClaimView(store, cards, nil)}}
 }
 
 // Pending predicts whether a worker would let a pending row wait for another row. It returns nil if not.

@@ -259,7 +259,7 @@ func (c *candidate) checkBlockers(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Card == nil || !c.Row.AwaitsBlockers(c.Sub) {
 		return nil, nil
 	}
-	blockers, err := board.ReadBlockers(ctx, c.v.capabilities().cards, c.v.Config.Boards(), 1, c.Card)
+	blockers, err := board.ReadBlockers(ctx, c.v.Store, 1, c.Card)
 	if err == nil && len(blockers.Open(c.Card)) == 0 && blockers.NotPlanned(c.Card) {
 		return rows.Suspend(trigger.ReasonNotPlanned), nil
 	}
@@ -282,7 +282,7 @@ func (c *candidate) checkLane(context.Context) (*rows.Obstacle, error) {
 }
 
 func (c *candidate) checkRounds(ctx context.Context) (*rows.Obstacle, error) {
-	verdict, err := rounds.Check(ctx, c.v.capabilities().store, c.Row, c.Sub, c.Foreseen)
+	verdict, err := rounds.Check(ctx, c.v.Store, c.Row, c.Sub, c.Foreseen)
 	if err != nil || verdict.State == "" {
 		return nil, rows.Lookup(err)
 	}
@@ -300,7 +300,7 @@ func (c *candidate) checkCardLimit(ctx context.Context) (*rows.Obstacle, error) 
 	if c.Row.ConsumeMarked || isUnlimitedLaunch {
 		return nil, nil
 	}
-	switch over, undecided, err := rows.CountForCard(ctx, c.v.Outbox, c.Row, c.Sub); {
+	switch over, undecided, err := rows.CountForCard(ctx, c.v.Store, c.Row, c.Sub); {
 	case err != nil:
 		return nil, rows.Lookup(err)
 	case over:
@@ -333,7 +333,7 @@ func (c *candidate) checkOrder(ctx context.Context) (*rows.Obstacle, error) {
 			return rows.AwaitEarlier(row, c.v.Board.Clock.Now()), nil
 		}
 	}
-	line, err := rows.ReadLine(ctx, c.v.Outbox, row.TenantID, row.OrderKey)
+	line, err := rows.ReadLine(ctx, c.v.Store, row.TenantID, row.OrderKey)
 	if err == nil && len(line) > 0 && line[0].ID < row.ID {
 		return rows.Suspend(trigger.ReasonOrder), nil
 	}
@@ -351,7 +351,7 @@ func (c *candidate) checkRank(ctx context.Context) (_ *rows.Obstacle, err error)
 	}
 	ofEvent := c.eventRows
 	if !c.Foreseen {
-		if ofEvent, err = c.v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}); err != nil {
+		if ofEvent, err = c.v.Store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}); err != nil {
 			return nil, rows.Lookup(err)
 		}
 	}

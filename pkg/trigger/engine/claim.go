@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
@@ -177,11 +178,11 @@ type prepared struct {
 // prepare is evaluator with what the tail knows. k may be nil.
 func (w *EffectWorker) prepare(claimed []trigger.Effect, k *known, probe bool, onWait func()) (p prepared) {
 	p.err = w.safely(func() error {
-		p.queueWait = queueWait.On(w.Outbox)
+		p.queueWait = queueWait.On(storeports.Timed(w.Outbox))
 		v := w.evaluator(claimed, onWait)
 		v.lender.probe = probe
 		readAt := time.Now()
-		maxAge := viewMaxAge.On(w.Outbox)
+		maxAge := viewMaxAge.On(storeports.Timed(w.Outbox))
 		if k != nil && time.Since(k.at) <= maxAge {
 			readAt = v.adopt(k, claimed, maxAge)
 		}

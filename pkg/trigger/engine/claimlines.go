@@ -31,7 +31,7 @@ func (v *Evaluator) knownFirst(ctx context.Context, row *trigger.Effect) bool {
 		if err != nil {
 			return
 		}
-		if lines, err := rows.ReadLines(ctx, v.Outbox, row.TenantID, l.keys); err == nil {
+		if lines, err := rows.ReadLines(ctx, v.Store, row.TenantID, l.keys); err == nil {
 			l.cursor = head.Cursor
 			l.byKey = lines
 		}

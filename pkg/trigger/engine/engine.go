@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/maintenance"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -75,7 +75,7 @@ type Engine struct {
 	Streams   *Streams
 	// Events sends custom events.
 	Events Events
-	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
+	// EventOutbox sends those that other programs insert, if the store is on MongoDB.
 	EventOutbox *OutboxReader
 	// Postgres applies the changes of Params.Postgres, if that is set.
 	Postgres *pgreader.Reader
@@ -87,15 +87,14 @@ type Engine struct {
 // New wires an engine on a store. Nothing runs before Start.
 func New(p Params) *Engine {
 	s, t, log := p.Store, p.Timing, p.Logger
-	optional := capability.Of(s)
-	optional.LogMissing(&log)
+	extras := storeports.Of(s)
 	// The parts wake each other in a ring, so the addresses of these come first. Each is assigned once.
 	e, tail, worker, evaluator := new(Engine), new(Tail), new(EffectWorker), new(Evaluator)
 	wakeAnnouncer := func() { e.Announcer.Wake() }
 
 	streams := &Streams{Store: s, Logger: log}
 	relay := &Relay{
-		Cards: s, Log: reservingLog{s, optional.Reserver, &tail.handover, &tail.wakeups}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
+		Cards: s, Log: reservingLog{s, extras.Reserver, &tail.handover, &tail.wakeups}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
 		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
 			return tail.handover.begin(tenantID, s.Epoch())
 		},
@@ -133,10 +132,11 @@ func New(p Params) *Engine {
 		Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: log,
 		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers, alone: members.Alone,
 		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits,
-		shared: shared{finder: links.Finder{Store: s, Board: cards}, runMeter: runMeter, keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All},
+		finder: links.Finder{Store: s, Board: cards},
+		shared: shared{runMeter: runMeter, keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All},
 	}
 	*evaluator = Evaluator{
-		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log, senders: senders,
+		Board: cards, Store: s, Config: s, Tail: tail, Logger: log, senders: senders,
 		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, pages: p.PagesURL,
 	}
 	settled := func(row trigger.Effect, settle trigger.Settle) {
@@ -150,7 +150,7 @@ func New(p Params) *Engine {
 		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
 		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
-	worker.restPoller = optional.RestPoller
+	worker.restPoller = extras.RestPoller
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
 		panics:    &task.PanicLog{Logger: log},

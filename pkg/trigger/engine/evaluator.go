@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -88,7 +87,7 @@ func (ev *Evaluation) retryFor(row *trigger.Effect) time.Duration {
 // conditions).
 type Evaluator struct {
 	Board  *Board
-	Outbox trigger.EffectOutbox
+	Store  trigger.Store
 	Config EvaluatorConfig
 	// Tail matches the events of replayed poison rows. Without it, such rows are postponed.
 	Tail     *Tail
@@ -113,10 +112,6 @@ type Evaluator struct {
 
 	// lender is set for the rows of a worker's claim.
 	lender *lender
-
-	// resolved is set by the first call of capabilities.
-	resolved    capabilities
-	resolveOnce sync.Once
 
 	matchers Matchers
 	queues   actions.Queues
@@ -173,7 +168,7 @@ type EvaluatorConfig interface {
 func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 	view := newClaimView(v.Config, v.Board, rows)
 	return &Evaluator{
-		Board: v.Board, Outbox: v.Outbox, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, Reports: v.Reports,
+		Board: v.Board, Store: v.Store, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, Reports: v.Reports,
 		Logger: v.Logger, parent: v, view: view, changes: waiting.NewClaimChanges(rows),
 	}
 }
@@ -190,7 +185,7 @@ func (v *Evaluator) card(ctx context.Context, row *trigger.Effect) (*tracker.Car
 // while the row is claimed (W2, fencing). After a crash at any point, the next attempt
 // finds what this one has done.
 func (v *Evaluator) Evaluate(ctx context.Context, row *trigger.Effect) Evaluation {
-	names := declared.NewNames(ctx, v.Config.Boards(), v.capabilities().tables, row.TenantID)
+	names := declared.NewNames(ctx, v.Config.Boards(), v.Store, row.TenantID)
 	row.Event.Names = naming.WithTriggers(ctx, names, v.Config, row.TenantID)
 	defer func() { row.Event.Names = nil }() // it belongs to this attempt
 	ev := v.evaluate(tracker.WithTraceParent(ctx, row.Event.TraceParent), row)
@@ -208,7 +203,7 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case job.ForHook():
 		return v.writeOutward(ctx, row)
 	case job == trigger.JobProjection:
-		executor := projections.Executor{Board: v.Board, Outbox: v.Outbox, Config: v.Config}
+		executor := projections.Executor{Board: v.Board, Outbox: v.Store, Config: v.Config}
 		outcome, err := executor.Project(ctx, row)
 		return Evaluation{Outcome: outcome, Err: err}
 	case job == trigger.JobEvent:
@@ -336,13 +331,13 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *rows.Obs
 		return v.moveToLane(ctx, row, o.Lane)
 	}
 	if o.Screened {
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.Bot.ID)); err != nil {
+		if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.Bot.ID)); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
 		row.Lane = trigger.LaneBot(c.Bot.ID)
 	}
 	if o.RestartsRetries && row.DeferralsCount() {
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), row.AwaitBudgetStep()); err != nil {
+		if err := v.Store.EffectUpdate(ctx, row.Fence(), row.AwaitBudgetStep()); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
 	}
@@ -363,7 +358,7 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *rows.Obs
 	}
 	// This ends the row. The worker's settle then counts as applied.
 	step := row.CancelStep(*o.Departure, v.Board.Clock.Now())
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), step); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return Evaluation{Outcome: step.Apply(*row).Outcome}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -69,13 +67,6 @@ type Fetched struct {
 // Fetch waits until there are launches for an instance, or ctx ends. The rows are claimed for it,
 // with a slot of the bot as for any launch. Two launches of one card never run at the same time.
 func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]Fetched, error) {
-	switch {
-	case capability.Of(w.Outbox).Queues != nil:
-	case len(f.For) > 0:
-		return nil, tracker.Fieldf("for", "needs a store that implements trigger.QueueIndex")
-	case len(f.Repositories) > 0:
-		return nil, tracker.Fieldf("repositories[0]", "needs a store that implements trigger.QueueIndex")
-	}
 	instance, err := w.instancesOf(bot).Register(context.WithoutCancel(ctx), f.instance()) // ctx limits the waiting alone
 	if err == nil && w.Runs != nil {
 		err = w.Runs.EndOrphans(context.WithoutCancel(ctx), bot, f.Instance, f.Ended)

@@ -18,7 +18,7 @@ func (w *EffectWorker) newGate(attempts context.Context) *gate.Gate {
 	v := w.Evaluator
 	return gate.New(gate.Params{
 		Worker: w.Name, Outbox: w.Outbox, Lanes: w.Lanes, Pauses: w.Pauses, Clock: w.Clock, Logger: w.Logger,
-		Store: w.store, Daily: &v.root().daily, Pool: w.pool, Background: w.background, Wake: w.Wake,
+		Store: v.Store, Daily: &v.root().daily, Pool: w.pool, Background: w.background, Wake: w.Wake,
 		Limits: limits.Source{Outbox: w.Outbox, Tables: v.Config, Tenant: v.tenant},
 		Append: func(ctx context.Context, e trigger.Event) error {
 			_, err := v.Board.Relay.Append(ctx, e.TenantID, []trigger.Event{e}, loop.WallTime())

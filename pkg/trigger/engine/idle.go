@@ -76,13 +76,12 @@ func (c *candidate) checkSwitch(ctx context.Context) (*rows.Obstacle, error) {
 
 // checkConnection also moves the timers that an earlier version has released, whichever lane they are in.
 func (c *candidate) checkConnection(ctx context.Context) (*rows.Obstacle, error) {
-	tables := c.v.capabilities().tables
 	ofIssue := c.Card != nil && c.Card.External != nil
 	concerned := ofIssue && (rows.IsTimedDo(c.Row) || waiting.NeedsConnection(c.Row))
-	if !concerned || c.Foreseen || tables == nil {
+	if !concerned || c.Foreseen {
 		return nil, nil
 	}
-	hooks, err := tables.Hooks().List(ctx, c.Row.TenantID)
+	hooks, err := c.v.Store.Hooks().List(ctx, c.Row.TenantID)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}

@@ -23,7 +23,7 @@ import (
 func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, body string) Evaluation {
 	if row.Lane == trigger.LanePromotions { // its subscription was changed: now it waits for the bot
 		row.Lane = trigger.LaneBot(bot.ID)
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(bot.ID))
+		err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(bot.ID))
 		return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
 	}
 	if bot.MaxRunning() > 0 && row.Slot == "" {
@@ -47,7 +47,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		return v.awaitDailyLimit(row, bot)
 	}
 	if storesBodyFirst(row, bot) && rendered != "" && row.Rendered == "" {
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithDigests(row)); err != nil {
+		if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered).WithDigests(row)); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
 	}
@@ -71,7 +71,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		row.Replay = trigger.ReplayUnsafe // even if the bot becomes safe again
 		at := v.Board.Clock.Now()
 		row.DeliveryStartedAt = at
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered).WithDigests(row))
+		err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.StartStep(at, rendered).WithDigests(row))
 		switch {
 		case errors.Is(err, trigger.ErrFenceLost):
 			return Evaluation{Err: err}
@@ -121,7 +121,7 @@ func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *tr
 	if storedWithBody := row.Rendered != "" || storesBodyFirst(row, bot) || bot.Unsafe(); storedWithBody {
 		return nil
 	}
-	return rows.Lookup(v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithDigests(row)))
+	return rows.Lookup(v.Store.EffectUpdate(ctx, row.Fence(), trigger.TouchStep(v.Board.Clock.Now()).WithDigests(row)))
 }
 
 // args returns the subscription's args for the row's event and its card, which may be nil.
@@ -157,8 +157,8 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	}
 	var feedback []trigger.LaunchFeedback
 	var received []string
-	if store := v.capabilities().store; store != nil && card != nil && b.KindOf() != trigger.BotSlack {
-		if feedback, received, err = rounds.Feedback(ctx, store, row, card); err != nil {
+	if card != nil && b.KindOf() != trigger.BotSlack {
+		if feedback, received, err = rounds.Feedback(ctx, v.Store, row, card); err != nil {
 			return "", rows.Lookup(err)
 		}
 	}
@@ -173,7 +173,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if len(WantedLabels(row)) > 0 {
 		stored = "" // the plan will have it
 	}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored).WithDigests(row)); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored).WithDigests(row)); err != nil {
 		return "", rows.Lookup(err)
 	}
 	row.Received = received
@@ -287,7 +287,7 @@ func (v *Evaluator) completeBody(
 	if author := body.Card.Author; author != nil {
 		author.Approved = author.Outsider && card.Approved()
 	}
-	return rounds.AddStory(ctx, v.Outbox, body, row, b, card, comments)
+	return rounds.AddStory(ctx, v.Store, body, row, b, card, comments)
 }
 
 // comments returns the card's comments for a bot that takes part in its conversation: one that may read them,

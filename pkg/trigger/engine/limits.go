@@ -42,7 +42,7 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (allow
 	// If this replica dies before the row is written, the launch counts twice, which is better
 	// than not at all.
 	row.CountedOn = day
-	return true, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
+	return true, v.Store.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
 }
 
 // awaitDailyLimit hands back a launch that countForDay has not counted, and stops the tenant's lanes. The launch keeps
@@ -60,7 +60,7 @@ func (v *Evaluator) usageOf(tenantID, day string) gate.Day {
 // the launch stays counted.
 func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
 	day := row.CountedOn
-	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
+	if day == "" || v.Store.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
 		return
 	}
 	row.CountedOn = ""

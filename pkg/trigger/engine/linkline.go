@@ -18,7 +18,7 @@ import (
 // earlier has the rows of the batch's previous events. After an error it reports true, so that the
 // event's row repeats the reads, and the log continues.
 func (t *Tail) awaitsCard(ctx context.Context, e *trigger.Event, earlier []trigger.Effect, subs *compiledSet) bool {
-	if e.CardRef == "" || !subs.createsLinks || !t.finder.HasLines() {
+	if e.CardRef == "" || !subs.createsLinks {
 		return false
 	}
 	depends := func(m *activeSubscription) bool { return slices.Contains(m.Kinds, e.Kind) && m.DependsOnCard(e) }

@@ -22,7 +22,7 @@ type issueReader interface {
 
 // issueReader returns the reader of the card's issue, if there is one. A preview has none.
 func (c *candidate) issueReader() (issueReader, bool) {
-	reader := c.v.capabilities().issues
+	reader, _ := c.v.root().Outward.(issueReader)
 	isIssue := c.Card != nil && c.Card.External != nil && !c.Card.Deleted
 	return reader, reader != nil && isIssue
 }
@@ -59,5 +59,5 @@ func (c *candidate) confirmBlockers(ctx context.Context) (*rows.Obstacle, error)
 		return obstacle, err
 	}
 	c.Row.IgnoredBlockers = ignored
-	return nil, rows.Lookup(c.v.Outbox.EffectUpdate(ctx, c.Row.Fence(), trigger.IgnoreBlockersStep(ignored)))
+	return nil, rows.Lookup(c.v.Store.EffectUpdate(ctx, c.Row.Fence(), trigger.IgnoreBlockersStep(ignored)))
 }

@@ -243,10 +243,10 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if row.Bulk && row.Job().IsAction() {
 			row.Lane = rows.BulkActionLane(&row, hook)
 		}
-		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.finder.HasLines() {
+		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" {
 			row.OrderKey = trigger.LinkOrderKey(link)
 		}
-		if isAlert := e.Problem != nil && row.Job().ForBot(); isAlert && row.OrderKey == "" && t.finder.HasLines() {
+		if isAlert := e.Problem != nil && row.Job().ForBot(); isAlert && row.OrderKey == "" {
 			row.OrderKey = s.ID + "/" + e.Problem.ID // a clearing must not overtake an opening that is being retried
 		}
 		if err != nil {

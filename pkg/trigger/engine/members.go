@@ -26,7 +26,7 @@ func (v *Evaluator) recordMemberUse(ctx context.Context, row *trigger.Effect, su
 	if use == row.Members {
 		return nil
 	}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.MemberUseStep(use)); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.MemberUseStep(use)); err != nil {
 		return rows.Lookup(err)
 	}
 	row.Members = use

@@ -24,12 +24,11 @@ func (c *candidate) mayOvertakeResults() bool {
 
 // checkResults postpones an offered action while results of its card are on their way to the application (W39, the feed).
 func (c *candidate) checkResults(ctx context.Context) (*rows.Obstacle, error) {
-	store := c.v.capabilities().store
 	offered := c.Bot != nil && c.Bot.ForMembers
-	if !offered || store == nil || !c.mayOvertakeResults() {
+	if !offered || !c.mayOvertakeResults() {
 		return nil, nil
 	}
-	results := waiting.Results{Store: store, Subscriptions: c.v.Config.Subscriptions(), Launch: c.Row, Now: c.v.Board.Clock.Now()}
+	results := waiting.Results{Store: c.v.Store, Subscriptions: c.v.Config.Subscriptions(), Launch: c.Row, Now: c.v.Board.Clock.Now()}
 	check := results.Check
 	if c.Foreseen {
 		check = results.Foresee
@@ -60,10 +59,10 @@ func awaitsResults(s *trigger.Settle) bool {
 
 // wakeOffered wakes the offered actions that have waited for a launch of the feed.
 func (w *EffectWorker) wakeOffered(ctx context.Context, row *trigger.Effect, s *trigger.Settle) {
-	if !row.Feed || !s.To.Over() || w.store() == nil {
+	if !row.Feed || !s.To.Over() {
 		return
 	}
-	freed, err := waiting.FreedByFeed(ctx, w.store(), row, w.Clock.Now())
+	freed, err := waiting.FreedByFeed(ctx, w.Evaluator.Store, row, w.Clock.Now())
 	if err != nil {
 		w.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: effects that waited for this one could not be woken; will retry")
 	}

@@ -69,7 +69,7 @@ func (v *Evaluator) restoreConsumed(ctx context.Context, row *trigger.Effect) er
 
 // markConsumed saves on the row that its labels are used for it.
 func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error {
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ConsumeStep())
+	err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.ConsumeStep())
 	row.ConsumeMarked = row.ConsumeMarked || err == nil
 	return err
 }
@@ -115,7 +115,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithDigests(row)); err != nil {
+		if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithDigests(row)); err != nil {
 			return nil, nil, err
 		}
 		row.Plan = &plan

@@ -12,7 +12,7 @@ import (
 )
 
 func (v *Evaluator) screen() outsiders.Screen {
-	return outsiders.Screen{Board: v.Board, Outbox: v.Outbox, Bots: v.Config.Bots(), Trust: v.root().Trust}
+	return outsiders.Screen{Board: v.Board, Outbox: v.Store, Bots: v.Config.Bots(), Trust: v.root().Trust}
 }
 
 func (c *candidate) outsiderFate(ctx context.Context, text *outsiders.TextCheck) (trigger.Fate, error) {

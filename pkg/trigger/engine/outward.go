@@ -12,7 +12,7 @@ import (
 
 // writeOutward makes an attempt at a row that calls its card's tracker.
 func (v *Evaluator) writeOutward(ctx context.Context, row *trigger.Effect) Evaluation {
-	written, err := writeback.Write(ctx, v.Outbox, v.Outward, row)
+	written, err := writeback.Write(ctx, v.Store, v.Outward, row)
 	return Evaluation{Outcome: written.Outcome, Again: written.Again, PostedLaunch: written.PostedLaunch, Err: err}
 }
 

@@ -47,12 +47,11 @@ func (c *candidate) performPaced(ctx context.Context) Evaluation {
 func (c *candidate) eventAge(ctx context.Context) (time.Duration, error) {
 	now := c.v.Board.Clock.Now()
 	age := now.Sub(c.Row.Event.At)
-	store := c.v.capabilities().store
-	hasRate := c.Bot != nil && c.Bot.Rate != "" && store != nil
+	hasRate := c.Bot != nil && c.Bot.Rate != ""
 	if age <= recheckCardAfter || !hasRate {
 		return age, nil
 	}
-	state, err := pace.ReadBot(ctx, store, c.Bot)
+	state, err := pace.ReadBot(ctx, c.v.Store, c.Bot)
 	age = max(0, state.ActiveSince(rate.Stored(c.Bot.Rate), now).Sub(c.Row.Event.At))
 	if n := len(c.Row.Errors); n > 0 && !c.Row.FailingSince.IsZero() {
 		age += c.Row.Errors[n-1].At.Sub(c.Row.FailingSince)

@@ -34,7 +34,7 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 		return nil, nil
 	}
 	row := c.Row
-	outbox := c.v.root().senders.Versions(c.v.capabilities().store)
+	outbox := c.v.root().senders.Versions(c.v.Store)
 	now := c.v.Board.Clock.Now()
 	if outbox == nil || waiting.LookedRecently(row, now) {
 		return nil, nil
@@ -59,7 +59,7 @@ func (c *candidate) awaitChanges(ctx context.Context, pending cardoutbox.Pending
 		if !resumed {
 			return nil, nil
 		}
-		store := c.v.capabilities().store
+		store := c.v.Store
 		head, err := store.HeadGet(ctx, c.Row.TenantID)
 		if err != nil {
 			return nil, rows.Lookup(err)

@@ -26,7 +26,7 @@ func (c *candidate) completePlanning(ctx context.Context) (*rows.Obstacle, error
 	if c.Card == nil || !event.After.LacksPlanning() || !rows.ReadsAny(c.Sub, exprtext.PlanningPaths...) {
 		return nil, nil
 	}
-	if reader := c.v.capabilities().planning; reader != nil && c.Card.LacksPlanning() && !c.Card.Deleted {
+	if reader, ok := c.v.root().Outward.(planningReader); ok && c.Card.LacksPlanning() && !c.Card.Deleted {
 		card, err := reader.ReadPlanning(ctx, c.Card)
 		if err != nil {
 			return c.unreadPlanning(err)

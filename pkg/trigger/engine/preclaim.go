@@ -115,7 +115,7 @@ func (w *EffectWorker) keepAdmitted(ctx context.Context, run *workerRun, lanes [
 		switch {
 		case bot == nil || bot.MaxRunning() == 0:
 			admit()
-		case !rows.InsertsWithSlots(w.Outbox) || slices.ContainsFunc(l.rows, hasRival):
+		case slices.ContainsFunc(l.rows, hasRival):
 			l.rows = nil
 		default:
 			reads.Go(task.Guard(&w.Logger, admit))

@@ -105,7 +105,7 @@ func (v *Evaluator) redirect(ctx context.Context, row *trigger.Effect, sub *trig
 		return ev
 	}
 	step := row.RedirectStep(sub, v.Board.Clock.Now())
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), step); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	*row = step.Apply(*row)
@@ -118,7 +118,7 @@ func (v *Evaluator) replan(ctx context.Context, row *trigger.Effect, sub *trigge
 	if err != nil {
 		return Evaluation{Err: err}
 	}
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithDigests(row)); err != nil {
+	if err := v.Store.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan).WithDigests(row)); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	row.Plan = &plan

@@ -58,7 +58,7 @@ func (c *candidate) checkRepository(ctx context.Context) *Evaluation {
 	}
 	wait := fetchPoll // if the store has ignored the routing, it will offer the row again
 	if repository := c.repository(); repository != row.Repository {
-		if err := c.v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RepositoryStep(repository)); err != nil {
+		if err := c.v.Store.EffectUpdate(ctx, row.Fence(), trigger.RepositoryStep(repository)); err != nil {
 			return &Evaluation{Err: rows.Lookup(err)}
 		}
 		row.Repository = repository
@@ -137,7 +137,7 @@ func (v *Evaluator) repositoryOfListed(ctx context.Context, row *trigger.Effect)
 	if repository := c.repository(); repository == row.Repository || row.ClaimedAt.IsZero() {
 		return repository, nil
 	}
-	if c.Row, err = v.Outbox.EffectGet(ctx, row.TenantID, row.ID); err != nil { // lists have no bodies
+	if c.Row, err = v.Store.EffectGet(ctx, row.TenantID, row.ID); err != nil { // lists have no bodies
 		return "", err
 	}
 	return c.repository(), nil

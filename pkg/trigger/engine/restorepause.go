@@ -12,12 +12,11 @@ import (
 // checkRestorePause hands a keyed card's timer or sweep back to the announcer while a restore's pause lasts. Such a row
 // was already due in the backup.
 func (c *candidate) checkRestorePause(ctx context.Context) (*rows.Obstacle, error) {
-	tables := c.v.capabilities().tables
 	concerned := restored.Holds(c.Row) && !c.Foreseen && !c.skipsTimeChecks()
-	if !concerned || tables == nil {
+	if !concerned {
 		return nil, nil
 	}
-	pause, err := c.v.root().restore.Pause(ctx, tables)
+	pause, err := c.v.root().restore.Pause(ctx, c.v.Store)
 	if pause == nil {
 		return nil, rows.Lookup(err)
 	}

@@ -4,14 +4,12 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 )
 
 // shared is the state that both the tail and the evaluator use. The zero value is ready.
 type shared struct {
 	cache    subscriptionCache
-	finder   links.Finder
 	runMeter *meter.Meter
 	// keyed, if set, reports whether new rows get a key.
 	keyed func(ctx context.Context) (bool, error)

@@ -22,6 +22,7 @@ type Stepper struct {
 // NewStepper returns a stepper for the enabled subscriptions of one tenant, which it compiles through matchers.
 func NewStepper(store trigger.Store, subs []*trigger.Subscription, matchers *Matchers, config trigger.MatchConfig, boards map[string]*tracker.Board) *Stepper {
 	e := New(Params{Store: store, Logger: zerolog.Nop()})
+	e.Board.SkipsRelay = true
 	e.Tail.Worker = nil // so no row is screened early
 	e.Tail.runMeter = nil
 	e.Tail.waits.Meter = nil

@@ -11,8 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/capability"
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -138,7 +137,7 @@ const likelyBotsMax = 8
 
 // readConfig reads the configuration for a batch. Only a store that needs one command for it returns bots.
 func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuery) (config trigger.MatchConfig, err error) {
-	if combined := capability.Of(store).Combined; combined != nil {
+	if combined := storeports.Of(store).Combined; combined != nil {
 		return combined.MatchConfigGet(ctx, q)
 	}
 	config.Refs, err = store.SubscriptionRefs(ctx, q.TenantID)
@@ -154,7 +153,7 @@ func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuer
 // readConfigAndTenant is readConfig. If a launch or the meter would have to read the tenant, the same command
 // reads it into the worker's cache.
 func (t *Tail) readConfigAndTenant(ctx context.Context, q trigger.MatchConfigQuery) (trigger.MatchConfig, error) {
-	store := chain.Of(t.Config)
+	store := storeports.Chains(t.Config)
 	subs, _ := t.cache.tenants.Get(q.TenantID)
 	needsTenant := len(q.BotIDs) > 0 || (subs != nil && subs.hasMembers)
 	if store == nil || t.Worker == nil || !needsTenant {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/gate"
@@ -24,15 +23,14 @@ func (w *EffectWorker) continueLine(ctx context.Context, left *trigger.Effect) b
 	}
 	defer run.leave()
 	lane := rows.LaneOf(left)
-	index := capability.Of(w.Outbox).Queues
-	if index == nil || cmp.Or(w.Lease, LeaseDefault) < unmarkedLease {
+	if cmp.Or(w.Lease, LeaseDefault) < unmarkedLease {
 		return false
 	}
 	bot := w.bots.of(ctx, w.Evaluator, lane)
 	if bot == nil || run.gate.NeedsVisit(lane, bot) {
 		return false
 	}
-	next, err := rows.Successor(ctx, w.Outbox, index, left, w.Clock.Now())
+	next, err := rows.Successor(ctx, w.Outbox, left, w.Clock.Now())
 	if next == nil {
 		return err == nil
 	}
@@ -106,7 +104,7 @@ func (v *Evaluator) readSuccessor(ctx context.Context, next *trigger.Effect) (*t
 	if heads := v.borrowed().heads; heads != nil {
 		prefetch(func() { v.view.head, _ = heads.HeadGet(ctx, next.TenantID) })
 	}
-	return v.Outbox.EffectGet(context.WithoutCancel(ctx), next.TenantID, next.ID) // a stop has to hand it back
+	return v.Store.EffectGet(context.WithoutCancel(ctx), next.TenantID, next.ID) // a stop has to hand it back
 }
 
 // head returns the tenant's head, as it was at some time after the claim.

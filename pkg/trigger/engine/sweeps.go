@@ -61,7 +61,7 @@ func (c *candidate) checkOverlap(ctx context.Context) (*rows.Obstacle, error) {
 		return nil, nil
 	}
 	q := trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, States: rows.Unfinished}
-	for other, err := range rows.Each(ctx, c.v.Outbox, q.Select(trigger.ViewStatus)) {
+	for other, err := range rows.Each(ctx, c.v.Store, q.Select(trigger.ViewStatus)) {
 		if err != nil {
 			return nil, rows.Lookup(err)
 		}

@@ -18,11 +18,12 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/batchsize"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/pollpace"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
@@ -96,6 +97,7 @@ type Tail struct {
 	Runs *Runs
 
 	shared
+	finder  links.Finder
 	alone   func() bool // no other replica runs; set if the relay reserves seqs
 	waits   *waiting.Waits
 	service startstop.Service
@@ -238,8 +240,10 @@ func (t *Tail) run(ctx context.Context) {
 // gather waits while the database is overloaded. The tenants that are woken meanwhile are then drained
 // together: they share their commands, and each batch has more events.
 func (t *Tail) gather(ctx context.Context) {
-	if delay := capability.Of(t.Log).SharingDelay(); delay > 0 {
-		_ = retry.Sleep(ctx, delay)
+	if timed := storeports.Timed(t.Log); timed != nil {
+		if delay := timed.SharingDelay(); delay > 0 {
+			_ = retry.Sleep(ctx, delay)
+		}
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
@@ -74,10 +74,7 @@ type EffectWorker struct {
 	pulls    rows.Signals // sent when there may be launches to fetch
 	stats    workerStats
 
-	restPoller capability.RestPoller // nil unless the store is one
-	// whole is set by the first call of store.
-	whole     trigger.Store
-	wholeOnce sync.Once
+	restPoller storeports.RestPoller // nil unless the store is one
 
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
@@ -166,7 +163,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	size := cmp.Or(w.Slots, SlotsDefault)
 	base, limit := w.retries()
 	w.pool = admission.NewPool(size, base/3, limit/10)
-	w.pool.Store = capability.Of(w.Outbox).Timed
+	w.pool.Store = storeports.Timed(w.Outbox)
 	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
 	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
 	w.epoch = -1

@@ -51,7 +51,7 @@ func setup(t *testing.T, rows int, launch launcher) *bundle {
 	log := zerolog.New(zerolog.SyncWriter(b.log))
 	b.worker = &engine.EffectWorker{
 		Outbox: store, Lanes: store, Pauses: store.Pauses(), Epochs: store, Clock: store, Name: "w1", Logger: log,
-		Evaluator: &engine.Evaluator{Board: b.board, Outbox: store, Config: store, Launcher: launch, Sealer: sealer{}, Logger: log},
+		Evaluator: &engine.Evaluator{Board: b.board, Store: store, Config: store, Launcher: launch, Sealer: sealer{}, Logger: log},
 		Settled:   func(_ trigger.Effect, s trigger.Settle) { b.settles <- s },
 	}
 	require.NoError(t, store.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "bot", BotSpec: trigger.BotSpec{URL: "http://bot.invalid"}, Secret: "s", Revision: 1}))

@@ -405,7 +405,7 @@ func TestW8_AStartWhoseAnswerWasLostIsNoDoubt(t *testing.T) {
 		})
 		b.unsafe(t)
 		store := &unsure{Store: b.store}
-		b.worker.Outbox, b.worker.Evaluator.Outbox = store, store
+		b.worker.Outbox, b.worker.Evaluator.Store = store, store
 		require.NoError(t, b.worker.Start(t.Context()))
 		defer b.worker.Stop()
 		require.Equal(t, trigger.StatePending, (<-b.settles).To)

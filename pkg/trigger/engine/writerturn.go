@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/turnwait"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/wakeups"
@@ -68,7 +68,7 @@ func (l reservingLog) Reserve(tenantID string) (hold time.Duration, allocated fu
 	if t == nil {
 		return 0, nil
 	}
-	return turnHold.On(l.EventLog), func(first, last, cursor int64) {
+	return turnHold.On(storeports.Timed(l.EventLog)), func(first, last, cursor int64) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if cursor > 0 {
@@ -99,22 +99,22 @@ func (t *Tail) nextTurn(head *trigger.Head, full bool) time.Duration {
 	if writes, _ := t.handover.turn(head); !writes || full || t.alone() {
 		return 0
 	}
-	return turnHold.On(t.Log)
+	return turnHold.On(storeports.Timed(t.Log))
 }
 
 // awaitsTurn reports whether the tenant is left to another replica for now. If this one has later events, the
 // tenant is woken when the other's batch should have ended, or later if reading the head took long (T6, fair between tenants).
 func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 	later, next := t.handover.turn(head)
-	reserves := capability.Of(t.Log).Reserver != nil
+	reserves := storeports.Of(t.Log).Reserver != nil
 	// A longer wait is no turn, but follows an error or a hole.
 	left := head.DrainAfter.Sub(t.Clock.Now())
-	if next || !reserves || left <= clockMargin || left > othersHold.On(t.Log)+clockMargin {
+	if next || !reserves || left <= clockMargin || left > othersHold.On(storeports.Timed(t.Log))+clockMargin {
 		t.turnWaits.Remove(head.TenantID)
 		return false
 	}
 	if later {
-		t.turnWaits.Add(head.TenantID, head.Cursor, max(turnwait.Step.On(t.Log), min(4*took, turnwait.Step.Max)), t.Wake)
+		t.turnWaits.Add(head.TenantID, head.Cursor, max(turnwait.Step.On(storeports.Timed(t.Log)), min(4*took, turnwait.Step.Max)), t.Wake)
 	}
 	return true
 }

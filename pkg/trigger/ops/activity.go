@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -25,7 +25,7 @@ type activity struct {
 	tenantID string
 	now      time.Time
 	// counter is the store, if it counts launches. Then latest has only a few rows of each bot.
-	counter trigger.LaunchCounter
+	counter storeports.LaunchCounter
 	// waiting has the rows of each state that has not ended, at most activityRows. Of those in
 	// StateWaiting it has only the ones that wait for their turn.
 	waiting map[trigger.State][]trigger.Effect
@@ -72,7 +72,7 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		return recent
 	}
 	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows}.Select(trigger.ViewStatus)
-	a.counter = capability.Of(store).Launches
+	a.counter = storeports.Of(store).Launches
 	a.complete = a.counter != nil
 	if a.counter == nil {
 		return a, a.readLatest(ctx, store, q, keep)
@@ -224,11 +224,8 @@ func (a *activity) launches(ctx context.Context, botID string, after, until time
 
 // usage sums the usage of the launches that were created within the span of readActivity.
 func (a *activity) usage(ctx context.Context, span time.Duration) (sum *trigger.UsageSum, err error) {
-	if summer := capability.Of(a.counter).Usage; summer != nil {
-		return summer.UsageSum(ctx, a.tenantID, a.now.Add(-span), activityUsage)
-	}
-	if a.counter != nil { // latest has only some of the rows
-		return nil, nil
+	if a.counter != nil {
+		return a.counter.UsageSum(ctx, a.tenantID, a.now.Add(-span), activityUsage)
 	}
 	for i := range a.latest {
 		sum = sum.With(a.latest[i].usage)

@@ -6,17 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// BacklogIndex is an optional interface of a trigger.Store. With it, the checks that repeat in the background
-// don't read a backlog again while the backlog only waits.
-type BacklogIndex interface {
-	// BacklogVersion counts a tenant's pending rows. The version changes with the due time of any of them. It is 0
-	// if there are too many rows to tell.
-	BacklogVersion(ctx context.Context, tenantID string) (rows int, version int64, err error)
-}
 
 const (
 	// backlogMinRows is the size from which a backlog is kept, and backlogRowsMax bounds the rows of all tenants.
@@ -80,7 +72,7 @@ func (b *keptBacklogs) keep(tenantID string, backlog keptBacklog) {
 // newRepeatedHealth is newHealth for a check that repeats in the background.
 func (c *Health) newRepeatedHealth() *health {
 	h := c.newHealth()
-	h.backlogIndex = capability.Of(c.Store).Backlog
+	h.backlogIndex = storeports.Of(c.Store).Backlog
 	return h
 }
 

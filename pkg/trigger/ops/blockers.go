@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -39,7 +38,7 @@ func nameBlockers(ctx context.Context, store trigger.Store, tenantID string, dep
 	if err != nil {
 		return nil, nil, err
 	}
-	blockers, err := board.ReadBlockers(ctx, store, store.Boards(), depth, cards...)
+	blockers, err := board.ReadBlockers(ctx, store, depth, cards...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -120,7 +119,7 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 // nameFirstInLine sets Behind in the rows that await their turn. It reads their lines together.
 func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(row *trigger.Effect) bool { return row == nil || !row.AwaitsTurn() })
-	if len(rows) == 0 || capability.Of(store).Queues == nil {
+	if len(rows) == 0 {
 		return nil
 	}
 	keys := make([]string, len(rows))
@@ -128,7 +127,7 @@ func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, 
 		keys[i] = row.OrderKey
 	}
 	slices.Sort(keys)
-	lines, err := capability.Of(store).EffectsInLines(ctx, tenantID, slices.Compact(keys), 2)
+	lines, err := store.EffectsInLines(ctx, tenantID, slices.Compact(keys), 2)
 	for _, row := range rows {
 		if line := lines[row.OrderKey]; len(line) > 0 && line[0].ID < row.ID {
 			row.Behind = line[0].ID

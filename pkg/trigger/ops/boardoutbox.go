@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,7 +22,7 @@ const (
 
 // stuckBoards returns one document for each board whose changes are rejected, or have failed since before a time.
 func stuckBoards(ctx context.Context, store trigger.Store, tenantIDs []string, before time.Time) ([]cardoutbox.Stuck, error) {
-	outbox := capability.Of(store).CardOutbox
+	outbox := storeports.Of(store).CardOutbox
 	if outbox == nil {
 		return nil, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -66,10 +65,6 @@ func (c budgetCheck) count(ctx context.Context, b *trigger.Bulk, row *trigger.Ef
 
 // uncountedBudgets returns a trouble for each bot whose latest runs have reported nothing that its budget counts.
 func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []Trouble, err error) {
-	index := capability.Of(h.Store).Runs
-	if index == nil {
-		return nil, nil
-	}
 	bots, err := h.Bots().List(ctx, tenantID)
 	if err != nil {
 		return nil, err
@@ -79,7 +74,7 @@ func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []T
 		if bot.DailyBudget.IsZero() {
 			continue
 		}
-		rows, err := index.RunsList(ctx, tenantID, bot.ID, "", budgetRows)
+		rows, err := h.Store.RunsList(ctx, tenantID, bot.ID, "", budgetRows)
 		if err != nil {
 			return nil, err
 		}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -108,10 +107,10 @@ func (dl *DeadLetters) BulkPrepare(ctx context.Context, p BulkParams) (*trigger.
 	}
 	// The list first: what BulkGet finds can be run. If this call ends in between, the
 	// next one with the same id saves another list.
-	if err := dl.Tables.BulkRows().Save(ctx, list); err != nil {
+	if err := dl.Store.BulkRows().Save(ctx, list); err != nil {
 		return nil, err
 	}
-	if err := dl.Tables.Bulks().Save(ctx, b); err != nil {
+	if err := dl.Store.Bulks().Save(ctx, b); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -126,13 +125,9 @@ func (dl *DeadLetters) BulkDryRun(ctx context.Context, p BulkParams) (*trigger.B
 // resolveKeys replaces the idempotency keys among the selected ids by their rows' ids. An unknown
 // key stays, and selects nothing.
 func (dl *DeadLetters) resolveKeys(ctx context.Context, p *BulkParams) error {
-	store := capability.Behind(dl.Outbox, dl.Tables, dl.Lanes, dl.Heads).Keys
-	if store == nil {
-		return nil
-	}
 	p.Only.IDs = slices.Clone(p.Only.IDs)
 	for i, key := range p.Only.IDs {
-		id, err := trigger.ResolveEffectID(ctx, store, cmp.Or(p.TenantID, tenantOf(key)), key)
+		id, err := trigger.ResolveEffectID(ctx, dl.Store, cmp.Or(p.TenantID, tenantOf(key)), key)
 		if ignoreNotFound(err) != nil {
 			return err
 		}
@@ -167,7 +162,7 @@ func (dl *DeadLetters) bulkCandidates(ctx context.Context, p *BulkParams, after 
 // BulkGet returns a bulk decision, or tracker.ErrNotFound if there is none or it is older
 // than a day.
 func (dl *DeadLetters) BulkGet(ctx context.Context, tenantID, id string) (*trigger.Bulk, error) {
-	b, err := dl.Tables.Bulks().Get(ctx, tenantID, id)
+	b, err := dl.Store.Bulks().Get(ctx, tenantID, id)
 	if err == nil && dl.Clock.Now().After(trigger.KeyOf(b).ExpireAt) {
 		err = fmt.Errorf("bulk decision %s has expired: %w", id, tracker.ErrNotFound)
 	}
@@ -186,7 +181,7 @@ func (dl *DeadLetters) bulkChange(ctx context.Context, tenantID, id string, chan
 			return b, err
 		}
 		b.Revision++
-		if err := dl.Tables.Bulks().Save(ctx, b); !errors.Is(err, tracker.ErrConflict) {
+		if err := dl.Store.Bulks().Save(ctx, b); !errors.Is(err, tracker.ErrConflict) {
 			return b, err
 		}
 	}
@@ -243,7 +238,7 @@ func (dl *DeadLetters) newBulkRun(ctx context.Context, tenantID, id, digest stri
 	if digest != b.Digest {
 		return nil, &trigger.RefusedError{Op: string(b.Action), ID: id, Why: "the digest does not match these launches; prepare the decision again"}
 	}
-	list, err := dl.Tables.BulkRows().Get(ctx, tenantID, b.RowsID)
+	list, err := dl.Store.BulkRows().Get(ctx, tenantID, b.RowsID)
 	if err != nil {
 		return nil, err
 	}

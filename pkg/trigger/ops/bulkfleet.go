@@ -26,7 +26,7 @@ func (l *bulkLister) fleet(ctx context.Context, p BulkParams) error {
 	if err != nil {
 		return err
 	}
-	tenants, err := l.dl.Tables.Tenants().List(ctx, "")
+	tenants, err := l.dl.Store.Tenants().List(ctx, "")
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (l *bulkLister) tenantTest(ctx context.Context, p *BulkParams) (func(tenant
 	case p.Filter.State != trigger.StateFailed:
 		return func(string) bool { return true }, nil
 	}
-	scan := failureScan{outbox: l.dl.Outbox, tables: l.dl.Tables, filter: p.Filter}
+	scan := failureScan{outbox: l.dl.Outbox, filter: p.Filter}
 	scan.visit = func(_ context.Context, batch *failures.Batch) error {
 		if row := &batch.Row; !found[row.TenantID] {
 			found[row.TenantID] = !p.bySharedCauses() || slices.Contains(p.Only.Causes, sharedCauseOf(row).id())

@@ -34,7 +34,7 @@ func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (_ *trigger.
 		TenantID: p.TenantID, ID: cmp.Or(p.ID, newID()), Revision: 1, Action: p.Action, Filter: p.Filter, Only: p.Only, PerMinute: p.PerMinute,
 		By: p.By, Note: p.Note, CreatedAt: dl.Clock.Now(), RowsID: newID(),
 	}
-	l := bulkLister{dl: dl, bulk: b, items: []trigger.BulkItem{}, corrections: newCorrections(dl.Tables), deadline: time.Now().Add(bulkMatchTime)}
+	l := bulkLister{dl: dl, bulk: b, items: []trigger.BulkItem{}, corrections: newCorrections(dl.Store), deadline: time.Now().Add(bulkMatchTime)}
 	if p.AllTenants {
 		err = l.fleet(ctx, *p)
 	} else {
@@ -50,13 +50,13 @@ func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (_ *trigger.
 
 // tenant adds the rows of one tenant. It sets Bulk.More if it stops at a limit.
 func (l *bulkLister) tenant(ctx context.Context, p *BulkParams) error {
-	boards, err := readBoards(ctx, l.dl.Tables, p.TenantID)
+	boards, err := readBoards(ctx, l.dl.Store, p.TenantID)
 	if err != nil {
 		return err
 	}
 	check := launchCheck{dl: l.dl, tenantID: p.TenantID, matching: p.Matching, boards: boards, matchers: make(map[string]*match.Matcher)}
-	check.names = declared.NamesOf(ctx, l.dl.Tables, p.TenantID, boards)
-	budgets := newBudgetCheck(l.dl.Tables, l.dl.Outbox, l.bulk.CreatedAt)
+	check.names = declared.NamesOf(ctx, l.dl.Store, p.TenantID, boards)
+	budgets := newBudgetCheck(l.dl.Store, l.dl.Outbox, l.bulk.CreatedAt)
 	evaluates := p.Matching || p.Only.Text != "" || len(p.Only.Causes) > 0
 	after := ""
 	for range bulkPagesMax + 1 {

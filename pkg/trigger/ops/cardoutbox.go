@@ -8,7 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -30,7 +30,7 @@ const (
 
 // stuckCards returns one document for each card whose changes are rejected, or have waited since before a time.
 func stuckCards(ctx context.Context, store trigger.Store, tenantIDs []string, before time.Time) ([]cardoutbox.Stuck, error) {
-	outbox := capability.Of(store).CardOutbox
+	outbox := storeports.Of(store).CardOutbox
 	if outbox == nil {
 		return nil, nil
 	}

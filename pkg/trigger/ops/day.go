@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -65,7 +64,7 @@ func (x *Explainer) Day(ctx context.Context, tenantID string) ([]TriggerDay, err
 }
 
 func (d *TriggerDay) countCards(ctx context.Context, store trigger.Store, since time.Time) error {
-	rows, err := listChanges(ctx, store, d.sub, since, activityRows)
+	rows, err := store.ChangesList(ctx, d.sub.TenantID, d.sub.ID, since, activityRows)
 	cards := make(map[string]bool)
 	for i := range rows {
 		cards[cmp.Or(rows[i].CardID, rows[i].ID)] = true // an action without a card has created one
@@ -90,23 +89,6 @@ func (d *TriggerDay) countLaunches(ctx context.Context, store trigger.Store, sin
 	})
 	d.Launches.AtLeast = !complete
 	return err
-}
-
-// listChanges is trigger.ChangeIndex for any store. Without that index, it returns those of the newest events.
-func listChanges(ctx context.Context, store trigger.Store, s *trigger.Subscription, after time.Time, limit int) (rows []trigger.Effect, _ error) {
-	if index := capability.Of(store).Changes; index != nil {
-		return index.ChangesList(ctx, s.TenantID, s.ID, after, limit)
-	}
-	filter := trigger.EffectFilter{State: trigger.StateDone, SubscriptionID: s.ID, UpdatedFrom: after}
-	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: filter, Limit: activityRows}
-	_, err := visitNewest(ctx, store, q.Select(trigger.ViewStatus), activityReads, func(row *trigger.Effect) bool {
-		if row.Outcome.Changed() && row.DoneAt.After(after) {
-			rows = append(rows, *row)
-		}
-		return len(rows) < limit
-	})
-	slices.SortStableFunc(rows, func(a, b trigger.Effect) int { return b.DoneAt.Compare(a.DoneAt) })
-	return rows, err
 }
 
 // addLatest sets Latest.

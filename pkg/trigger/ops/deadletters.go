@@ -29,10 +29,7 @@ import (
 type DeadLetters struct {
 	Outbox trigger.EffectOutbox
 	Lanes  trigger.Lanes
-	Tables trigger.Tables
-	Heads  interface {
-		HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, error)
-	}
+	Store  trigger.Store
 	Clock  trigger.Clock
 	Logger zerolog.Logger
 	// Board has the cards, for rows that are discarded.
@@ -50,7 +47,7 @@ type DeadLetters struct {
 // NewDeadLetters returns the dead letters of a store.
 func NewDeadLetters(store trigger.Store, board *engine.Board, log zerolog.Logger) *DeadLetters {
 	return &DeadLetters{
-		Outbox: store, Lanes: store, Tables: store, Heads: store, Clock: store, Logger: log,
+		Outbox: store, Lanes: store, Store: store, Clock: store, Logger: log,
 		Board: board, Usage: store,
 	}
 }
@@ -125,13 +122,13 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 	if d.At.IsZero() {
 		d.At = dl.Clock.Now()
 	}
-	if err := member.CheckDecision(ctx, dl.Outbox, dl.Tables, &d); err != nil {
+	if err := member.CheckDecision(ctx, dl.Outbox, dl.Store, &d); err != nil {
 		return nil, err
 	}
 	if err := dl.setCardRev(ctx, &d); err != nil {
 		return nil, err
 	}
-	row, err := repair.Decider{Board: dl.Board, Outbox: dl.Outbox, Tables: dl.Tables}.Decide(ctx, d)
+	row, err := repair.Decider{Board: dl.Board, Outbox: dl.Outbox, Store: dl.Store}.Decide(ctx, d)
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +152,7 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 		dl.Wake()
 	}
 	if !row.State.Live() {
-		if _, err := engine.WakeOutranked(ctx, dl.Outbox, dl.Lanes, dl.Tables.Subscriptions(), dl.Clock, row); err != nil {
+		if _, err := engine.WakeOutranked(ctx, dl.Outbox, dl.Lanes, dl.Store.Subscriptions(), dl.Clock, row); err != nil {
 			dl.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("dead letters: effects that waited for this one continue later")
 		}
 	}
@@ -193,7 +190,7 @@ func (dl *DeadLetters) setCardRev(ctx context.Context, d *trigger.Decision) erro
 
 // releaser returns what releases held rows and marks lanes.
 func (dl *DeadLetters) releaser() *engine.Releaser {
-	return &engine.Releaser{Outbox: dl.Outbox, Lanes: dl.Lanes, Config: dl.Tables, Clock: dl.Clock, Logger: dl.Logger, Wake: dl.Wake}
+	return &engine.Releaser{Outbox: dl.Outbox, Lanes: dl.Lanes, Config: dl.Store, Clock: dl.Clock, Logger: dl.Logger, Wake: dl.Wake}
 }
 
 // SubscriptionPause holds the subscription's launches until it is resumed. If it is
@@ -215,7 +212,7 @@ func (dl *DeadLetters) SubscriptionPause(ctx context.Context, tenantID, id, by, 
 // save.
 func (dl *DeadLetters) setPaused(ctx context.Context, tenantID, id string, op string, set func(*trigger.Subscription) bool) (*trigger.Subscription, error) {
 	for range retry.Attempts(ctx) {
-		s, err := dl.Tables.Subscriptions().Get(ctx, tenantID, id)
+		s, err := dl.Store.Subscriptions().Get(ctx, tenantID, id)
 		if err != nil {
 			return nil, fmt.Errorf("%s trigger %s: %w", op, id, err)
 		}
@@ -224,7 +221,7 @@ func (dl *DeadLetters) setPaused(ctx context.Context, tenantID, id string, op st
 			return s, nil
 		}
 		s.Edited(dl.Clock.Now())
-		err = dl.Tables.Subscriptions().Save(ctx, s)
+		err = dl.Store.Subscriptions().Save(ctx, s)
 		if err == nil {
 			if s.Paused || !s.Guard.DiscardedAt.Equal(discardedAt) {
 				dl.releaser().WithdrawLimited(ctx, s)

@@ -90,8 +90,8 @@ func (dl *DeadLetters) closesOrLocks(ctx context.Context, s *trigger.Subscriptio
 	if s.Do.Lock != nil && *s.Do.Lock {
 		return true, nil
 	}
-	boards, boardsErr := dl.Tables.Boards().List(ctx, s.TenantID)
-	hooks, hooksErr := dl.Tables.Hooks().List(ctx, s.TenantID)
+	boards, boardsErr := dl.Store.Boards().List(ctx, s.TenantID)
+	hooks, hooksErr := dl.Store.Hooks().List(ctx, s.TenantID)
 	planner := &editplan.Planner{Hooks: hooks, Boards: make(map[string]*tracker.Board)}
 	for i := range boards {
 		planner.Boards[boards[i].ID] = &boards[i]
@@ -101,7 +101,7 @@ func (dl *DeadLetters) closesOrLocks(ctx context.Context, s *trigger.Subscriptio
 
 // discardable returns a trigger's waiting rows, and for the timer of a `do` also its pending and held ones.
 func (dl *DeadLetters) discardable(ctx context.Context, tenantID, id string) (waiting, due []trigger.Effect, _ error) {
-	s, err := dl.Tables.Subscriptions().Get(ctx, tenantID, id)
+	s, err := dl.Store.Subscriptions().Get(ctx, tenantID, id)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -41,7 +41,7 @@ func readFailed(ctx context.Context, store trigger.Store, tenantID string, filte
 	filter.State = trigger.StateFailed
 	filter.Unresolved = true
 	tally := newFailureTally(store)
-	scan := failureScan{outbox: store, tables: store, filter: filter, visit: tally.add}
+	scan := failureScan{outbox: store, filter: filter, visit: tally.add}
 	if tenantID == "" {
 		err = scan.fleet(ctx)
 	} else {
@@ -73,7 +73,6 @@ func (n fleetNames) accept(row *trigger.Effect) bool {
 // failureScan visits failed rows, one tenant after the other, and keeps only one page in memory.
 type failureScan struct {
 	outbox trigger.EffectOutbox
-	tables trigger.Tables
 	filter trigger.EffectFilter
 	visit  func(context.Context, *failures.Batch) error
 
@@ -101,22 +100,14 @@ func (s *failureScan) fleet(ctx context.Context) (err error) {
 
 // advance returns the next tenant whose rows have to be listed; "" if there is none.
 func (s *failureScan) advance(ctx context.Context, after string) (string, error) {
-	store := capability.Of(s.outbox)
-	if store.Failures != nil {
-		return s.countPage(ctx, store.Failures, after)
+	if counter := storeports.Of(s.outbox).Failures; counter != nil {
+		return s.countPage(ctx, counter, after)
 	}
-	if store.Fleet != nil {
-		rows, err := store.Fleet.EffectsOfFleet(ctx, s.filter, after, 1)
-		if len(rows) == 0 {
-			return "", err
-		}
-		return rows[0].TenantID, err
-	}
-	tenants, err := s.tables.Tenants().Page(ctx, "", after, 1)
-	if len(tenants) == 0 {
+	rows, err := s.outbox.EffectsOfFleet(ctx, s.filter, after, 1)
+	if len(rows) == 0 {
 		return "", err
 	}
-	return tenants[0].ID, err
+	return rows[0].TenantID, err
 }
 
 // countPage visits the tenants that one command counts completely. It returns the tenant in which a full page ends.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -233,11 +232,7 @@ func mostFailed(survey *trigger.Survey) []string {
 }
 
 func (h *health) survey(ctx context.Context) (trigger.Survey, error) {
-	if index := capability.Of(h.Store).Fleet; index != nil {
-		return index.TenantsSurvey(ctx, trigger.SuspectQuery{Since: h.now.Add(-healthRecent), OverdueBefore: h.now.Add(-healthPatience)})
-	}
-	parked, err := h.TenantsParked(ctx, healthTenants+1)
-	return trigger.Survey{Unclear: parked, Partial: len(parked) > healthTenants}, err
+	return h.TenantsSurvey(ctx, trigger.SuspectQuery{Since: h.now.Add(-healthRecent), OverdueBefore: h.now.Add(-healthPatience)})
 }
 
 // interleave takes one tenant from each list, then the next, so that many problems of one kind don't hide another kind.

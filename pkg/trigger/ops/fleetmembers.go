@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -29,11 +28,10 @@ func (m *MemberProblems) String() string {
 
 // operatorSurvey returns the failed rows, unconfirmed rows and triggers of a survey without those of members.
 func (h *health) operatorSurvey(ctx context.Context, all *trigger.Survey) (*trigger.Survey, error) {
-	index := capability.Of(h.Store).Operator
-	if index == nil || len(all.Failed)+len(all.Unconfirmed)+len(all.Triggers) == 0 {
+	if len(all.Failed)+len(all.Unconfirmed)+len(all.Triggers) == 0 {
 		return all, nil
 	}
-	operator, err := index.OperatorSurvey(ctx)
+	operator, err := h.OperatorSurvey(ctx)
 	return &operator, err
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,10 +15,6 @@ const fsckBoardPage = 50
 // declaredBoards checks the declared boards of the tenants for which wanted holds. It doesn't rely on heads, because
 // a tenant can have boards before its first event.
 func (l *fsckLook) declaredBoards(ctx context.Context, wanted func(tenantID string) bool) error {
-	lists := capability.Of(l.Store).BoardLists
-	if lists == nil {
-		return nil
-	}
 	for after := ""; ; {
 		tenants, err := l.Tenants().Page(ctx, "", after, fsckTenants)
 		if err != nil {
@@ -29,7 +24,7 @@ func (l *fsckLook) declaredBoards(ctx context.Context, wanted func(tenantID stri
 			if after = tenants[i].ID; !wanted(after) {
 				continue
 			}
-			if err := l.boardsOf(ctx, lists.BoardLists(), after); err != nil {
+			if err := l.boardsOf(ctx, l.BoardLists(), after); err != nil {
 				return err
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -246,7 +247,7 @@ type health struct {
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
 	besideInbox bool
 	// backlogIndex is set if the check may use the rows of an earlier one.
-	backlogIndex BacklogIndex
+	backlogIndex storeports.BacklogIndex
 	// forMetrics is set for Totals, which continues where the previous check has stopped.
 	forMetrics bool
 	// found has the changes since the previous Totals. It is nil for other checks.

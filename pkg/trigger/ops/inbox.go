@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -215,7 +214,7 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 			reported[done[i].CardID] = url
 		}
 	}
-	followed, err := capability.Of(r.store).CardsWithOpenPulls(ctx, r.tenantID, inboxPulls)
+	followed, err := r.store.CardsWithOpenPulls(ctx, r.tenantID, inboxPulls)
 	if err != nil || len(ids)+len(followed) == 0 {
 		return nil, err
 	}

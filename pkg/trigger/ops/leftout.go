@@ -144,7 +144,7 @@ func (c *launchCheck) matcher(ctx context.Context, id string) (*match.Matcher, e
 	if m, ok := c.matchers[id]; ok {
 		return m, nil
 	}
-	sub, err := c.dl.Tables.Subscriptions().Get(ctx, c.tenantID, id)
+	sub, err := c.dl.Store.Subscriptions().Get(ctx, c.tenantID, id)
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return nil, err
 	}

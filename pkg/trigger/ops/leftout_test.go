@@ -64,7 +64,7 @@ func TestW6_PreviewAndWorkerAgreeOnTheCard(t *testing.T) {
 
 			row, err := w.EffectGet(ctx, "acme", id)
 			require.NoError(t, err)
-			result := (&engine.Evaluator{Board: board, Outbox: w, Config: w, Launcher: acceptAll{}}).Evaluate(ctx, row)
+			result := (&engine.Evaluator{Board: board, Store: w, Config: w, Launcher: acceptAll{}}).Evaluate(ctx, row)
 			require.Equal(t, c.matches, result.Outcome != trigger.OutcomeNoLongerMatches, "%+v", result)
 		})
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/failures"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -14,13 +14,11 @@ const (
 	// delaysPerState is how many rows it reads of each state and tenant, and delaysPerFleet how many in all.
 	delaysPerState = 10_000
 	delaysPerFleet = 100_000
-	// delayTenants is how many tenants it reads if the store can't tell which of them have live rows.
-	delayTenants = 1000
 )
 
 // newDelayReader returns a reader for a tenant, or for all if tenantID is empty.
 func newDelayReader(store trigger.Store, tenantID string) failures.DelayReader {
-	if counter := capability.Of(store).Failures; counter != nil && tenantID == "" {
+	if counter := storeports.Of(store).Failures; counter != nil && tenantID == "" {
 		return counter.Delays()
 	}
 	return delayScan{store, tenantID}
@@ -34,12 +32,11 @@ type delayScan struct {
 
 // Delayed implements failures.DelayReader.
 func (s delayScan) Delayed(ctx context.Context, visit failures.Visit) (cut bool, _ error) {
-	tenants, more, err := s.tenants(ctx)
+	tenants, err := s.tenants(ctx)
 	if err != nil {
 		return false, err
 	}
-	cut, err = s.read(ctx, tenants, visit, liveFilters()...)
-	return cut || more, err
+	return s.read(ctx, tenants, visit, liveFilters()...)
 }
 
 // Live implements failures.DelayReader.
@@ -71,20 +68,13 @@ func liveFilters() []trigger.EffectFilter {
 	return []trigger.EffectFilter{{State: trigger.StatePending}, {State: trigger.StateClaimed}}
 }
 
-// tenants returns those that may have live rows. more says that it has left some out.
-func (s delayScan) tenants(ctx context.Context) (ids []string, more bool, _ error) {
+// tenants returns those that may have live rows.
+func (s delayScan) tenants(ctx context.Context) ([]string, error) {
 	if s.tenantID != "" {
-		return []string{s.tenantID}, false, nil
+		return []string{s.tenantID}, nil
 	}
-	if index := capability.Of(s.store).Suspects; index != nil {
-		found, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: s.store.Now()})
-		return slices.Sorted(slices.Values(found.Troubled)), false, err
-	}
-	page, err := s.store.Tenants().Page(ctx, "", "", delayTenants)
-	for i := range page {
-		ids = append(ids, page[i].ID)
-	}
-	return ids, len(page) == delayTenants, err
+	found, err := s.store.TenantsSuspect(ctx, trigger.SuspectQuery{Since: s.store.Now()})
+	return slices.Sorted(slices.Values(found.Troubled)), err
 }
 
 // read visits each tenant's oldest rows, because those were tried first.

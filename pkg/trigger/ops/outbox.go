@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -16,7 +16,7 @@ const missingIndexAdvice = "A running replica restores the index if its MongoDB 
 // changes are stuck: a tenant's or, if tenantID is empty, all. An admin also gets those that belong to no tenant.
 // A missing index of an outbox is a trouble of every tenant.
 func OutboxTroubles(ctx context.Context, store trigger.Store, tenantID string, admin bool) (out []Trouble, err error) {
-	outbox := capability.Of(store).Outbox
+	outbox := storeports.Of(store).Outbox
 	if outbox == nil {
 		return nil, nil
 	}
@@ -91,7 +91,7 @@ func withMissingIndex(troubles []Trouble, err error) ([]Trouble, error) {
 
 // probeCardIndex uses the index by which replicas find a card's changes. No other trouble needs that index.
 func probeCardIndex(ctx context.Context, store trigger.Store) error {
-	outbox := capability.Of(store).CardOutbox
+	outbox := storeports.Of(store).CardOutbox
 	if outbox == nil {
 		return nil
 	}

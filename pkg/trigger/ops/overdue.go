@@ -3,7 +3,6 @@ package ops
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -16,12 +15,11 @@ const overdueMax = 10_000
 // overdue reports the tenants for which the announcer or the scheduler is far behind. The periodic checks save this
 // read: the metrics take the problem from the fleet's counts, and it opens no incident.
 func (h *health) overdue(ctx context.Context, tenantID string) error {
-	index := capability.Of(h.Store).Due
 	periodic := h.forMetrics || h.evidence != nil
-	if index == nil || periodic || !h.running {
+	if periodic || !h.running {
 		return nil
 	}
-	tenants, err := index.TenantsOverdue(ctx, tenantID, h.now.Add(-trigger.OverdueAfter), overdueMax)
+	tenants, err := h.TenantsOverdue(ctx, tenantID, h.now.Add(-trigger.OverdueAfter), overdueMax)
 	total := 0
 	for _, t := range tenants {
 		total += t.Count

@@ -37,7 +37,7 @@ func (dl *DeadLetters) Pause(ctx context.Context, p trigger.Pause) (*trigger.Pau
 	}
 	for range retry.Attempts(ctx) {
 		p.At, p.Revision = dl.Clock.Now(), 1
-		have, err := dl.Tables.Pauses().Get(ctx, "", trigger.KeyOf(&p).ID)
+		have, err := dl.Store.Pauses().Get(ctx, "", trigger.KeyOf(&p).ID)
 		switch {
 		case err == nil && (p.AdminOnly || pausedby.OverridesMember(p.By, have.By)):
 			p.At = have.At // launches have waited since then, which must not count towards retry_for
@@ -49,7 +49,7 @@ func (dl *DeadLetters) Pause(ctx context.Context, p trigger.Pause) (*trigger.Pau
 		case !errors.Is(err, tracker.ErrNotFound):
 			return nil, err
 		}
-		err = dl.Tables.Pauses().Save(ctx, &p)
+		err = dl.Store.Pauses().Save(ctx, &p)
 		if err == nil && p.AdminOnly && p.Revision == 1 {
 			// Save it again. An editor's delayed deletion of an earlier, ordinary pause would match revision 1.
 			continue
@@ -65,13 +65,13 @@ func (dl *DeadLetters) checkScope(ctx context.Context, tenantID, botID string) e
 	if tenantID == "" {
 		return nil
 	}
-	if _, err := dl.Tables.Tenants().Get(ctx, "", tenantID); err != nil {
+	if _, err := dl.Store.Tenants().Get(ctx, "", tenantID); err != nil {
 		return err
 	}
 	if botID == "" {
 		return nil
 	}
-	_, err := dl.Tables.Bots().Get(ctx, tenantID, botID)
+	_, err := dl.Store.Bots().Get(ctx, tenantID, botID)
 	return err
 }
 
@@ -129,7 +129,7 @@ func (dl *DeadLetters) tryNow(ctx context.Context, tenantID, botID string) error
 // unpause deletes a pause, and reports whether there was one.
 func (dl *DeadLetters) unpause(ctx context.Context, role trigger.Role, scope *trigger.Pause) (bool, error) {
 	for range retry.Attempts(ctx) {
-		have, err := dl.Tables.Pauses().Get(ctx, "", trigger.KeyOf(scope).ID)
+		have, err := dl.Store.Pauses().Get(ctx, "", trigger.KeyOf(scope).ID)
 		if err == nil && have.AdminOnly && role != trigger.RoleAdmin {
 			return false, ErrAdminOnly
 		}
@@ -137,7 +137,7 @@ func (dl *DeadLetters) unpause(ctx context.Context, role trigger.Role, scope *tr
 			return false, member.ErrEditorsPause
 		}
 		if err == nil {
-			err = dl.Tables.Pauses().Delete(ctx, "", trigger.KeyOf(scope).ID, have.Revision)
+			err = dl.Store.Pauses().Delete(ctx, "", trigger.KeyOf(scope).ID, have.Revision)
 		}
 		if !errors.Is(err, tracker.ErrConflict) || errors.Is(err, tracker.ErrNotFound) {
 			return err == nil, ignoreNotFound(err)
@@ -232,12 +232,12 @@ func (dl *DeadLetters) resume(ctx context.Context, r resumption, id string, set 
 		return nil, err
 	}
 	wrap := func(err error) error { return fmt.Errorf("resume trigger %s: %w", id, err) }
-	if _, err := dl.Tables.Subscriptions().Get(ctx, tenantID, id); err != nil {
+	if _, err := dl.Store.Subscriptions().Get(ctx, tenantID, id); err != nil {
 		return nil, wrap(err)
 	}
 	// Read the seq before the write: later events are not discarded. HeadLift, because
 	// the head may be behind the log after a restore.
-	head, err := dl.Heads.HeadLift(ctx, tenantID)
+	head, err := dl.Store.HeadLift(ctx, tenantID)
 	if err != nil {
 		return nil, wrap(err)
 	}

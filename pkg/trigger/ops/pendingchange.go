@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,7 +23,7 @@ type PendingChange struct {
 // PendingChangeOf returns the change for which a card's timers would wait, or nil. card may be nil. It sends no command
 // unless the card is keyed.
 func PendingChangeOf(ctx context.Context, store trigger.Store, card *tracker.Card) (*PendingChange, error) {
-	outbox := capability.Of(store).PendingChanges
+	outbox := storeports.Of(store).PendingChanges
 	if outbox == nil || card == nil || card.AppKey == "" {
 		return nil, nil
 	}

@@ -66,7 +66,7 @@ func (dl *DeadLetters) PolicyResume(ctx context.Context, tenantID, policy, by st
 // policyTriggers returns a policy's triggers. Timers and sweeps come first: they must not run without the triggers that
 // clear their warnings.
 func (dl *DeadLetters) policyTriggers(ctx context.Context, tenantID, policy string) ([]*trigger.Subscription, error) {
-	all, err := dl.Tables.Subscriptions().List(ctx, tenantID)
+	all, err := dl.Store.Subscriptions().List(ctx, tenantID)
 	if err != nil {
 		return nil, fmt.Errorf("read policy %s: %w", policy, err)
 	}

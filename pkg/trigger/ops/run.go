@@ -31,7 +31,7 @@ type RunParams struct {
 // otherwise run it again and again.
 func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effectID string, err error) {
 	wrap := func(err error) error { return fmt.Errorf("run trigger %s: %w", p.SubscriptionID, err) }
-	sub, err := dl.Tables.Subscriptions().Get(ctx, p.TenantID, p.SubscriptionID)
+	sub, err := dl.Store.Subscriptions().Get(ctx, p.TenantID, p.SubscriptionID)
 	if err != nil {
 		return "", wrap(err)
 	}

@@ -141,7 +141,7 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 		return err
 	}
 	// The timer that fired last can be behind any number of waiting ones.
-	rows, err := listChanges(ctx, x.store, s, now.Add(-week), 1)
+	rows, err := x.store.ChangesList(ctx, s.TenantID, s.ID, now.Add(-week), 1)
 	if len(rows) > 0 && (out.Last == nil || rows[0].DoneAt.After(out.Last.At)) {
 		out.Last = &FiredBrief{rows[0].ID, rows[0].DoneAt, rows[0].CardID, rows[0].Event.Card}
 	}

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/suspects"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -83,14 +82,10 @@ func (k *keptChecks) update(tenantID string, change func(*keptCheck)) {
 	k.byTenant[tenantID] = kept
 }
 
-// searchChanges returns what has changed since the previous check for the metrics. It returns nil if the store can't
-// tell or the search fails, and the check then reads each of its tenants.
+// searchChanges returns what has changed since the previous check for the metrics. It returns nil if the search
+// fails, and the check then reads each of its tenants.
 func (k *keptChecks) searchChanges(ctx context.Context, store trigger.Store) *suspects.Found {
-	index := capability.Of(store).Suspects
-	if index == nil {
-		return nil
-	}
-	if found, err := k.search.Next(ctx, index, store.Now(), nil); err == nil {
+	if found, err := k.search.Next(ctx, store, store.Now(), nil); err == nil {
 		return &found
 	}
 	return nil

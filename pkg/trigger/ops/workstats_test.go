@@ -30,13 +30,10 @@ func TestWorkStats_OfAnEarlierRelease(t *testing.T) {
 	b.StoreFinished(t, runs...)
 	merge := &tracker.PullRequest{State: tracker.PullMerged, MergedAt: now.AddDate(0, 0, -1)}
 	require.NoError(t, b.Receipts().Save(t.Context(), &trigger.Receipt{TenantID: enginetest.Tenant, ID: "pull/" + runs[0].URL, Revision: 1, At: now, Pull: merge}))
-	withoutIndex := struct{ trigger.Store }{b.Real}
-	for _, store := range []trigger.Store{b.Real, withoutIndex} {
-		stats, err := ops.ReadWorkStats(t.Context(), store, enginetest.Tenant, 7*24*time.Hour)
-		require.NoError(t, err)
-		require.Equal(t, []ops.BotStats{{
-			Bot: "bot1", Runs: 1, CardsStarted: 1, Opened: 1, Merged: new(2), Closed: new(0), PullsUnknown: 1,
-			MergeSeconds: new(int64(8 * 24 * 3600)), Usage: &trigger.RunUsage{Cost: new(1.0)},
-		}}, stats.Bots)
-	}
+	stats, err := ops.ReadWorkStats(t.Context(), b.Real, enginetest.Tenant, 7*24*time.Hour)
+	require.NoError(t, err)
+	require.Equal(t, []ops.BotStats{{
+		Bot: "bot1", Runs: 1, CardsStarted: 1, Opened: 1, Merged: new(2), Closed: new(0), PullsUnknown: 1,
+		MergeSeconds: new(int64(8 * 24 * 3600)), Usage: &trigger.RunUsage{Cost: new(1.0)},
+	}}, stats.Bots)
 }

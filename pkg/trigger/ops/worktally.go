@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -28,7 +27,7 @@ const (
 func ReadWorkStats(ctx context.Context, store trigger.Store, tenantID string, period time.Duration) (*WorkStats, error) {
 	now := store.Now()
 	t := &tally{
-		store: store, index: capability.Adapt(store), tenantID: tenantID, out: WorkStats{From: now.Add(-period), Until: now, Bots: []BotStats{}},
+		store: store, tenantID: tenantID, out: WorkStats{From: now.Add(-period), Until: now, Bots: []BotStats{}},
 		bots: make(map[string]*botTally), days: make(map[string]*dayTally), pulls: make(map[string]reportedPull),
 	}
 	for _, read := range []func(context.Context) error{t.readBots, t.readRuns, t.readPulls} {
@@ -42,7 +41,6 @@ func ReadWorkStats(ctx context.Context, store trigger.Store, tenantID string, pe
 // tally adds up the runs of a tenant.
 type tally struct {
 	store    trigger.Store
-	index    *capability.Store
 	tenantID string
 	out      WorkStats
 	bots     map[string]*botTally    // by name
@@ -114,7 +112,7 @@ func (t *tally) readBots(ctx context.Context) error {
 func (t *tally) readRuns(ctx context.Context) error {
 	before := ""
 	for range tallyRowsMax / tallyPage {
-		rows, err := t.index.RunsList(ctx, t.tenantID, before, tallyPage)
+		rows, err := t.store.RunsList(ctx, t.tenantID, "", before, tallyPage)
 		for i := range rows {
 			if rows[i].Run != nil {
 				t.addRun(&rows[i])
@@ -185,7 +183,7 @@ func (t *tally) readPulls(ctx context.Context) error {
 				ids = append(ids, id)
 			}
 		}
-		cards, err := t.index.CardLinksGet(ctx, t.tenantID, ids)
+		cards, err := t.store.CardLinksGet(ctx, t.tenantID, ids)
 		if err != nil {
 			return err
 		}

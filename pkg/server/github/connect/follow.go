@@ -8,7 +8,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/connection"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -94,8 +93,6 @@ func (f *Follow) SameServer(hook *trigger.HookSpec) bool {
 // webhook or App is still to be created, with what linking needs.
 func (c *Connector) MayLink(ctx context.Context, have *trigger.Hook, spec *trigger.HookSpec, token string) bool {
 	switch {
-	case capability.Of(c.Store).Links == nil:
-		return false
 	case token == "" && (have == nil || have.Token == ""):
 		return true
 	case spec.AppID != 0 || len(spec.Owners()) == 0:

@@ -20,11 +20,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (p *process) CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error) {
-	return p.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID, limit)
-}
-
 // reviewing is a polled repository with an issue, and a pull request by mona that closes it.
 type reviewing struct {
 	*world

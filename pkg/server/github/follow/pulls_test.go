@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -14,11 +13,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
-
-// CardsLinked implements trigger.LinkIndex.
-func (p *process) CardsLinked(ctx context.Context, tenantID, key string) ([]string, error) {
-	return p.Store.(trigger.LinkIndex).CardsLinked(ctx, tenantID, key)
-}
 
 func (w *world) connectLinking() *githubtest.Repo {
 	w.connect(func(h *trigger.HookSpec) {

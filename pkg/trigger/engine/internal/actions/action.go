@@ -184,12 +184,10 @@ func (x *Executor) editOf(ctx context.Context, row *trigger.Effect, sub *trigger
 }
 
 // plannerFor reads what the effective edit of an evaluated action depends on.
-func (x *Executor) plannerFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card, board *tracker.Board) (_ *editplan.Planner, err error) {
-	planner := &editplan.Planner{Boards: make(map[string]*tracker.Board)}
-	if x.Tables != nil {
-		if planner, err = writestate.NewReader(x.Tables, card.TenantID).PlannerFor(ctx, card, actionfield.EditOf(action)); err != nil {
-			return nil, err
-		}
+func (x *Executor) plannerFor(ctx context.Context, action *trigger.CardAction, card *tracker.Card, board *tracker.Board) (*editplan.Planner, error) {
+	planner, err := writestate.NewReader(x.Store, card.TenantID).PlannerFor(ctx, card, actionfield.EditOf(action))
+	if err != nil {
+		return nil, err
 	}
 	if board != nil {
 		planner.Boards[card.BoardID] = board
@@ -265,10 +263,8 @@ func (x *Executor) planCreate(ctx context.Context, row *trigger.Effect, sub *tri
 	for i := range w.card.Links {
 		w.card.Links[i].EventSeq = row.EventSeq
 	}
-	if x.Tables != nil {
-		if err := links.Resolve(ctx, x.Tables, row.TenantID, w.card, nil); err != nil {
-			return w, err
-		}
+	if err := links.Resolve(ctx, x.Store, row.TenantID, w.card, nil); err != nil {
+		return w, err
 	}
 	w.event = &tracker.BoardEvent{Kind: tracker.KindCreated, ToColumn: column.ID}
 	Attribute(w.event, row, source)

@@ -55,7 +55,7 @@ type closer struct {
 
 // CheckClosing runs closingChecks, if the row is the action of a timer or a sweep that closes or locks an issue.
 func (c *Checks) CheckClosing(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Card == nil || c.Card.External == nil || c.Store == nil {
+	if c.Card == nil || c.Card.External == nil {
 		return nil, nil
 	}
 	if !c.actsUnasked() {

@@ -31,7 +31,7 @@ func (x *Executor) allowed(ctx context.Context, row *trigger.Effect, sub *trigge
 	if a.board, err = x.boardOf(ctx, card); err != nil {
 		return a, err
 	}
-	if a.declared, err = writestate.ReadDeclared(ctx, x.Tables, a.board, card, a.CardAction); err != nil {
+	if a.declared, err = writestate.ReadDeclared(ctx, x.Store, a.board, card, a.CardAction); err != nil {
 		return a, rows.Lookup(err)
 	}
 	move := a.Move

@@ -19,7 +19,7 @@ import (
 // the link that its event names. It returns nil if the action may create its card.
 func (x *Executor) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Result {
 	// With a plan, an earlier attempt has passed this check.
-	if row.Job() == trigger.JobThen || row.Plan != nil || !x.Finder.HasLines() || !x.Evaluator.Matcher(sub).CreatesNamedCard(&row.Event) {
+	if row.Job() == trigger.JobThen || row.Plan != nil || !x.Evaluator.Matcher(sub).CreatesNamedCard(&row.Event) {
 		return nil
 	}
 	// Actions that had failed or awaited approval may have returned to their line together.
@@ -52,7 +52,7 @@ func (x *Executor) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *
 // unfinishedCard returns an unfinished card on a board that has the link which the row's event names, or
 // nil. The event's own cards don't count. Nor do those of a board on which no card can be finished.
 func (x *Executor) unfinishedCard(ctx context.Context, row *trigger.Effect, boardID string) (*tracker.Card, error) {
-	cards, err := links.Links{Store: x.Finder.Store}.Cards(ctx, row.TenantID, row.Event.CardRef)
+	cards, err := links.Links{Store: x.Store}.Cards(ctx, row.TenantID, row.Event.CardRef)
 	if err != nil || len(cards) == 0 {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (x *Executor) unfinishedCard(ctx context.Context, row *trigger.Effect, boar
 
 // mayBeMoved reports whether the action of an event before the row's has yet to move the card.
 func (x *Executor) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tracker.Card) (bool, error) {
-	head, err := x.Heads.HeadGet(ctx, row.TenantID)
+	head, err := x.Store.HeadGet(ctx, row.TenantID)
 	if err != nil || head.Cursor < row.EventSeq-1 { // rows are complete only up to the cursor
 		return err == nil, err
 	}
@@ -82,7 +82,7 @@ func (x *Executor) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tr
 	if err != nil {
 		return false, err
 	}
-	reader := writestate.NewReader(x.Tables, row.TenantID)
+	reader := writestate.NewReader(x.Store, row.TenantID)
 	for i := range ofCard {
 		o := &ofCard[i]
 		paused := o.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), o.Reason)
@@ -96,7 +96,7 @@ func (x *Executor) mayBeMoved(ctx context.Context, row *trigger.Effect, card *tr
 		case sub.Do == nil:
 		case sub.Do.Move != "":
 			return true, nil
-		case x.Tables != nil && editplan.MayMoveByLabel(card, sub.Do):
+		case editplan.MayMoveByLabel(card, sub.Do):
 			if n, err := reader.LabelConnection(ctx, card); err != nil || n.Rewrite(sub.Do).Move != "" {
 				return err == nil, err
 			}

@@ -22,7 +22,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outsiders"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -36,15 +35,13 @@ type Executor struct {
 	Screen    outsiders.Screen
 	Evaluator Evaluator
 
-	// Tables and Store are read without a cache. They are nil if the evaluator has only a part of a store.
-	Tables trigger.Tables
-	Store  trigger.Store
+	// Store is read without a cache.
+	Store trigger.Store
 	// Outward opens issues, and Issues reads them. Either is nil if the replica can't do that.
 	Outward trigger.Outward
 	Issues  IssueReader
-	// Finder and Heads keep actions from creating two cards for one link. Both are zero without a tail.
-	Finder links.Finder
-	Heads  trigger.Heads
+	// Heads has the position of the tail. It is nil in a preview, whose events no tail matches.
+	Heads trigger.Heads
 	// Queues is the replica's cache, or nil.
 	Queues *Queues
 }

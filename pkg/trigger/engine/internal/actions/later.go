@@ -181,7 +181,7 @@ func (x *Executor) skipsClosing(ctx context.Context, row *trigger.Effect, sub *t
 		return false, err
 	}
 	var hooks []trigger.Hook
-	if x.Store != nil && card.External != nil {
+	if card.External != nil {
 		if hooks, err = x.Store.Hooks().List(ctx, row.TenantID); err != nil {
 			return false, rows.Lookup(err)
 		}

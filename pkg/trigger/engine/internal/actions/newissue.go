@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"slices"
 
 	"github.com/google/uuid"
@@ -59,10 +58,7 @@ func (x *Executor) draftIssue(ctx context.Context, row *trigger.Effect, sub *tri
 	if beganIssue(row) {
 		return row.Posted.Issue, nil
 	}
-	if x.Tables == nil {
-		return nil, errors.New("open an issue: connections are not configured on this replica")
-	}
-	hooks, err := x.Tables.Hooks().List(ctx, row.TenantID)
+	hooks, err := x.Store.Hooks().List(ctx, row.TenantID)
 	if err != nil {
 		return nil, err
 	}

@@ -173,7 +173,7 @@ func (c *Checks) opposing(ctx context.Context, q *queue, earlier []entry) (found
 	if len(earlier) == 0 || !c.mayBeOpposed(c.Sub, c.Card) {
 		return nil, nil
 	}
-	reader := writestate.NewReader(c.Tables, c.Row.TenantID)
+	reader := writestate.NewReader(c.Store, c.Row.TenantID)
 	bySub := make(map[unique.Handle[string]]bool)
 	for _, e := range earlier {
 		opposes, known := bySub[e.subID]
@@ -212,7 +212,7 @@ func (c *Checks) isOpposedBy(ctx context.Context, q *queue, reader *writestate.R
 		return true, nil
 	case mayOpposeByGroup(c.Card, sub.Do, c.Sub.Do):
 		return c.opposeByGroup(ctx, c.Card, sub.Do, c.Sub.Do)
-	case c.Tables == nil || !c.mayOpposeByLabel(c.Card, c.Sub, sub):
+	case !c.mayOpposeByLabel(c.Card, c.Sub, sub):
 		return false, nil
 	}
 	n, err := reader.LabelConnection(ctx, c.Card)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/service/writestate"
@@ -34,11 +33,9 @@ func (x *Executor) withoutOvertaken(ctx context.Context, row *trigger.Effect, su
 	if err != nil {
 		return nil, err
 	}
-	var n editplan.Connection
-	if x.Tables != nil {
-		if n, err = writestate.NewReader(x.Tables, row.TenantID).LabelConnection(ctx, card); err != nil {
-			return nil, rows.Lookup(err)
-		}
+	n, err := writestate.NewReader(x.Store, row.TenantID).LabelConnection(ctx, card)
+	if err != nil {
+		return nil, rows.Lookup(err)
 	}
 	for _, other := range later {
 		applied, err := x.render(other.row, other.sub, other.sub.Do, card)

@@ -13,7 +13,7 @@ import (
 func TestFields_Actions(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		ctx := t.Context()
-		x := &Executor{Outbox: w.Store, Config: w.Store, Heads: w.Store}
+		x := &Executor{Outbox: w.Store, Config: w.Store, Store: w.Store}
 		moves := w.Subs[0]
 		moves.Do = &trigger.CardAction{Move: "todo"}
 		moves.Revision++

@@ -55,13 +55,11 @@ func (g *Gate) applyBulkAllowance(ctx context.Context, r Request, a *Admission) 
 	if r.Path != ByBulkMessage && !isBulkLane(r.Lane) {
 		return nil
 	}
-	store := g.p.Store()
+	store := g.p.Store
 	var retryAt time.Time
-	switch {
-	case store == nil:
-	case r.Path == ByBulkMessage:
+	if r.Path == ByBulkMessage {
 		a.Rows, retryAt, err = pace.AdmitMessage(ctx, store, r.Bot)
-	default:
+	} else {
 		a.Rows, retryAt, err = admitBulk(ctx, store, r.Lane, a.Rows)
 	}
 	if a.Rows == 0 {
@@ -119,10 +117,10 @@ func jitter(most time.Duration) time.Duration { return rand.N(most) } //nolint:g
 // splitSurplus separates the claimed bulk actions that exceed their connection's backlog, because another replica has
 // claimed some at the same time. After the claim of a bulk write, it chooses the next one.
 func (g *Gate) splitSurplus(ctx context.Context, key rows.Lane, claimed []trigger.Effect) (kept, surplus []trigger.Effect) {
-	if !isBulkLane(key) || len(claimed) == 0 || g.p.Store() == nil {
+	if !isBulkLane(key) || len(claimed) == 0 {
 		return claimed, nil
 	}
-	store := g.p.Store()
+	store := g.p.Store
 	lane := bulkwork.ParseLane(key.Name)
 	if lane.Kind == bulkwork.Writes && len(claimed) == 1 {
 		_ = backlog.AdvanceLoneWrite(ctx, store, &claimed[0]) // after an error, the oldest write comes next

@@ -33,8 +33,7 @@ type Params struct {
 	Pauses trigger.Table[trigger.Pause]
 	Clock  trigger.Clock
 	Logger zerolog.Logger
-	// Store returns the store behind the ports. If that is nil, nothing is paced.
-	Store  func() trigger.Store
+	Store  trigger.Store
 	Limits limits.Source
 	Daily  *DailyLimits
 	Pool   *admission.Pool

@@ -22,12 +22,12 @@ type Token struct {
 	probe bool
 }
 
-// paceOf returns the pace of a bot's lane. It returns nil for another lane, and without a store.
+// paceOf returns the pace of a bot's lane. It returns nil for another lane.
 func (g *Gate) paceOf(lane rows.Lane) *pace.Bot {
-	if !isBotLane(lane) || g.p.Store() == nil {
+	if !isBotLane(lane) {
 		return nil
 	}
-	return g.paces.GetOrCreate(lane, rememberedMax, func() *pace.Bot { return pace.NewBot(g.p.Store(), lane.TenantID, lane.Name) })
+	return g.paces.GetOrCreate(lane, rememberedMax, func() *pace.Bot { return pace.NewBot(g.p.Store, lane.TenantID, lane.Name) })
 }
 
 // tokensFor returns the pace that gives out the tokens for a lane's launches, or nil if they need none. bot may be nil.

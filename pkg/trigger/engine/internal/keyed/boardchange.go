@@ -14,7 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/service/unblock"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,7 +36,6 @@ type BoardChanged struct {
 // boardApplication is one call of ApplyBoardChange.
 type boardApplication struct {
 	store    trigger.Store
-	lists    trigger.BoardListStore
 	tenantID string
 	change   tracker.BoardChange
 	digest   string
@@ -62,10 +61,7 @@ func applyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, 
 	if err := change.Validate(); err != nil {
 		return changed, err
 	}
-	x := &boardApplication{fromOutbox: fromOutbox, store: store, lists: capability.Of(store).BoardLists, tenantID: tenantID, change: change.Normalized()}
-	if x.lists == nil {
-		return changed, tracker.Fieldf("board", "needs a store that implements trigger.BoardListStore")
-	}
+	x := &boardApplication{fromOutbox: fromOutbox, store: store, tenantID: tenantID, change: change.Normalized()}
 	x.digest = digestOfChange(x.change)
 	err = tracker.ErrConflict
 	for range retry.Attempts(ctx) {
@@ -76,7 +72,7 @@ func applyBoardChange(ctx context.Context, store trigger.Store, b *board.Board, 
 	if changed.Board != nil {
 		err = errors.Join(x.removeUnusedLists(ctx, changed), err)
 	}
-	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && changed.Written {
+	if outbox := storeports.Of(store).CardOutbox; err == nil && outbox != nil && changed.Written {
 		err = outbox.BoardOutboxDeleteRejected(ctx, tenantID, change.Board, change.Version)
 	}
 	if err == nil && (changed.Board.Declared.TimersPending || len(changed.Board.Declared.PendingLabels) > 0) {
@@ -137,7 +133,7 @@ func (x *boardApplication) save(ctx context.Context, was, next *tracker.Board) e
 	if was == nil || !mayFinishCards {
 		return save()
 	}
-	return unblock.After(ctx, x.store, x.store, x.tenantID, save)
+	return unblock.After(ctx, x.store, x.tenantID, save)
 }
 
 // checkBoard rejects the takeover of a connected board, and a board beyond the tenant's limit. was may be nil.
@@ -155,7 +151,7 @@ func (x *boardApplication) checkBoard(ctx context.Context, was *tracker.Board) e
 	if isCounted || x.change.Delete {
 		return nil
 	}
-	n, err := x.lists.BoardsDeclaredCount(ctx, x.tenantID)
+	n, err := x.store.BoardsDeclaredCount(ctx, x.tenantID)
 	if err == nil && n >= tracker.DeclaredBoardsMax {
 		return tracker.Fieldf("board", "a tenant can have at most %d declared boards: delete one first", tracker.DeclaredBoardsMax)
 	}

@@ -38,13 +38,13 @@ func (x *boardApplication) storeList(ctx context.Context, was *tracker.Board, ki
 	ref := tracker.ListRef{Digest: digestOf(entries)}
 	if have := kind.Ref(was); have.Digest == ref.Digest {
 		// A restore may have lost the list, which the next snapshot has to repair.
-		if _, err := x.lists.BoardLists().Get(ctx, x.tenantID, have.ID); !errors.Is(err, tracker.ErrNotFound) {
+		if _, err := x.store.BoardLists().Get(ctx, x.tenantID, have.ID); !errors.Is(err, tracker.ErrNotFound) {
 			return have, err
 		}
 	}
 	ref.ID = fmt.Sprintf("%s%016d-%s", listPrefix(x.change.Board, kind), x.change.Version, ref.Digest)
 	x.storedLists = true
-	err := x.lists.BoardLists().Save(ctx, &trigger.BoardList{TenantID: x.tenantID, ID: ref.ID, Revision: 1, Version: x.change.Version, Entries: entries})
+	err := x.store.BoardLists().Save(ctx, &trigger.BoardList{TenantID: x.tenantID, ID: ref.ID, Revision: 1, Version: x.change.Version, Entries: entries})
 	if errors.Is(err, tracker.ErrConflict) { // an earlier attempt has stored it
 		return ref, nil
 	}
@@ -72,7 +72,7 @@ func (x *boardApplication) removeUnusedLists(ctx context.Context, changed BoardC
 
 // removePassed reads one list at a time, because each may have megabytes.
 func (x *boardApplication) removePassed(ctx context.Context, board *tracker.Board, kind declared.Kind) error {
-	table := x.lists.BoardLists()
+	table := x.store.BoardLists()
 	prefix := listPrefix(board.Name(), kind)
 	for after := prefix; ; {
 		page, err := table.Page(ctx, x.tenantID, after, 1)

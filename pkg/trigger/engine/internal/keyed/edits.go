@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
 )
@@ -97,7 +97,7 @@ func (x *application) eventOfReturn(card *tracker.Card, now time.Time) *tracker.
 
 // discardsChanges reports whether the outbox has changes that lie between a card, which may be nil, and the import.
 func (x *application) discardsChanges(ctx context.Context, card *tracker.Card) (bool, error) {
-	outbox := capability.Of(x.store).PendingChanges
+	outbox := storeports.Of(x.store).PendingChanges
 	if outbox == nil || card == nil || x.change.Version == card.Version+1 {
 		return false, nil
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/text/changejson"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -113,7 +113,7 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 // changes from there.
 func ApplyOne(ctx context.Context, store trigger.Store, b *board.Board, tenantID string, change tracker.CardChange) (tracker.Changed, error) {
 	changed, err := NewApplier(store, b, tenantID).Apply(ctx, change, Arrival{})
-	if outbox := capability.Of(store).CardOutbox; err == nil && outbox != nil && change.Supersedes() {
+	if outbox := storeports.Of(store).CardOutbox; err == nil && outbox != nil && change.Supersedes() {
 		err = outbox.CardOutboxDeleteBelow(ctx, tenantID, change.Key, change.Version)
 	}
 	return changed, err

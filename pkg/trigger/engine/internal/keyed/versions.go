@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -86,7 +86,7 @@ func (x *application) tombstone(ctx context.Context) (*tracker.Card, error) {
 
 // mayHaveEvents saves each new card of an import a query of its own.
 func (x *application) mayHaveEvents(ctx context.Context) (bool, error) {
-	if outbox := capability.Of(x.store).CardOutbox; outbox != nil {
+	if outbox := storeports.Of(x.store).CardOutbox; outbox != nil {
 		return outbox.CardMayHaveEvents(ctx, x.tenantID, x.cardID)
 	}
 	return true, nil

@@ -10,7 +10,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -187,9 +186,6 @@ func (x Events) expectsCard(ctx context.Context, e *trigger.Event) (bool, error)
 		return creates, err
 	}
 	tenantID, link := e.TenantID, e.CardRef
-	if !Finder(x).HasLines() {
-		return false, nil
-	}
 	matched, err := x.awaitTail(ctx, tenantID)
 	if err != nil {
 		return false, err
@@ -260,9 +256,6 @@ func (f Finder) Find(ctx context.Context, tenantID, text string, seq int64) (*tr
 			return card, err
 		}
 	}
-	if capability.Of(f.Store).Links == nil {
-		return nil, tracker.Fieldf("card", "no card has this name or id, and this store can't find cards by their links")
-	}
 	cards, err := Links{Store: f.Store, Board: f.Board}.Cards(ctx, tenantID, text)
 	cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool {
 		link := c.Link(text)
@@ -278,7 +271,7 @@ func (f Finder) Find(ctx context.Context, tenantID, text string, seq int64) (*tr
 
 // FindAgain gives an event the card that it names now, and adds its comment there, under commentID.
 func (f Finder) FindAgain(ctx context.Context, e *trigger.Event, commentID string) error {
-	if e.CardRef == "" || !f.HasLines() {
+	if e.CardRef == "" {
 		return nil
 	}
 	card, err := f.Find(ctx, e.TenantID, e.CardRef, e.Seq)
@@ -290,10 +283,4 @@ func (f Finder) FindAgain(ctx context.Context, e *trigger.Event, commentID strin
 		return nil
 	}
 	return Events(f).comment(ctx, e.TenantID, card.ID, e.OccurredAt, tracker.Comment{ID: commentID, Actor: e.Actor, At: e.At, Body: e.LateComment})
-}
-
-// HasLines reports whether the store has the indexes that the lines of links need.
-func (f Finder) HasLines() bool {
-	optional := capability.Of(f.Store)
-	return optional.Links != nil && optional.Queues != nil
 }

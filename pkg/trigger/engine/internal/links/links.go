@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -41,16 +40,15 @@ type Links struct {
 	Hook *trigger.Hook
 }
 
-// Cards returns the cards that have a link. It finds none in a store without trigger.LinkIndex.
+// Cards returns the cards that have a link.
 func (l Links) Cards(ctx context.Context, tenantID, link string) ([]*tracker.Card, error) {
-	index := capability.Of(l.Store)
 	key := tracker.LinkKey(link)
-	ids, err := index.CardsLinked(ctx, tenantID, key)
+	ids, err := l.Store.CardsLinked(ctx, tenantID, key)
 	if err != nil {
 		return nil, err
 	}
 	if key != link && address.SubPath(address.ServerOfIssue(link)) != "" { // see tracker.Link.Key
-		earlier, err := index.CardsLinked(ctx, tenantID, link)
+		earlier, err := l.Store.CardsLinked(ctx, tenantID, link)
 		if err != nil {
 			return nil, err
 		}

@@ -22,7 +22,7 @@ import (
 type linkedFaults struct{ *enginetest.Faults }
 
 func (f linkedFaults) CardsLinked(ctx context.Context, tenantID, key string) ([]string, error) {
-	return enginetest.UnlessDead(f.Faults, func() ([]string, error) { return f.Store.(trigger.LinkIndex).CardsLinked(ctx, tenantID, key) })
+	return enginetest.UnlessDead(f.Faults, func() ([]string, error) { return f.Store.CardsLinked(ctx, tenantID, key) })
 }
 
 // monitoring returns a replica on which check.down creates a card with a link, and check.up finishes it.

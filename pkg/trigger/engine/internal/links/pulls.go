@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -44,12 +43,12 @@ func (l Links) Pulls(ctx context.Context, card *tracker.Card) (pulls []tracker.P
 }
 
 // OpenPulls returns the sorted URLs of the open, linked pull requests on the server of l.Hook, except those that
-// are known to be an outsider's. It finds none in a store without trigger.OpenPullIndex.
+// are known to be an outsider's.
 func (l Links) OpenPulls(ctx context.Context) ([]string, error) {
 	if !l.Hook.LinkPullRequests {
 		return nil, nil
 	}
-	cards, err := capability.Of(l.Store).CardsWithOpenPulls(ctx, l.Hook.TenantID, 0)
+	cards, err := l.Store.CardsWithOpenPulls(ctx, l.Hook.TenantID, 0)
 	var urls []string
 	for i := range cards {
 		for _, link := range cards[i].Links {

@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
@@ -60,8 +60,8 @@ type Reader struct {
 
 // New returns a reader for the store of events. prefers reports whether this replica is a tenant's preferred one.
 func New(events links.Events, prefers func(tenantID string) bool, logger zerolog.Logger) *Reader {
-	optional := capability.Of(events.Store)
-	r := &Reader{outbox: optional.Outbox, changes: optional.CardOutbox, events: events, prefers: prefers, logger: logger}
+	extras := storeports.Of(events.Store)
+	r := &Reader{outbox: extras.Outbox, changes: extras.CardOutbox, events: events, prefers: prefers, logger: logger}
 	var rounds []func(context.Context) error
 	if r.outbox != nil {
 		from := source[trigger.OutboxEntry]{
@@ -71,8 +71,8 @@ func New(events links.Events, prefers func(tenantID string) bool, logger zerolog
 			pages:    newBudget(eventPageLimit),
 			send:     r.send,
 		}
-		if optional.OutboxCounter != nil {
-			from.count = optional.OutboxCounter.OutboxCount
+		if extras.OutboxCounter != nil {
+			from.count = extras.OutboxCounter.OutboxCount
 		}
 		r.newEvents = newQueue(r, from)
 		rounds = append(rounds, r.poll)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -83,7 +83,7 @@ func (r *Reader) waitingTenants(ctx context.Context) (ids []string) {
 
 // usableTenants returns those of the tenants that exist, and are not being deleted.
 func (r *Reader) usableTenants(ctx context.Context, ids []string) (map[string]*trigger.Tenant, error) {
-	tenants, err := capability.GetMany(ctx, r.Store.Tenants(), "", ids)
+	tenants, err := storeports.GetMany(ctx, r.Store.Tenants(), "", ids)
 	if err != nil {
 		return nil, fmt.Errorf("read the tenants: %w", err)
 	}

@@ -23,13 +23,9 @@ type Verdict struct {
 
 // Check decides about a row of a subscription, which may be nil. It passes a row that may have been sent, and so a
 // retry, an answer and a deferral continue their round. foreseen is set if the row's event is not stored.
-// store is nil if the evaluator has only a part of one.
 func Check(ctx context.Context, store trigger.Store, row *trigger.Effect, sub *trigger.Subscription, foreseen bool) (Verdict, error) {
 	if sub == nil || sub.Rounds == 0 || row.CardID == "" || committed(row) || row.Event.Kind == trigger.KindSubscriptionRun {
 		return Verdict{}, nil
-	}
-	if store == nil {
-		return Verdict{}, errors.New("rounds need an evaluator whose outbox is a trigger.Store")
 	}
 	if !foreseen {
 		// The rows of a batch are inserted in any order, so the earlier ones are complete only up to the cursor.

@@ -10,18 +10,10 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Two kinds of rows are claimed directly, without a visit of their lane: new rows, and the next row of a line.
-
-// InsertsWithSlots reports whether the store's EffectMaterialize fails for a row whose slot is taken. Only then
-// may a row be inserted with a slot (W13, limits).
-func InsertsWithSlots(outbox trigger.EffectOutbox) bool {
-	store := capability.Of(outbox).Slots
-	return store != nil && store.InsertsWithSlots()
-}
 
 // SpareSlots returns the slots of a bot that a direct claim may take. There are none while rows of its lane are
 // due, because those go first. It also returns none after an error, which a visit of the lane then reports.
@@ -60,9 +52,9 @@ const recheckMax = 16
 // Successor returns the first row of the line that a row has left, as EffectsInLine does, or nil if that row does
 // not wait. Like AdvanceLines, it gives the second row an early check. In a fast line, the same write covers
 // the rows that will have been second by then.
-func Successor(ctx context.Context, outbox trigger.EffectOutbox, index trigger.QueueIndex, left *trigger.Effect, now time.Time) (*trigger.Effect, error) {
+func Successor(ctx context.Context, outbox trigger.EffectOutbox, left *trigger.Effect, now time.Time) (*trigger.Effect, error) {
 	soon := int(lineCheckMin / max(now.Sub(left.ClaimedAt), time.Millisecond))
-	lines, err := capability.Of(index).EffectsInLines(ctx, left.TenantID, []string{left.OrderKey}, 1+min(max(soon, 1), recheckMax))
+	lines, err := outbox.EffectsInLines(ctx, left.TenantID, []string{left.OrderKey}, 1+min(max(soon, 1), recheckMax))
 	line := lines[left.OrderKey]
 	if err != nil || len(line) == 0 {
 		return nil, err

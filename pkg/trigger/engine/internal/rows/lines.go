@@ -10,7 +10,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -36,7 +35,7 @@ func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderK
 
 // ReadLines is ReadLine for several lines of a tenant, by order key.
 func ReadLines(ctx context.Context, outbox trigger.EffectOutbox, tenantID string, orderKeys []string) (map[string][]trigger.Effect, error) {
-	return capability.Of(outbox).EffectsInLines(ctx, tenantID, orderKeys, 2)
+	return outbox.EffectsInLines(ctx, tenantID, orderKeys, 2)
 }
 
 // OrderKeys returns the distinct order keys of some rows.

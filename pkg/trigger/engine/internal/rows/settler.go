@@ -8,7 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/chain"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -51,7 +51,7 @@ func NewSettler(outbox trigger.EffectOutbox, lanes trigger.Lanes, timeout time.D
 // Settle sends a settle and reports whether the store applied it. After an error it retries
 // until the request's Deadline. Sending the same settle twice is safe (W2, fencing). ctx must never end.
 func (s *Settler) Settle(ctx context.Context, r *SettleRequest) (bool, error) {
-	if r.Patient && chain.Of(s.outbox) != nil {
+	if r.Patient && storeports.Chains(s.outbox) != nil {
 		ctx = batch.WithPatience(ctx, batch.MaxWait)
 	}
 	applied, err := s.group.Do(ctx, "", r.TenantID, r, s.sendCalls)

@@ -41,6 +41,7 @@ type Announcer struct {
 	*loop.Loop
 
 	Outbox interface {
+		trigger.DueIndex
 		EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error)
 		EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -45,14 +44,9 @@ func (c *Credential) Attribute(e *tracker.BoardEvent, card *tracker.Card) {
 }
 
 // SaveOutput replaces the output of a run. claim is as in trigger.Report. It returns
-// trigger.ErrStop if the run is over or is not the row's latest, and errors.ErrUnsupported if the
-// store does not implement trigger.RunOutputs.
+// trigger.ErrStop if the run is over or is not the row's latest.
 func (r *Runs) SaveOutput(ctx context.Context, output trigger.RunOutput, claim string) error {
 	fail := func(err error) error { return fmt.Errorf("save the output of %s: %w", output.EffectID, err) }
-	outputs := capability.Of(r.Outbox).Outputs
-	if outputs == nil {
-		return fail(errors.ErrUnsupported)
-	}
 	row, bot, err := r.readRun(ctx, output.TenantID, output.EffectID)
 	if err != nil {
 		return fail(err)
@@ -62,10 +56,10 @@ func (r *Runs) SaveOutput(ctx context.Context, output trigger.RunOutput, claim s
 	}
 	output.EffectID = row.ID
 	output.Text = trigger.CleanOutput(output.Text)
-	if output.Earlier, err = earlierLogs(ctx, outputs, row); err != nil {
+	if output.Earlier, err = earlierLogs(ctx, r.Outbox, row); err != nil {
 		return fail(err)
 	}
-	return outputs.RunOutputPut(ctx, &output)
+	return r.Outbox.RunOutputPut(ctx, &output)
 }
 
 // earlierLogs returns the logs of the runs before a row's current one (W29, the log).

@@ -11,7 +11,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/fair"
 	"github.com/triggerd/triggerd/internal/base/shards"
 	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -60,31 +59,22 @@ func (a *Announcer) round(ctx context.Context) error {
 		}
 	}
 	recordRead()
-	switch index := capability.Of(a.Outbox).Due; {
-	case len(first.rows) < pageSize:
+	if len(first.rows) < pageSize {
 		a.dispatch(ctx, round, first)
-	case index != nil:
-		err = a.dispatchBacklog(ctx, round, index)
-	default: // the store shows further rows only after these
-		err = a.announce(ctx, due, recordRead)
+	} else {
+		err = a.dispatchBacklog(ctx, round)
 	}
 	return errors.Join(err, round.Detach())
 }
 
 // Announce announces the rows that were marked at due or before, and waits for that. It may be called at any time.
 func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
-	return a.announce(ctx, due, func() {})
-}
-
-// announce is Announce. It calls onRead after each successful read.
-func (a *Announcer) announce(ctx context.Context, due time.Time, onRead func()) error {
 	var errs []error
 	for range pagesMax {
 		p, err := a.read(ctx, due)
 		if err != nil {
 			return errors.Join(append(errs, err)...)
 		}
-		onRead()
 		round := new(fair.Pool).Begin(ctx)
 		a.dispatch(ctx, round, p)
 		errs = append(errs, round.Wait())
@@ -119,7 +109,7 @@ type backlogFronts struct {
 // dispatchBacklog queues a job for each page of each tenant that has no job yet. The rows of a long backlog are old
 // even while the preferred replica works on them. So another replica takes only a tenant whose oldest row has stayed
 // the same for stepInAfter.
-func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, index trigger.DueIndex) error {
+func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round) error {
 	due, preferred := a.dueNow() // again, because the round's first read may have waited for a shard that is down
 	earlier := a.fronts
 	if !preferred && time.Since(earlier.at) < stepInAfter {
@@ -129,7 +119,7 @@ func (a *Announcer) dispatchBacklog(ctx context.Context, round *fair.Round, inde
 	except := round.SkipBusy()
 	search, omission := shards.AllowPartial(ctx)
 	for range pagesMax {
-		listed, err := index.EffectsDue(search, due, except, listSize)
+		listed, err := a.Outbox.EffectsDue(search, due, except, listSize)
 		if err != nil {
 			return err
 		}

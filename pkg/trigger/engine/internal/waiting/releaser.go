@@ -19,9 +19,7 @@ import (
 type Releaser struct {
 	Outbox trigger.EffectOutbox
 	Lanes  trigger.Lanes
-	Config interface {
-		Subscriptions() trigger.Table[trigger.Subscription]
-	}
+	Config trigger.Tables
 	Clock  trigger.Clock
 	Logger zerolog.Logger
 	// Wake, if set, tells the worker of this process that a lane is due.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -192,5 +191,5 @@ func (w *Waits) blockedBy(ctx context.Context, tenantID string, cardIDs []string
 	if len(cardIDs) == 0 {
 		return nil, nil
 	}
-	return capability.Of(w.Store).CardsBlockedBy(ctx, tenantID, cardIDs)
+	return w.Store.CardsBlockedBy(ctx, tenantID, cardIDs)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/capability"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -50,7 +50,7 @@ func CameDueAt(row *trigger.Effect) time.Time {
 
 // Versions returns the reader of all pending changes; nil if there is no place in which changes wait.
 func (s *Senders) Versions(store trigger.Store) cardoutbox.VersionReader {
-	outbox := capability.Of(store).PendingChanges
+	outbox := storeports.Of(store).PendingChanges
 	switch {
 	case s == nil || s.Further == nil:
 		return outbox

@@ -178,7 +178,7 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	if err != nil {
 		return nil, err
 	}
-	if view.blockers, err = board.ReadBlockers(ctx, w.Store, w.Store.Boards(), 1, cards...); err != nil {
+	if view.blockers, err = board.ReadBlockers(ctx, w.Store, 1, cards...); err != nil {
 		return nil, err
 	}
 	if view.head, err = w.Store.HeadGet(ctx, tenantID); err != nil {

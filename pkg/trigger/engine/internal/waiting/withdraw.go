@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/task"
-	"github.com/triggerd/triggerd/internal/service/capability"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -57,8 +56,7 @@ func (r *Releaser) Withdraw(ctx context.Context, key trigger.SubscriptionKey, fa
 // WithdrawLimited is Withdraw after a pause or a discard. It does nothing and returns false unless a limit is known to
 // apply to the subscription's launches. Without one, workers soon hold or discard the rows.
 func (r *Releaser) WithdrawLimited(ctx context.Context, s *trigger.Subscription) bool {
-	tables := capability.Behind(r.Config).Tables
-	if tables == nil || !s.Launches() || !isLimited(ctx, tables, s) {
+	if !s.Launches() || !isLimited(ctx, r.Config, s) {
 		return false
 	}
 	r.Withdraw(ctx, trigger.SubscriptionKey{TenantID: s.TenantID, SubscriptionID: s.ID}, nil)

@@ -1,14 +1,11 @@
 package scenarios_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -16,7 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/actions"
 )
 
@@ -48,45 +44,18 @@ func (w *policyWorld) connectUnreadable() {
 	w.Worker.Evaluator.Outward = unreadable{}
 }
 
-// narrowEvaluator returns an evaluator whose ports have only the methods of their types.
-func (w *policyWorld) narrowEvaluator() *engine.Evaluator {
-	log := struct {
-		trigger.EventLog
-		trigger.Epochs
-	}{w.Store, w.Store}
-	cards := &engine.Board{Cards: struct{ tracker.CardStore }{w.Store}, Log: log, Clock: w.Store, Relay: w.Board.Relay}
-	return &engine.Evaluator{Board: cards, Outbox: struct{ trigger.EffectOutbox }{w.Store}, Config: struct{ engine.EvaluatorConfig }{w.Store}}
+// withWrappedStore returns the story for a program that wraps its store.
+func withWrappedStore(story func(*testing.T, *policyWorld)) policyStories {
+	return policyStories{"a wrapped store": func(t *testing.T, w *policyWorld) {
+		w.Replica = enginetest.NewReplica(struct{ trigger.Store }{w.Store}, "r2", enginetest.AcceptsAll)
+		w.connectUnreadable()
+		story(t, w)
+	}}
 }
 
-// withWrappedPorts returns a story for each way in which a program can hide the store's other methods.
-func withWrappedPorts(story func(*testing.T, *policyWorld)) policyStories {
-	stories := policyStories{}
-	for name, wrap := range map[string]func(*policyWorld){
-		"a wrapped store": func(w *policyWorld) {
-			w.Replica = enginetest.NewReplica(struct{ trigger.Store }{w.Store}, "r2", enginetest.AcceptsAll)
-		},
-		"a wrapped configuration": func(w *policyWorld) { w.Worker.Evaluator.Config = w.narrowEvaluator().Config },
-		"all ports wrapped": func(w *policyWorld) {
-			w.Worker.Evaluator = w.narrowEvaluator()
-			w.Worker.Evaluator.Tail = w.Tail
-		},
-		"an own evaluator with a whole outbox": func(w *policyWorld) {
-			w.Worker.Evaluator = w.narrowEvaluator()
-			w.Worker.Evaluator.Outbox = w.Store
-		},
-	} {
-		stories[name] = func(t *testing.T, w *policyWorld) {
-			wrap(w)
-			w.connectUnreadable()
-			story(t, w)
-		}
-	}
-	return stories
-}
-
-func TestW33_AWrappedPortKeepsTheCheckBeforeClosing(t *testing.T) {
+func TestW33_AWrappedStoreKeepsTheCheckBeforeClosing(t *testing.T) {
 	t.Parallel()
-	withWrappedPorts(func(t *testing.T, w *policyWorld) {
+	withWrappedStore(func(t *testing.T, w *policyWorld) {
 		w.rule("close", trigger.SubscriptionSpec{If: having("stale"), For: "10s", Do: &trigger.CardAction{Move: "done"}})
 		w.change(maintainer, provider.Labeled, "stale")()
 		require.NoError(t, w.Announcer.Start(t.Context()))
@@ -97,9 +66,9 @@ func TestW33_AWrappedPortKeepsTheCheckBeforeClosing(t *testing.T) {
 	}).play(t)
 }
 
-func TestW15_AWrappedPortKeepsAStatusLabelAMove(t *testing.T) {
+func TestW15_AWrappedStoreKeepsAStatusLabelAMove(t *testing.T) {
 	t.Parallel()
-	withWrappedPorts(func(t *testing.T, w *policyWorld) {
+	withWrappedStore(func(t *testing.T, w *policyWorld) {
 		w.rule("start", trigger.SubscriptionSpec{If: having("go"), Do: &trigger.CardAction{AddLabels: []string{"status/doing"}}})
 		w.change(maintainer, provider.Labeled, "go")()
 		w.run(time.Minute)
@@ -107,9 +76,9 @@ func TestW15_AWrappedPortKeepsAStatusLabelAMove(t *testing.T) {
 	}).play(t)
 }
 
-func TestW17_AWrappedPortKeepsTheHoldForAnAbandonedBlocker(t *testing.T) {
+func TestW17_AWrappedStoreKeepsTheHoldForAnAbandonedBlocker(t *testing.T) {
 	t.Parallel()
-	withWrappedPorts(func(t *testing.T, w *policyWorld) {
+	withWrappedStore(func(t *testing.T, w *policyWorld) {
 		board, err := w.Store.Boards().Get(t.Context(), enginetest.Tenant, "work")
 		require.NoError(t, err)
 		board.Columns = append(board.Columns, tracker.Column{ID: "dropped", Terminal: true})
@@ -128,21 +97,4 @@ func TestW17_AWrappedPortKeepsTheHoldForAnAbandonedBlocker(t *testing.T) {
 		})
 		w.ends(" written", "agent not_planned") // the first row posts the progress
 	}).play(t)
-}
-
-func TestAnEvaluatorWithoutAStoreWarnsOnce(t *testing.T) {
-	t.Parallel()
-	policyStories{"and applies its actions": func(t *testing.T, w *policyWorld) {
-		var log bytes.Buffer
-		w.Worker.Evaluator = w.narrowEvaluator()
-		w.Worker.Evaluator.Logger = zerolog.New(&log)
-		w.Worker.Evaluator.Outward = struct{ trigger.Outward }{unreadable{}}
-		w.rule("greet", doOn(tracker.KindLabeled, trigger.Conditions{}, trigger.CardAction{Comment: "Hello"}))
-		w.change(maintainer, provider.Labeled, "one")()
-		w.change(maintainer, provider.Labeled, "two")()
-		w.ends("greet applied", "greet applied")
-		for _, missing := range []string{"trigger.Store", "trigger.Tables", "Outward"} {
-			require.Equal(t, 1, strings.Count(log.String(), missing), missing)
-		}
-	}}.play(t)
 }

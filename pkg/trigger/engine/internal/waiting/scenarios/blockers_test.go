@@ -99,7 +99,7 @@ func TestW17_Blockers(t *testing.T) {
 				}
 				return nil
 			}))
-			require.NoError(w.t, config.BoardWriter{Store: w.Store, Clock: w.Store}.Save(w.t.Context(), was, &next))
+			require.NoError(w.t, config.BoardWriter{Store: w.Store}.Save(w.t.Context(), was, &next))
 			w.after(time.Minute)
 			w.are("a pending")
 		},

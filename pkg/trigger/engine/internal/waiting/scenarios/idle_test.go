@@ -39,12 +39,6 @@ func (w *waitWorld) idleCard() {
 	w.are("a not_due")
 }
 
-// linkStore is the store of a world, with the index of links.
-type linkStore struct {
-	trigger.Store
-	trigger.LinkIndex
-}
-
 func remark() tracker.Edit {
 	return tracker.Edit{Comment: &tracker.Comment{ID: uuid.NewString(), Body: "Any news?"}}
 }
@@ -138,7 +132,7 @@ func TestW17_Idle(t *testing.T) {
 				pr := &tracker.PullRequest{URL: url, State: tracker.PullOpen, ClosesUnknown: true, Feedback: &tracker.PullFeedback{
 					Head: head, Reviews: reviews, OpenedAt: opened, AskedAt: w.Store.Now(),
 				}}
-				links := engine.Links{Store: linkStore{w.faults, w.faults.Store.(trigger.LinkIndex)}, Board: w.Board, Hook: &trigger.Hook{TenantID: enginetest.Tenant}}
+				links := engine.Links{Store: w.faults, Board: w.Board, Hook: &trigger.Hook{TenantID: enginetest.Tenant}}
 				_, err := links.TrackFeedback(t.Context(), enginetest.Tenant, pr, tracker.Outsider)
 				require.NoError(t, err)
 			}

@@ -11,11 +11,7 @@ import (
 
 func (b *suite) queueIndex(t *testing.T) trigger.QueueIndex {
 	t.Helper()
-	index, ok := b.store.(trigger.QueueIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.QueueIndex")
-	}
-	return index
+	return b.store
 }
 
 func (b *suite) TestW18_ALineHasItsUnsentRows(t *testing.T) {
@@ -102,10 +98,6 @@ func (b *suite) TestW19_AClaimIsRouted(t *testing.T) {
 }
 
 func (b *suite) TestW18_LinesAreReadTogether(t *testing.T) {
-	reader, ok := b.store.(trigger.LineReader)
-	if !ok {
-		t.Skip("the store does not implement trigger.LineReader")
-	}
 	var rows []trigger.Effect
 	want := make(map[string][]string)
 	for key, length := range map[string]int{"a": 1, "b": 5, "c": 3, "long": 40, "z": 2} {
@@ -124,7 +116,7 @@ func (b *suite) TestW18_LinesAreReadTogether(t *testing.T) {
 	}
 	b.materialize(t, rows...)
 	for _, keys := range [][]string{nil, {"c", "a"}, {"b", "c"}, {"z", "long", "a", "none"}} {
-		lines, err := reader.EffectsInLines(t.Context(), tenant, keys, 2)
+		lines, err := b.store.EffectsInLines(t.Context(), tenant, keys, 2)
 		require.NoError(t, err)
 		for _, key := range keys {
 			require.Equal(t, want[key], rowIDs(lines[key]), "%s of %v", key, keys)
@@ -133,7 +125,7 @@ func (b *suite) TestW18_LinesAreReadTogether(t *testing.T) {
 			require.Len(t, lines[key], n)
 		}
 	}
-	lines, err := reader.EffectsInLines(t.Context(), "other", []string{"a", "b"}, 2)
+	lines, err := b.store.EffectsInLines(t.Context(), "other", []string{"a", "b"}, 2)
 	require.NoError(t, err)
 	require.Empty(t, lines["a"])
 }

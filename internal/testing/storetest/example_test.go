@@ -3,9 +3,9 @@ package storetest_test
 import (
 	"testing"
 
+	"github.com/triggerd/triggerd/internal/testing/storetest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/storetest"
 )
 
 // Check a store of your own. boardmem stands for it here: the function returns an

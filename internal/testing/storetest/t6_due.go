@@ -17,10 +17,6 @@ func rowIDs(rows []trigger.Effect) (ids []string) {
 }
 
 func (b *suite) TestT6_DueIndex(t *testing.T) {
-	index, ok := b.store.(trigger.DueIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.DueIndex")
-	}
 	ctx := t.Context()
 	at := func(minute int) time.Time { return time.Date(2026, 11, 30, 9, minute, 0, 0, time.UTC) }
 	add := func(tenantID string, state trigger.State, due, updated int) string {
@@ -42,19 +38,19 @@ func (b *suite) TestT6_DueIndex(t *testing.T) {
 		require.NoError(t, b.store.Subscriptions().Save(ctx, sub))
 	}
 
-	rows, err := index.EffectsDue(ctx, at(10), nil, 10)
+	rows, err := b.store.EffectsDue(ctx, at(10), nil, 10)
 	require.NoError(t, err)
 	require.Equal(t, []string{backdated, ofOther, timer}, rowIDs(rows))
-	rows, err = index.EffectsDue(ctx, at(10), []string{tenant}, 1)
+	rows, err = b.store.EffectsDue(ctx, at(10), []string{tenant}, 1)
 	require.NoError(t, err)
 	require.Equal(t, []string{ofOther}, rowIDs(rows))
 	require.Equal(t, "other", rows[0].TenantID)
 
 	want := []trigger.Overdue{{TenantID: tenant, Count: 2, Since: at(5)}, {TenantID: "other", Count: 1, Since: at(4)}}
-	overdue, err := index.TenantsOverdue(ctx, "", at(10), 10)
+	overdue, err := b.store.TenantsOverdue(ctx, "", at(10), 10)
 	require.NoError(t, err)
 	require.ElementsMatch(t, want, overdue)
-	overdue, err = index.TenantsOverdue(ctx, tenant, at(11), 1)
+	overdue, err = b.store.TenantsOverdue(ctx, tenant, at(11), 1)
 	require.NoError(t, err)
 	require.Equal(t, want[:1], overdue, "one row and one schedule")
 }

@@ -11,10 +11,6 @@ import (
 )
 
 func (b *suite) TestW28_RunIndex(t *testing.T) {
-	index, ok := b.store.(trigger.RunIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.RunIndex, so bots can have no budget")
-	}
 	ctx := t.Context()
 	now := b.store.Now()
 	rows := make([]trigger.Effect, 7)
@@ -40,17 +36,17 @@ func (b *suite) TestW28_RunIndex(t *testing.T) {
 		}
 		return out
 	}
-	require.Equal(t, []int{3, 2, 1, 0}, places(index.RunsList(ctx, tenant, "", "", 10)))
-	require.Equal(t, []int{1}, places(index.RunsList(ctx, tenant, "coder", rows[3].ID, 1)))
-	require.Equal(t, []int{0}, places(index.RunsWithUsage(ctx, tenant, "coder", now)))
-	require.Empty(t, places(index.RunsList(ctx, "other", "", "", 10)))
-	require.Empty(t, places(index.RunsWithUsage(ctx, "other", "coder", now)))
+	require.Equal(t, []int{3, 2, 1, 0}, places(b.store.RunsList(ctx, tenant, "", "", 10)))
+	require.Equal(t, []int{1}, places(b.store.RunsList(ctx, tenant, "coder", rows[3].ID, 1)))
+	require.Equal(t, []int{0}, places(b.store.RunsWithUsage(ctx, tenant, "coder", now)))
+	require.Empty(t, places(b.store.RunsList(ctx, "other", "", "", 10)))
+	require.Empty(t, places(b.store.RunsWithUsage(ctx, "other", "coder", now)))
 	b.create(t, "c1", "open")
-	cards, err := index.CardLinksGet(ctx, tenant, []string{"c1", "missing"})
+	cards, err := b.store.CardLinksGet(ctx, tenant, []string{"c1", "missing"})
 	require.NoError(t, err)
 	require.Len(t, cards, 1)
 	require.Equal(t, "c1", cards[0].ID)
-	cards, err = index.CardLinksGet(ctx, tenant, nil)
+	cards, err = b.store.CardLinksGet(ctx, tenant, nil)
 	require.NoError(t, err)
 	require.Empty(t, cards)
 	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 10, Tried: true}
@@ -58,9 +54,6 @@ func (b *suite) TestW28_RunIndex(t *testing.T) {
 }
 
 func (b *suite) TestW28_DeferredRowsThatAreTried(t *testing.T) {
-	if _, ok := b.store.(trigger.RunIndex); !ok {
-		t.Skip("the store does not implement trigger.RunIndex, so bots can have no budget")
-	}
 	now := b.store.Now()
 	uncounted := &trigger.Deferral{Since: now, Until: now}
 	var want []string
@@ -94,10 +87,6 @@ func (b *suite) TestW28_DeferredRowsThatAreTried(t *testing.T) {
 }
 
 func (b *suite) TestW28_TheStoreSumsADay(t *testing.T) {
-	store, ok := b.store.(trigger.BudgetSummer)
-	if !ok {
-		t.Skip("the store does not implement trigger.BudgetSummer")
-	}
 	now := b.store.Now()
 	midnight := now.Truncate(24 * time.Hour)
 	yesterday := midnight.Add(-time.Millisecond)
@@ -115,7 +104,7 @@ func (b *suite) TestW28_TheStoreSumsADay(t *testing.T) {
 	}
 	usd := func(cost float64) *trigger.RunUsage { return &trigger.RunUsage{Cost: &cost, Currency: "USD"} }
 	sum := func(tenantID string) *trigger.RunUsage {
-		used, err := store.BotUsageSince(t.Context(), tenantID, "coder", midnight)
+		used, err := b.store.BotUsageSince(t.Context(), tenantID, "coder", midnight)
 		require.NoError(t, err)
 		return used
 	}

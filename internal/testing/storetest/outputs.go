@@ -12,16 +12,12 @@ import (
 )
 
 func (b *suite) TestRuns_OutputLivesAsLongAsItsRow(t *testing.T) {
-	outputs, ok := b.store.(trigger.RunOutputs)
-	if !ok {
-		t.Skip("the store does not implement trigger.RunOutputs, so runs have no output")
-	}
 	ctx := t.Context()
 	old := b.store.Now().Add(-time.Hour)
 	done, failed := inState(1, trigger.StateDone, old), inState(2, trigger.StateFailed, old)
 	b.materialize(t, done, failed)
 	get := func(tenantID, effectID string) error {
-		_, err := outputs.RunOutputGet(ctx, tenantID, effectID)
+		_, err := b.store.RunOutputGet(ctx, tenantID, effectID)
 		return err
 	}
 	require.ErrorIs(t, get(tenant, done.ID), tracker.ErrNotFound)
@@ -29,9 +25,9 @@ func (b *suite) TestRuns_OutputLivesAsLongAsItsRow(t *testing.T) {
 	want := &trigger.RunOutput{TenantID: tenant, EffectID: done.ID, Generation: 1, Earlier: "first\n", Text: strings.Repeat("é\n", 20_000)}
 	foreign := &trigger.RunOutput{TenantID: "other", EffectID: "other/000000000001|s1", Text: "theirs"}
 	for _, output := range []*trigger.RunOutput{{TenantID: tenant, EffectID: done.ID, Text: "first"}, want, {TenantID: tenant, EffectID: failed.ID, Text: "why"}, foreign} {
-		require.NoError(t, outputs.RunOutputPut(ctx, output))
+		require.NoError(t, b.store.RunOutputPut(ctx, output))
 	}
-	got, err := outputs.RunOutputGet(ctx, tenant, done.ID)
+	got, err := b.store.RunOutputGet(ctx, tenant, done.ID)
 	require.NoError(t, err)
 	require.Equal(t, want, got)
 	require.ErrorIs(t, get("other", done.ID), tracker.ErrNotFound)

@@ -5,15 +5,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/failures"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func (b *suite) TestW30_OperatorIndex(t *testing.T) {
-	index, ok := b.store.(failures.OperatorIndex)
-	if !ok {
-		t.Skip("the store does not tell the operator's failures from the members'")
-	}
 	b.seedFleet(t, map[string]trigger.Effect{
 		"failed":              {State: trigger.StateFailed},
 		"made-good":           {State: trigger.StateFailed, MadeGoodBy: "later"},
@@ -36,12 +31,12 @@ func (b *suite) TestW30_OperatorIndex(t *testing.T) {
 		s.Revision = 1
 		require.NoError(t, b.store.Subscriptions().Save(t.Context(), &s))
 	}
-	survey, err := index.OperatorSurvey(t.Context())
+	survey, err := b.store.OperatorSurvey(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, trigger.Survey{
 		Failed: map[string]int{"failed": 2, "offered": 2}, Unconfirmed: []string{"offered-unconfirmed"}, Triggers: []string{"failing", "storm"},
 	}, survey)
-	counts, err := index.OperatorCount(t.Context(), 3)
+	counts, err := b.store.OperatorCount(t.Context(), 3)
 	require.NoError(t, err)
-	require.Equal(t, failures.Counts{Failed: 3, Unconfirmed: 2, Storms: 1}, counts)
+	require.Equal(t, trigger.FailureCounts{Failed: 3, Unconfirmed: 2, Storms: 1}, counts)
 }

@@ -12,10 +12,6 @@ import (
 // seedFleet gives each tenant two copies of its row, and returns the store's index.
 func (b *suite) seedFleet(t *testing.T, rows map[string]trigger.Effect) trigger.FleetIndex {
 	t.Helper()
-	index, ok := b.store.(trigger.FleetIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.FleetIndex")
-	}
 	for id, row := range rows {
 		row.TenantID = id
 		row.Kind = trigger.KindLaunch
@@ -25,7 +21,7 @@ func (b *suite) seedFleet(t *testing.T, rows map[string]trigger.Effect) trigger.
 			require.NoError(t, err)
 		}
 	}
-	return index
+	return b.store
 }
 
 func (b *suite) TestW30_TenantsSurvey(t *testing.T) {

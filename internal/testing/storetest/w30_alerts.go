@@ -14,10 +14,6 @@ import (
 )
 
 func (b *suite) TestW30_TenantsAlerted(t *testing.T) {
-	index, ok := b.store.(trigger.AlertIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.AlertIndex")
-	}
 	for _, c := range []struct {
 		tenant, id string
 		kind       tracker.Kind
@@ -35,16 +31,12 @@ func (b *suite) TestW30_TenantsAlerted(t *testing.T) {
 		s.Edited(b.store.Now())
 		require.NoError(t, b.store.Subscriptions().Save(t.Context(), s))
 	}
-	ids, err := index.TenantsAlerted(t.Context())
+	ids, err := b.store.TenantsAlerted(t.Context())
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"once", "twice"}, ids)
 }
 
 func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
-	index, ok := b.store.(trigger.SuspectIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.SuspectIndex")
-	}
 	ctx := t.Context()
 	now := b.store.Now()
 	old := now.Add(-time.Hour)
@@ -111,7 +103,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 		state.Revision = 1
 		require.NoError(t, b.store.HookStates().Save(ctx, &state))
 	}
-	got, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: now.Add(-time.Minute), OverdueBefore: now.Add(-time.Minute)})
+	got, err := b.store.TenantsSuspect(ctx, trigger.SuspectQuery{Since: now.Add(-time.Minute), OverdueBefore: now.Add(-time.Minute)})
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "unwarned", "failing", "storm", "unprotected", "announced"}, got.Troubled)
 	require.ElementsMatch(t, []string{"new-run", "new-call", "kept-briefly", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
@@ -119,12 +111,8 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 
 // versionedSuspects returns the store's search, and skips a store that has no versions.
 func (b *suite) versionedSuspects(t *testing.T, q trigger.SuspectQuery) func() trigger.Suspects {
-	index, ok := b.store.(trigger.SuspectIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.SuspectIndex")
-	}
 	search := func() trigger.Suspects {
-		found, err := index.TenantsSuspect(t.Context(), q)
+		found, err := b.store.TenantsSuspect(t.Context(), q)
 		require.NoError(t, err)
 		return found
 	}

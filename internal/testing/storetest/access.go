@@ -95,10 +95,6 @@ func (b *suite) TestHooksWithToken(t *testing.T) {
 
 func (b *suite) TestHooksConnected(t *testing.T) {
 	ctx := t.Context()
-	store, ok := b.store.(trigger.ConnectedHooks)
-	if !ok {
-		t.Skip("the store does not implement trigger.ConnectedHooks")
-	}
 	other := trigger.HookSpec{Provider: "gitea"}
 	for _, h := range []trigger.Hook{{ID: "a~1", Token: "sealed"}, {ID: "b~2", HookSpec: other, Credential: "sealed"}, {ID: "c~3", HookSpec: other}} {
 		h.TenantID = tenant
@@ -106,7 +102,7 @@ func (b *suite) TestHooksConnected(t *testing.T) {
 		require.NoError(t, b.store.Hooks().Save(ctx, &h))
 	}
 	github := trigger.HookRef{TenantID: tenant, ID: "a~1", Revision: 1}
-	refs, err := store.HooksConnected(ctx)
+	refs, err := b.store.HooksConnected(ctx)
 	require.NoError(t, err)
 	require.ElementsMatch(t, []trigger.HookRef{github, {TenantID: tenant, ID: "b~2", Revision: 1}}, refs)
 	refs, err = b.store.HooksWithToken(ctx)

@@ -11,10 +11,6 @@ import (
 )
 
 func (b *suite) TestW17_CardsAreFoundByTheirBlockers(t *testing.T) {
-	index, ok := b.store.(trigger.BlockerIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.BlockerIndex")
-	}
 	for _, c := range []*tracker.Card{
 		{TenantID: tenant, ID: "both", BlockedBy: []tracker.Blocker{{CardID: "x"}, {CardID: "y", Tracker: true}}},
 		{TenantID: tenant, ID: "another", BlockedBy: []tracker.Blocker{{CardID: "z"}}},
@@ -24,7 +20,7 @@ func (b *suite) TestW17_CardsAreFoundByTheirBlockers(t *testing.T) {
 		c.Rev = 1
 		require.NoError(t, b.store.CardsWrite(t.Context(), tracker.CardWrite{Next: c})[0])
 	}
-	ids, err := index.CardsBlockedBy(t.Context(), tenant, []string{"x", "y"})
+	ids, err := b.store.CardsBlockedBy(t.Context(), tenant, []string{"x", "y"})
 	require.NoError(t, err)
 	require.Equal(t, []string{"both"}, ids)
 }

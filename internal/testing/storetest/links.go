@@ -6,14 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func (b *suite) TestCardsAreFoundByTheirLinks(t *testing.T) {
-	index, ok := b.store.(trigger.LinkIndex)
-	if !ok {
-		t.Skip("the store does not implement trigger.LinkIndex")
-	}
 	for _, c := range []*tracker.Card{
 		{TenantID: tenant, ID: "first", Links: []tracker.Link{{Value: "X", Key: "x"}}},
 		{TenantID: tenant, ID: "second", Links: []tracker.Link{{Key: "y"}, {Key: "x"}}},
@@ -24,7 +19,7 @@ func (b *suite) TestCardsAreFoundByTheirLinks(t *testing.T) {
 		c.Rev = 1
 		require.NoError(t, b.store.CardsWrite(t.Context(), tracker.CardWrite{Next: c})[0])
 	}
-	ids, err := index.CardsLinked(t.Context(), tenant, "x")
+	ids, err := b.store.CardsLinked(t.Context(), tenant, "x")
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"first", "second"}, ids)
 }
