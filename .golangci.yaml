@@ -389,13 +389,6 @@ linters:
         linters: [gosec, noctx, unparam]
       - path: internal/tools/runtests/links\.go
         text: G302|G703 # it copies programs, at paths that the go command and runtests choose
-      - path: deprecated\.go|internal/service/legacy/legacystore/
-        linters: [revive]
-        text: exported # their comments name the replacement
-      - path: deprecated(_test)?\.go|internal/service/legacy/|internal/testing/compat/
-        text: SA1019 # they implement and test the deprecated names
-      - text: 'SA1019: .*\.Vars is deprecated' # the product still sends them
-        linters: [staticcheck]
       - path: internal/runner/deliver/
         text: could remove embedded field "state" # the selector marks a transition
       - path: internal/testing/servertest/store\.go

@@ -397,42 +397,14 @@ components:
             $ref: "#/components/schemas/Column"
           maxItems: 100
           type: array
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            $ref: "#/components/schemas/Dangling"
-          maxItems: 1000
-          readOnly: true
-          type: array
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[A-Za-z0-9_-]{1,64}$
-          readOnly: true
-          type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[A-Za-z0-9_-]{1,64}$
           type: string
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
         status:
           $ref: "#/components/schemas/BoardStatus"
           readOnly: true
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
       required:
         - status
         - name
@@ -718,42 +690,14 @@ components:
             $ref: "#/components/schemas/Column"
           maxItems: 100
           type: array
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            $ref: "#/components/schemas/Dangling"
-          maxItems: 1000
-          readOnly: true
-          type: array
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[A-Za-z0-9_-]{1,64}$
-          readOnly: true
-          type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[A-Za-z0-9_-]{1,64}$
           type: string
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
         status:
           $ref: "#/components/schemas/BoardStatus"
           readOnly: true
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
       required:
         - name
         - columns
@@ -978,7 +922,7 @@ components:
           additionalProperties:
             type: string
           deprecated: true
-          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          description: like args, which new triggers use, but sent in the launch's field vars
           maxProperties: 50
           type: object
         wait_for_blockers:
@@ -1062,13 +1006,6 @@ components:
           description: custom request headers. ${secret} in a value is replaced with the bot's secret; launches are then not signed
           maxProperties: 50
           type: object
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
-          type: string
         inputs:
           description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
           items:
@@ -1145,19 +1082,6 @@ components:
           maximum: 10
           minimum: 0
           type: integer
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
-        rotating_since:
-          deprecated: true
-          description: "deprecated: use status.rotating_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         route:
           description: "with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"
           enum:
@@ -1182,13 +1106,6 @@ components:
         title:
           description: what the editor calls the bot among the actions, such as Create a card
           maxLength: 100
-          type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
           type: string
         url:
           description: an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it
@@ -1349,13 +1266,6 @@ components:
           description: custom request headers. ${secret} in a value is replaced with the bot's secret; launches are then not signed
           maxProperties: 50
           type: object
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
-          type: string
         inputs:
           description: the args that the bot takes. The editor has a field for each, and a member's trigger can have no others
           items:
@@ -1432,19 +1342,6 @@ components:
           maximum: 10
           minimum: 0
           type: integer
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
-        rotating_since:
-          deprecated: true
-          description: "deprecated: use status.rotating_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         route:
           description: "with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"
           enum:
@@ -1469,13 +1366,6 @@ components:
         title:
           description: what the editor calls the bot among the actions, such as Create a card
           maxLength: 100
-          type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
           type: string
         url:
           description: an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it
@@ -1930,13 +1820,7 @@ components:
             - bottom
           type: string
         board:
-          description: the board that all of the cards are on. Required, unless the deprecated board_id is given
-          maxLength: 64
-          pattern: ^[A-Za-z0-9_-]+$
-          type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
+          description: the board that all of the cards are on
           maxLength: 64
           pattern: ^[A-Za-z0-9_-]+$
           type: string
@@ -1950,17 +1834,13 @@ components:
           minItems: 1
           type: array
         column:
-          description: the column's id or name. Required, unless the deprecated column_id is given
-          maxLength: 64
-          minLength: 1
-          type: string
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
+          description: the column's id or name
           maxLength: 64
           minLength: 1
           type: string
       required:
+        - board
+        - column
         - cards
       type: object
     BulkProgress:
@@ -1988,10 +1868,6 @@ components:
           type: array
         board:
           type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
-          type: string
         body:
           type: string
         bot:
@@ -2000,15 +1876,7 @@ components:
           additionalProperties:
             type: string
           type: object
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         column:
-          type: string
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
           type: string
         comments:
           description: the number of comments
@@ -2177,13 +2045,6 @@ components:
           maxItems: 50
           type: array
         board:
-          description: Required, unless the deprecated board_id is given
-          maxLength: 64
-          pattern: ^[A-Za-z0-9_-]+$
-          type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
           maxLength: 64
           pattern: ^[A-Za-z0-9_-]+$
           type: string
@@ -2193,13 +2054,7 @@ components:
           maxLength: 262144
           type: string
         column:
-          description: the column's id or name. Required, unless the deprecated column_id is given
-          maxLength: 64
-          minLength: 1
-          type: string
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
+          description: the column's id or name
           maxLength: 64
           minLength: 1
           type: string
@@ -2227,6 +2082,8 @@ components:
           minLength: 1
           type: string
       required:
+        - board
+        - column
         - title
       type: object
     CardChange:
@@ -2503,10 +2360,6 @@ components:
           type: array
         board:
           type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
-          type: string
         body:
           type: string
         bot:
@@ -2515,19 +2368,11 @@ components:
           additionalProperties:
             type: string
           type: object
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         column:
           type: string
         column_gone:
           description: "the card's board or column was deleted: move the card to another column"
           type: boolean
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
-          type: string
         comments:
           description: the number of comments
           format: int64
@@ -3342,12 +3187,6 @@ components:
           description: the field with the reference
           maxLength: 1000
           type: string
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          readOnly: true
-          type: string
         kind:
           enum:
             - subscription
@@ -3750,10 +3589,6 @@ components:
           type: array
         bot:
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         by_member:
           description: it is from a member's trigger, so members may decide about it
           type: boolean
@@ -3852,10 +3687,6 @@ components:
           type: string
         projection:
           type: string
-        projection_id:
-          deprecated: true
-          description: "deprecated: use projection"
-          type: string
         reason:
           type: string
         replay:
@@ -3882,10 +3713,6 @@ components:
         state:
           type: string
         subscription:
-          type: string
-        subscription_id:
-          deprecated: true
-          description: "deprecated: use subscription"
           type: string
         then:
           description: "of an action of then: its key, such as succeeded"
@@ -4036,10 +3863,6 @@ components:
           type: boolean
         bot:
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         by_member:
           description: it is from a member's trigger, so members may decide about it
           type: boolean
@@ -4155,10 +3978,6 @@ components:
           type: string
         projection:
           type: string
-        projection_id:
-          deprecated: true
-          description: "deprecated: use projection"
-          type: string
         reason:
           type: string
         replay:
@@ -4188,10 +4007,6 @@ components:
         state:
           type: string
         subscription:
-          type: string
-        subscription_id:
-          deprecated: true
-          description: "deprecated: use subscription"
           type: string
         then:
           description: "of an action of then: its key, such as succeeded"
@@ -4331,11 +4146,6 @@ components:
           type: string
         before:
           $ref: "#/components/schemas/Snapshot"
-        before_unknown:
-          deprecated: true
-          description: "deprecated: it is never set"
-          readOnly: true
-          type: boolean
         board_id:
           type: string
         bulk:
@@ -4465,11 +4275,6 @@ components:
           type: array
         board:
           description: the board that the card is on, and whose columns the trigger names, by name or id
-          maxLength: 1000
-          type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
           maxLength: 1000
           type: string
         cards:
@@ -4630,15 +4435,6 @@ components:
           format: int64
           type: integer
         subscription:
-          type: string
-        subscription_id:
-          deprecated: true
-          description: "deprecated: use subscription"
-          type: string
-        subscription_name:
-          deprecated: true
-          description: "deprecated: use subscription"
-          readOnly: true
           type: string
         taker:
           $ref: "#/components/schemas/Taker"
@@ -5259,11 +5055,6 @@ components:
     Guard:
       additionalProperties: false
       properties:
-        discard_from:
-          deprecated: true
-          description: "deprecated: it is never set"
-          readOnly: true
-          type: integer
         discard_sweep:
           maxLength: 1000
           type: string
@@ -5276,11 +5067,6 @@ components:
           type: string
         from_seq:
           format: int64
-          type: integer
-        held_from:
-          deprecated: true
-          description: "deprecated: it is never set"
-          readOnly: true
           type: integer
         storm_from:
           format: date-time
@@ -5403,11 +5189,6 @@ components:
           description: the board that receives the cards. Required, except with provider webhook
           maxLength: 1000
           type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
-          maxLength: 1000
-          type: string
         bot_accounts:
           description: logins whose changes and comments count as a bot's. Not for GitHub, which marks its bots
           items:
@@ -5424,25 +5205,9 @@ components:
         comments:
           description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
           type: boolean
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         event:
           $ref: "#/components/schemas/HookEvent"
           description: "provider webhook: the custom event that a request stands for"
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
-          type: string
         ignore_checks:
           description: names of checks or workflows that don't count; * matches any text
           items:
@@ -5460,12 +5225,6 @@ components:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          type: string
-        path:
-          deprecated: true
-          description: "deprecated: use status.path"
-          maxLength: 1000
-          readOnly: true
           type: string
         payload:
           description: an event that a webhook caused has that webhook's JSON as event.data
@@ -5496,19 +5255,6 @@ components:
             type: string
           maxItems: 100
           type: array
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
-        rotating_since:
-          deprecated: true
-          description: "deprecated: use status.rotating_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         secret:
           description: the secret. If it is omitted, the stored one is kept, or a new one is generated and shown once
           maxLength: 4096
@@ -5530,13 +5276,6 @@ components:
           maxLength: 4096
           type: string
           writeOnly: true
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         writes:
           $ref: "#/components/schemas/HookWrites"
           description: what triggerd writes to the tracker, if it has a token
@@ -5719,11 +5458,6 @@ components:
           description: the board that receives the cards. Required, except with provider webhook
           maxLength: 1000
           type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
-          maxLength: 1000
-          type: string
         bot_accounts:
           description: logins whose changes and comments count as a bot's. Not for GitHub, which marks its bots
           items:
@@ -5740,25 +5474,9 @@ components:
         comments:
           description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
           type: boolean
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         event:
           $ref: "#/components/schemas/HookEvent"
           description: "provider webhook: the custom event that a request stands for"
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
-          type: string
         ignore_checks:
           description: names of checks or workflows that don't count; * matches any text
           items:
@@ -5776,12 +5494,6 @@ components:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          type: string
-        path:
-          deprecated: true
-          description: "deprecated: use status.path"
-          maxLength: 1000
-          readOnly: true
           type: string
         payload:
           description: an event that a webhook caused has that webhook's JSON as event.data
@@ -5812,19 +5524,6 @@ components:
             type: string
           maxItems: 100
           type: array
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
-        rotating_since:
-          deprecated: true
-          description: "deprecated: use status.rotating_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         secret:
           description: the secret. If it is omitted, the stored one is kept, or a new one is generated and shown once
           maxLength: 4096
@@ -5846,13 +5545,6 @@ components:
           maxLength: 4096
           type: string
           writeOnly: true
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         writes:
           $ref: "#/components/schemas/HookWrites"
           description: what triggerd writes to the tracker, if it has a token
@@ -6523,11 +6215,6 @@ components:
     LeftOut:
       additionalProperties: false
       properties:
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          readOnly: true
-          type: string
         kind:
           type: string
         name:
@@ -6564,29 +6251,17 @@ components:
           type: array
         board:
           type: string
-        board_id:
-          deprecated: true
-          description: "deprecated: use board"
-          type: string
         bot:
           type: string
         bot_args:
           additionalProperties:
             type: string
           type: object
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         column:
           type: string
         column_gone:
           description: "the card's board or column was deleted: move the card to another column"
           type: boolean
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
-          type: string
         comments:
           description: the number of comments
           format: int64
@@ -6779,10 +6454,6 @@ components:
       properties:
         bot:
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         created_at:
           format: date-time
           type: string
@@ -6825,10 +6496,6 @@ components:
             - revoked
           type: string
         tenant:
-          type: string
-        tenant_id:
-          deprecated: true
-          description: "deprecated: use tenant"
           type: string
         token:
           description: the token itself, or an invitation's code; it is never shown again
@@ -7133,16 +6800,12 @@ components:
           maxLength: 255
           type: string
         column:
-          description: a column of the card's board, by id or name. Required, unless the deprecated column_id is given
+          description: a column of the card's board, by id or name
           maxLength: 64
           minLength: 1
           type: string
-        column_id:
-          deprecated: true
-          description: "deprecated: use column"
-          maxLength: 64
-          minLength: 1
-          type: string
+      required:
+        - column
       type: object
     NamesBody:
       additionalProperties: false
@@ -7245,12 +6908,6 @@ components:
           maxLength: 63
           pattern: ^[a-z0-9][a-z0-9-]*$
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          maxLength: 63
-          pattern: ^[a-z0-9][a-z0-9-]*$
-          type: string
         invitation:
           description: create a link with which a person gets the token, once. ttl is then that of the link, and 7d by default
           type: boolean
@@ -7273,12 +6930,6 @@ components:
           type: string
         tenant:
           description: the token's tenant; required except for admins
-          maxLength: 64
-          pattern: ^[A-Za-z0-9_-]+$
-          type: string
-        tenant_id:
-          deprecated: true
-          description: "deprecated: use tenant"
           maxLength: 64
           pattern: ^[A-Za-z0-9_-]+$
           type: string
@@ -7854,10 +7505,6 @@ components:
           type: string
         bot:
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         by:
           type: string
         by_member:
@@ -7872,10 +7519,6 @@ components:
             - bot
           type: string
         tenant:
-          type: string
-        tenant_id:
-          deprecated: true
-          description: "deprecated: use tenant"
           type: string
       required:
         - scope
@@ -8378,12 +8021,6 @@ components:
     Projection:
       additionalProperties: false
       properties:
-        active_from_seq:
-          deprecated: true
-          description: "deprecated: use status.active_from_seq"
-          format: int64
-          readOnly: true
-          type: integer
         columns:
           additionalProperties:
             format: multiline
@@ -8393,67 +8030,24 @@ components:
           maxProperties: 100
           minProperties: 1
           type: object
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         disabled:
           description: a projection copies only changes that are made while it is enabled
-          type: boolean
-        enabled:
-          deprecated: true
-          description: "deprecated: use disabled"
           type: boolean
         from:
           description: the source board
           maxLength: 1000
-          type: string
-        from_board_id:
-          deprecated: true
-          description: "deprecated: use from"
-          maxLength: 1000
-          type: string
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
           type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
         status:
           $ref: "#/components/schemas/ProjectionStatus"
           readOnly: true
         to:
           description: the target board
           maxLength: 1000
-          type: string
-        to_board_id:
-          deprecated: true
-          description: "deprecated: use to"
-          maxLength: 1000
-          type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
           type: string
       required:
         - status
@@ -8465,12 +8059,6 @@ components:
     ProjectionRequest:
       additionalProperties: false
       properties:
-        active_from_seq:
-          deprecated: true
-          description: "deprecated: use status.active_from_seq"
-          format: int64
-          readOnly: true
-          type: integer
         columns:
           additionalProperties:
             format: multiline
@@ -8480,70 +8068,29 @@ components:
           maxProperties: 100
           minProperties: 1
           type: object
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         disabled:
           description: a projection copies only changes that are made while it is enabled
           type: boolean
-        enabled:
-          deprecated: true
-          description: "deprecated: use disabled"
-          type: boolean
         from:
-          description: the source board. Required, unless the deprecated from_board_id is given
+          description: the source board
           maxLength: 1000
-          type: string
-        from_board_id:
-          deprecated: true
-          description: "deprecated: use from"
-          maxLength: 1000
-          type: string
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
           type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
-          type: integer
         status:
           $ref: "#/components/schemas/ProjectionStatus"
           readOnly: true
         to:
-          description: the target board. Required, unless the deprecated to_board_id is given
+          description: the target board
           maxLength: 1000
-          type: string
-        to_board_id:
-          deprecated: true
-          description: "deprecated: use to"
-          maxLength: 1000
-          type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
           type: string
       required:
         - name
+        - from
+        - to
         - columns
       type: object
     ProjectionStatus:
@@ -10206,12 +9753,6 @@ components:
     Subscription:
       additionalProperties: false
       properties:
-        active_from_seq:
-          deprecated: true
-          description: "deprecated: use status.active_from_seq"
-          format: int64
-          readOnly: true
-          type: integer
         approve:
           description: require approval before each launch
           type: boolean
@@ -10227,11 +9768,6 @@ components:
           description: the bot to launch, or to record on the card. Required without do; responses always have it
           maxLength: 1000
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          maxLength: 1000
-          type: string
         compact:
           description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
           type: boolean
@@ -10242,15 +9778,6 @@ components:
             type: string
           maxItems: 100
           type: array
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         digest:
           description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
           type: boolean
@@ -10260,41 +9787,12 @@ components:
         do:
           $ref: "#/components/schemas/CardAction"
           description: an action to apply instead of launching a bot
-        enabled:
-          deprecated: true
-          description: "deprecated: use disabled"
-          type: boolean
-        failing:
-          deprecated: true
-          description: "deprecated: use status.failing"
-          maxLength: 1000
-          readOnly: true
-          type: string
-        failing_since:
-          deprecated: true
-          description: "deprecated: use status.failing_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         feed:
           description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
           type: boolean
         for:
           description: fire once when the conditions have held this long without a break, such as 90m or 3d
           maxLength: 63
-          type: string
-        guard:
-          $ref: "#/components/schemas/Guard"
-          deprecated: true
-          description: "deprecated: use status.guard"
-          readOnly: true
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
           type: string
         idle:
           description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
@@ -10361,43 +9859,11 @@ components:
             - skip
             - queue
           type: string
-        paused:
-          deprecated: true
-          description: "deprecated: use status.paused"
-          readOnly: true
-          type: boolean
-        paused_by:
-          deprecated: true
-          description: "deprecated: use status.paused_by"
-          maxLength: 1000
-          readOnly: true
-          type: string
-        paused_why:
-          deprecated: true
-          description: "deprecated: use status.paused_why"
-          maxLength: 1000
-          readOnly: true
-          type: string
         rank:
           description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
           format: int64
           maximum: 2147483647
           minimum: -2147483648
-          type: integer
-        requires:
-          deprecated: true
-          description: "deprecated: use status.requires"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
           type: integer
         rounds:
           description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
@@ -10419,20 +9885,13 @@ components:
           description: "with promote: the column that the card moves to; by default it stays"
           maxLength: 1000
           type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         vars:
           additionalProperties:
             format: multiline
             maxLength: 4096
             type: string
           deprecated: true
-          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          description: like args, which new triggers use, but sent in the launch's field vars
           maxProperties: 50
           type: object
         wait_for_blockers:
@@ -10470,16 +9929,6 @@ components:
           description: the number of launches discarded so far; more can follow within seconds
           format: int64
           type: integer
-        held_from:
-          deprecated: true
-          description: "deprecated: it is never set"
-          readOnly: true
-          type: integer
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          readOnly: true
-          type: string
         name:
           type: string
         note:
@@ -10508,12 +9957,6 @@ components:
     SubscriptionRequest:
       additionalProperties: false
       properties:
-        active_from_seq:
-          deprecated: true
-          description: "deprecated: use status.active_from_seq"
-          format: int64
-          readOnly: true
-          type: integer
         approve:
           description: require approval before each launch
           type: boolean
@@ -10529,11 +9972,6 @@ components:
           description: the bot to launch, or to record on the card. Required without do; responses always have it
           maxLength: 1000
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          maxLength: 1000
-          type: string
         compact:
           description: "with feed: a launch has only its ids, the event's kind and actor, state and comment, and never the card's description"
           type: boolean
@@ -10544,15 +9982,6 @@ components:
             type: string
           maxItems: 100
           type: array
-        dangling:
-          deprecated: true
-          description: "deprecated: use status.dangling"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
         digest:
           description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
           type: boolean
@@ -10562,41 +9991,12 @@ components:
         do:
           $ref: "#/components/schemas/CardAction"
           description: an action to apply instead of launching a bot
-        enabled:
-          deprecated: true
-          description: "deprecated: use disabled"
-          type: boolean
-        failing:
-          deprecated: true
-          description: "deprecated: use status.failing"
-          maxLength: 1000
-          readOnly: true
-          type: string
-        failing_since:
-          deprecated: true
-          description: "deprecated: use status.failing_since"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         feed:
           description: launch the bot with the card's state after every change of a keyed card. A tenant has at most one feed, without conditions or limits
           type: boolean
         for:
           description: fire once when the conditions have held this long without a break, such as 90m or 3d
           maxLength: 63
-          type: string
-        guard:
-          $ref: "#/components/schemas/Guard"
-          deprecated: true
-          description: "deprecated: use status.guard"
-          readOnly: true
-        id:
-          deprecated: true
-          description: "deprecated: use name"
-          maxLength: 1000
-          pattern: ^[a-z0-9][a-z0-9-]{0,62}$
-          readOnly: true
           type: string
         idle:
           description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
@@ -10663,43 +10063,11 @@ components:
             - skip
             - queue
           type: string
-        paused:
-          deprecated: true
-          description: "deprecated: use status.paused"
-          readOnly: true
-          type: boolean
-        paused_by:
-          deprecated: true
-          description: "deprecated: use status.paused_by"
-          maxLength: 1000
-          readOnly: true
-          type: string
-        paused_why:
-          deprecated: true
-          description: "deprecated: use status.paused_why"
-          maxLength: 1000
-          readOnly: true
-          type: string
         rank:
           description: if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name
           format: int64
           maximum: 2147483647
           minimum: -2147483648
-          type: integer
-        requires:
-          deprecated: true
-          description: "deprecated: use status.requires"
-          items:
-            maxLength: 1000
-            type: string
-          maxItems: 1000
-          readOnly: true
-          type: array
-        revision:
-          deprecated: true
-          description: "deprecated: use status.revision"
-          format: int64
-          readOnly: true
           type: integer
         rounds:
           description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
@@ -10721,20 +10089,13 @@ components:
           description: "with promote: the column that the card moves to; by default it stays"
           maxLength: 1000
           type: string
-        updated_at:
-          deprecated: true
-          description: "deprecated: use status.updated_at"
-          format: date-time
-          maxLength: 1000
-          readOnly: true
-          type: string
         vars:
           additionalProperties:
             format: multiline
             maxLength: 4096
             type: string
           deprecated: true
-          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          description: like args, which new triggers use, but sent in the launch's field vars
           maxProperties: 50
           type: object
         wait_for_blockers:
@@ -10875,7 +10236,7 @@ components:
           additionalProperties:
             type: string
           deprecated: true
-          description: "deprecated: use args. Strings that are sent in the launch's field vars"
+          description: like args, which new triggers use, but sent in the launch's field vars
           maxProperties: 50
           type: object
         wait_for_blockers:
@@ -11187,15 +10548,6 @@ components:
         label:
           type: string
         subscription:
-          type: string
-        subscription_id:
-          deprecated: true
-          description: "deprecated: use subscription"
-          type: string
-        subscription_name:
-          deprecated: true
-          description: "deprecated: use subscription"
-          readOnly: true
           type: string
       required:
         - effect_id
@@ -11775,10 +11127,6 @@ components:
       properties:
         bot:
           type: string
-        bot_id:
-          deprecated: true
-          description: "deprecated: use bot"
-          type: string
         created_at:
           format: date-time
           type: string
@@ -11818,10 +11166,6 @@ components:
             - revoked
           type: string
         tenant:
-          type: string
-        tenant_id:
-          deprecated: true
-          description: "deprecated: use tenant"
           type: string
       required:
         - id

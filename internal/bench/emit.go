@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -139,7 +140,7 @@ func (e *emitter) slice(ctx context.Context, n int) (owed int, err error) {
 		}
 		g.Go(func() error {
 			for label, cards := range byLabel {
-				for call := range slices.Chunk(cards, engine.ChangeManyMax) {
+				for call := range slices.Chunk(cards, board.ChangeManyMax) {
 					done, err := e.board.ChangeMany(ctx, tenantID(tenant), call, made(label))
 					if err != nil {
 						return err

@@ -14,9 +14,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // IdleCost is what an idle replica sends.
@@ -84,7 +84,7 @@ func (g *growth) idle(ctx context.Context) error {
 	// After the loops' first rounds, and the check of all heads, which is made once.
 	for _, w := range worlds {
 		for sent := int64(checking); sent >= checking; {
-			before, window := w.meter.read(), max(g.IdleFor/10, 3*engine.BeatEveryDefault) // it begins after two beats
+			before, window := w.meter.read(), max(g.IdleFor/10, 3*maintenance.BeatEveryDefault) // it begins after two beats
 			if err := retry.Sleep(ctx, window); err != nil {
 				return err
 			}
@@ -101,7 +101,7 @@ func (g *growth) idle(ctx context.Context) error {
 	}
 	for i, w := range worlds {
 		sent, c := w.meter.read().minus(before[i]), &costs[i]
-		c.CommandsPerS = float64(sent.Commands)/time.Since(began).Seconds() + float64(c.JanitorCommands)/engine.JanitorEveryDefault.Seconds()
+		c.CommandsPerS = float64(sent.Commands)/time.Since(began).Seconds() + float64(c.JanitorCommands)/maintenance.JanitorEveryDefault.Seconds()
 		c.DocumentsPerS = float64(sent.Documents) / time.Since(began).Seconds()
 		c.ByKind = make(map[string]int64)
 		for name, k := range w.meter.byKind() {
@@ -123,7 +123,7 @@ func (w *world) janitor(ctx context.Context) (int64, error) {
 		return 0, err
 	}
 	defer closeStore()
-	j := &engine.Janitor{Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Logger: zerolog.Nop()}
+	j := &maintenance.Janitor{Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Logger: zerolog.Nop()}
 	var before Counts
 	for range 2 {
 		before = w.meter.read()

@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 )
 
-// This file has the other ways to type a command: released names, and the habits of gh's users.
+// This file has the other ways to type a command: the habits of gh's users.
 // Help and completion show only the current names.
 
 // commandAliases has the other names of every command with a name, or of one group's.
@@ -20,14 +20,14 @@ var commandAliases = map[string][]string{
 	"boards":      {"board"},
 	"bots":        {"bot"},
 	"cards":       {"card", "issue", "issues"},
-	"connections": {"connection", "hooks", "hook"},
+	"connections": {"connection"},
 	"events":      {"event"},
-	"launches":    {"launch", "effects"},
+	"launches":    {"launch"},
 	"projections": {"projection"},
 	"runs":        {"run"},
 	"tenants":     {"tenant"},
 	"tokens":      {"token"},
-	"triggers":    {"trigger", "subs", "subscriptions"},
+	"triggers":    {"trigger"},
 
 	"ls":      {"list"},
 	"show":    {"view", "get"},
@@ -35,7 +35,6 @@ var commandAliases = map[string][]string{
 	"edit":    {"update"},
 	"delete":  {"rm", "remove"},
 	"revoke":  {"rm", "remove", "delete"},
-	"retry":   {"replay"},
 	"discard": {"cancel"},
 	"release": {"approve"},
 	"log":     {"logs"},
@@ -46,11 +45,6 @@ var commandAliases = map[string][]string{
 
 // flagAliases has the other names of flags. One letter is a short flag.
 var flagAliases = map[string][]string{
-	"trigger":          {"subscription"},
-	"triggers":         {"subscriptions"},
-	"runner":           {"instance"},
-	"launch-retention": {"row-retention"},
-
 	"assignee":  {"a"},
 	"body":      {"b"},
 	"body-file": {"F"},
@@ -100,13 +94,10 @@ func addAliases(k *kong.Kong) error {
 	return nil
 }
 
-// printHelp prints kong's help without the aliases of commands and variables.
+// printHelp prints kong's help without the aliases of commands.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	eachCommand(ctx.Model.Node, func(command *kong.Node) {
 		command.Aliases = nil
-		for _, f := range command.Flags {
-			f.Tag.Envs = f.Tag.Envs[:min(1, len(f.Tag.Envs))]
-		}
 	})
 	return kong.DefaultHelpPrinter(options, ctx)
 }

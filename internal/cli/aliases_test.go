@@ -13,15 +13,12 @@ import (
 func TestAliases_SelectTheSameCommand(t *testing.T) {
 	t.Parallel()
 	for line, command := range map[string]string{
-		"subs ls":                "triggers ls",
-		"effects replay 12/ship": "launches retry",
-		"effects cancel 12/ship": "launches discard",
-		"cards effects work-1":   "cards launches",
-		"hooks deliveries ci":    "connections deliveries",
-		"run cancel work-1":      "runs stop",
-		"issue view work-1 -w":   "cards show",
-		"connection list -L 5":   "connections ls",
-		"token rm ci":            "tokens revoke",
+		"trigger ls":            "triggers ls",
+		"launch cancel 12/ship": "launches discard",
+		"run cancel work-1":     "runs stop",
+		"issue view work-1 -w":  "cards show",
+		"connection list -L 5":  "connections ls",
+		"token rm ci":           "tokens revoke",
 	} {
 		_, ctx := parse(t, strings.Fields(line))
 		require.Equal(t, command, commandNames(ctx.Selected()), line)
@@ -74,7 +71,7 @@ func TestHelp_HasOneNameForEachThing(t *testing.T) {
 		}
 		assert.Empty(t, former.FindAllString(strings.Join(texts, " "), -1), commandNames(node))
 	})
-	for _, line := range []string{"--help", "subs", "effects", "effects ls --help", "serve --help", "subs nonsense", "hooks ls --nonsense"} {
+	for _, line := range []string{"--help", "trigger", "launch", "launch ls --help", "serve --help", "trigger nonsense", "connection ls --nonsense"} {
 		r := command(t, strings.Fields(line)...)
 		assert.NotRegexp(t, former, r.out+r.err, line)
 		assert.NotRegexp(t, `\((list|trigger|replay)`, r.out+r.err, line)

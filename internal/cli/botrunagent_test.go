@@ -36,8 +36,8 @@ func newAgentSite(t *testing.T, script acptest.Script, flags ...string) *agentSi
 	tier.Slow(t)
 	s := &agentSite{scriptSite: newScriptSite(t), agent: acptest.New(t, script), repo: forgetest.Start(t, forgetest.Gitea).Repo(t, "octo/hello")}
 	s.ok(t, "boards", "edit", "work", "--column", "ready", "--column", "todo")
-	s.ok(t, "subs", "create", "label", "--bot", "me", "--board", "work", "--label", "agent")
-	s.ok(t, "subs", "create", "fix", "--bot", "me", "--board", "work", "--command", "fix")
+	s.ok(t, "triggers", "create", "label", "--bot", "me", "--board", "work", "--label", "agent")
+	s.ok(t, "triggers", "create", "fix", "--bot", "me", "--board", "work", "--command", "fix")
 	s.ok(t, "cards", "create", "Fix the login", "--body", "The button does nothing.", "--board", "work", "--column", "todo")
 	name := string(script.Dialect)
 	if name == "" {
@@ -70,7 +70,7 @@ func (s *agentSite) awaitRun(name string, state trigger.RunState, text string) (
 				Run trigger.Run
 			}
 		}
-		last = s.ok(s.t, "effects", "ls", "--subscription", name, "-o", "json")
+		last = s.ok(s.t, "launches", "ls", "--trigger", name, "-o", "json")
 		require.NoError(s.t, json.Unmarshal([]byte(last), &page))
 		if len(page.Items) > 0 && page.Items[0].Run.State == state && strings.Contains(page.Items[0].Run.Text, text) {
 			id = page.Items[0].ID
@@ -233,7 +233,7 @@ func TestAgent_ThatDeliversNothingPublishesNothing(t *testing.T) {
 func TestAgent_ALimitDefers(t *testing.T) {
 	t.Parallel()
 	s := newAgentSite(t, agentDoes(acptest.Step{Write: "login.txt", Text: "half"}, acptest.Step{Error: "Rate limit exceeded", Code: 429}))
-	require.Regexp(t, `"state": "pending"`, s.await("Rate limit exceeded", "effects", "ls", "-o", "json"))
+	require.Regexp(t, `"state": "pending"`, s.await("Rate limit exceeded", "launches", "ls", "-o", "json"))
 	require.Empty(t, s.repo.Branches(t))
 }
 

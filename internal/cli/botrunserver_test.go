@@ -47,7 +47,7 @@ func (s *scriptSite) troubles() []ops.Trouble {
 func TestALaunchNamesItsRepository(t *testing.T) {
 	t.Parallel()
 	s := newScriptSite(t)
-	s.ok(t, "subs", "edit", "ship", "--arg", "repository=https://github.com/Octo/Docs.git")
+	s.ok(t, "triggers", "edit", "ship", "--arg", "repository=https://github.com/Octo/Docs.git")
 	s.ok(t, "boards", "edit", "work", "--column", "later", "--column", "ready")
 	fetch := output.Item{"fetch": "first-fetch", "instance": "laptop", "repositories": []string{"git@github.com:Octo/App.git", "octo/app"}}
 	s.call("bots/me/fetch", fetch, nil)
@@ -108,10 +108,10 @@ func TestARunSaysThatNoConnectionFollows(t *testing.T) {
 		return string(text) + s.ok(t, "runs", "show", "1/ship", "-o", "json")
 	}
 	require.Equal(t, 3, strings.Count(shown(), "Connect octo/hello with `triggerd connect`"))
-	s.ok(t, "hooks", "create", "other", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "octo/docs", "--link-pull-requests")
+	s.ok(t, "connections", "create", "other", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "octo/docs", "--link-pull-requests")
 	require.Contains(t, shown(), "Connect octo/hello")
-	s.ok(t, "hooks", "create", "hub", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "Octo/Hello")
+	s.ok(t, "connections", "create", "hub", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "Octo/Hello")
 	require.Contains(t, shown(), "`triggerd connections edit hub --link-pull-requests`")
-	s.ok(t, "hooks", "edit", "hub", "--link-pull-requests")
+	s.ok(t, "connections", "edit", "hub", "--link-pull-requests")
 	require.NotContains(t, shown(), "No connection follows")
 }

@@ -217,7 +217,6 @@ func runCommand(ctx context.Context, kctx *kong.Context, std output.Streams) (er
 	if err := applyAliases(kctx); err != nil {
 		return err
 	}
-	call.ApplyDeprecated(kctx.Selected())
 	call.ChooseTarget(ctx, kctx, std)
 	if err := call.ApplyDefaults(ctx, kctx.Selected().Target.Addr().Interface()); err != nil {
 		return err
@@ -233,7 +232,7 @@ func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error
 		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
 		bots.ForgeVars(),
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(input.DecodeDuration)),
-		kong.PostBuild(addAliases), kong.PostBuild(addDeprecatedFlags), kong.PostBuild(addExamples), kong.Help(printHelp),
+		kong.PostBuild(addAliases), kong.PostBuild(addExamples), kong.Help(printHelp),
 		kong.PostBuild(func(k *kong.Kong) error {
 			for _, c := range k.Model.Children { // which would be under the title of their group
 				for _, c := range c.Children {

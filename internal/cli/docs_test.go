@@ -155,10 +155,6 @@ func TestDocsHaveEachCommandAndFlag(t *testing.T) {
 	for _, leaf := range parser.Model.Leaves(true) {
 		wanted := []string{"- `triggerd " + commandNames(leaf)}
 		for _, flag := range leaf.Flags {
-			if flag.Hidden && strings.HasPrefix(flag.Help, "Deprecated") {
-				require.Contains(t, manual.Read(t, "docs/reference/deprecated.md").Text, "`--"+flag.Name+"`")
-				continue
-			}
 			wanted = append(wanted, "--"+flag.Name)
 			for _, env := range flag.Envs {
 				wanted = append(wanted, "`"+env+"`")

@@ -131,38 +131,38 @@ func TestEffectsByID(t *testing.T) {
 		state trigger.State
 		to    trigger.State
 	}{
-		{"replay", trigger.StateFailed, trigger.StatePending},
+		{"retry", trigger.StateFailed, trigger.StatePending},
 		{"rerun", trigger.StateDone, trigger.StatePending},
 		{"discard", trigger.StateReconcile, trigger.StateDiscarded},
 		{"release", trigger.StateHeld, trigger.StatePending},
 	} {
 		ids := o.rows(t, 100*i+1, 2, c.state)
-		out := o.ok(t, "effects", c.what, ids[0], trigger.ShortID(ids[1]), "--note", "as agreed", "--tenant", "acme")
+		out := o.ok(t, "launches", c.what, ids[0], trigger.ShortID(ids[1]), "--note", "as agreed", "--tenant", "acme")
 		require.Equal(t, trigger.ShortID(ids[0])+" is "+string(c.to)+"\n"+trigger.ShortID(ids[1])+" is "+string(c.to)+"\n", out)
 		for _, id := range ids {
 			row := o.row(t, id)
 			require.Equal(t, c.to, row.State)
 			require.Equal(t, osUser(t), row.History[0].By)
 			require.Equal(t, "as agreed", row.History[0].Note)
-			require.Contains(t, o.ok(t, "effects", "show", id), " "+row.IdempotencyKey()+"\n")
+			require.Contains(t, o.ok(t, "launches", "show", id), " "+row.IdempotencyKey()+"\n")
 		}
 		// Not again; the others of the list are done all the same.
 		more := o.rows(t, 100*i+10, 1, c.state)
-		r := o.run(t, "effects", c.what, ids[0], more[0], "--by", "oncall")
+		r := o.run(t, "launches", c.what, ids[0], more[0], "--by", "oncall")
 		require.Equal(t, 1, r.code)
 		require.Contains(t, r.err, ids[0]+": the launch is "+string(c.to)+", it must be ")
 		require.Contains(t, r.err, "triggerd launches show")
 		require.Equal(t, trigger.ShortID(more[0])+" is "+string(c.to)+"\n", r.out)
 		require.Equal(t, "oncall", o.row(t, more[0]).History[0].By)
 	}
-	require.Contains(t, o.missing(t, "effects", "replay", "acme/000000009999|"+greetID), "launches ls")
-	require.Contains(t, o.refused(t, "effects", "replay", "acme/000000000001|"+greetID, "--note", "a\nb"), "--note")
+	require.Contains(t, o.missing(t, "launches", "retry", "acme/000000009999|"+greetID), "launches ls")
+	require.Contains(t, o.refused(t, "launches", "retry", "acme/000000000001|"+greetID, "--note", "a\nb"), "--note")
 	lanes, err := o.store.LanesDue(t.Context(), o.store.Now(), 10)
 	require.NoError(t, err)
 	require.Len(t, lanes, 1, "a worker finds it")
 
 	var shown api.EffectDetail
-	require.NoError(t, json.Unmarshal([]byte(o.ok(t, "effects", "show", "acme/000000000001|"+greetID, "-o", "json")), &shown))
+	require.NoError(t, json.Unmarshal([]byte(o.ok(t, "launches", "show", "acme/000000000001|"+greetID, "-o", "json")), &shown))
 	require.Equal(t, trigger.ActionReplay, shown.History[0].Action)
 	require.EqualValues(t, 1, shown.Event.Seq)
 }
@@ -182,15 +182,15 @@ func TestEffectsResolve(t *testing.T) {
 		"requires --confirmed": {"--send-again", "--yes", "--run-id", "x"},
 		"out of date":          {"--send-again", "--yes", "--delivery-started-at", started.Add(-time.Minute).Format(time.RFC3339)},
 	} {
-		require.Contains(t, o.refused(t, append([]string{"effects", "resolve", ids[0]}, args...)...), says)
+		require.Contains(t, o.refused(t, append([]string{"launches", "resolve", ids[0]}, args...)...), says)
 	}
 	require.Empty(t, o.row(t, ids[0]).History)
 	var shown api.Effect
-	require.NoError(t, json.Unmarshal([]byte(o.ok(t, "effects", "show", ids[0], "-o", "json")), &shown))
+	require.NoError(t, json.Unmarshal([]byte(o.ok(t, "launches", "show", ids[0], "-o", "json")), &shown))
 	at := shown.StartedAt.Format(time.RFC3339Nano)
-	require.Equal(t, "1/greet is pending\n", o.ok(t, "effects", "resolve", ids[0], "--send-again", "--yes", "--delivery-started-at", at))
-	require.Contains(t, o.refused(t, "effects", "resolve", ids[0], "--send-again", "--yes", "--delivery-started-at", at), "the launch is pending")
-	require.Equal(t, "2/greet is done\n", o.ok(t, "effects", "resolve", ids[1], "--confirmed", "--run-id", "run-7"))
+	require.Equal(t, "1/greet is pending\n", o.ok(t, "launches", "resolve", ids[0], "--send-again", "--yes", "--delivery-started-at", at))
+	require.Contains(t, o.refused(t, "launches", "resolve", ids[0], "--send-again", "--yes", "--delivery-started-at", at), "the launch is pending")
+	require.Equal(t, "2/greet is done\n", o.ok(t, "launches", "resolve", ids[1], "--confirmed", "--run-id", "run-7"))
 	require.Equal(t, "run-7", o.row(t, ids[1]).RunID)
 }
 
@@ -210,13 +210,13 @@ func TestEffectsLsFilters(t *testing.T) {
 		{[]string{"--state", "reconcile"}, 1},
 		{[]string{"--reason", "exhausted"}, 2},
 		{[]string{"--reason", "poison"}, 0},
-		{[]string{"--bot", "fixer", "--subscription", "greet", "--older-than", "30m", "--newer-than", "90m"}, 4},
+		{[]string{"--bot", "fixer", "--trigger", "greet", "--older-than", "30m", "--newer-than", "90m"}, 4},
 		{[]string{"--bot", "fixer~aaaaaa"}, 0},
-		{[]string{"--subscription", "greet~aaaaaa"}, 0},
+		{[]string{"--trigger", "greet~aaaaaa"}, 0},
 		{[]string{"--older-than", "2h"}, 0},
 		{[]string{"--newer-than", "30m"}, 0},
 	} {
-		out := o.ok(t, append([]string{"effects", "ls", "--tenant", "acme", "-o", "json"}, c.args...)...)
+		out := o.ok(t, append([]string{"launches", "ls", "--tenant", "acme", "-o", "json"}, c.args...)...)
 		require.Len(t, listed[api.Effect](t, out), c.want, c.args)
 	}
 }
@@ -227,14 +227,14 @@ func TestEffectsLsCutShort(t *testing.T) {
 	o := newOps(t)
 	o.rows(t, 1, 3, trigger.StateFailed)
 	for _, form := range []string{"table", "wide"} {
-		r := o.run(t, "effects", "ls", "--tenant", "acme", "-o", form, "--limit", "2")
+		r := o.run(t, "launches", "ls", "--tenant", "acme", "-o", form, "--limit", "2")
 		require.Zero(t, r.code)
 		require.NotContains(t, r.out, "\n1/greet")
 		require.Contains(t, r.err, "There are more")
-		r = o.run(t, "effects", "ls", "--tenant", "acme", "-o", form, "--limit", "2", "--after", cursorIn(t, r.err))
+		r = o.run(t, "launches", "ls", "--tenant", "acme", "-o", form, "--limit", "2", "--after", cursorIn(t, r.err))
 		require.Contains(t, r.out, "\n1/greet")
 		require.Empty(t, r.err)
-		require.Empty(t, o.run(t, "effects", "ls", "--tenant", "acme", "-o", form, "--limit", "3").err)
+		require.Empty(t, o.run(t, "launches", "ls", "--tenant", "acme", "-o", form, "--limit", "3").err)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestATenantThatIsNot(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
 	for _, args := range [][]string{
-		{"effects", "ls"}, {"subs", "ls"}, {"effects", "replay", "--all", "--state", "failed"},
+		{"launches", "ls"}, {"triggers", "ls"}, {"launches", "retry", "--all", "--state", "failed"},
 	} {
 		require.Contains(t, o.missing(t, append(args, "--tenant", "nobody")...), "there is no tenant nobody", args)
 		o.ok(t, append(args, "--tenant", "acme")...)
@@ -265,7 +265,7 @@ func TestEffectsBulk(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
 	ids := o.rows(t, 1, 5, trigger.StateFailed)
-	filter := []string{"effects", "replay", "--tenant", "acme", "--all", "--state", "failed", "--reason", "exhausted", "--note", "the bot is back"}
+	filter := []string{"launches", "retry", "--tenant", "acme", "--all", "--state", "failed", "--reason", "exhausted", "--note", "the bot is back"}
 	out := o.ok(t, filter...)
 	require.Contains(t, out, "5 launches of acme to retry. Nothing was changed yet.")
 	require.Contains(t, out, trigger.ShortID(ids[0]))
@@ -273,7 +273,7 @@ func TestEffectsBulk(t *testing.T) {
 	require.NotNil(t, digest, out)
 	require.Equal(t, trigger.StateFailed, o.row(t, ids[0]).State)
 	// A row changes: it is no longer what was shown.
-	o.ok(t, "effects", "discard", ids[2])
+	o.ok(t, "launches", "discard", ids[2])
 	says := o.refused(t, append(filter, "--digest", digest[1])...)
 	require.Contains(t, says, "now there are 4")
 	require.Equal(t, trigger.StateFailed, o.row(t, ids[0]).State)
@@ -296,9 +296,9 @@ func TestEffectsBulk(t *testing.T) {
 	require.Contains(t, o.ok(t, filter...), "No launch of acme to retry")
 	// By the command that was printed: just those rows, whatever came since.
 	held := o.rows(t, 50, 3, trigger.StateHeld)
-	cmd := again(t, o.ok(t, "effects", "release", "--tenant", "acme", "--all", "--state", "held"))
+	cmd := again(t, o.ok(t, "launches", "release", "--tenant", "acme", "--all", "--state", "held"))
 	late := o.rows(t, 60, 1, trigger.StateHeld)
-	o.ok(t, "effects", "discard", held[1])
+	o.ok(t, "launches", "discard", held[1])
 	r = o.run(t, cmd...)
 	require.Zero(t, r.code, r.err)
 	require.Equal(t, "release: 2 applied, 1 rejected\n", r.out)
@@ -307,29 +307,29 @@ func TestEffectsBulk(t *testing.T) {
 
 	o.ok(t, "tenants", "create", "other") // so that there is no default
 	for says, args := range map[string][]string{
-		"--state: must be failed to replay":        {"replay", "--all", "--tenant", "acme", "--state", "held"},
-		"--state: is required with --all":          {"replay", "--all", "--tenant", "acme"},
+		"--state: must be failed to replay":        {"retry", "--all", "--tenant", "acme", "--state", "held"},
+		"--state: is required with --all":          {"retry", "--all", "--tenant", "acme"},
 		"must be done or failed to rerun":          {"rerun", "--all", "--tenant", "acme", "--state", "held"},
-		"--tenant":                                 {"replay", "--all", "--state", "failed"},
-		"launches ls":                              {"replay"},
-		"either ids, or":                           {"replay", "--all", "--tenant", "acme", "--state", "failed", ids[0]},
-		"--digest requires":                        {"replay", ids[0], "--digest", "x"},
-		"--digest: is required":                    {"replay", "--bulk", "x", "--tenant", "acme"},
+		"--tenant":                                 {"retry", "--all", "--state", "failed"},
+		"launches ls":                              {"retry"},
+		"either ids, or":                           {"retry", "--all", "--tenant", "acme", "--state", "failed", ids[0]},
+		"--digest requires":                        {"retry", ids[0], "--digest", "x"},
+		"--digest: is required":                    {"retry", "--bulk", "x", "--tenant", "acme"},
 		"--state requires --all":                   {"discard", ids[0], "--state", "held"},
 		"--older-than requires --all":              {"discard", ids[0], "--older-than", "1h"},
 		"--bot requires --all":                     {"discard", "--bulk", "x", "--tenant", "acme", "--digest", "x", "--bot", "fixer"},
 		"--note requires --all":                    {"discard", "--bulk", "x", "--tenant", "acme", "--digest", "x", "--note", "why"},
-		"--older-than":                             {"replay", "--all", "--tenant", "acme", "--state", "failed", "--older-than=-1h"},
+		"--older-than":                             {"retry", "--all", "--tenant", "acme", "--state", "failed", "--older-than=-1h"},
 		"--bulk: this bulk decision is to release": append([]string{"discard"}, cmd[2:]...),
 		"--digest: the matching launches have changed since the preview": append(append([]string{}, cmd[1:len(cmd)-1]...), "x"),
-		"--note: must not have control":                                  {"replay", "--all", "--tenant", "acme", "--state", "failed", "--note", "\t"},
-		"nonsense: is not a launch id":                                   {"replay", "nonsense"},
-		"pass only one of them":                                          {"replay", "--all", "--bulk", "x", "--tenant", "acme"},
+		"--note: must not have control":                                  {"retry", "--all", "--tenant", "acme", "--state", "failed", "--note", "\t"},
+		"nonsense: is not a launch id":                                   {"retry", "nonsense"},
+		"pass only one of them":                                          {"retry", "--all", "--bulk", "x", "--tenant", "acme"},
 	} {
-		require.Contains(t, o.refused(t, append([]string{"effects"}, args...)...), says)
+		require.Contains(t, o.refused(t, append([]string{"launches"}, args...)...), says)
 	}
-	require.Contains(t, o.missing(t, "effects", "replay", "--bulk", "x", "--tenant", "acme", "--digest", "x"), "start again with --all")
-	require.Contains(t, o.missing(t, "effects", "replay", "other/000000000001|"+greetID), "there is no launch other/")
+	require.Contains(t, o.missing(t, "launches", "retry", "--bulk", "x", "--tenant", "acme", "--digest", "x"), "start again with --all")
+	require.Contains(t, o.missing(t, "launches", "retry", "other/000000000001|"+greetID), "there is no launch other/")
 }
 
 // Interrupted, it says how to go on; what was decided stays, and goes on.
@@ -338,7 +338,7 @@ func TestEffectsBulkInterrupted(t *testing.T) {
 	o := newOps(t)
 	const n = 250
 	ids := o.rows(t, 1, n, trigger.StateFailed)
-	cmd := again(t, o.ok(t, "effects", "discard", "--tenant", "acme", "--all", "--state", "failed"))
+	cmd := again(t, o.ok(t, "launches", "discard", "--tenant", "acme", "--all", "--state", "failed"))
 	p := begin(t, append(cmd, o.flags...)...)
 	p.err.await(t, "of 250")
 	p.interrupt()
@@ -404,8 +404,8 @@ func TestSubsCommands(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
 	held := o.rows(t, 1, 2, trigger.StateHeld)
-	require.Contains(t, o.ok(t, "subs", "pause", "greet", "--tenant", "acme", "--note", "it floods"), "trigger greet is paused by "+osUser(t))
-	table := o.ok(t, "subs", "ls", "--tenant", "acme")
+	require.Contains(t, o.ok(t, "triggers", "pause", "greet", "--tenant", "acme", "--note", "it floods"), "trigger greet is paused by "+osUser(t))
+	table := o.ok(t, "triggers", "ls", "--tenant", "acme")
 	for _, says := range []string{"greet", "fixer", "it floods"} {
 		require.Contains(t, table, says)
 	}
@@ -416,14 +416,14 @@ func TestSubsCommands(t *testing.T) {
 		TenantID: "acme", ID: "ratio~p4q8st", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: fixerID, If: trigger.Conditions{LabelsAll: []string{"x"}}},
 		Failing: "when: division by \x1bzero", FailingSince: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC),
 	}))
-	require.Regexp(t, `(?m)^ratio +failing +.*since .*: when: division`, o.ok(t, "subs", "ls", "--tenant", "acme"))
-	require.Contains(t, o.ok(t, "subs", "resume", "greet", "--tenant", "acme", "--by", "oncall"), "2 held launches were released")
+	require.Regexp(t, `(?m)^ratio +failing +.*since .*: when: division`, o.ok(t, "triggers", "ls", "--tenant", "acme"))
+	require.Contains(t, o.ok(t, "triggers", "resume", "greet", "--tenant", "acme", "--by", "oncall"), "2 held launches were released")
 	for _, id := range held {
 		require.Equal(t, trigger.StatePending, o.row(t, id).State)
 	}
 	for _, what := range []string{"pause", "resume"} {
-		require.Contains(t, o.missing(t, "subs", what, "nobody", "--tenant", "acme"), "`triggerd triggers ls --tenant acme`")
-		require.Contains(t, o.refused(t, "subs", what, "greet", "--tenant", "A B"), "--tenant")
+		require.Contains(t, o.missing(t, "triggers", what, "nobody", "--tenant", "acme"), "`triggerd triggers ls --tenant acme`")
+		require.Contains(t, o.refused(t, "triggers", what, "greet", "--tenant", "A B"), "--tenant")
 	}
 }
 
@@ -431,7 +431,7 @@ func TestSubsResumeDiscards(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
 	held := o.rows(t, 1, 3, trigger.StateHeld)
-	require.Contains(t, o.ok(t, "subs", "resume", "greet", "--tenant", "acme", "--discard"), "3 held launches were discarded")
+	require.Contains(t, o.ok(t, "triggers", "resume", "greet", "--tenant", "acme", "--discard"), "3 held launches were discarded")
 	for _, id := range held {
 		require.Equal(t, trigger.StateDiscarded, o.row(t, id).State)
 	}

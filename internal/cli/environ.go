@@ -15,9 +15,9 @@ import (
 	"github.com/triggerd/triggerd/internal/text/spelling"
 )
 
-// foreign matches variables that are for tests, or that Kubernetes sets for a Service
-// whose name begins with triggerd.
-var foreign = lazyregexp.MustCompile(`^TRIGGERD_(TEST_|(.+_)?SERVICE_(HOST|PORT)|(.+_)?PORT(_\d+_|$))`)
+// foreign matches variables that are for tests, TRIGGERD_URL of the npm package, and those that
+// Kubernetes sets for a Service whose name begins with triggerd.
+var foreign = lazyregexp.MustCompile(`^TRIGGERD_(TEST_|URL$|(.+_)?SERVICE_(HOST|PORT)|(.+_)?PORT(_\d+_|$))`)
 
 // checkEnvironment refuses variables TRIGGERD_… that triggerd does not know. With a
 // misspelt TRIGGERD_MONGO_URI, for example, a server would begin a new, empty store.
@@ -53,7 +53,7 @@ func variables(app *kong.Application) []string {
 func unknown(known, environ []string) string {
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
-		if strings.HasPrefix(name, "TRIGGERD_") && !slices.Contains(known, name) && name != call.URLEnv && !foreign.MatchString(name) {
+		if strings.HasPrefix(name, "TRIGGERD_") && !slices.Contains(known, name) && !foreign.MatchString(name) {
 			return name
 		}
 	}

@@ -30,10 +30,10 @@ func TestEventsSend(t *testing.T) {
 func TestWebhookHookFromFlags(t *testing.T) {
 	t.Parallel()
 	o := atWorkBoard(t)
-	require.Contains(t, o.ok(t, "hooks", "create", "ci", "--provider", "webhook", "--auth", "bearer", "--event-kind", "ci.failed"), "/v1/tenants/acme/hooks/ci")
-	o.ok(t, "hooks", "edit", "ci", "--event-id", "${data.id}")
-	hook := parsed[api.Hook](t, o.ok(t, "hooks", "show", "ci", "-o", "json"))
+	require.Contains(t, o.ok(t, "connections", "create", "ci", "--provider", "webhook", "--auth", "bearer", "--event-kind", "ci.failed"), "/v1/tenants/acme/hooks/ci")
+	o.ok(t, "connections", "edit", "ci", "--event-id", "${data.id}")
+	hook := parsed[api.Hook](t, o.ok(t, "connections", "show", "ci", "-o", "json"))
 	require.Equal(t, trigger.AuthBearer, hook.Auth)
 	require.Equal(t, trigger.HookEvent{ID: "${data.id}", Kind: "ci.failed"}, hook.Event)
-	require.JSONEq(t, `{"items":[]}`, o.ok(t, "hooks", "deliveries", "ci", "-o", "json"))
+	require.JSONEq(t, `{"items":[]}`, o.ok(t, "connections", "deliveries", "ci", "-o", "json"))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
@@ -76,11 +77,11 @@ func TestConnectSaysWhyNoWebhookComes(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodPost:
-			api.WriteJSON(w, http.StatusOK, made)
+			httpcall.WriteJSON(w, http.StatusOK, made)
 		case r.URL.Query().Has("lately"):
-			api.WriteJSON(w, http.StatusOK, api.Checked{Steps: made.Steps[1:]})
+			httpcall.WriteJSON(w, http.StatusOK, api.Checked{Steps: made.Steps[1:]})
 		default:
-			api.WriteJSON(w, http.StatusOK, looked)
+			httpcall.WriteJSON(w, http.StatusOK, looked)
 		}
 	}))
 	t.Cleanup(srv.Close)

@@ -124,7 +124,7 @@ func TestHabits_FirstGuesses(t *testing.T) {
 
 	reportURL := s.fetch(t)
 	s.expect(t, "triggers explain work-2 --trigger fix", 0, "^fix ")
-	s.expect(t, "subs explain --card work-2 --subscription fix", 0, "^fix ")
+	s.expect(t, "triggers explain --card work-2 --trigger fix", 0, "^fix ")
 	s.expect(t, "runs show work-2", 0, "^launch +2/fix\n")
 	s.expect(t, "runs logs work-2", 0, "2/fix has no output")
 	s.expect(t, "runs show work-1", exit.Missing, "work-1 has no launch: `triggerd triggers explain work-1`")

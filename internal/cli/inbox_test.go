@@ -56,7 +56,7 @@ func TestTheTerminalHasTheInboxAndTheRuns(t *testing.T) {
 	s.expect(t, "cards ls --assignee mona", 0, "^CARD.*\nwork-1 .*\n$")
 	s.expect(t, "cards move work-1 todo", 0, "card work-1 is in todo")
 	s.expect(t, "whoami", 0, "^name +first\nrole +admin\nserver +"+s.url)
-	s.expect(t, "subscriptions ls", 0, "\nfix ")
+	s.expect(t, "trigger ls", 0, "\nfix ")
 }
 
 func TestApplyAndBrowseNeedNoArgument(t *testing.T) {

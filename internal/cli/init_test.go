@@ -115,7 +115,7 @@ func TestInitOnGitea(t *testing.T) {
 	sh.call(t, exit.Done, "triggerd apply -f triggers.yaml --check")
 
 	// Again, without a token and by ssh, after changes by hand.
-	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd hooks edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
+	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd connections edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
 	sh.run(t, "echo 'check: ./mine' >> .git/triggerd.yaml")
 	require.NotContains(t, out, "differs")
 	require.NotContains(t, out, "warning")

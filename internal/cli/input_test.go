@@ -53,9 +53,9 @@ func TestInput_ColumnsByName(t *testing.T) {
 	require.Contains(t, o.ok(t, "cards", "show", "work-2"), "Готово of the board work")
 	require.Contains(t, o.ok(t, "events", "ls"), "In Progress → Готово")
 	require.Contains(t, o.ok(t, "triggers", "ls"), "to 👩‍💻 レビュー　待ち")
-	require.Regexp(t, `(?s)it went to Готово.* to "Готово" +no`, o.ok(t, "subs", "explain", "--card", "work-2", "--subscription", "ship"))
-	require.Contains(t, o.ok(t, "subs", "dry-run", "ship", "-o", "wide"), `wanted a move to the column "👩‍💻 レビュー　待ち"`)
-	require.Contains(t, o.ok(t, "subs", "dry-run", "ship", "--since", "1 week"), "it went to Готово")
+	require.Regexp(t, `(?s)it went to Готово.* to "Готово" +no`, o.ok(t, "triggers", "explain", "--card", "work-2", "--trigger", "ship"))
+	require.Contains(t, o.ok(t, "triggers", "dry-run", "ship", "-o", "wide"), `wanted a move to the column "👩‍💻 レビュー　待ち"`)
+	require.Contains(t, o.ok(t, "triggers", "dry-run", "ship", "--since", "1 week"), "it went to Готово")
 	require.Contains(t, o.refused(t, "cards", "move", "work-1", "--to", "Ещё QA"), "doing (In Progress)")
 }
 
@@ -68,7 +68,7 @@ func TestInput_FilesAndWarnings(t *testing.T) {
 		return path
 	}
 	created := func(name, text string) api.Subscription {
-		return parsed[api.Subscription](t, o.ok(t, "subs", "create", name, "-f", file(text), "-o", "json"))
+		return parsed[api.Subscription](t, o.ok(t, "triggers", "create", name, "-f", file(text), "-o", "json"))
 	}
 	require.Equal(t, []string{"🐛 bug"}, created("a", `{"bot": "me", "if": {"labels_all": ["\ud83d\udc1b bug"]}}`).If.LabelsAll)
 	got := created("b", "bot: me\nif: {labels_all: bug}\nargs: {turns: 20, day: 2026-01-02}\napprove: yes\n")
@@ -76,7 +76,7 @@ func TestInput_FilesAndWarnings(t *testing.T) {
 	require.Equal(t, map[string]string{"turns": "20", "day": "2026-01-02"}, got.Args)
 	require.True(t, got.Approve)
 	for _, command := range []string{"create", "edit", "replace"} {
-		require.Contains(t, o.refused(t, "subs", command, "b", "-f", file("bot: me\nwhen: ! card.external.pull_request\n")), "f:2: when: must be a string: quote it")
+		require.Contains(t, o.refused(t, "triggers", command, "b", "-f", file("bot: me\nwhen: ! card.external.pull_request\n")), "f:2: when: must be a string: quote it")
 	}
 
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("tenants: [{id: other, name: Café}]\r\n")
@@ -87,7 +87,7 @@ func TestInput_FilesAndWarnings(t *testing.T) {
 
 	never := file("name: c\nbot: me\nwhen: card.column == 'Shipped'\n")
 	for _, args := range [][]string{{"dry-run", "-f", never}, {"create", "-f", never}, {"edit", "c", "--rank", "1"}, {"show", "c"}} {
-		r := o.run(t, append([]string{"subs"}, args...)...)
+		r := o.run(t, append([]string{"triggers"}, args...)...)
 		require.Zero(t, r.code, r.err)
 		require.Equal(t, "warning: when: card.column never matches \"Shipped\": there is no column with this id\n", r.err, args)
 	}
@@ -96,7 +96,7 @@ func TestInput_FilesAndWarnings(t *testing.T) {
 func TestInput_DurationsAndAliases(t *testing.T) {
 	t.Parallel()
 	var c cli
-	args := []string{"serve", "--event-retention", "30d", "--row-retention", "2 weeks", "--poll", "150ms"}
+	args := []string{"serve", "--event-retention", "30d", "--launch-retention", "2 weeks", "--poll", "150ms"}
 	parser, err := newParser(&c, args)
 	require.NoError(t, err)
 	_, err = parser.Parse(args)
@@ -109,5 +109,5 @@ func TestInput_DurationsAndAliases(t *testing.T) {
 	bot := parsed[trigger.BotSpec](t, o.ok(t, "bots", "show", "me", "-o", "json"))
 	require.Equal(t, []string{"36h", "2d"}, []string{bot.RetryFor, bot.SilentAfter})
 	o.ok(t, "launches", "ls", "--newer-than", "2D")
-	require.Contains(t, o.missing(t, "effects", "retry", "1/ship"), "there is no launch")
+	require.Contains(t, o.missing(t, "launches", "retry", "1/ship"), "there is no launch")
 }

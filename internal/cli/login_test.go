@@ -86,7 +86,7 @@ func TestLogin(t *testing.T) {
 	s := newScriptSite(t)
 	server := s.flags[1]
 	s.card("Fix")
-	s.ok(t, "subs", "pause", "ship")
+	s.ok(t, "triggers", "pause", "ship")
 	editor := find(t, s.ok(t, "tokens", "create", "mona", "--role", "editor"), `(trg_\S+)`)
 	require.Zero(t, command(t, append([]string{"tenants", "create", "other"}, s.flags[:4]...)...).code)
 	m := machine{t, t.TempDir()}

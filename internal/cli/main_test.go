@@ -136,7 +136,7 @@ func TestVersion(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	t.Parallel()
-	for _, args := range [][]string{{}, {"subs"}, {"help", "subs"}, {"help", "subs", "ls"}, {"--help"}, {"serve", "--help"}, {"apply", "-h"}, {"token", "create", "--help"}, {"effects", "ls", "--help"}} {
+	for _, args := range [][]string{{}, {"triggers"}, {"help", "triggers"}, {"help", "triggers", "ls"}, {"--help"}, {"serve", "--help"}, {"apply", "-h"}, {"token", "create", "--help"}, {"launches", "ls", "--help"}} {
 		r := command(t, args...)
 		require.Zero(t, r.code, args)
 		require.Contains(t, r.out, "Usage: triggerd")
@@ -163,7 +163,7 @@ func TestWrongCalls(t *testing.T) {
 		"no such level":              {[]string{"serve", "--log-level", "loud"}, []string{"--log-level", "debug"}},
 		"no such role":               {[]string{"token", "create", "x", "--role", "root", "--mongo-uri", nobody}, []string{"--role", "viewer"}},
 		"apply without a file":       {[]string{"apply", "--mongo-uri", nobody}, []string{"--file"}},
-		"no effect":                  {[]string{"effects", "show", "--mongo-uri", nobody}, []string{"<launch>"}},
+		"no effect":                  {[]string{"launches", "show", "--mongo-uri", nobody}, []string{"<launch>"}},
 		"schema without a database":  {[]string{"schema", "apply"}, []string{"--mongo-uri"}},
 		"a URI in the wrong place":   {[]string{"serve", nobody}, []string{"unexpected argument mongodb://***@127.0.0.1:1/"}},
 		"a URI for a duration":       {[]string{"serve", "--store-timeout", nobody}, []string{"--store-timeout: must be a duration, such as 90m, 24h, 30d or 1w\n"}},
@@ -190,26 +190,26 @@ func TestRefusedBeforeTheDatabase(t *testing.T) {
 		"HTTP timeout":        {[]string{"serve", "--http-timeout", "2m", "--mongo-uri", nobody}, []string{"--http-timeout", "--attempt-deadline"}},
 		"retries":             {[]string{"serve", "--retry-base", "1h", "--mongo-uri", nobody}, []string{"--retry-base", "--retry-cap"}},
 		"slots":               {[]string{"serve", "--slots", "0", "--mongo-uri", nobody}, []string{"--slots"}},
-		"tenant":              {[]string{"effects", "ls", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant", "[A-Za-z0-9_-]"}},
-		"limit":               {[]string{"effects", "ls", "--tenant", "acme", "--limit", "0", "--mongo-uri", nobody}, []string{"--limit", "10000"}},
-		"an effect's id":      {[]string{"effects", "show", "nonsense here", "--mongo-uri", nobody}, []string{"12/ship", "launches ls"}},
-		"dry run of nothing":  {[]string{"subs", "dry-run", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--file"}},
-		"dry run of two":      {[]string{"subs", "dry-run", "x", "-f", "y", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--file"}},
-		"last of a dry run":   {[]string{"subs", "dry-run", "x", "--last", "1001", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--last", "1000"}},
-		"before of a dry run": {[]string{"subs", "dry-run", "x", "--before=-1", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--before"}},
-		"no such draft":       {[]string{"subs", "dry-run", "-f", "/nowhere/draft.yaml", "--tenant", "acme", "--mongo-uri", nobody}, []string{"/nowhere/draft.yaml"}},
-		"tenant of a dry run": {[]string{"subs", "dry-run", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
-		"explain's tenant":    {[]string{"subs", "explain", "--card", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
-		"limit of a log":      {[]string{"subs", "log", "x", "--limit", "0", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--limit"}},
-		"nowhere":             {[]string{"effects", "ls", "--tenant", "acme"}, []string{"TRIGGERD_SERVER", "TRIGGERD_TOKEN", "TRIGGERD_MONGO_URI"}},
-		"two places":          {[]string{"effects", "ls", "--tenant", "acme", "--server", "https://h", "--mongo-uri", nobody}, []string{"--server", "--mongo-uri"}},
-		"a token over http":   {[]string{"effects", "ls", "--tenant", "acme", "--server", "http://h"}, []string{"--server", "https", "--insecure-http"}},
-		"http as asked for":   {[]string{"effects", "ls", "--tenant", "acme", "--server", "http://h", "--insecure-http"}, []string{"TRIGGERD_TOKEN"}},
-		"no token":            {[]string{"effects", "ls", "--tenant", "acme", "--server", "https://h"}, []string{"TRIGGERD_TOKEN", "--token-file"}},
-		"no token file":       {[]string{"effects", "ls", "--tenant", "acme", "--server", "https://h", "--token-file", "/nowhere/t"}, []string{"--token-file", "/nowhere/t"}},
-		"a token file alone":  {[]string{"effects", "ls", "--tenant", "acme", "--mongo-uri", nobody, "--token-file", "/nowhere/t"}, []string{"--token-file", "--server"}},
+		"tenant":              {[]string{"launches", "ls", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant", "[A-Za-z0-9_-]"}},
+		"limit":               {[]string{"launches", "ls", "--tenant", "acme", "--limit", "0", "--mongo-uri", nobody}, []string{"--limit", "10000"}},
+		"an effect's id":      {[]string{"launches", "show", "nonsense here", "--mongo-uri", nobody}, []string{"12/ship", "launches ls"}},
+		"dry run of nothing":  {[]string{"triggers", "dry-run", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--file"}},
+		"dry run of two":      {[]string{"triggers", "dry-run", "x", "-f", "y", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--file"}},
+		"last of a dry run":   {[]string{"triggers", "dry-run", "x", "--last", "1001", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--last", "1000"}},
+		"before of a dry run": {[]string{"triggers", "dry-run", "x", "--before=-1", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--before"}},
+		"no such draft":       {[]string{"triggers", "dry-run", "-f", "/nowhere/draft.yaml", "--tenant", "acme", "--mongo-uri", nobody}, []string{"/nowhere/draft.yaml"}},
+		"tenant of a dry run": {[]string{"triggers", "dry-run", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
+		"explain's tenant":    {[]string{"triggers", "explain", "--card", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
+		"limit of a log":      {[]string{"triggers", "log", "x", "--limit", "0", "--tenant", "acme", "--mongo-uri", nobody}, []string{"--limit"}},
+		"nowhere":             {[]string{"launches", "ls", "--tenant", "acme"}, []string{"TRIGGERD_SERVER", "TRIGGERD_TOKEN", "TRIGGERD_MONGO_URI"}},
+		"two places":          {[]string{"launches", "ls", "--tenant", "acme", "--server", "https://h", "--mongo-uri", nobody}, []string{"--server", "--mongo-uri"}},
+		"a token over http":   {[]string{"launches", "ls", "--tenant", "acme", "--server", "http://h"}, []string{"--server", "https", "--insecure-http"}},
+		"http as asked for":   {[]string{"launches", "ls", "--tenant", "acme", "--server", "http://h", "--insecure-http"}, []string{"TRIGGERD_TOKEN"}},
+		"no token":            {[]string{"launches", "ls", "--tenant", "acme", "--server", "https://h"}, []string{"TRIGGERD_TOKEN", "--token-file"}},
+		"no token file":       {[]string{"launches", "ls", "--tenant", "acme", "--server", "https://h", "--token-file", "/nowhere/t"}, []string{"--token-file", "/nowhere/t"}},
+		"a token file alone":  {[]string{"launches", "ls", "--tenant", "acme", "--mongo-uri", nobody, "--token-file", "/nowhere/t"}, []string{"--token-file", "--server"}},
 		"who, of a server":    {[]string{"pauses", "--server", "https://h", "--by", "me"}, []string{"--by", "--server"}},
-		"log's tenant":        {[]string{"subs", "log", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
+		"log's tenant":        {[]string{"triggers", "log", "x", "--tenant", "A B", "--mongo-uri", nobody}, []string{"--tenant"}},
 		"seal key file":       {[]string{"serve", "--seal-key-file", "/nowhere/key", "--mongo-uri", nobody}, []string{"seal key file", "/nowhere/key"}},
 		"no such file":        {[]string{"apply", "-f", "/nowhere/triggers.yaml", "--mongo-uri", nobody}, []string{"/nowhere/triggers.yaml"}},
 		"no such file, serve": {[]string{"serve", "--apply", "/nowhere/triggers.yaml", "--mongo-uri", nobody}, []string{"/nowhere/triggers.yaml"}},
@@ -229,29 +229,29 @@ func TestNoDatabase(t *testing.T) {
 	t.Parallel()
 	file := clitest.WriteTriggers(t, clitest.GoodTriggers)
 	for name, args := range map[string][]string{
-		"serve":        {"serve", "--listen", "127.0.0.1:0"},
-		"demo":         {"demo"},
-		"apply":        {"apply", "-f", file},
-		"dry run":      {"apply", "-f", file, "--dry-run"},
-		"token create": {"token", "create", "x", "--tenant", "acme"},
-		"token ls":     {"token", "ls"},
-		"token revoke": {"token", "revoke", "x"},
-		"effects ls":   {"effects", "ls", "--tenant", "acme"},
-		"effects show": {"effects", "show", "acme/000000000001|x"},
-		"replay":       {"effects", "replay", "acme/000000000001|x"},
-		"bulk":         {"effects", "discard", "--all", "--tenant", "acme", "--state", "failed"},
-		"resolve":      {"effects", "resolve", "acme/000000000001|x", "--confirmed"},
-		"pause":        {"pause", "--fleet"},
-		"resume":       {"resume", "--fleet"},
-		"pauses":       {"pauses"},
-		"subs ls":      {"subs", "ls", "--tenant", "acme"},
-		"subs pause":   {"subs", "pause", "x", "--tenant", "acme"},
-		"subs resume":  {"subs", "resume", "x", "--tenant", "acme"},
-		"subs explain": {"subs", "explain", "--card", "x", "--tenant", "acme"},
-		"subs dry-run": {"subs", "dry-run", "x", "--tenant", "acme"},
-		"subs log":     {"subs", "log", "x", "--tenant", "acme"},
-		"schema apply": {"schema", "apply"},
-		"schema check": {"schema", "check"},
+		"serve":            {"serve", "--listen", "127.0.0.1:0"},
+		"demo":             {"demo"},
+		"apply":            {"apply", "-f", file},
+		"dry run":          {"apply", "-f", file, "--dry-run"},
+		"token create":     {"token", "create", "x", "--tenant", "acme"},
+		"token ls":         {"token", "ls"},
+		"token revoke":     {"token", "revoke", "x"},
+		"launches ls":      {"launches", "ls", "--tenant", "acme"},
+		"launches show":    {"launches", "show", "acme/000000000001|x"},
+		"replay":           {"launches", "retry", "acme/000000000001|x"},
+		"bulk":             {"launches", "discard", "--all", "--tenant", "acme", "--state", "failed"},
+		"resolve":          {"launches", "resolve", "acme/000000000001|x", "--confirmed"},
+		"pause":            {"pause", "--fleet"},
+		"resume":           {"resume", "--fleet"},
+		"pauses":           {"pauses"},
+		"triggers ls":      {"triggers", "ls", "--tenant", "acme"},
+		"triggers pause":   {"triggers", "pause", "x", "--tenant", "acme"},
+		"triggers resume":  {"triggers", "resume", "x", "--tenant", "acme"},
+		"triggers explain": {"triggers", "explain", "--card", "x", "--tenant", "acme"},
+		"triggers dry-run": {"triggers", "dry-run", "x", "--tenant", "acme"},
+		"triggers log":     {"triggers", "log", "x", "--tenant", "acme"},
+		"schema apply":     {"schema", "apply"},
+		"schema check":     {"schema", "check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -298,10 +298,10 @@ func TestUnknownVariables(t *testing.T) {
 func TestEnvironment(t *testing.T) {
 	t.Setenv("TRIGGERD_MONGO_URI", nobody)
 	t.Setenv("TRIGGERD_TENANT", "A B")
-	r := command(t, "effects", "ls")
+	r := command(t, "launches", "ls")
 	require.Equal(t, 1, r.code)
 	require.Contains(t, r.err, "--tenant")
-	r = command(t, "effects", "ls", "--tenant", "acme", "--limit", "0")
+	r = command(t, "launches", "ls", "--tenant", "acme", "--limit", "0")
 	require.Equal(t, 1, r.code)
 	require.Contains(t, r.err, "--limit")
 	t.Setenv("TRIGGERD_LEASE", "1s")

@@ -115,7 +115,7 @@ func TestMCP_WithAPersonsToken(t *testing.T) {
 	connection := s.flags[:4] // without the tenant
 	tools := connectTools(t, nil, connection...)
 	require.ElementsMatch(t, []string{"get_card", "move_card", "label_card", "comment_card", "list_cards", "create_card", "explain", "status"}, tools.names())
-	s.ok(t, "subs", "pause", "ship")
+	s.ok(t, "triggers", "pause", "ship")
 	tools.expect(
 		toolCall{"create_card", toolArgs{"board": "work", "column": "ready", "title": "Fix", "body": "Text\n\nComments:"}, "^card work-1 created"},
 		toolCall{"get_card", toolArgs{"card": "work-1"}, "\n> Text\n>\n> Comments:\n"},

@@ -100,7 +100,7 @@ func TestSecretsOfALostKeyAreReplaced(t *testing.T) {
 		require.Equal(t, exit.Failed, refused.code)
 		keys := key + " " + regexp.MustCompile(`lost:\w{8}`).FindString(refused.err)
 		require.Contains(t, s.run(keys, "fsck").out, "problems: 2")
-		s.ok(keys, "hooks", "rotate", "issues", "--tenant", "acme", "--secret-file", s.file("other", "another secret of the hook"))
+		s.ok(keys, "connections", "rotate", "issues", "--tenant", "acme", "--secret-file", s.file("other", "another secret of the hook"))
 		s.ok(keys, "apply", "-f", triggers)
 		s.ok(key, "fsck")
 	})

@@ -44,7 +44,7 @@ func scriptSiteOf(t *testing.T, serve *process, botFlags ...string) *scriptSite 
 	s.flags = append(s.flags, "--tenant", "acme")
 	s.ok(t, "boards", "create", "work", "--column", "ready")
 	s.ok(t, append([]string{"bots", "create", "me", "--kind", "pull"}, botFlags...)...)
-	s.ok(t, "subs", "create", "ship", "--bot", "me", "--board", "work", "--to", "ready")
+	s.ok(t, "triggers", "create", "ship", "--bot", "me", "--board", "work", "--to", "ready")
 	return s
 }
 
@@ -82,7 +82,7 @@ func TestBotRun_OutputAndFailure(t *testing.T) {
 	bot = begin(t, s.runner("./agnet.sh")...)
 	bot.err.await(t, "Check --exec")
 	require.Contains(t, s.ok(t, "bots", "show", "me", "-o", "json"), `"silent_after": "2m"`, "a person's choice stays")
-	require.Regexp(t, `(?s)work-3 +pending.*work-2 +failed`, s.ok(t, "effects", "ls"))
+	require.Regexp(t, `(?s)work-3 +pending.*work-2 +failed`, s.ok(t, "launches", "ls"))
 	bot.interrupt()
 	bot.end(t)
 }

@@ -13,7 +13,7 @@ import (
 func TestRunRetention(t *testing.T) {
 	t.Parallel()
 	for flags, days := range map[string]int{
-		"": 90, "--launch-retention 168h": 7, "--row-retention 200d": 200, "--run-retention 30d": 30,
+		"": 90, "--launch-retention 168h": 7, "--launch-retention 200d": 200, "--run-retention 30d": 30,
 		"--launch-retention 1d --run-retention 90d": 90, "--run-retention 0": 0,
 	} {
 		var c cli

@@ -127,7 +127,7 @@ func TestStatusOfReferences(t *testing.T) {
 	o := newOps(t)
 	require.NoError(t, o.store.Replicas().Save(t.Context(), &trigger.Replica{Name: "one", Revision: 1, At: o.store.Now().Add(time.Hour)}))
 	o.ok(t, "boards", "create", "work", "--column", "todo", "--column", "ready", "--tenant", "acme")
-	o.ok(t, "subs", "create", "ship", "--bot", "fixer", "--board", "work", "--to", "ready", "--tenant", "acme")
+	o.ok(t, "triggers", "create", "ship", "--bot", "fixer", "--board", "work", "--to", "ready", "--tenant", "acme")
 	board, err := o.store.Boards().Get(t.Context(), "acme", "work")
 	require.NoError(t, err)
 	board.Columns, board.Revision = board.Columns[:1], board.Revision+1
@@ -135,7 +135,7 @@ func TestStatusOfReferences(t *testing.T) {
 	want := "✗ trigger ship refers to something deleted: on.to\n    triggerd triggers edit ship --to NAME\n"
 	require.Equal(t, want, o.run(t, "status", "--tenant", "acme").out)
 	require.Contains(t, o.run(t, "status").out, "triggerd triggers edit ship --to NAME --tenant acme\n")
-	o.ok(t, "subs", "disable", "ship", "--tenant", "acme")
+	o.ok(t, "triggers", "disable", "ship", "--tenant", "acme")
 	require.Equal(t, "No problems in all tenants.\n", o.ok(t, "status"))
 }
 
@@ -175,11 +175,11 @@ func TestWhy(t *testing.T) {
     triggerd launches show 7/greet
     triggerd bots rotate fixer --secret-file FILE
     triggerd launches retry --all --state failed --cause `)
-	lists := [][]string{{"effects", "ls"}, {"cards", "show", "work-1"}, {"cards", "effects", "work-1"}, {"subs", "log", "greet"}}
+	lists := [][]string{{"launches", "ls"}, {"cards", "show", "work-1"}, {"cards", "launches", "work-1"}, {"triggers", "log", "greet"}}
 	for _, list := range lists {
 		require.Contains(t, o.ok(t, append(list, "--tenant", "acme")...), "answered 401", list)
 	}
-	o.ok(t, "effects", "discard", "7/greet", "--note", "fixed", "--tenant", "acme")
+	o.ok(t, "launches", "discard", "7/greet", "--note", "fixed", "--tenant", "acme")
 	for _, list := range lists {
 		require.Regexp(t, `cli:\S+\s+discarded\s+it:\s+fixed`, o.ok(t, append(list, "--tenant", "acme")...), list)
 	}

@@ -108,21 +108,21 @@ func TestCommandsOfAllKinds(t *testing.T) {
 				do("bots", "delete", "quiet")
 			}
 
-			require.Contains(t, do("hooks", "create", "github", "--board", "issues", "--open", "open", "--closed", "done"), "It receives deliveries at /v1/tenants/acme/hooks/github")
-			do("hooks", "edit", "github", "--closed", "ready")
-			require.Regexp(t, `(?m)^open issues +Open$`, do("hooks", "show", "github"))
-			require.Regexp(t, `(?m)^closed issues +ready$`, do("hooks", "show", "github"))
+			require.Contains(t, do("connections", "create", "github", "--board", "issues", "--open", "open", "--closed", "done"), "It receives deliveries at /v1/tenants/acme/hooks/github")
+			do("connections", "edit", "github", "--closed", "ready")
+			require.Regexp(t, `(?m)^open issues +Open$`, do("connections", "show", "github"))
+			require.Regexp(t, `(?m)^closed issues +ready$`, do("connections", "show", "github"))
 			do("projections", "create", "plan", "--from", "issues", "--to", "roadmap", "--map", "ready=soon")
 			do("projections", "disable", "plan")
 			require.Regexp(t, `plan +off +issues +roadmap`, do("projections", "ls"))
 
-			do("subs", "create", "ship", "--bot", "implementer", "--board", "issues", "--to", "ready", "--label", "ship-it", "--consume", "ship-it", "--disabled")
-			do("subs", "edit", "ship", "--rank", "7", "--no-label", "a, b")
-			require.Regexp(t, `(?m)^fires when +to ready, with ship-it, without a, b, on issues$`, do("subs", "show", "ship"), "what no flag named stays")
-			do("subs", "enable", "ship")
-			do("subs", "pause", "ship", "--note", "later")
-			require.Regexp(t, `ship +paused +implementer .*later`, do("subs", "ls"))
-			do("subs", "resume", "ship")
+			do("triggers", "create", "ship", "--bot", "implementer", "--board", "issues", "--to", "ready", "--label", "ship-it", "--consume", "ship-it", "--disabled")
+			do("triggers", "edit", "ship", "--rank", "7", "--no-label", "a, b")
+			require.Regexp(t, `(?m)^fires when +to ready, with ship-it, without a, b, on issues$`, do("triggers", "show", "ship"), "what no flag named stays")
+			do("triggers", "enable", "ship")
+			do("triggers", "pause", "ship", "--note", "later")
+			require.Regexp(t, `ship +paused +implementer .*later`, do("triggers", "ls"))
+			do("triggers", "resume", "ship")
 
 			card := id("cards", "create", "Fix it", "--board", "issues", "--column", "open", "--label", "bug", "--body", "a\nb")
 			other := id("cards", "create", "Another", "--board", "issues", "--column", "open")
@@ -142,18 +142,18 @@ func TestCommandsOfAllKinds(t *testing.T) {
 			require.Contains(t, latest.out, "card.labeled")
 			require.NotContains(t, do("events", "ls", "--after", cursorIn(t, latest.err)), strings.Split(latest.out, "\n")[1])
 			require.Contains(t, do("events", "show", "1"), "card.created")
-			require.Empty(t, do("cards", "effects", card))
-			require.Contains(t, do("subs", "dry-run", "ship"), "events fire it")
-			require.Contains(t, do("subs", "explain", "--card", card, "--subscription", "ship"), "ship")
+			require.Empty(t, do("cards", "launches", card))
+			require.Contains(t, do("triggers", "dry-run", "ship"), "events fire it")
+			require.Contains(t, do("triggers", "explain", "--card", card, "--trigger", "ship"), "ship")
 
 			require.Regexp(t, `^trigger standup created\. Next: Mon \d{4}-\d\d-\d\d 09:00 \+0[12]:00, Mon .*\n$`,
-				do("subs", "create", "standup", "--bot", "implementer", "--schedule", "0 9 * * mon", "--zone", "Europe/Berlin"))
-			require.Regexp(t, `^trigger standup updated\. Next: Tue \d{4}-\d\d-\d\d 10:30 `, do("subs", "edit", "standup", "--schedule", "30 10 * * 2", "--missed", "skip"))
-			require.Regexp(t, `(?m)^fires when +30 10 \* \* 2, Europe/Berlin\nnext +Tue `, do("subs", "show", "standup"))
-			require.Contains(t, do("subs", "explain", "--card", card, "--subscription", "standup"), "runs on a cron schedule")
-			require.Regexp(t, "^trigger standup fired: `triggerd launches show \\d+/standup`", do("subs", "run", "standup"))
-			require.Regexp(t, "^trigger ship fired: `triggerd launches show \\d+/ship`", do("subs", "run", "ship", "--card", card))
-			require.Contains(t, o.refused(t, "subs", "run", "ship", "--tenant", "acme"), "card: is required")
+				do("triggers", "create", "standup", "--bot", "implementer", "--schedule", "0 9 * * mon", "--zone", "Europe/Berlin"))
+			require.Regexp(t, `^trigger standup updated\. Next: Tue \d{4}-\d\d-\d\d 10:30 `, do("triggers", "edit", "standup", "--schedule", "30 10 * * 2", "--missed", "skip"))
+			require.Regexp(t, `(?m)^fires when +30 10 \* \* 2, Europe/Berlin\nnext +Tue `, do("triggers", "show", "standup"))
+			require.Contains(t, do("triggers", "explain", "--card", card, "--trigger", "standup"), "runs on a cron schedule")
+			require.Regexp(t, "^trigger standup fired: `triggerd launches show \\d+/standup`", do("triggers", "run", "standup"))
+			require.Regexp(t, "^trigger ship fired: `triggerd launches show \\d+/ship`", do("triggers", "run", "ship", "--card", card))
+			require.Contains(t, o.refused(t, "triggers", "run", "ship", "--tenant", "acme"), "card: is required")
 			require.Regexp(t, `(?m)^\d+ +subscription\.run +\S+ +`, do("events", "ls", "--limit", "2"), "the one of standup has no card")
 
 			file := do("export")
@@ -168,17 +168,17 @@ func TestCommandsOfAllKinds(t *testing.T) {
 			require.Contains(t, o.ok(t, "apply", "-f", path), "1 updated")
 			require.Contains(t, o.ok(t, "apply", "-f", path, "--check"), "nothing to change")
 			require.NoError(t, os.WriteFile(path, []byte(strings.Replace(file, "bot: implementer", "bot: nobody", 1)), 0o600))
-			require.Regexp(t, `triggers\.yaml:\d+: tenants\[0\]\.subscriptions\[0\]\.bot: there is no bot`, o.refused(t, "apply", "-f", path))
+			require.Regexp(t, `triggers\.yaml:\d+: tenants\[0\]\.triggers\[0\]\.bot: there is no bot`, o.refused(t, "apply", "-f", path))
 
 			do("cards", "delete", other)
-			do("subs", "delete", "ship")
-			do("subs", "delete", "standup")
-			do("hooks", "delete", "github")
+			do("triggers", "delete", "ship")
+			do("triggers", "delete", "standup")
+			do("connections", "delete", "github")
 			do("projections", "delete", "plan")
 			do("bots", "delete", "implementer")
 			require.Contains(t, o.refused(t, "boards", "delete", "issues", "--tenant", "acme"), "1 card")
 			do("boards", "delete", "roadmap")
-			require.Contains(t, o.missing(t, "subs", "show", "ship", "--tenant", "acme"), "triggers ls")
+			require.Contains(t, o.missing(t, "triggers", "show", "ship", "--tenant", "acme"), "triggers ls")
 		})
 	}
 }
@@ -191,7 +191,7 @@ func TestFlagsOfCommands(t *testing.T) {
 	in := func(args ...string) []string { return append(args, "--tenant", "acme") }
 	o.ok(t, in("boards", "create", "work", "--column", "a", "--column", "b")...)
 	o.ok(t, in("bots", "create", "fixer", "--url", "http://127.0.0.1:9/")...)
-	o.ok(t, in("subs", "create", "ship", "--bot", "fixer", "--board", "work", "--to", "b")...)
+	o.ok(t, in("triggers", "create", "ship", "--bot", "fixer", "--board", "work", "--to", "b")...)
 	card := parsed[struct{ ID string }](t, o.ok(t, in("cards", "create", "one", "--board", "work", "--column", "a", "-o", "json")...)).ID
 	for says, args := range map[string][]string{
 		"one of --top, --bottom":                  {"cards", "reorder", card, "--top", "--bottom"},
@@ -200,7 +200,7 @@ func TestFlagsOfCommands(t *testing.T) {
 		"either --body or --body-file":            {"cards", "edit", card, "--body", "x", "--body-file", os.DevNull},
 		"--url: must be an absolute":              {"bots", "create", "other", "--url", "ftp://x"},
 		"--url: is required":                      {"bots", "create", "other"},
-		"--bot: is required":                      {"subs", "create", "other", "--board", "work", "--to", "b"},
+		"--bot: is required":                      {"triggers", "create", "other", "--board", "work", "--to", "b"},
 		"--to: the board work has no such column": {"cards", "move", card, "--to", "nowhere"},
 		"--column: the board work has no such":    {"cards", "create", "x", "--board", "work", "--column", "nowhere"},
 		"--board: there is no board of this name": {"cards", "create", "x", "--board", "nobody", "--column", "a"},
@@ -211,14 +211,14 @@ func TestFlagsOfCommands(t *testing.T) {
 	require.Contains(t, o.ok(t, in("pause", "--bot", "fixer")...), "bot fixer of tenant acme is paused")
 	o.ok(t, in("cards", "move", card, "--to", "b")...)
 	require.Contains(t, o.ok(t, in("resume", "--bot", "fixer")...), "bot fixer of tenant acme is resumed")
-	for _, args := range [][]string{{"cards", "show", "work#x"}, {"cards", "move", card, "work#x", "--to", "b"}, {"subs", "explain", "--card", "work#x"}, {"subs", "dry-run", "ship", "--card", "work#x"}} {
+	for _, args := range [][]string{{"cards", "show", "work#x"}, {"cards", "move", card, "work#x", "--to", "b"}, {"triggers", "explain", "--card", "work#x"}, {"triggers", "dry-run", "ship", "--card", "work#x"}} {
 		require.Contains(t, o.refused(t, in(args...)...), "a board and the card's number (work-7), a display name, or a card's id")
 	}
 	require.Equal(t, "triggerd: --column needs --board\n", o.refused(t, in("cards", "ls", "--column", "a")...))
 	for says, args := range map[string][]string{
-		"Did you mean fixer?":                            {"effects", "ls", "--bot", "fixr"},
-		"Did you mean ship?":                             {"effects", "ls", "--subscription", "shp"},
-		"there is no bot fixr":                           {"effects", "discard", "--all", "--state", "failed", "--bot", "fixr"},
+		"Did you mean fixer?":                            {"launches", "ls", "--bot", "fixr"},
+		"Did you mean ship?":                             {"launches", "ls", "--trigger", "shp"},
+		"there is no bot fixr":                           {"launches", "discard", "--all", "--state", "failed", "--bot", "fixr"},
 		"there is no bot nobody":                         {"cards", "ls", "--bot", "nobody"},
 		"Did you mean work?":                             {"cards", "ls", "--board", "wrk", "--column", "a"},
 		"the board work has no such column, only [a, b]": {"cards", "ls", "--board", "work", "--column", "c"},
@@ -226,9 +226,9 @@ func TestFlagsOfCommands(t *testing.T) {
 		require.Contains(t, o.missing(t, in(args...)...), says)
 	}
 	require.Contains(t, o.refused(t, in("cards", "ls", "--board", "work", "--column", "a", "--after", "x")...), "--after")
-	require.Contains(t, o.ok(t, in("effects", "discard", "--all", "--state", "failed", "--bot", "fixer", "--subscription", "ship")...), "No launch of acme")
+	require.Contains(t, o.ok(t, in("launches", "discard", "--all", "--state", "failed", "--bot", "fixer", "--trigger", "ship")...), "No launch of acme")
 	require.Contains(t, o.refused(t, in("bots", "delete", "fixer")...), "these triggers launch the bot: ship")
-	o.ok(t, in("subs", "delete", "ship")...)
+	o.ok(t, in("triggers", "delete", "ship")...)
 	o.ok(t, in("bots", "delete", "fixer")...)
 }
 
@@ -312,12 +312,12 @@ func TestErrorsOfAServer(t *testing.T) {
 		},
 	} {
 		answer = f
-		require.Contains(t, o.refused(t, "effects", "show", "acme/000000000001|x"), says)
+		require.Contains(t, o.refused(t, "launches", "show", "acme/000000000001|x"), says)
 	}
 	srv.Close()
-	require.Contains(t, o.refused(t, "effects", "ls", "--tenant", "acme"), "Is the server running")
+	require.Contains(t, o.refused(t, "launches", "ls", "--tenant", "acme"), "Is the server running")
 	for _, url := range []string{"https://u:s3cret@h", "https://h?s3cret", "h:80", "ftp://h", "https://h/v1", "https://h/proxied/v1/"} {
 		o.flags[1] = url
-		require.Contains(t, o.refused(t, "effects", "ls", "--tenant", "acme"), "--server: must")
+		require.Contains(t, o.refused(t, "launches", "ls", "--tenant", "acme"), "--server: must")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -18,7 +19,7 @@ func TestConnectPrintsTheURLAndTheSecretOnTheirOwnLines(t *testing.T) {
 	made.Hook.Name = "jira"
 	made.Hook.Provider = "jira"
 	made.Hook.Secret = "of-a-test"
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { api.WriteJSON(w, http.StatusOK, made) }))
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { httpcall.WriteJSON(w, http.StatusOK, made) }))
 	t.Cleanup(srv.Close)
 	t.Setenv("TRIGGERD_SERVER", srv.URL)
 	t.Setenv("TRIGGERD_TENANT", "acme")

@@ -17,7 +17,7 @@ func TestAParserKnowsOnlyTheCalledCommand(t *testing.T) {
 		}
 		return commands
 	}
-	require.Equal(t, []string{"triggers ls"}, known("subs list --json"))
+	require.Equal(t, []string{"triggers ls"}, known("triggers list --json"))
 	require.Equal(t, []string{"apply"}, known("apply ls"))
 	require.Subset(t, known("triggers lst"), []string{"triggers ls", "triggers log"}, "for the suggestion")
 	require.Subset(t, known("triggers dryrun"), []string{"triggers dry-run", "triggers ls"})

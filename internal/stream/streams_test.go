@@ -12,11 +12,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // countedReads counts the reads of streams.
@@ -56,21 +56,21 @@ func (s *countedReads) TokensGet(ctx context.Context, ids []string) ([]trigger.T
 // news are the changes that a stream gets, as they come.
 type news struct {
 	mu      sync.Mutex
-	changes []engine.Change
+	changes []stream.Change
 	at      []time.Time
 	err     error
 }
 
 // all returns the changes so far, when each came, and how the stream ended.
-func (n *news) all() ([]engine.Change, []time.Time, error) {
+func (n *news) all() ([]stream.Change, []time.Time, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.changes, n.at, n.err
 }
 
-func follow(t *testing.T, s *engine.Streams, tokenID string) *news {
+func follow(t *testing.T, s *stream.Streams, tokenID string) *news {
 	t.Helper()
-	stream, err := s.Open(t.Context(), enginetest.Tenant, tokenID, engine.FromNow)
+	stream, err := s.Open(t.Context(), enginetest.Tenant, tokenID, stream.FromNow)
 	require.NoError(t, err)
 	n := &news{}
 	go func() {
@@ -103,7 +103,7 @@ func (n *news) states() (out []string) {
 }
 
 // next waits for changes, for a virtual minute at most.
-func next(t *testing.T, s *engine.Stream) []engine.Change {
+func next(t *testing.T, s *stream.Stream) []stream.Change {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -183,7 +183,7 @@ func TestStreams_ReadsAreBounded(t *testing.T) {
 func TestStreams_NobodyReads(t *testing.T) {
 	streamed(t, nil, func(t *testing.T, here, _ *enginetest.Replica, reads *atomic.Int64) {
 		for _, away := range []time.Duration{time.Second, time.Hour} {
-			s, err := here.Streams.Open(t.Context(), enginetest.Tenant, "", engine.FromNow)
+			s, err := here.Streams.Open(t.Context(), enginetest.Tenant, "", stream.FromNow)
 			require.NoError(t, err)
 			here.Change(t, enginetest.Tenant, "c1", enginetest.Retitle("a"+away.String()))
 			got := next(t, s)
@@ -226,7 +226,7 @@ func TestStreams_TellHowALaunchGoes(t *testing.T) {
 // A reader that is too slow is cut off. It reads on after its last event, and misses none.
 func TestStreams_ASlowReader(t *testing.T) {
 	streamed(t, nil, func(t *testing.T, here, _ *enginetest.Replica, _ *atomic.Int64) {
-		slow, err := here.Streams.Open(t.Context(), enginetest.Tenant, "", engine.FromNow)
+		slow, err := here.Streams.Open(t.Context(), enginetest.Tenant, "", stream.FromNow)
 		require.NoError(t, err)
 		here.Change(t, enginetest.Tenant, "c1", enginetest.Retitle("first"))
 		got := next(t, slow)
@@ -238,7 +238,7 @@ func TestStreams_ASlowReader(t *testing.T) {
 		require.NoError(t, err)
 		enginetest.Pass(10 * time.Second)
 		_, err = slow.Next(t.Context())
-		require.ErrorIs(t, err, engine.ErrStreamEnded)
+		require.ErrorIs(t, err, stream.ErrStreamEnded)
 		slow.Close()
 		again, err := here.Streams.Open(t.Context(), enginetest.Tenant, "", got[len(got)-1].Event.Seq)
 		require.NoError(t, err)
@@ -264,10 +264,10 @@ func TestStreams_EndWithTheirToken(t *testing.T) {
 		token.RevokedAt, token.Revision = here.Store.Now(), 2
 		require.NoError(t, here.Store.Tokens().Save(t.Context(), token))
 		enginetest.Pass(time.Minute)
-		require.ErrorIs(t, ended(revoked), engine.ErrStreamEnded)
+		require.ErrorIs(t, ended(revoked), stream.ErrStreamEnded)
 		require.NoError(t, ended(expired))
 		enginetest.Pass(30 * time.Minute)
-		require.ErrorIs(t, ended(expired), engine.ErrStreamEnded)
+		require.ErrorIs(t, ended(expired), stream.ErrStreamEnded)
 	})
 }
 
@@ -292,10 +292,10 @@ func TestStreams_NothingFollowsARevocation(t *testing.T) {
 		enginetest.Pass(2100 * time.Millisecond)
 		there.Change(t, enginetest.Tenant, "c1", enginetest.Retitle("after the expiry"))
 		enginetest.Pass(2 * time.Second)
-		for i, stream := range streams {
-			changes, _, err := stream.all()
+		for i, reader := range streams {
+			changes, _, err := reader.all()
 			require.Len(t, changes, i+1)
-			require.Equal(t, i < 2, errors.Is(err, engine.ErrStreamEnded))
+			require.Equal(t, i < 2, errors.Is(err, stream.ErrStreamEnded))
 		}
 	})
 }
@@ -309,7 +309,7 @@ func TestStreams_NothingIsSentToAnUncheckedToken(t *testing.T) {
 		here.Change(t, enginetest.Tenant, "c1", enginetest.Retitle("x"))
 		enginetest.Pass(time.Second)
 		changes, _, err := n.all()
-		require.ErrorIs(t, err, engine.ErrStreamEnded)
+		require.ErrorIs(t, err, stream.ErrStreamEnded)
 		require.Empty(t, changes)
 	})
 }
@@ -322,9 +322,9 @@ func TestStreams_Stop(t *testing.T) {
 		here.Streams.Stop()
 		synctest.Wait()
 		_, _, err := n.all()
-		require.ErrorIs(t, err, engine.ErrStreamEnded)
-		_, err = here.Streams.Open(t.Context(), enginetest.Tenant, "", engine.FromNow)
-		require.ErrorIs(t, err, engine.ErrStreamEnded)
+		require.ErrorIs(t, err, stream.ErrStreamEnded)
+		_, err = here.Streams.Open(t.Context(), enginetest.Tenant, "", stream.FromNow)
+		require.ErrorIs(t, err, stream.ErrStreamEnded)
 	})
 }
 

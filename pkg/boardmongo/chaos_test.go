@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -131,7 +132,7 @@ func dieUnderLoad(t *testing.T, db *testdb.Breakable, blinks int, down time.Dura
 		replica := engine.New(engine.Params{Store: s, Logger: log, Name: fmt.Sprint("replica-", i)})
 		tail := tailOn(t, s)
 		tail.HoleWait, tail.Prefers, tail.Logger = time.Second, replica.Members.Prefers, log
-		relay := &engine.Relay{Cards: s, Log: s, Heads: s, Logger: log, Wake: tail.Wake}
+		relay := &board.Relay{Cards: s, Log: s, Heads: s, Logger: log, Wake: tail.Wake}
 		l.boards = append(l.boards, &engine.Board{Cards: s, Log: s, Clock: s, Relay: relay})
 		start(t, replica.Members)
 		start(t, tail)

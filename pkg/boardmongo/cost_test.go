@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -74,7 +76,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			},
 		},
 		{
-			"sweeper", engine.SweepEveryDefault,
+			"sweeper", board.SweepEveryDefault,
 			map[string]int{"find cards": 1},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Sweeper },
 		},
@@ -107,7 +109,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Fleet },
 		},
 		{
-			"membership", engine.BeatEveryDefault,
+			"membership", maintenance.BeatEveryDefault,
 			map[string]int{"insert replicas": 1, "update replicas": 1, "find replicas": 1},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Members },
 		},
@@ -300,7 +302,7 @@ func drainByReplicas(t *testing.T, replicas int, age time.Duration, batch int) (
 	for i := range tenants {
 		tenants[i] = fmt.Sprintf("t%03d", i)
 	}
-	var members []*engine.Membership
+	var members []*maintenance.Membership
 	var tails []*engine.Tail
 	var counts []*commands
 	for i := range replicas {
@@ -354,9 +356,9 @@ func TestE_BulkChangeOf500(t *testing.T) {
 	ctx := t.Context()
 	mon := newCommands()
 	store := openStore(t, mon)
-	relay := &engine.Relay{Cards: store, Log: store, Heads: store, Logger: testLog(t)}
-	board := &engine.Board{Cards: store, Log: store, Clock: store, Relay: relay}
-	ids := make([]string, engine.ChangeManyMax)
+	relay := &board.Relay{Cards: store, Log: store, Heads: store, Logger: testLog(t)}
+	cards := &engine.Board{Cards: store, Log: store, Clock: store, Relay: relay}
+	ids := make([]string, board.ChangeManyMax)
 	for i := range ids {
 		ids[i] = fmt.Sprintf("c%03d", i)
 	}
@@ -370,11 +372,11 @@ func TestE_BulkChangeOf500(t *testing.T) {
 		card.ColumnID = "done"
 		return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: actor, FromColumn: from, ToColumn: "done"}, nil
 	}
-	_, err := board.ChangeMany(ctx, tenant, []string{"first"}, create) // lifts the tenant's head
+	_, err := cards.ChangeMany(ctx, tenant, []string{"first"}, create) // lifts the tenant's head
 	require.NoError(t, err)
 	for i, change := range []tracker.Changer{create, move} {
 		mon.reset()
-		changed, err := board.ChangeMany(ctx, tenant, ids, change)
+		changed, err := cards.ChangeMany(ctx, tenant, ids, change)
 		sent, what := mon.count(), mon.String()
 		require.NoError(t, err)
 		t.Logf("%s %d cards: %d commands: %s", []string{"create", "move"}[i], len(ids), sent, what)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -252,7 +253,7 @@ func TestE4_DamagedTokensHoldUpNoDeletion(t *testing.T) {
 	}
 	_, err := store.Database().Collection("api_tokens").UpdateMany(ctx, bson.D{}, bson.D{{Key: "$set", Value: bson.D{{Key: "created_at", Value: true}}}})
 	require.NoError(t, err)
-	require.NoError(t, engine.TenantQuiesce(ctx, store, &trigger.Tenant{ID: "acme"}))
+	require.NoError(t, maintenance.TenantQuiesce(ctx, store, &trigger.Tenant{ID: "acme"}))
 	n, err := store.TenantPurge(ctx, "acme", 10)
 	require.NoError(t, err)
 	require.Equal(t, 1, n)
@@ -274,7 +275,7 @@ func TestE4_DamagedHooksHoldUpNoDeletion(t *testing.T) {
 			require.NoError(t, store.Hooks().Save(ctx, &trigger.Hook{TenantID: "acme", ID: "h1", Revision: 1}))
 			_, err := store.Database().Collection("hooks").UpdateByID(ctx, "acme/h1", update)
 			require.NoError(t, err)
-			reaper := &engine.Reaper{Store: store, Logger: zerolog.Nop(), After: time.Nanosecond, Quiet: time.Nanosecond}
+			reaper := &maintenance.Reaper{Store: store, Logger: zerolog.Nop(), After: time.Nanosecond, Quiet: time.Nanosecond}
 			for err == nil {
 				require.NoError(t, ctx.Err(), "the tenant is still there")
 				_ = reaper.Reap(ctx) // it may fail, and go on the next time

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -135,7 +136,7 @@ func drainLane(t *testing.T, hanging int) *laneCost {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = watched.Close(context.WithoutCancel(t.Context())) })
 	done := make(chan struct{}, 200)
-	relay := &engine.Relay{Cards: watched, Log: watched, Heads: watched, Logger: testLog(t), FillTimeout: wait.Deadline}
+	relay := &board.Relay{Cards: watched, Log: watched, Heads: watched, Logger: testLog(t), FillTimeout: wait.Deadline}
 	board := &engine.Board{Cards: watched, Log: watched, Clock: watched, Relay: relay}
 	_, err = board.Change(t.Context(), "acme", "c", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{Title: "c", BoardID: "b", ColumnID: "open"}, nil, nil

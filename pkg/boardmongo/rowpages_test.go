@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // TestParkedPages pages through 2,400 failed rows among others. Each comes once, by id, and
@@ -127,7 +127,7 @@ func TestR4_TheJanitorReadsNoRowsThatCantGo(t *testing.T) {
 	mon := newCommands()
 	store := openStore(t, mon)
 	ctx := t.Context()
-	j := &engine.Janitor{
+	j := &maintenance.Janitor{
 		Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Logger: zerolog.Nop(), Events: 30 * 24 * time.Hour, Rows: 7 * 24 * time.Hour,
 	}
 	old := store.Now().Add(-10 * 24 * time.Hour)
@@ -147,7 +147,7 @@ func TestR4_TheJanitorReadsNoRowsThatCantGo(t *testing.T) {
 		require.NoError(t, j.Clean(ctx))
 		require.Zero(t, rowsRead(t, store, mon))
 		rounds = append(rounds, mon.String())
-		j = &engine.Janitor{Cards: j.Cards, Log: j.Log, Heads: j.Heads, Outbox: j.Outbox, Clock: j.Clock, Logger: j.Logger, Events: j.Events, Rows: j.Rows}
+		j = &maintenance.Janitor{Cards: j.Cards, Log: j.Log, Heads: j.Heads, Outbox: j.Outbox, Clock: j.Clock, Logger: j.Logger, Events: j.Events, Rows: j.Rows}
 	}
 	require.Equal(t, rounds[0], rounds[1], "ten times as many rows")
 
@@ -176,7 +176,7 @@ func TestR4_TheJanitorReadsNoRowsThatAreToStay(t *testing.T) {
 	_, err := store.HeadLift(ctx, "acme")
 	require.NoError(t, err)
 	mon.reset()
-	j := &engine.Janitor{
+	j := &maintenance.Janitor{
 		Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Logger: zerolog.Nop(), Events: 7 * 24 * time.Hour, Rows: 10*24*time.Hour + time.Hour,
 	}
 	require.NoError(t, j.Clean(ctx)) // some are due within a day: it looks for those that are now, too

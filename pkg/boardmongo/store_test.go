@@ -16,6 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.uber.org/goleak"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/storetest"
@@ -173,7 +174,7 @@ func TestT5_UndecodableEventIsSetAside(t *testing.T) {
 
 	// It has no time, so the janitor removes it together with the next event.
 	kept := func(retention time.Duration) int {
-		janitor := &engine.Janitor{Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Events: retention}
+		janitor := &maintenance.Janitor{Cards: store, Log: store, Heads: store, Outbox: store, Clock: store, Events: retention}
 		require.NoError(t, janitor.Clean(ctx))
 		left, err := store.EventRefs(ctx, "acme", 0, 2, 10)
 		require.NoError(t, err)

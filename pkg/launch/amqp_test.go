@@ -128,8 +128,8 @@ func TestAMQP_URLs(t *testing.T) {
 		require.NoError(t, err, raw)
 		require.Equal(t, want, login)
 		spec := &trigger.BotSpec{Kind: trigger.BotAMQP, URL: raw, AMQP: toQueue}
-		require.Empty(t, Check(spec))
-		require.Equal(t, want.User == "guest", CheckSecret(spec, "pässword") != nil, raw)
+		require.Empty(t, botcheck.Check(spec))
+		require.Equal(t, want.User == "guest", botcheck.CheckSecret(spec, "pässword") != nil, raw)
 	}
 	for raw, want := range map[string]string{
 		"":                                 "url: is required",
@@ -143,12 +143,12 @@ func TestAMQP_URLs(t *testing.T) {
 		"amqp://me@rabbit/${secret}":       "url: must be like amqp://",
 		"amqp://me:1234/hunter2@rabbit/vh": "url: must be like amqp://",
 	} {
-		err := errors.Join(Check(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: raw, AMQP: toQueue})...)
+		err := errors.Join(botcheck.Check(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: raw, AMQP: toQueue})...)
 		require.ErrorContains(t, err, want, raw)
 		require.NotContains(t, err.Error(), "hunter2")
 	}
-	require.ErrorContains(t, errors.Join(Check(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: "amqp://rabbit"})...), "amqp.routing_key: is required")
-	require.ErrorContains(t, errors.Join(Check(&trigger.BotSpec{URL: "https://bot.example", AMQP: toQueue})...), "amqp: is only for")
+	require.ErrorContains(t, errors.Join(botcheck.Check(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: "amqp://rabbit"})...), "amqp.routing_key: is required")
+	require.ErrorContains(t, errors.Join(botcheck.Check(&trigger.BotSpec{URL: "https://bot.example", AMQP: toQueue})...), "amqp: is only for")
 	moved := &trigger.BotSpec{Kind: trigger.BotAMQP, URL: "amqp://me@elsewhere"}
-	require.False(t, KeepsSecret(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: "amqp://me@rabbit"}, moved))
+	require.False(t, botcheck.KeepsSecret(&trigger.BotSpec{Kind: trigger.BotAMQP, URL: "amqp://me@rabbit"}, moved))
 }

@@ -5,12 +5,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Check returns what is wrong with a bot. Each error is a *tracker.FieldError.
-func Check(s *trigger.BotSpec) (found []error) { return botcheck.Check(s) }
-
-// CheckArgs returns a *tracker.FieldError if the bot can't be launched with a subscription's args.
-func CheckArgs(s *trigger.BotSpec, args map[string]string) error { return botcheck.CheckArgs(s, args) }
-
 // CheckURL returns an error unless raw can be a bot's URL: absolute, http or https,
 // with a host, without user name, password and fragment, and at most 2048 bytes long.
 // ${secret} may stand in its path and query.
@@ -36,11 +30,3 @@ const (
 
 // SecretOf returns what the bot's secret is for.
 func SecretOf(s *trigger.BotSpec) SecretUse { return SecretUse(botcheck.SecretOf(s)) }
-
-// KeepsSecret reports whether a bot's secret can stay when its spec is edited: it only signs, before
-// and after, or the same URLs get it in the same places, with the same method.
-func KeepsSecret(was, is *trigger.BotSpec) bool { return botcheck.KeepsSecret(was, is) }
-
-// CheckSecret returns an error if the text can't be the bot's secret. The error is a
-// *tracker.FieldError for "secret", and does not contain the text.
-func CheckSecret(s *trigger.BotSpec, text string) error { return botcheck.CheckSecret(s, text) }

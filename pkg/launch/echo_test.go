@@ -6,17 +6,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestEchoTakesNoAddressAndNoSecret(t *testing.T) {
 	t.Parallel()
 	spec := trigger.BotSpec{Kind: trigger.BotEcho}
-	require.Empty(t, Check(&spec))
+	require.Empty(t, botcheck.Check(&spec))
 	require.Equal(t, SecretUnused, SecretOf(&spec))
-	require.ErrorContains(t, CheckSecret(&spec, "whsec_x"), "is not allowed with the kind echo")
+	require.ErrorContains(t, botcheck.CheckSecret(&spec, "whsec_x"), "is not allowed with the kind echo")
 	spec = trigger.BotSpec{Kind: trigger.BotEcho, URL: "https://bots.example.com", Replay: trigger.ReplayUnsafe, Reports: true}
-	require.Len(t, Check(&spec), 3)
+	require.Len(t, botcheck.Check(&spec), 3)
 }
 
 func TestEchoRefusesTheRunsOfOthers(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -26,7 +27,7 @@ func toGitHub(t *testing.T, to trigger.GitHubSpec, title func(in map[string]any)
 	repo.AddWorkflow(githubtest.Workflow{File: "event.yml", Event: "ship", Title: title})
 	r := request(gh.URL)
 	r.Bot = trigger.BotSpec{Kind: trigger.BotGitHub, URL: gh.URL, GitHub: to}
-	require.NoError(t, errors.Join(Check(&r.Bot)...))
+	require.NoError(t, errors.Join(botcheck.Check(&r.Bot)...))
 	r.Secret = []byte(githubtest.Token)
 	r.Body = `{"type":"launch","card":{"name":"octo/hello#12","body":"a text"},"args":{"issue":"12"},"vars":{"team":"core"}}`
 	return &gitHub{newHTTP(t, HTTPParams{})}, r, gh, repo
@@ -165,7 +166,7 @@ func TestCheckGitHub(t *testing.T) {
 		"another kind":  {trigger.BotSpec{URL: "http://bot", GitHub: trigger.GitHubSpec{Repository: "octo/hello"}}, "github"},
 	} {
 		var fields []string
-		for _, err := range Check(&c.spec) {
+		for _, err := range botcheck.Check(&c.spec) {
 			var fe *tracker.FieldError
 			if errors.As(err, &fe) {
 				fields = append(fields, fe.Field)

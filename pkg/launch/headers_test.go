@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,7 +24,7 @@ func TestTheSecretIsSentWhereItStands(t *testing.T) {
 	r := request(s.URL)
 	r.Secret, r.NextSecret = []byte(apiToken), []byte("another-token")
 	r.Bot.Headers = map[string]string{"authorization": "Bearer ${secret}", "X-Version": "2023-06-01", "Accept": "application/vnd.github+json"}
-	require.Empty(t, Check(&r.Bot))
+	require.Empty(t, botcheck.Check(&r.Bot))
 	_, err := h.Launch(t.Context(), r)
 	require.NoError(t, err)
 	require.Equal(t, "Bearer "+apiToken, got.Header.Get("Authorization"))
@@ -35,7 +36,7 @@ func TestTheSecretIsSentWhereItStands(t *testing.T) {
 	}
 
 	r.Bot = trigger.BotSpec{URL: s.URL + "/hooks/${secret}?again=${secret}"}
-	require.Empty(t, Check(&r.Bot))
+	require.Empty(t, botcheck.Check(&r.Bot))
 	_, err = h.Launch(t.Context(), r)
 	require.NoError(t, err)
 	require.Equal(t, "/hooks/"+apiToken+"?again="+apiToken, got.RequestURI)
@@ -78,7 +79,7 @@ func TestHeadersThatAreRefused(t *testing.T) {
 		{"Content-Type": "text/plain; charset=utf-8", "X-GitHub-Api-Version": "2022-11-28", "X-Org": "550e8400-e29b-41d4-a716-446655440000"},
 		{"X-Goog-Api-Key": "${secret}", "Cookie": "a=b; key=${secret}", "X-Partition-Key": "blue"},
 	} {
-		require.Empty(t, Check(&trigger.BotSpec{URL: "https://bot.example/", Headers: good}), "%v", good)
+		require.Empty(t, botcheck.Check(&trigger.BotSpec{URL: "https://bot.example/", Headers: good}), "%v", good)
 	}
 	const hidden = "hid1den2"
 	for name, c := range map[string]struct {
@@ -103,7 +104,7 @@ func TestHeadersThatAreRefused(t *testing.T) {
 		"a token elsewhere":     {map[string]string{"X-A": "sk-" + hidden}, "headers.X-A", "write ${secret} in its place"},
 		"a long word elsewhere": {map[string]string{"X-A": strings.Repeat(hidden, 3)}, "headers.X-A", "write ${secret} in its place"},
 	} {
-		found := Check(&trigger.BotSpec{URL: "https://bots.example/", Headers: c.headers})
+		found := botcheck.Check(&trigger.BotSpec{URL: "https://bots.example/", Headers: c.headers})
 		var fe *tracker.FieldError
 		require.NotEmpty(t, found, name)
 		require.ErrorAs(t, found[0], &fe, name)
@@ -121,7 +122,7 @@ func TestATokenInABodyIsRefused(t *testing.T) {
 		`{"id":"550e8400-e29b-41d4-a716-446655440000","risk-level1234":1}`: true,
 		`"Read https://github.com/octo/hello/blob/main/docs/guide2.md"`:    true,
 	} {
-		found := Check(&trigger.BotSpec{URL: "https://bots.example/", Body: body})
+		found := botcheck.Check(&trigger.BotSpec{URL: "https://bots.example/", Body: body})
 		require.Equal(t, good, len(found) == 0, "%s %v", body, found)
 		if !good {
 			require.ErrorContains(t, found[0], "body: a credential")
@@ -152,7 +153,7 @@ func TestCheckSecret(t *testing.T) {
 		{header, "é", false},
 		{path, "a#b", false},
 	} {
-		err := CheckSecret(c.bot, c.text)
+		err := botcheck.CheckSecret(c.bot, c.text)
 		if c.good {
 			require.NoError(t, err, "%v %q", c.bot, c.text)
 			continue

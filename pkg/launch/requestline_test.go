@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -39,7 +40,7 @@ func TestW12_NoCardTextChangesTheShapeOfAURL(t *testing.T) {
 		segments := rapid.SliceOfN(part, 0, 3).Draw(t, "segments")
 		values := append(rapid.SliceOfN(part, 0, 2).Draw(t, "values"), "${card.title}")
 		spec := trigger.BotSpec{URL: strings.Join(append([]string{"https://desk.example:8443"}, segments...), "/") + "?q=" + strings.Join(values, "&q=")}
-		require.Empty(t, Check(&spec))
+		require.Empty(t, botcheck.Check(&spec))
 		bot := match.StoredBot(&spec)
 		for range 10 {
 			card := &tracker.Card{Title: text.Draw(t, "title"), Body: text.Draw(t, "body")}
@@ -105,7 +106,7 @@ func TestRequestLinesThatAreRejected(t *testing.T) {
 		{trigger.BotSpec{URL: fixed, Method: "PUT", Kind: trigger.BotSlack}, "method: is only for bots of the kind http"},
 		{trigger.BotSpec{URL: fixed + "${card.name}", Kind: trigger.BotSlack}, "no placeholder other than"},
 	} {
-		found := Check(&c.spec)
+		found := botcheck.Check(&c.spec)
 		require.Len(t, found, 1, c.spec.URL)
 		require.ErrorContains(t, found[0], c.want)
 	}
@@ -172,6 +173,6 @@ func TestW8_ARequestWithoutABodyIsNotRepeated(t *testing.T) {
 func TestAnotherMethodNeedsTheTokenAgain(t *testing.T) {
 	t.Parallel()
 	const withToken = "https://desk.example/a?key=${secret}"
-	require.False(t, KeepsSecret(&trigger.BotSpec{URL: withToken}, &trigger.BotSpec{URL: withToken, Method: "DELETE"}))
-	require.True(t, KeepsSecret(&trigger.BotSpec{URL: withToken}, &trigger.BotSpec{URL: withToken, Method: "POST"}))
+	require.False(t, botcheck.KeepsSecret(&trigger.BotSpec{URL: withToken}, &trigger.BotSpec{URL: withToken, Method: "DELETE"}))
+	require.True(t, botcheck.KeepsSecret(&trigger.BotSpec{URL: withToken}, &trigger.BotSpec{URL: withToken, Method: "POST"}))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -42,11 +43,11 @@ func TestWhichEditsKeepTheSecret(t *testing.T) {
 	} {
 		is := c.was
 		c.edit(&is)
-		require.Equal(t, c.kept, KeepsSecret(&c.was, &is), name)
-		require.True(t, KeepsSecret(&is, &is), name)
+		require.Equal(t, c.kept, botcheck.KeepsSecret(&c.was, &is), name)
+		require.True(t, botcheck.KeepsSecret(&is, &is), name)
 	}
 	leak := trigger.BotSpec{URL: "https://a.example/run", Reports: true, StopURL: "https://b.example/${secret}"}
-	require.ErrorContains(t, Check(&leak)[0], "stop_url: ")
+	require.ErrorContains(t, botcheck.Check(&leak)[0], "stop_url: ")
 	leak.URL += "?key=${secret}"
-	require.Empty(t, Check(&leak))
+	require.Empty(t, botcheck.Check(&leak))
 }

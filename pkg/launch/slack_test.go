@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -49,8 +50,8 @@ func sendSlack(t *testing.T, body *trigger.LaunchBody) string {
 	raw, err := json.Marshal(body)
 	require.NoError(t, err)
 	r := trigger.LaunchRequest{Key: testKey, Bot: trigger.BotSpec{Kind: trigger.BotSlack, URL: s.URL + "/services/${secret}"}, Secret: []byte("T01/B02/x3"), Body: string(raw)}
-	require.Empty(t, Check(&r.Bot))
-	require.NoError(t, CheckSecret(&r.Bot, "T01/B02/x3"))
+	require.Empty(t, botcheck.Check(&r.Bot))
+	require.NoError(t, botcheck.CheckSecret(&r.Bot, "T01/B02/x3"))
 	_, err = l.Launch(t.Context(), r)
 	require.NoError(t, err)
 	r.Bot.URL, r.Secret = s.URL+"/services/T01/B02/x3", nil
@@ -128,9 +129,9 @@ func TestSlackRefuses(t *testing.T) {
 	require.True(t, le.Permanent)
 	require.Equal(t, "channel_is_archived", le.Said)
 
-	found := Check(&trigger.BotSpec{Kind: trigger.BotSlack, Headers: map[string]string{"X-A": "b"}, Body: `"x"`, Answer: trigger.BotAnswer{RunID: "answer"}})
+	found := botcheck.Check(&trigger.BotSpec{Kind: trigger.BotSlack, Headers: map[string]string{"X-A": "b"}, Body: `"x"`, Answer: trigger.BotAnswer{RunID: "answer"}})
 	require.Len(t, found, 4)
-	require.ErrorContains(t, CheckSecret(&trigger.BotSpec{Kind: trigger.BotSlack, URL: "https://hooks.slack.com/services/x"}, "x"), "write ${secret} in its place in the url")
+	require.ErrorContains(t, botcheck.CheckSecret(&trigger.BotSpec{Kind: trigger.BotSlack, URL: "https://hooks.slack.com/services/x"}, "x"), "write ${secret} in its place in the url")
 }
 
 func TestSlackNamesTheTriggerOfASchedule(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,7 +24,11 @@ func TestOpenAPIDescribesLaunchesAndReports(t *testing.T) {
 		return value
 	}
 	compiler := jsonschema.NewCompiler()
-	require.NoError(t, compiler.AddResource("openapi.json", parse(b.send(t, "", http.MethodGet, "/openapi.json", "", "").Body)))
+	var document any
+	require.NoError(t, yaml.Unmarshal([]byte(b.send(t, "", http.MethodGet, "/openapi.yaml", "", "").Body), &document))
+	asJSON, err := json.Marshal(document)
+	require.NoError(t, err)
+	require.NoError(t, compiler.AddResource("openapi.json", parse(string(asJSON))))
 	validate := func(at, text string) error {
 		schema, err := compiler.Compile("openapi.json#" + at + "/content/application~1json/schema")
 		require.NoError(t, err)

@@ -13,11 +13,11 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -116,7 +116,7 @@ func (b *bundle) token(t *testing.T, tenant string) string {
 // answer is an HTTP response.
 type answer servertest.Answer
 
-func (a answer) hook(t *testing.T) (h webhook.Answer) {
+func (a answer) hook(t *testing.T) (h inbound.Answer) {
 	t.Helper()
 	require.NoError(t, json.Unmarshal([]byte(a.Body), &h))
 	return h

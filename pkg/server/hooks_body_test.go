@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	githubprovider "github.com/triggerd/triggerd/internal/provider/github"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/github"
 )
@@ -47,11 +48,11 @@ func TestTooLargeBodies(t *testing.T) {
 		most   int64
 		says   string
 	}{
-		{"declared", "ping", github.BodyMaxBytes + 1, 0, "25 MiB"},
+		{"declared", "ping", githubprovider.BodyMaxBytes + 1, 0, "25 MiB"},
 		{"declared, huge", "ping", 1 << 40, 0, "25 MiB"},
-		{"chunked", "ping", -1, github.BodyMaxBytes + readSlack, "25 MiB"},
-		{"an issue, declared", "issues", github.IssueMaxBytes + 1, 0, "4 MiB"},
-		{"an issue, chunked", "issues", -1, github.IssueMaxBytes + readSlack, "4 MiB"},
+		{"chunked", "ping", -1, githubprovider.BodyMaxBytes + readSlack, "25 MiB"},
+		{"an issue, declared", "issues", githubprovider.IssueMaxBytes + 1, 0, "4 MiB"},
+		{"an issue, chunked", "issues", -1, githubprovider.IssueMaxBytes + readSlack, "4 MiB"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -81,14 +82,14 @@ func TestTooLargeBodiesOnTheWire(t *testing.T) {
 	chunk := strings.Repeat(" ", 1<<20)
 	for name, send := range map[string]func(w io.Writer) error{
 		"declared": func(w io.Writer) error {
-			_, err := fmt.Fprintf(w, "%sContent-Length: %d\r\n\r\n", head, github.BodyMaxBytes+1)
+			_, err := fmt.Fprintf(w, "%sContent-Length: %d\r\n\r\n", head, githubprovider.BodyMaxBytes+1)
 			return err
 		},
 		"chunked": func(w io.Writer) error {
 			if _, err := io.WriteString(w, head+"Transfer-Encoding: chunked\r\n\r\n"); err != nil {
 				return err
 			}
-			for range github.BodyMaxBytes / len(chunk) {
+			for range githubprovider.BodyMaxBytes / len(chunk) {
 				if _, err := fmt.Fprintf(w, "%x\r\n%s\r\n", len(chunk), chunk); err != nil {
 					return err
 				}
@@ -126,10 +127,10 @@ func TestBodyOfExactlyTheLimit(t *testing.T) {
 		return append(bytes.Repeat([]byte(" "), size-len(body)), body...)
 	}
 	b := setup(t)
-	a := b.deliver(t, delivery{body: padded("issues.opened", github.IssueMaxBytes)})
+	a := b.deliver(t, delivery{body: padded("issues.opened", githubprovider.IssueMaxBytes)})
 	require.Equal(t, "accepted", a.hook(t).Status, a.Body)
 
-	body := padded("ping", github.BodyMaxBytes)
+	body := padded("ping", githubprovider.BodyMaxBytes)
 	chunked := func(r *http.Request) {
 		r.ContentLength = -1
 		r.Body, r.GetBody = io.NopCloser(io.MultiReader(bytes.NewReader(body))), nil
@@ -149,13 +150,13 @@ func TestE6_BodiesInFlightAreBounded(t *testing.T) {
 	small := servertest.Payload(t, "issues.opened")
 	held, release := make(chan struct{}), make(chan struct{})
 	var all sync.WaitGroup
-	for range (64 << 20) / github.IssueMaxBytes {
+	for range (64 << 20) / githubprovider.IssueMaxBytes {
 		req := httptest.NewRequest(http.MethodPost, "/v1/tenants/acme/hooks/"+servertest.HookID, readerFunc(func([]byte) (int, error) {
 			held <- struct{}{}
 			<-release
 			return 0, io.ErrUnexpectedEOF
 		}))
-		req.ContentLength = github.IssueMaxBytes
+		req.ContentLength = githubprovider.IssueMaxBytes
 		req.Header.Set(github.HeaderEvent, "issues")
 		all.Go(func() { b.server.http.Handler.ServeHTTP(httptest.NewRecorder(), req) })
 		<-held

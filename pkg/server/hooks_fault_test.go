@@ -13,9 +13,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -72,7 +72,7 @@ func TestE1_ALostAnswerIsResolvedByReading(t *testing.T) {
 	b.Store.Lose("CardsWrite")
 	a := b.deliver(t, d)
 	require.Equal(t, http.StatusAccepted, a.Status)
-	require.Equal(t, webhook.Answer{Status: "accepted", CardID: servertest.IssueCard(), Event: "card.created", Seq: 1}, a.hook(t))
+	require.Equal(t, inbound.Answer{Status: "accepted", CardID: servertest.IssueCard(), Event: "card.created", Seq: 1}, a.hook(t))
 	b.Store.Heal()
 	require.Equal(t, "duplicate", b.deliver(t, d).hook(t).Status)
 	require.Equal(t, []tracker.Kind{tracker.KindCreated}, b.Kinds(t))
@@ -117,7 +117,7 @@ func TestADeliveryThatWasNotRecorded(t *testing.T) {
 		require.Equal(t, "accepted", b.deliver(t, d).hook(t).Status)
 	}
 	b.Store.Heal()
-	require.Equal(t, webhook.Answer{Status: "accepted", CardID: servertest.IssueCard()}, b.deliver(t, d).hook(t))
+	require.Equal(t, inbound.Answer{Status: "accepted", CardID: servertest.IssueCard()}, b.deliver(t, d).hook(t))
 	require.Equal(t, "duplicate", b.deliver(t, d).hook(t).Status)
 	require.Equal(t, []tracker.Kind{tracker.KindCreated}, b.Kinds(t))
 	require.EqualValues(t, 1, b.Card(t).Rev)

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -52,7 +52,7 @@ func TestWhichIssuesBecomeCards(t *testing.T) {
 				require.Equal(t, "card.deleted", b.deliver(t, delivery{body: servertest.Changed(t, "issues.opened", deleted)}).hook(t).Event)
 				return
 			}
-			require.Equal(t, webhook.Answer{Status: "ignored", Reason: got.Reason}, got)
+			require.Equal(t, inbound.Answer{Status: "ignored", Reason: got.Reason}, got)
 			require.Contains(t, got.Reason, c.wrong)
 			b.deliver(t, delivery{body: servertest.Changed(t, "issues.opened", deleted)})
 			require.Empty(t, b.Events(t))
@@ -101,7 +101,7 @@ func TestARepositoryThatHasTakenOverANameGetsNoCards(t *testing.T) {
 		TenantID: "acme", ID: trigger.HookFollowID(servertest.HookID), Revision: 1, At: b.Mem.Now(),
 		Follow: &trigger.HookFollow{Named: []trigger.HookRepository{{Name: "codertocat/hello-world", ID: 186853002}}},
 	}))
-	opened := func(id int) webhook.Answer {
+	opened := func(id int) inbound.Answer {
 		return b.deliver(t, delivery{body: servertest.Changed(t, "issues.opened", map[string]any{"installation": map[string]any{"id": 666}, "repository.id": id})}).hook(t)
 	}
 	require.Contains(t, opened(999).Reason, "is a different repository than before")
@@ -119,7 +119,7 @@ func TestARenamedRepositoryStillGetsCards(t *testing.T) {
 		TenantID: "acme", ID: trigger.HookFollowID(servertest.HookID), Revision: 1, At: b.Mem.Now(),
 		Follow: &trigger.HookFollow{Named: []trigger.HookRepository{{Name: "codertocat/before", ID: 7}}},
 	}))
-	opened := func(id int, name string) webhook.Answer {
+	opened := func(id int, name string) inbound.Answer {
 		return b.deliver(t, delivery{body: servertest.Changed(t, "issues.opened", map[string]any{"repository.id": id, "repository.full_name": name})}).hook(t)
 	}
 	require.Contains(t, opened(8, "Codertocat/after").Reason, "don't include", "another repository")

@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/launch"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -166,7 +166,7 @@ func TestAMoveThatOnlyAnEarlierWebhookShows(t *testing.T) {
 func TestWhereTheAppIsInstalled(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	installed := func(by string) webhook.Answer {
+	installed := func(by string) inbound.Answer {
 		return b.deliver(t, delivery{event: "installation", body: marshal(t, map[string]any{
 			"action": "created", "installation": map[string]any{"account": map[string]any{"login": by}},
 		})}).hook(t)
@@ -176,7 +176,7 @@ func TestWhereTheAppIsInstalled(t *testing.T) {
 		func(h *trigger.Hook) { h.Repositories, h.Project = nil, "https://github.com/orgs/octo/projects/1" },
 	} {
 		b.editHook(t, edit)
-		require.Equal(t, webhook.Answer{Status: "accepted"}, installed("Octo"))
+		require.Equal(t, inbound.Answer{Status: "accepted"}, installed("Octo"))
 		stranger := installed("eve")
 		require.Equal(t, "ignored", stranger.Status)
 		require.Contains(t, stranger.Reason, "add eve/*")
@@ -253,7 +253,7 @@ func exampleOf(t *testing.T, event, action string, changes map[string]any) deliv
 func TestWhatHappensAroundAPullRequest(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	check := func(changes map[string]any) webhook.Answer {
+	check := func(changes map[string]any) inbound.Answer {
 		return b.deliver(t, exampleOf(t, "check_run", "completed", changes)).hook(t)
 	}
 	none := "it belongs to no pull request that has a card"
@@ -269,7 +269,7 @@ func TestWhatHappensAroundAPullRequest(t *testing.T) {
 	}
 	was := card()
 
-	require.Equal(t, webhook.Answer{Status: "accepted", CardID: opened.CardID, Event: "github.check_run", Seq: 2}, check(nil))
+	require.Equal(t, inbound.Answer{Status: "accepted", CardID: opened.CardID, Event: "github.check_run", Seq: 2}, check(nil))
 	check(nil) // the same, redelivered
 	require.Equal(t, none, check(map[string]any{"check_run.pull_requests.base.repo.id": 1}).Reason, "a pull request of another repository")
 	require.Equal(t, "triggerd created this check", check(map[string]any{"check_run.app.id": 7}).Reason)

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -102,10 +102,10 @@ func TestHookAnswers(t *testing.T) {
 			require.Equal(t, c.status, a.Status, a.Body)
 			switch {
 			case c.status == 200:
-				require.Equal(t, webhook.Answer{Status: "pong"}, a.hook(t))
+				require.Equal(t, inbound.Answer{Status: "pong"}, a.hook(t))
 			case c.status < 300:
 				h := a.hook(t)
-				require.Equal(t, webhook.Answer{Status: "ignored", Reason: h.Reason}, h)
+				require.Equal(t, inbound.Answer{Status: "ignored", Reason: h.Reason}, h)
 				require.Contains(t, h.Reason, c.says)
 			case c.status == 422:
 				p := a.problem(t)
@@ -193,17 +193,17 @@ func TestDeliveryIsAcceptedOnce(t *testing.T) {
 	d := delivery{id: uuid.NewString(), body: servertest.Payload(t, "issues.opened")}
 	a := b.deliver(t, d)
 	require.Equal(t, http.StatusAccepted, a.Status)
-	require.Equal(t, webhook.Answer{Status: "accepted", CardID: servertest.IssueCard(), Event: "card.created", Seq: 1}, a.hook(t))
+	require.Equal(t, inbound.Answer{Status: "accepted", CardID: servertest.IssueCard(), Event: "card.created", Seq: 1}, a.hook(t))
 	for range 3 {
 		a = b.deliver(t, d)
 		require.Equal(t, http.StatusAccepted, a.Status)
-		require.Equal(t, webhook.Answer{Status: "duplicate", CardID: servertest.IssueCard()}, a.hook(t))
+		require.Equal(t, inbound.Answer{Status: "duplicate", CardID: servertest.IssueCard()}, a.hook(t))
 	}
 	require.Equal(t, []tracker.Kind{tracker.KindCreated}, b.Kinds(t))
 
 	t.Log("ids are stored for each hook: the same id at another hook is another delivery")
 	d.hook, d.secret = servertest.SecondID, servertest.SecondSecret
-	require.Equal(t, webhook.Answer{Status: "accepted", CardID: servertest.IssueCard()}, b.deliver(t, d).hook(t), "it does not change the card")
+	require.Equal(t, inbound.Answer{Status: "accepted", CardID: servertest.IssueCard()}, b.deliver(t, d).hook(t), "it does not change the card")
 	require.Equal(t, []tracker.Kind{tracker.KindCreated}, b.Kinds(t))
 
 	t.Log("the same delivery to another tenant makes another card")

@@ -167,7 +167,6 @@ func (s *Server) workerFamilies() []family {
 		counter("triggerd_effects_claimed_total", "Effects that were claimed, excluding reclaimed ones.",
 			stat(func(w engine.WorkerStats) int64 { return w.Claimed })),
 		counter("triggerd_effects_preclaimed_total", "Claimed effects that were inserted as claimed.", s.engine.Worker.Preclaimed),
-		counter("triggerd_effects_born_claimed_total", "Deprecated: use triggerd_effects_preclaimed_total.", s.engine.Worker.Preclaimed),
 		counter("triggerd_effects_reclaimed_total", "Effects that were taken over, or failed, because their lease expired.",
 			stat(func(w engine.WorkerStats) int64 { return w.Reclaimed })),
 		counter("triggerd_effects_announced_total", "Failures that were announced as events.", s.engine.Announcer.Announced),

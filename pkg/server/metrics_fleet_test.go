@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
@@ -254,7 +255,7 @@ func (c *setClock) Now() time.Time { return c.now }
 func TestMetrics_FleetNumbersThatAreOld(t *testing.T) {
 	t.Parallel()
 	clock := &setClock{now: time.Now()}
-	s := &Server{engine: &engine.Engine{Fleet: &engine.FleetWatch{Store: boardmem.New(), Clock: clock, Name: "replica-1"}}}
+	s := &Server{engine: &engine.Engine{Fleet: &maintenance.FleetWatch{Store: boardmem.New(), Clock: clock, Name: "replica-1"}}}
 	require.NoError(t, s.engine.Fleet.Look(t.Context()))
 	told := func() (names []string) {
 		for _, f := range s.fleetFamilies() {

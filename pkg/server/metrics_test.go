@@ -114,7 +114,6 @@ func TestMetrics(t *testing.T) {
 		s := b.scraped(t)
 		return s.samples["triggerd_events_drained_total"] == 1 && s.samples["triggerd_effects_owed_total"] == 1
 	}, servertest.Wait, servertest.Tick)
-	require.Contains(t, s.samples, "triggerd_effects_born_claimed_total", "the name in 0.1.0")
 	require.NotContains(t, s.kinds, "triggerd_store_command_seconds", "there is no database")
 	require.Contains(t, b.get(t, "", "/metrics").Body, "\ngo_goroutines ")
 }

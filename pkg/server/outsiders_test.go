@@ -16,11 +16,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -143,10 +144,14 @@ func (c *community) poll(issue *githubtest.Issue) {
 	hook, err := c.Mem.Hooks().Get(ctx, "acme", servertest.HookID)
 	require.NoError(t, err)
 	card, _ := tracker.CardGet(ctx, c.Mem, "acme", found.CardID("acme"))
-	missed, err := github.Missed(github.NewMapping(hook, nil), card, found)
+	mapping := github.NewMapping(hook, nil)
+	report := found.Report("", mapping, githubapi.Details{})
+	now, err := mirror.SnapshotOf(report)
 	require.NoError(t, err)
-	for _, d := range missed {
-		_, err := (&webhook.Cards{Store: c.server.p.Store, Board: c.server.engine.Board}).Apply(ctx, hook, "", d)
+	now.Asked = found.At
+	cards := inbound.Cards{Store: c.server.p.Store, Board: c.server.engine.Board}
+	for _, change := range mirror.Missed(mirror.Mapping(mapping), card, &mirror.Found{Now: now, Since: found.Since, History: report.Actions}) {
+		_, err := cards.Apply(ctx, "acme", found.CardID("acme"), mirror.Mapping(mapping), change)
 		require.NoError(t, err)
 	}
 	_, err = c.server.engine.Board.Relay.Card(ctx, "acme", found.CardID("acme"))

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/storeformat"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 	// dataEvery is after how many rounds a ready replica checks the data's format and its seal key again.
 	dataEvery = 3
 	// heartbeatStale is the age at which a replica's own heartbeat shows that it can't write.
-	heartbeatStale = 5 * engine.BeatEveryDefault
+	heartbeatStale = 5 * maintenance.BeatEveryDefault
 )
 
 var errNoHeartbeat = errors.New("the heartbeat is not being written: check the log, and the database user's role")
@@ -143,5 +144,5 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, http.StatusServiceUnavailable, why)
 		return
 	}
-	api.WriteJSON(w, http.StatusOK, map[string]string{"status": "ready"})
+	httpcall.WriteJSON(w, http.StatusOK, map[string]string{"status": "ready"})
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -47,7 +48,7 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	}
 	leave, ok := s.reporting.Enter(r.Context(), tenantID)
 	if !ok {
-		api.WriteOverloaded(w)
+		httpcall.WriteOverloaded(w)
 		return
 	}
 	defer leave()
@@ -70,7 +71,7 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, trigger.ErrOtherLaunch):
 		api.WriteProblem(w, http.StatusNotFound, notAReportURL)
 	case errors.Is(err, trigger.ErrStop):
-		api.WriteJSON(w, http.StatusOK, answerEnded(row, generation))
+		httpcall.WriteJSON(w, http.StatusOK, answerEnded(row, generation))
 	case errors.Is(err, trigger.ErrNews), errors.Is(err, tracker.ErrConflict):
 		w.Header().Set("Retry-After", "1")
 		api.WriteProblem(w, http.StatusServiceUnavailable, "the run was updated concurrently: retry the report")
@@ -79,7 +80,7 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Retry-After", "1")
 		api.WriteProblem(w, http.StatusServiceUnavailable, "the report could not be stored, but the write may still apply: retry")
 	default:
-		api.WriteJSON(w, http.StatusOK, s.answerReport(r.Context(), row, generation, report))
+		httpcall.WriteJSON(w, http.StatusOK, s.answerReport(r.Context(), row, generation, report))
 	}
 }
 
@@ -112,7 +113,7 @@ func (s *Server) output(w http.ResponseWriter, r *http.Request) {
 	}
 	leave, ok := s.reporting.Enter(r.Context(), "output/"+tenantID)
 	if !ok {
-		api.WriteOverloaded(w)
+		httpcall.WriteOverloaded(w)
 		return
 	}
 	defer leave()

@@ -25,11 +25,13 @@ import (
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/replicaname"
 	"github.com/triggerd/triggerd/internal/base/startstop"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/socket"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -145,9 +147,9 @@ func (t Timing) Validate() error {
 		return tracker.Fieldf("--retry-base", "must not exceed --retry-cap (%s)", t.RetryCap)
 	case t.HoleWait > trigger.PatienceMax:
 		return tracker.Fieldf("--hole-wait", "must not exceed %s", trigger.PatienceMax)
-	case t.EventRetention < engine.RetentionMin:
+	case t.EventRetention < maintenance.RetentionMin:
 		return tracker.Fieldf("--event-retention", "must be at least an hour")
-	case t.AuditRetention != 0 && t.AuditRetention < engine.RetentionMin:
+	case t.AuditRetention != 0 && t.AuditRetention < maintenance.RetentionMin:
 		return tracker.Fieldf("--audit-retention", "must be at least an hour")
 	case t.RunRetention < 0:
 		return tracker.Fieldf("--run-retention", "must be positive")
@@ -317,7 +319,7 @@ func (s *Server) handler() http.Handler {
 // healthz answers 200 as long as the process answers at all. It does not ask how the work goes: a
 // restart cures no fault of one tenant's data, and stops all other tenants.
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
-	api.WriteJSON(w, http.StatusOK, map[string]string{"status": "ok"})
+	httpcall.WriteJSON(w, http.StatusOK, map[string]string{"status": "ok"})
 }
 
 // Start checks the store, listens, and starts the engine. It returns when all of this

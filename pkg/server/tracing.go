@@ -11,8 +11,8 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -39,19 +39,19 @@ type tracedLauncher struct {
 }
 
 func newTracedLauncher(l trigger.Launcher, tracer trace.TracerProvider) trigger.Launcher {
-	return &tracedLauncher{l, tracer.Tracer(api.TraceScope)}
+	return &tracedLauncher{l, tracer.Tracer(httpcall.TraceScope)}
 }
 
 // Launch implements trigger.Launcher.
 func (l *tracedLauncher) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-	ctx = api.RemoteTrace(ctx, r.TraceParent)
+	ctx = httpcall.RemoteTrace(ctx, r.TraceParent)
 	opts := []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(launchAttributes(r)...)}
 	if change := trace.SpanContextFromContext(ctx); change.IsValid() {
 		opts = append(opts, trace.WithLinks(trace.Link{SpanContext: change}))
 	}
 	ctx, span := l.tracer.Start(ctx, spanLaunch, opts...)
 	defer span.End()
-	if parent := api.TraceParent(span.SpanContext()); parent != "" {
+	if parent := httpcall.TraceParent(span.SpanContext()); parent != "" {
 		r.TraceParent = parent
 	}
 	got, err := l.Launcher.Launch(ctx, r)

@@ -34,7 +34,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 		return nil, nil
 	}
 	poller := &follow.Poller{
-		Store: p.Store, Board: board, Client: s.access.Background, Gone: receiver.Gone, Trust: trust, Clock: s.access.Clock,
+		Store: p.Store, Board: board, Client: s.access.Background, Gone: s.webhooks.Gone, Trust: trust, Clock: s.access.Clock,
 		Backoff: s.access.Backoff, BacklogWait: s.access.BacklogWait,
 	}
 	s.receiver = receiver

@@ -69,8 +69,6 @@ var (
 )
 
 const (
-	// CardNameForms is CardNameHelp without issue keys.
-	CardNameForms = "an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or a card's id"
 	// CardNameHelp describes the texts that ParseCard accepts.
 	CardNameHelp = "an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id"
 	// CardTextMaxBytes is the length of the longest text that ParseCard accepts.

@@ -139,8 +139,6 @@ type LaunchBody struct {
 	// LaunchDigest is nil unless the subscription has `digest`.
 	*LaunchDigest
 	// Vars are the subscription's vars. The engine sends an empty object if it has none.
-	//
-	// Deprecated: Use Args.
 	Vars map[string]string `json:"vars,omitzero"`
 }
 

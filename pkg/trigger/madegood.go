@@ -63,7 +63,7 @@ func (e *Effect) request() launchRequest {
 // noArgs is the ArgsDigest of a launch without args.
 const noArgs = "none"
 
-// SetArgs sets ArgsDigest from the evaluated args and the deprecated vars. Those can't be read from the body, which
+// SetArgs sets ArgsDigest from the evaluated args and vars. Those can't be read from the body, which
 // a bot's template may replace, and which most rows don't keep.
 func (e *Effect) SetArgs(args, vars map[string]string) {
 	if len(args)+len(vars) == 0 {

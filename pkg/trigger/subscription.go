@@ -119,9 +119,7 @@ type SubscriptionSpec struct {
 	// Args are sent to the bot. Expressions in ${…} are evaluated first.
 	Args map[string]string `json:"args,omitempty" maxProperties:"50" private:"true" doc:"string arguments that are sent to the bot"`
 	// Vars are evaluated like Args, and sent in the launch's field vars.
-	//
-	// Deprecated: Use Args.
-	Vars map[string]string `json:"vars,omitempty" maxProperties:"50" private:"true" deprecated:"true" doc:"deprecated: use args. Strings that are sent in the launch's field vars"`
+	Vars map[string]string `json:"vars,omitempty" maxProperties:"50" private:"true" deprecated:"true" doc:"like args, which new triggers use, but sent in the launch's field vars"`
 }
 
 // MaxPerCardDefault is the default of SubscriptionSpec.MaxPerCard.

@@ -31,7 +31,6 @@ type botFlags struct {
 	Kind     string  `field:"kind" env:"-" help:"How it is launched: http (the default) sends a request, github starts a workflow, slack posts to a channel, pull fetches its launches, amqp publishes to a broker, echo is for practice." placeholder:"KIND"`
 	URL      string  `field:"url" name:"url" env:"-" help:"The URL that launches are sent to. With --kind http, its path and query may have expressions, such as $${card.number}." placeholder:"URL"`
 	Method   string  `field:"method" env:"-" help:"With --kind http: POST (the default), PUT, PATCH, DELETE or GET." placeholder:"METHOD"`
-	BotURL   string  `name:"bot-url" env:"-" hidden:"" help:"Deprecated: use --url."`
 	Replay   string  `field:"replay" env:"-" help:"safe: it deduplicates by the idempotency key. unsafe: a second request could start it twice." placeholder:"CLASS"`
 	RetryFor string  `field:"retry_for" env:"-" help:"How long a failing launch is retried, with at least five attempts; 24h by default." placeholder:"TIME"`
 	Rate     *string `field:"rate" env:"-" help:"The most requests per s, m or h, such as 300/m. Further launches wait. Empty for no limit." placeholder:"N/UNIT"`

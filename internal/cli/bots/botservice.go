@@ -23,7 +23,7 @@ import (
 const tokenFileEnv = "TRIGGERD_TOKEN_FILE"
 
 // serverVariables lead a runner to its server.
-var serverVariables = []string{"TRIGGERD_SERVER", call.URLEnv, call.TokenEnv, tokenFileEnv, "TRIGGERD_INSECURE_HTTP", "TRIGGERD_TENANT"}
+var serverVariables = []string{"TRIGGERD_SERVER", call.TokenEnv, tokenFileEnv, "TRIGGERD_INSECURE_HTTP", "TRIGGERD_TENANT"}
 
 type botServiceCmd struct {
 	Config string      `env:"-" help:"The runner's file, instead of the clone's .git/triggerd.yaml. It gets its own unit." placeholder:"FILE"`

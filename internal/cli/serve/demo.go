@@ -27,13 +27,13 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -221,11 +221,11 @@ func (d *demo) deliver(ctx context.Context, p github.Payload, id, what string) e
 	return d.follow(ctx)
 }
 
-func (d *demo) post(ctx context.Context, p github.Payload, id string) (int, webhook.Answer, error) {
+func (d *demo) post(ctx context.Context, p github.Payload, id string) (int, inbound.Answer, error) {
 	url := fmt.Sprintf("http://%s/v1/tenants/%s/hooks/github", d.replica.Addr(), d.tenant)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(p.Body))
 	if err != nil {
-		return 0, webhook.Answer{}, err
+		return 0, inbound.Answer{}, err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set(github.HeaderEvent, p.Event)
@@ -233,12 +233,12 @@ func (d *demo) post(ctx context.Context, p github.Payload, id string) (int, webh
 	req.Header.Set(github.HeaderSignature, github.Sign([]byte(d.secret), p.Body))
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return 0, webhook.Answer{}, fmt.Errorf("delivery %s: %w", p.Name, err)
+		return 0, inbound.Answer{}, fmt.Errorf("delivery %s: %w", p.Name, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	var answer webhook.Answer
+	var answer inbound.Answer
 	if err := json.NewDecoder(resp.Body).Decode(&answer); err != nil {
-		return 0, webhook.Answer{}, fmt.Errorf("delivery %s: response: %w", p.Name, err)
+		return 0, inbound.Answer{}, fmt.Errorf("delivery %s: response: %w", p.Name, err)
 	}
 	return resp.StatusCode, answer, nil
 }
@@ -332,7 +332,7 @@ func (d *demo) eventLines(ctx context.Context, e *trigger.Event) (lines [][2]str
 // sum ends the demo with what the commands show of it, and fails it if anything is not as
 // promised.
 func (d *demo) sum(ctx context.Context) error {
-	a, err := call.InProcess(api.Params{Store: d.store, Sealer: d.sealer}, "demo", false, d.std)
+	a, err := call.InProcess(api.Params{Store: d.store, Sealer: d.sealer}, "demo", d.std)
 	if err != nil {
 		return err
 	}

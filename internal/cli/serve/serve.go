@@ -45,7 +45,7 @@ type timingFlags struct {
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it skips that seq." default:"3s"`
 	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s, or 4s on Gitea and Forgejo." default:"5m"`
 	EventRetention  time.Duration `help:"Minimum retention of events." default:"168h"`
-	RowRetention    time.Duration `name:"launch-retention" env:"TRIGGERD_LAUNCH_RETENTION,TRIGGERD_ROW_RETENTION" help:"Minimum retention of finished launches." default:"168h"`
+	RowRetention    time.Duration `name:"launch-retention" env:"TRIGGERD_LAUNCH_RETENTION" help:"Minimum retention of finished launches." default:"168h"`
 	RunRetention    time.Duration `help:"The same for agents' runs. If only --launch-retention is set, that applies." default:"90d"`
 	Slots           int           `help:"Maximum number of concurrent launches." default:"64"`
 	TailBatch       int           `help:"Events per batch of the tail." default:"500"`

@@ -29,7 +29,6 @@ type TenantsCmd struct {
 	Usage  tenantsUsageCmd  `cmd:"" help:"Show how often members' triggers have run, by month."`
 	Create tenantsCreateCmd `cmd:"" help:"Create a tenant."`
 	Edit   tenantsEditCmd   `cmd:"" help:"Change a tenant's name or its limits; its id stays the same."`
-	Rename tenantsRenameCmd `cmd:"" hidden:"" help:"Deprecated: use tenants edit --name."`
 	Pause  tenantsPauseCmd  `cmd:"" help:"Pause a tenant's launches."`
 	Resume tenantsResumeCmd `cmd:"" help:"Resume a tenant's launches."`
 	Delete tenantsDeleteCmd `cmd:"" help:"Delete a tenant and all its data, and print its usage a last time. This can't be undone."`

@@ -59,7 +59,6 @@ type subscriptionFlags struct {
 	OnLeave   string            `field:"on_leave" env:"-" help:"What happens if the card is taken back: keep, cancel an unsent launch, or also stop a run. By default stop with --then, and otherwise keep." placeholder:"POLICY"`
 	Outsiders string            `field:"outsiders" env:"-" help:"What to do with an event from someone without triage access on the tracker: hold, allow or ignore. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose." placeholder:"POLICY"`
 	Arg       map[string]string `field:"args" env:"-" mapsep:"none" help:"Arguments that are sent to the bot." placeholder:"NAME=TEXT"`
-	Var       map[string]string `field:"vars" env:"-" mapsep:"none" hidden:"" help:"Deprecated: use --arg."`
 }
 
 func (f *subscriptionFlags) Set(body output.Item) error {

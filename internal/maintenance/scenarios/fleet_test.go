@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // readsTogether has all replicas read before one of them goes on.
@@ -53,10 +53,10 @@ func TestFleet_ReplicasCountOnce(t *testing.T) {
 		p.Revision = 1
 		require.NoError(t, b.Real.Pauses().Save(ctx, &p))
 	}
-	var all []*engine.FleetWatch
+	var all []*maintenance.FleetWatch
 	store := &readsTogether{Store: b.Real}
 	for _, name := range []string{"r1", "r2", "r3"} {
-		all = append(all, &engine.FleetWatch{Store: store, Clock: clock, Name: name, Every: 10 * time.Second})
+		all = append(all, &maintenance.FleetWatch{Store: store, Clock: clock, Name: name, Every: 10 * time.Second})
 	}
 	look := func() {
 		var looks, reads sync.WaitGroup
@@ -90,7 +90,7 @@ func TestFleet_ReplicasCountOnce(t *testing.T) {
 	require.EqualValues(t, 2, counted())
 
 	// Others step in only when the preferred one is late.
-	other := &engine.FleetWatch{Store: b.Real, Clock: clock, Name: "r4", Every: 10 * time.Second, Prefers: func(string) bool { return false }}
+	other := &maintenance.FleetWatch{Store: b.Real, Clock: clock, Name: "r4", Every: 10 * time.Second, Prefers: func(string) bool { return false }}
 	clock.add(20 * time.Second)
 	require.NoError(t, other.Look(ctx))
 	require.Zero(t, other.Counted())
@@ -117,8 +117,8 @@ func TestFleet_LateNumbersAreNotSaved(t *testing.T) {
 	b := enginetest.Embedded(t)
 	ctx := t.Context()
 	clock := &stepClock{now: b.Real.Now()}
-	next := &engine.FleetWatch{Store: b.Real, Clock: clock, Name: "next", Every: 10 * time.Second}
-	late := &engine.FleetWatch{Clock: clock, Name: "late", Every: 10 * time.Second, Store: slowCount{b.Real, func() {
+	next := &maintenance.FleetWatch{Store: b.Real, Clock: clock, Name: "next", Every: 10 * time.Second}
+	late := &maintenance.FleetWatch{Clock: clock, Name: "late", Every: 10 * time.Second, Store: slowCount{b.Real, func() {
 		clock.add(10 * time.Second)
 		require.NoError(t, next.Look(ctx))
 	}}}

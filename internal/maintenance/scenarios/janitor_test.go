@@ -9,9 +9,9 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // pagedLog records the pages that a janitor asks for, and may be away.
@@ -36,7 +36,7 @@ func TestR4_TheJanitorsPagesGrowAgain(t *testing.T) {
 		_, err := r.Store.HeadLift(t.Context(), enginetest.Tenant)
 		require.NoError(t, err)
 		paged := &pagedLog{EventLog: r.Store}
-		j := &engine.Janitor{
+		j := &maintenance.Janitor{
 			Cards: r.Store, Log: paged, Heads: r.Store, Outbox: r.Store, Clock: r.Store, Logger: zerolog.Nop(),
 		}
 		clean := func(n int) {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func TestR4_RowsStayWhileTheirPoisonEventMayBeReplayed(t *testing.T) {
@@ -37,14 +37,14 @@ func TestR4_RowsStayWhileTheirPoisonEventMayBeReplayed(t *testing.T) {
 		}
 		return ids
 	}
-	b.Pass(engine.RowRetentionDefault + time.Hour)
+	b.Pass(maintenance.RowRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Empty(t, b.Events(t))
 	// One event may be matched again: what it launched is remembered.
 	require.Equal(t, []string{rows[0].ID}, kept())
 	require.Equal(t, trigger.OutcomeMatched, b.RunToEnd(t, poison.ID).Outcome)
 	require.Equal(t, trigger.StateDone, b.Row(t, rows[0].ID).State, "not launched again")
-	b.Pass(engine.RowRetentionDefault + time.Hour)
+	b.Pass(maintenance.RowRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Empty(t, kept(), "then all of it goes")
 }
@@ -62,7 +62,7 @@ func TestR4_RowOutlivesItsEvent(t *testing.T) {
 	failed.To, failed.Reason = trigger.StateFailed, trigger.ReasonPermanent
 	require.True(t, b.Settle(t, failed))
 	// rows[2] stays claimed.
-	b.Pass(engine.RowRetentionDefault + time.Hour)
+	b.Pass(maintenance.RowRetentionDefault + time.Hour)
 	j := b.Janitor()
 	j.Events = 30 * 24 * time.Hour
 	require.NoError(t, j.Clean(ctx))
@@ -96,7 +96,7 @@ func TestR4_RowCarriesItsEvent(t *testing.T) {
 func TestR4_RowsBehindAPageOfYoungOnesGo(t *testing.T) {
 	b := enginetest.Embedded(t)
 	ctx := t.Context()
-	old := b.Real.Now().Add(-engine.RowRetentionDefault - time.Hour)
+	old := b.Real.Now().Add(-maintenance.RowRetentionDefault - time.Hour)
 	var rows []trigger.Effect
 	for seq := int64(1); seq <= 501; seq++ {
 		event := trigger.EventID(enginetest.Tenant, seq)
@@ -128,7 +128,7 @@ func TestR4_RowsStayWithTheirEvents(t *testing.T) {
 		require.True(t, b.Settle(t, b.Done(row)))
 	}
 	require.NoError(t, b.Real.EventRemoveMany(ctx, enginetest.Tenant, []int64{1}))
-	b.Pass(engine.RowRetentionDefault + time.Hour)
+	b.Pass(maintenance.RowRetentionDefault + time.Hour)
 	j := b.Janitor()
 	j.Events = 30 * 24 * time.Hour
 	require.NoError(t, j.Clean(ctx))
@@ -155,7 +155,7 @@ func TestR4_RerunBesideTheJanitor(t *testing.T) {
 	b.Subscribe(t, "s1", "bug")
 	id := b.Fired(t, "c1").ID
 	b.RunToEnd(t, id)
-	b.Pass(engine.RowRetentionDefault + engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.RowRetentionDefault + maintenance.EventRetentionDefault + time.Hour)
 	again := 0
 	j := b.Janitor()
 	j.Outbox = removing{b.Faults, func() {

@@ -25,8 +25,6 @@ type Feed struct {
 	Reader provider.IssueReader
 	// Defers is set while a webhook awaits its response. What needs a request then fails with ErrLookUp.
 	Defers bool
-	// Merge, if set, replaces Cards.Apply. Embedding programs can pass one to GitHub's poller.
-	Merge func(context.Context, *mirror.Change) (tracker.Changed, error)
 	// Interrupted, if set, lets a reading of changed files continue an earlier one.
 	Interrupted *InterruptedFiles
 
@@ -258,12 +256,6 @@ func (a *applier) change(ctx context.Context, card *tracker.Card, changes []*mir
 
 // merge applies the changes and the entries between them in order, and returns the card; nil if there is none.
 func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
-	write := a.Merge
-	if write == nil {
-		write = func(ctx context.Context, d *mirror.Change) (tracker.Changed, error) {
-			return a.Apply(ctx, a.Hook.TenantID, a.scope().ID, a.m, d)
-		}
-	}
 	for _, d := range changes {
 		if err := a.applyEntriesBefore(ctx, card, d); err != nil {
 			return nil, err
@@ -272,7 +264,7 @@ func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirr
 		if a.Hook.Blockers {
 			d.FirstBlockers = a.report.Blockers
 		}
-		changed, err := write(ctx, d)
+		changed, err := a.Apply(ctx, a.Hook.TenantID, a.scope().ID, a.m, d)
 		switch {
 		case errors.Is(err, mirror.ErrNewStatus): // a later report has the status as its issue's
 			a.Refusal = err

@@ -7,7 +7,6 @@ import (
 	"path"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -52,7 +51,7 @@ func (g *gateway) passToServer(w http.ResponseWriter, r *http.Request) {
 	relay := httputil.ReverseProxy{ErrorLog: silent, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(g.server)
 		r.Out.Header = make(http.Header) // others could name a user or another route to a proxy in front of the server
-		for _, name := range []string{"Accept", "Authorization", "Content-Type", "Idempotency-Key", "If-Match", "User-Agent", client.DeprecatedFieldsHeader} {
+		for _, name := range []string{"Accept", "Authorization", "Content-Type", "Idempotency-Key", "If-Match", "User-Agent"} {
 			if value := r.In.Header.Get(name); value != "" {
 				r.Out.Header.Set(name, value)
 			}

@@ -46,13 +46,6 @@ const (
 	answerMaxBytes = 64 << 20
 )
 
-// A request with DeprecatedFieldsHeader set to OmitDeprecatedFields gets a response without the
-// fields of version 0.1.0.
-const (
-	DeprecatedFieldsHeader = "Triggerd-Deprecated-Fields"
-	OmitDeprecatedFields   = "omit"
-)
-
 // Params say whose API is called: URL and Token, or Handler.
 type Params struct {
 	// URL is the server's public URL, without /v1: https://triggerd.example.
@@ -68,8 +61,6 @@ type Params struct {
 	Timeout time.Duration
 	// Once makes each call once, also if the server asks to repeat it.
 	Once bool
-	// DeprecatedFields keeps the fields of version 0.1.0 in responses.
-	DeprecatedFields bool
 }
 
 // Client calls one API. Safe for concurrent use.
@@ -80,14 +71,13 @@ type Client struct {
 	http  http.Client
 	tries int
 
-	deprecatedFields bool
-	boardOnly        func(note string)
+	boardOnly func(note string)
 }
 
 // New makes a client. It refuses a URL that is none, or that holds a user, a
 // password, a query or a fragment.
 func New(p Params) (*Client, error) {
-	c := &Client{token: p.Token, agent: p.UserAgent, tries: tries, deprecatedFields: p.DeprecatedFields}
+	c := &Client{token: p.Token, agent: p.UserAgent, tries: tries}
 	if p.Once {
 		c.tries = 1
 	}
@@ -230,9 +220,6 @@ func (c *Client) once(ctx context.Context, r Request, key string, body []byte, o
 	}
 	if c.agent != "" {
 		req.Header.Set("User-Agent", c.agent)
-	}
-	if !c.deprecatedFields {
-		req.Header.Set(DeprecatedFieldsHeader, OmitDeprecatedFields)
 	}
 	if c.boardOnly != nil {
 		req.Header.Set(BoardOnlyHeader, ReportBoardOnly)

@@ -74,7 +74,7 @@ func (b *bulk) interruptUndo(binary string) {
 	wait.Until(t, "the wrong moves", func() bool { return !inTodo() })
 
 	command := exec.CommandContext(t.Context(), binary, "triggers", "undo", "mistake", "--since", "1h", "--yes", "--tenant", tenant)
-	command.Env = []string{"HOME=" + t.TempDir(), "TRIGGERD_URL=http://" + b.replica.Addr, "TRIGGERD_TOKEN=" + b.Token}
+	command.Env = []string{"HOME=" + t.TempDir(), "TRIGGERD_SERVER=http://" + b.replica.Addr, "TRIGGERD_TOKEN=" + b.Token}
 	command.Stderr = t.Output()
 	if b.mongo != nil {
 		b.admit("cards", bson.M{"$nor": bson.A{bson.M{"title": "Card 1", "column_id": "todo"}}})

@@ -63,7 +63,7 @@ func (m *machine) start(v versions, agent *acptest.Agent) (stop func()) {
 	// The server leaves a login in HOME, which the runner and the commands use.
 	m.env = []string{
 		"HOME=" + t.TempDir(), "PATH=" + agent.Bin + ":" + os.Getenv("PATH"), "GIT_CONFIG_NOSYSTEM=1",
-		"TRIGGERD_MONGO_URI=", "TRIGGERD_URL=", "TRIGGERD_TOKEN=", "GITEA_TOKEN=" + forgetest.Token,
+		"TRIGGERD_MONGO_URI=", "TRIGGERD_SERVER=", "TRIGGERD_TOKEN=", "GITEA_TOKEN=" + forgetest.Token,
 	}
 	require.NoError(t, os.CopyFS(agent.Bin, os.DirFS(m.path("sessions"))))
 	server := chaos.ServeBinary(t, v.server, m.env, "server", "--public-url=", "--data", m.path("triggerd.db"), "--apply", m.path("triggers.yaml"))

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -114,8 +116,9 @@ func newReplica(store trigger.Store, name string, bots trigger.Launcher, timing 
 	r.Engine = engine.New(engine.Params{Store: store, Launcher: bots, Sealer: plain{}, Logger: log, Name: name, Timing: timing})
 	r.dead = ops.NewDeadLetters(store, r.Board, log)
 	r.dead.Wake = r.Worker.Wake
-	r.hooks = webhook.New(webhook.Params{Cards: webhook.Cards{Store: store, Board: r.Board}, Runs: r.Runs, Sealer: plain{}, Logger: log})
-	for _, loop := range []*engine.Loop{r.Announcer.Loop, r.Scheduler.Loop, r.Sweeper.Loop, r.Lanes.Loop} {
+	shared := inbound.New(inbound.Params{Cards: inbound.Cards{Store: store, Board: r.Board}, Sealer: plain{}, Logger: log})
+	r.hooks = webhook.Attach(shared, webhook.Params{Cards: webhook.Cards{Store: store, Board: r.Board}, Runs: r.Runs})
+	for _, loop := range []*loop.Loop{r.Announcer.Loop, r.Scheduler.Loop, r.Sweeper.Loop, r.Lanes.Loop} {
 		loop.Interval = timing.Poll
 	}
 	return r

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -233,7 +233,7 @@ func deliver(ctx context.Context, w *world, r *replica) error {
 	req.Header.Set(github.HeaderSignature, github.Sign([]byte("s"), payload))
 	req.Header.Set("Content-Type", "application/json")
 	mux := http.NewServeMux()
-	mux.Handle("POST "+webhook.Route, r.hooks)
+	mux.Handle("POST "+inbound.Route, r.hooks)
 	answer := httptest.NewRecorder()
 	mux.ServeHTTP(answer, req)
 	if answer.Code != http.StatusAccepted {

@@ -328,12 +328,12 @@ func TestCommandsOnADatabase(t *testing.T) {
 		require.NoError(t, err)
 		return len(rows) == 2
 	})
-	out, errOut, code = chaos.Run(t, env, append([]string{"effects", "ls", "--tenant", "acme", "-o", "json"}, flags...)...)
+	out, errOut, code = chaos.Run(t, env, append([]string{"launches", "ls", "--tenant", "acme", "-o", "json"}, flags...)...)
 	require.Zero(t, code, errOut)
 	var effects struct{ Items []struct{ ID string } }
 	require.NoError(t, json.Unmarshal([]byte(out), &effects))
 	require.Len(t, effects.Items, 2)
-	out, errOut, code = chaos.Run(t, env, append([]string{"effects", "show", effects.Items[0].ID}, flags...)...)
+	out, errOut, code = chaos.Run(t, env, append([]string{"launches", "show", effects.Items[0].ID}, flags...)...)
 	require.Zero(t, code, errOut)
 	require.Contains(t, out, "Codertocat")
 

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -22,7 +23,7 @@ func backlog(t *testing.T) (*chaos.Fleet, *chaos.Bot) {
 	flags, env, _, store := configured(t, bot.URL)
 	boards, err := store.Boards().List(t.Context(), "acme")
 	require.NoError(t, err)
-	cards := make([]string, engine.ChangeManyMax)
+	cards := make([]string, board.ChangeManyMax)
 	for i := range cards {
 		cards[i] = fmt.Sprint("c", i)
 	}

@@ -149,7 +149,7 @@ func (g *giteaStory) play(t *testing.T, every string) {
 	require.Len(t, launches, 2)
 	require.Equal(t, trigger.OutcomeOutsiderIgnored, launches[1].Outcome, "only the writer's command starts the bot")
 	s.Await(t, "a check without problems", func() bool { // the latest poll may have timed out
-		_, _, code := chaos.Run(t, s.Env, "hooks", "check", "gitea")
+		_, _, code := chaos.Run(t, s.Env, "connections", "check", "gitea")
 		return code == 0
 	})
 }

@@ -90,7 +90,7 @@ func BenchmarkEmbeddedGrowth(b *testing.B) {
 		{"a card's timeline", func(s *grownServer) { s.call(s.pick()+"/timeline", "") }},
 	}
 	for _, path := range []string{
-		"cards", "effects", "effects?state=failed", "events", "audit", "boards/work/view", "status", "stats/subscriptions", "effects/causes/count", "overview", "bots/bot/health",
+		"cards", "launches", "effects?state=failed", "events", "audit", "boards/work/view", "status", "stats/subscriptions", "effects/causes/count", "overview", "bots/bot/health",
 	} {
 		calls = append(calls, call{"GET " + path, func(s *grownServer) { s.call(path, "") }})
 	}

@@ -119,7 +119,7 @@ func (l *laptop) startRunner() (started func() []string) {
 func (l *laptop) held() (reasons []string) {
 	l.Helper()
 	var list struct{ Items []struct{ Reason string } }
-	require.NoError(l, json.Unmarshal([]byte(l.run("effects", "ls", "--state", "held", "-o", "json")), &list))
+	require.NoError(l, json.Unmarshal([]byte(l.run("launches", "ls", "--state", "held", "-o", "json")), &list))
 	for _, effect := range list.Items {
 		reasons = append(reasons, effect.Reason)
 	}

@@ -56,19 +56,19 @@ func TestW8_UnsafeBotIsAskedOnceWhateverDies(t *testing.T) {
 	for _, key := range keys {
 		require.Len(t, b.Of(key), 1)
 	}
-	out, errOut, code := chaos.Run(t, env, append([]string{"effects", "ls", "--tenant", "acme", "--state", "reconcile"}, flags...)...)
+	out, errOut, code := chaos.Run(t, env, append([]string{"launches", "ls", "--tenant", "acme", "--state", "reconcile"}, flags...)...)
 	require.Zero(t, code, errOut)
 	require.Contains(t, out, trigger.ShortID(rows()[0].ID))
 
-	_, errOut, code = chaos.Run(t, env, append([]string{"effects", "resolve", keys[0], "--confirmed", "--run-id", "run-seen"}, flags...)...)
+	_, errOut, code = chaos.Run(t, env, append([]string{"launches", "resolve", keys[0], "--confirmed", "--run-id", "run-seen"}, flags...)...)
 	require.Zero(t, code, errOut)
-	out, errOut, code = chaos.Run(t, env, append([]string{"effects", "show", keys[1], "-o", "json"}, flags...)...)
+	out, errOut, code = chaos.Run(t, env, append([]string{"launches", "show", keys[1], "-o", "json"}, flags...)...)
 	require.Zero(t, code, errOut)
 	var shown struct {
 		DeliveryStartedAt time.Time `json:"delivery_started_at"`
 	}
 	require.NoError(t, json.Unmarshal([]byte(out), &shown))
-	force := append([]string{"effects", "resolve", keys[1], "--send-again", "--delivery-started-at", shown.DeliveryStartedAt.Format(time.RFC3339Nano), "--yes"}, flags...)
+	force := append([]string{"launches", "resolve", keys[1], "--send-again", "--delivery-started-at", shown.DeliveryStartedAt.Format(time.RFC3339Nano), "--yes"}, flags...)
 	_, errOut, code = chaos.Run(t, env, force...)
 	require.Zero(t, code, errOut)
 	require.Equal(t, keys[1], wait.Receive(t, "a launch", b.arrived))

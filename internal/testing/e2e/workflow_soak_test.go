@@ -45,7 +45,7 @@ func followWithAgent(t *testing.T, binary string, gh *githubtest.GitHub) (launch
 	succeed(t, binary, env, "apply", "-f", rulesFile(t, agentTriggers))
 	return func() []listedLaunch {
 		var list struct{ Items []listedLaunch }
-		require.NoError(t, json.Unmarshal([]byte(succeed(t, binary, env, "effects", "ls", "--bot", "agent", "-o", "json")), &list))
+		require.NoError(t, json.Unmarshal([]byte(succeed(t, binary, env, "launches", "ls", "--bot", "agent", "-o", "json")), &list))
 		return list.Items
 	}
 }

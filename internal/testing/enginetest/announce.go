@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -88,7 +89,7 @@ func (b *Bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
 		_, err := b.EffectSettleMany(ctx, []trigger.Settle{s})
 		if err == nil {
 			a := b.Announcer()
-			a.Relay = &engine.Relay{Cards: b.Faults, Log: dying{b.Faults}, Heads: b.Faults}
+			a.Relay = &board.Relay{Cards: b.Faults, Log: dying{b.Faults}, Heads: b.Faults}
 			err = a.Announce(ctx, b.Now())
 		}
 		b.SetCut(nil)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -46,7 +47,7 @@ func (b *Bundle) TestBulkChange(t *testing.T) {
 	}
 	_, err = b.Board.ChangeMany(ctx, Tenant, []string{"c01", "c01"}, MoveTo("open"))
 	require.Error(t, err)
-	_, err = b.Board.ChangeMany(ctx, Tenant, make([]string, engine.ChangeManyMax+1), MoveTo("open"))
+	_, err = b.Board.ChangeMany(ctx, Tenant, make([]string, board.ChangeManyMax+1), MoveTo("open"))
 	require.Error(t, err)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -30,7 +31,7 @@ type Bundle struct {
 	*Faults
 	Real     trigger.Store
 	Board    *engine.Board
-	Relay    *engine.Relay
+	Relay    *board.Relay
 	Tail     *engine.Tail
 	Launches *launches
 	outside  trigger.Outward
@@ -46,7 +47,7 @@ func (b *Bundle) another(t *testing.T) *Bundle {
 func newBundle(t *testing.T, store trigger.Store) *Bundle {
 	t.Helper()
 	b := &Bundle{Faults: &Faults{Store: store}, Real: store, Launches: &launches{}}
-	b.Relay = &engine.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, FillTimeout: wait.Deadline}
+	b.Relay = &board.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, FillTimeout: wait.Deadline}
 	b.Board = &engine.Board{Cards: b.Faults, Log: b.Faults, Clock: b.Faults, Relay: b.Relay}
 	b.Tail = b.newTail(io.Discard)
 	return b

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -100,7 +101,7 @@ func (b *Bundle) TestE1_LateWriteIsNotMadeAgain(t *testing.T) {
 // caller looks: the log is the only witness.
 func (b *Bundle) TestE1_LostAnswerOfADeletionThatIsBuried(t *testing.T) {
 	b.Create(t, "c1", "open")
-	plain := &engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
+	plain := &board.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
 	fail := FailOnce(t, "CardsWrite:after")
 	b.SetCut(func(point string) error {
 		err := fail(point)
@@ -138,7 +139,7 @@ func (b *Bundle) TestE1_BulkWriteWrittenOverIsNotMadeAgain(t *testing.T) {
 	ctx := t.Context()
 	b.Create(t, "c1", "open")
 	b.Create(t, "c2", "open")
-	plain := &engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
+	plain := &board.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
 	other := &engine.Board{Cards: b.Real, Log: b.Real, Clock: b.Real, Relay: plain}
 	b.Board.Cards = writtenOver{b.Faults, func(id string) {
 		_, err := other.Change(ctx, Tenant, id, AddLabel("other"))
@@ -197,7 +198,7 @@ func (b *Bundle) TestE1_LostAnswerIsResolvedByReading(t *testing.T) {
 					next := card.Clone()
 					next.Rev, next.LastWrite = card.Rev+1, "other"
 					require.NoError(t, b.Real.CardsWrite(t.Context(), tracker.CardWrite{PrevIncarnation: card.Incarnation, PrevRev: card.Rev, Next: next})[0])
-					plain := engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
+					plain := board.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
 					_, rerr := plain.Card(t.Context(), Tenant, id)
 					require.NoError(t, rerr)
 				}

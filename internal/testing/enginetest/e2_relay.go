@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // A store may end an insert to let another one of the same events go on, with
@@ -94,7 +94,7 @@ func (b *Bundle) TestE2_TwoRelaysOfOneCardKeepItsOrder(t *testing.T) {
 	b.Create(t, "c1", "open")
 	// The first relay has seen one event and is held up before it inserts;
 	// meanwhile the card changes and another relay relays both.
-	plain := &engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
+	plain := &board.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
 	once := sync.Once{}
 	b.SetHook(func(op string) {
 		if op == "EventInsertMany" {
@@ -234,7 +234,7 @@ func (b *Bundle) TestE2_LosingToAVoidRaisesThePatience(t *testing.T) {
 
 	// Meeting another relay of the same event is no loss.
 	b.Create(t, "other", "open")
-	plain := engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
+	plain := board.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real}
 	once := sync.Once{}
 	b.SetHook(func(op string) {
 		if op == "EventInsertMany" {

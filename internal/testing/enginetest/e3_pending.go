@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // A card is made over a tombstone, by a write that makes no event: the mark of
@@ -30,7 +30,7 @@ func (b *Bundle) TestE3_CardMadeOverATombstoneLosesItsMark(t *testing.T) {
 	b.Change(t, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "again"}, nil, nil
 	})
-	b.Pass(engine.SweepAfterDefault + time.Second)
+	b.Pass(board.SweepAfterDefault + time.Second)
 	swept, err := b.sweeper().Sweep(ctx)
 	require.NoError(t, err)
 	require.Equal(t, 1, swept)
@@ -120,8 +120,8 @@ func (b *Bundle) CrashRelay(t *testing.T, id, point string) {
 	b.SetCut(nil)
 }
 
-func (b *Bundle) sweeper() *engine.Sweeper {
-	return &engine.Sweeper{Cards: b.Faults, Relay: b.Relay, Clock: b.Faults}
+func (b *Bundle) sweeper() *board.Sweeper {
+	return &board.Sweeper{Cards: b.Faults, Relay: b.Relay, Clock: b.Faults}
 }
 
 func (b *Bundle) TestE3_SweeperRelaysWhatACrashLeft(t *testing.T) {
@@ -138,7 +138,7 @@ func (b *Bundle) TestE3_SweeperRelaysWhatACrashLeft(t *testing.T) {
 	swept, err := s.Sweep(ctx)
 	require.NoError(t, err)
 	require.Zero(t, swept, "a fresh mark is somebody's work under way")
-	b.Pass(engine.SweepAfterDefault + time.Second)
+	b.Pass(board.SweepAfterDefault + time.Second)
 	swept, err = s.Sweep(ctx)
 	require.NoError(t, err)
 	require.Equal(t, len(points)-1, swept, "all but the one whose clean-up was applied")

@@ -11,10 +11,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -57,20 +59,20 @@ func TestE2_RelayThatStoodStillEmitsNothingTwice(t *testing.T) {
 		still := &hooked{mem, func(string) {
 			if first {
 				first = false
-				time.Sleep(3 * engine.RetentionMin)
+				time.Sleep(3 * maintenance.RetentionMin)
 			}
 		}}
 		done := make(chan error)
 		go func() {
-			_, err := (&engine.Relay{Cards: still, Log: still, Heads: still, Logger: r.Tail.Logger}).Card(ctx, Tenant, "c1")
+			_, err := (&board.Relay{Cards: still, Log: still, Heads: still, Logger: r.Tail.Logger}).Card(ctx, Tenant, "c1")
 			done <- err
 		}()
 		Pass(time.Second)
 		_, err = r.Board.Relay.Card(ctx, Tenant, "c1")
 		require.NoError(t, err)
-		Pass(2 * engine.RetentionMin)
-		janitor := &engine.Janitor{
-			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: engine.RetentionMin, Rows: engine.RetentionMin,
+		Pass(2 * maintenance.RetentionMin)
+		janitor := &maintenance.Janitor{
+			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: maintenance.RetentionMin, Rows: maintenance.RetentionMin,
 		}
 		require.NoError(t, janitor.Clean(ctx))
 		events, err := mem.EventRefs(ctx, Tenant, 0, 10, 10)
@@ -92,7 +94,7 @@ func (s *slowOutbox) EffectsUnannounced(ctx context.Context, due time.Time, limi
 	rows, err := s.Store.EffectsUnannounced(ctx, due, limit)
 	if !s.stood {
 		s.stood = true
-		time.Sleep(3 * engine.RetentionMin)
+		time.Sleep(3 * maintenance.RetentionMin)
 	}
 	return rows, err
 }
@@ -127,10 +129,10 @@ func TestE2_AnnouncerThatStoodStillTellsNothingTwice(t *testing.T) {
 		Pass(time.Second)
 		other := &engine.Announcer{Runs: r.Runs, Outbox: mem, Relay: r.Board.Relay, Clock: mem, Logger: r.Tail.Logger}
 		require.NoError(t, other.Announce(ctx, mem.Now()))
-		Pass(2 * engine.RetentionMin)
+		Pass(2 * maintenance.RetentionMin)
 		require.Equal(t, 1, told)
-		janitor := &engine.Janitor{
-			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: engine.RetentionMin, Rows: engine.RetentionMin,
+		janitor := &maintenance.Janitor{
+			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: maintenance.RetentionMin, Rows: maintenance.RetentionMin,
 		}
 		require.NoError(t, janitor.Clean(ctx))
 		events, err := mem.EventRefs(ctx, Tenant, 0, 10, 10)
@@ -183,7 +185,7 @@ func TestE4_NothingKeepsTheTombstoneOfAFailedOneShot(t *testing.T) {
 		require.Equal(t, trigger.StateFailed, r.Rows(t, Tenant)[0].State)
 		_, err := r.Board.Delete(ctx, Tenant, "c1", Mona)
 		require.NoError(t, err)
-		sweeper := &engine.Sweeper{Cards: r.Store, Relay: r.Board.Relay, Clock: r.Store}
+		sweeper := &board.Sweeper{Cards: r.Store, Relay: r.Board.Relay, Clock: r.Store}
 		for _, want := range []int{1, 0} {
 			Pass(time.Minute)
 			n, err := sweeper.Sweep(ctx)

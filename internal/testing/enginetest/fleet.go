@@ -7,14 +7,14 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func (b *Bundle) TestReplicas(t *testing.T) {
 	ctx := t.Context()
-	one := &engine.Membership{Replicas: b.Real.Replicas(), Clock: b.Real, Name: "one", Every: 24 * time.Hour} // far longer than the test
-	two := &engine.Membership{Replicas: b.Real.Replicas(), Clock: b.Real, Name: "two", Every: 24 * time.Hour}
+	one := &maintenance.Membership{Replicas: b.Real.Replicas(), Clock: b.Real, Name: "one", Every: 24 * time.Hour} // far longer than the test
+	two := &maintenance.Membership{Replicas: b.Real.Replicas(), Clock: b.Real, Name: "two", Every: 24 * time.Hour}
 	require.True(t, one.Prefers("x"), "alone")
 	// The heartbeats of a replica that was killed, and of an earlier process named "one".
 	require.NoError(t, b.Real.Replicas().Save(ctx, &trigger.Replica{Name: "killed", Revision: 1, At: b.Real.Now().Add(-100 * time.Hour)}))

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // put makes a card at a position, where the board would choose one.
@@ -45,7 +45,7 @@ func (b *Bundle) pages(t *testing.T, p tracker.CardListParams, between func(page
 }
 
 // place puts a card of the column open at a place in it.
-func (b *Bundle) place(t *testing.T, id string, p engine.Place) error {
+func (b *Bundle) place(t *testing.T, id string, p board.Place) error {
 	t.Helper()
 	_, err := b.Board.Change(t.Context(), Tenant, id, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		position, err := b.Board.Position(t.Context(), card, "open", p, now)
@@ -89,11 +89,11 @@ func (b *Bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 			}
 			return nil
 		})
-		_ = b.place(t, id, engine.Place{After: ids[0]})
+		_ = b.place(t, id, board.Place{After: ids[0]})
 		b.revive()
 		after := slices.DeleteFunc(b.inOrder(t), func(s string) bool { return s == id })
 		require.Equal(t, before, after, "died at write %d", die)
-		require.NoError(t, b.place(t, id, engine.Place{After: ids[0]}))
+		require.NoError(t, b.place(t, id, board.Place{After: ids[0]}))
 		column := b.inOrder(t)
 		require.Equal(t, id, column[slices.Index(column, ids[0])+1])
 	}

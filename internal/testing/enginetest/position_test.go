@@ -13,7 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // fill makes cards, one below the other.
@@ -22,7 +22,7 @@ func (b *Bundle) fill(t *testing.T, n int) (ids []string) {
 	for i := range n {
 		ids = append(ids, fmt.Sprint("c", i))
 		b.Create(t, ids[i], "open")
-		require.NoError(t, b.place(t, ids[i], engine.Place{}))
+		require.NoError(t, b.place(t, ids[i], board.Place{}))
 	}
 	require.Equal(t, ids, b.inOrder(t))
 	return ids
@@ -38,7 +38,7 @@ func TestPosition_AnyOrderCanBeMade(t *testing.T) {
 		id := want[from]
 		want = slices.Delete(want, from, from+1)
 		to := r.IntN(len(want) + 1)
-		var p engine.Place
+		var p board.Place
 		switch way := r.IntN(2); {
 		case to == 0 && way == 0:
 			p.Top = true
@@ -53,7 +53,7 @@ func TestPosition_AnyOrderCanBeMade(t *testing.T) {
 		require.Equal(t, want, b.inOrder(t), "%s to %+v", id, p)
 	}
 	// Where a card stands already nothing is to be changed.
-	for _, p := range []engine.Place{{After: want[2]}, {Before: want[4]}} {
+	for _, p := range []board.Place{{After: want[2]}, {Before: want[4]}} {
 		position, err := b.Board.Position(t.Context(), b.Card(t, want[3]), "open", p, b.Real.Now())
 		require.NoError(t, err)
 		require.Equal(t, b.Card(t, want[3]).Position, position)
@@ -62,9 +62,9 @@ func TestPosition_AnyOrderCanBeMade(t *testing.T) {
 	b.put(t, tracker.Card{ID: "other-board", BoardID: "b2", ColumnID: "open", Title: "t"})
 	for _, id := range []string{want[3], "done", "other-board", "nobody"} {
 		var field *tracker.FieldError
-		require.ErrorAs(t, b.place(t, want[3], engine.Place{After: id}), &field)
+		require.ErrorAs(t, b.place(t, want[3], board.Place{After: id}), &field)
 		require.Equal(t, "after", field.Field)
-		require.ErrorAs(t, b.place(t, want[3], engine.Place{Before: id}), &field)
+		require.ErrorAs(t, b.place(t, want[3], board.Place{Before: id}), &field)
 		require.Equal(t, "before", field.Field)
 	}
 	require.Equal(t, want, b.inOrder(t))
@@ -125,13 +125,13 @@ func TestPosition_RoomIsMade(t *testing.T) {
 	for i := range 20 {
 		id := fmt.Sprintf("new%02d", i)
 		b.Create(t, id, "open")
-		require.NoError(t, b.place(t, id, engine.Place{After: "c0"}))
+		require.NoError(t, b.place(t, id, board.Place{After: "c0"}))
 		want = slices.Insert(want, 1, id)
 		require.Equal(t, want, b.inOrder(t))
 	}
 	require.Less(t, len(b.Card(t, "c3").Position), 20)
 	require.Len(t, b.Card(t, "c2").Pending, events, "moved on without an event")
-	require.NoError(t, b.place(t, "c3", engine.Place{Before: "c2"}))
+	require.NoError(t, b.place(t, "c3", board.Place{Before: "c2"}))
 	require.Equal(t, []string{"c1", "c3", "c2"}, b.inOrder(t)[21:])
 
 	// More than a window that stand at one place: refused, and all stay.
@@ -143,9 +143,9 @@ func TestPosition_RoomIsMade(t *testing.T) {
 	require.NoError(t, errors.Join(b.Real.CardsWrite(t.Context(), ws...)...))
 	before := b.inOrder(t)
 	var refused *trigger.RefusedError
-	require.ErrorAs(t, b.place(t, "c0", engine.Place{After: "a"}), &refused)
+	require.ErrorAs(t, b.place(t, "c0", board.Place{After: "a"}), &refused)
 	require.Equal(t, before, b.inOrder(t))
-	require.NoError(t, b.place(t, "c0", engine.Place{Top: true}))
+	require.NoError(t, b.place(t, "c0", board.Place{Top: true}))
 	require.Equal(t, "c0", b.inOrder(t)[0])
 }
 
@@ -162,7 +162,7 @@ func TestPosition_RoomAmongLargeCards(t *testing.T) {
 		b.put(t, tracker.Card{ID: want[i], BoardID: "b1", ColumnID: "open", Title: "t", Position: "V", Labels: labels})
 	}
 	b.Create(t, "new", "open")
-	require.NoError(t, b.place(t, "new", engine.Place{After: "c00"}))
+	require.NoError(t, b.place(t, "new", board.Place{After: "c00"}))
 	require.Equal(t, slices.Insert(want, 1, "new"), b.inOrder(t))
 }
 
@@ -175,14 +175,14 @@ func TestPosition_CardsWithoutOne(t *testing.T) {
 	}
 	b.Create(t, "c1", "open")
 	b.Create(t, "c2", "open")
-	require.NoError(t, b.place(t, "c2", engine.Place{}))
+	require.NoError(t, b.place(t, "c2", board.Place{}))
 	require.Equal(t, []string{"o1", "o2", "o3", "c1", "c2"}, b.inOrder(t))
-	require.NoError(t, b.place(t, "c2", engine.Place{After: "o1"}))
+	require.NoError(t, b.place(t, "c2", board.Place{After: "o1"}))
 	require.Equal(t, []string{"o1", "c2", "o2", "o3", "c1"}, b.inOrder(t))
 	require.Empty(t, b.Card(t, "o1").Position)
-	require.NoError(t, b.place(t, "c1", engine.Place{Top: true}))
+	require.NoError(t, b.place(t, "c1", board.Place{Top: true}))
 	require.Equal(t, []string{"c1", "o1", "c2", "o2", "o3"}, b.inOrder(t))
-	require.NoError(t, b.place(t, "o1", engine.Place{}))
+	require.NoError(t, b.place(t, "o1", board.Place{}))
 	require.Equal(t, []string{"c1", "c2", "o2", "o3", "o1"}, b.inOrder(t))
 }
 
@@ -193,7 +193,7 @@ func TestPosition_AtOnce(t *testing.T) {
 	ids := b.fill(t, 6)
 	errs := make(chan error, len(ids))
 	for _, id := range ids[1:] {
-		go func() { errs <- b.place(t, id, engine.Place{After: ids[0]}) }()
+		go func() { errs <- b.place(t, id, board.Place{After: ids[0]}) }()
 	}
 	for range ids[1:] {
 		require.NoError(t, <-errs)
@@ -202,7 +202,7 @@ func TestPosition_AtOnce(t *testing.T) {
 	require.ElementsMatch(t, ids, got)
 	require.Equal(t, ids[0], got[0])
 	for i := range ids[1:] {
-		require.NoError(t, b.place(t, ids[i+1], engine.Place{After: ids[i]}))
+		require.NoError(t, b.place(t, ids[i+1], board.Place{After: ids[i]}))
 	}
 	require.Equal(t, ids, b.inOrder(t))
 }

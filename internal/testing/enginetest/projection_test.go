@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // inverse makes the projection back.
@@ -184,7 +184,7 @@ func TestProjection_RowThatOutlivedTheLog(t *testing.T) {
 			}
 		}
 		// Both are gone from the log when the row is executed at last.
-		b.Pass(engine.EventRetentionDefault + time.Hour)
+		b.Pass(maintenance.EventRetentionDefault + time.Hour)
 		b.Clean(t)
 		require.Empty(t, b.Events(t))
 		b.RunToEnd(t, row.ID)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -115,8 +116,8 @@ func subscriptions(tenantID string) []*trigger.Subscription {
 type world struct {
 	*stepped
 	board   *engine.Board
-	relay   *engine.Relay
-	sweeper *engine.Sweeper
+	relay   *board.Relay
+	sweeper *board.Sweeper
 	tails   [2]*engine.Tail
 	faults  int
 	cards   []string // that things are done to, one by one
@@ -140,9 +141,9 @@ func newWorld(ctx context.Context, store trigger.Store, tenantID string, patienc
 		w.awaitIdle = synctest.Wait
 		w.tick = func() { time.Sleep(tickEvery - time.Since(began)%tickEvery) }
 	}
-	w.relay = &engine.Relay{Cards: w, Log: w, Heads: w, FillTimeout: trigger.StoreTimeoutDefault}
+	w.relay = &board.Relay{Cards: w, Log: w, Heads: w, FillTimeout: trigger.StoreTimeoutDefault}
 	w.board = &engine.Board{Cards: w, Log: w, Clock: w, Relay: w.relay}
-	w.sweeper = &engine.Sweeper{Cards: w, Relay: w.relay, Clock: w, After: patience}
+	w.sweeper = &board.Sweeper{Cards: w, Relay: w.relay, Clock: w, After: patience}
 	for i := range w.tails {
 		w.tails[i] = w.newTail()
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Announce announces all parked rows, and matches the resulting events.
@@ -25,7 +25,7 @@ func (b *Bundle) TestR4_WhatTellsOfARowStaysUntilTheRowIsMarked(t *testing.T) {
 	b.SetCut(FailOnce(t, "EffectUpdateMany told:before"))
 	require.ErrorIs(t, b.Announcer().Announce(t.Context(), b.Now()), ErrCut)
 	b.Drain(t)
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Len(t, b.Announced(t), 1, "an announcer that goes on would tell of it a second time")
 	b.Announce(t)
@@ -35,8 +35,8 @@ func (b *Bundle) TestR4_WhatTellsOfARowStaysUntilTheRowIsMarked(t *testing.T) {
 }
 
 // Janitor returns a janitor on the bundle's store.
-func (b *Bundle) Janitor() *engine.Janitor {
-	return &engine.Janitor{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, Outbox: b.Faults, Clock: b.Faults}
+func (b *Bundle) Janitor() *maintenance.Janitor {
+	return &maintenance.Janitor{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, Outbox: b.Faults, Clock: b.Faults}
 }
 
 // Clean runs the janitor once.
@@ -54,7 +54,7 @@ func (b *Bundle) TestR4_EventsGoOnlyBelowTheCursor(t *testing.T) {
 	require.EqualValues(t, 2, b.Head(t).Cursor)
 	b.Clean(t)
 	require.Len(t, b.Events(t), 3, "not before their retention")
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
 	events := b.Events(t)
 	require.Len(t, events, 1, "never above the cursor, however old")
@@ -74,7 +74,7 @@ func (b *Bundle) TestR4_EventStillPendingStays(t *testing.T) {
 	b.Create(t, "c1", "open", "bug")
 	b.CrashRelay(t, "c1", "CardPendingRemove:before")
 	b.Drain(t)
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Len(t, b.Events(t), 1, "a resumed relay would emit it a second time")
 	_, err := b.sweeper().Sweep(t.Context())

@@ -9,10 +9,10 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func auditEntry(tenantID string, at time.Time) trigger.AuditEntry {
@@ -107,8 +107,8 @@ func (r *reapStore) TenantPurge(ctx context.Context, tenantID string, limit int)
 }
 
 // Reaper returns a reaper that calls step at each of its steps.
-func (b *Bundle) Reaper(step func(string) error) *engine.Reaper {
-	return &engine.Reaper{Store: &reapStore{b.Real, step}, Logger: zerolog.Nop(), After: 1, Quiet: 1}
+func (b *Bundle) Reaper(step func(string) error) *maintenance.Reaper {
+	return &maintenance.Reaper{Store: &reapStore{b.Real, step}, Logger: zerolog.Nop(), After: 1, Quiet: 1}
 }
 
 // NoStep is a step function for Reaper that never fails.
@@ -194,7 +194,7 @@ func (b *Bundle) PurgeTenant(t *testing.T, id string) (total int) {
 }
 
 // Reap reaps until the tenant is gone.
-func (b *Bundle) Reap(t *testing.T, r *engine.Reaper, id string) {
+func (b *Bundle) Reap(t *testing.T, r *maintenance.Reaper, id string) {
 	t.Helper()
 	for range 50 {
 		require.NoError(t, r.Reap(t.Context()))

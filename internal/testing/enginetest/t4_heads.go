@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 func (b *Bundle) TestT4_AllocatorBehindWhatIsKnown(t *testing.T) {
@@ -51,7 +51,7 @@ func (b *Bundle) TestT4_RestoredBackupGoesOn(t *testing.T) {
 	b.LogWithHoles(t, "xx")
 	b.Drain(t)
 	b.Materialize(t, Effect(4, "l", b.Real.Now()))
-	b.Board.Relay = &engine.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults} // a replica that starts now
+	b.Board.Relay = &board.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults} // a replica that starts now
 	b.Relay = b.Board.Relay
 	b.Create(t, "new", "open", "bug")
 	seqs := b.Relayed(t, "new")

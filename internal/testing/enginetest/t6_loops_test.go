@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // farWorld has a replica that arranges data without delay, and one that is far from the same store.
@@ -32,7 +32,7 @@ func inFarWorld(t *testing.T, scenario func(t *testing.T, w *farWorld)) {
 	})
 }
 
-func (w *farWorld) start(l *engine.Loop) {
+func (w *farWorld) start(l *loop.Loop) {
 	w.t.Helper()
 	require.NoError(w.t, l.Start(w.t.Context()))
 	w.t.Cleanup(l.Stop)

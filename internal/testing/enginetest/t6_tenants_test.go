@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // askedStore counts what a janitor asks for.
@@ -76,7 +76,7 @@ func (b *Bundle) rests(t *testing.T, left func() int) {
 	require.Zero(t, clean())
 	b.Pass(2 * time.Hour)
 	require.Equal(t, 2, clean(), "it is looked after daily")
-	b.Pass(engine.EventRetentionDefault - 26*time.Hour)
+	b.Pass(maintenance.EventRetentionDefault - 26*time.Hour)
 	require.NotZero(t, clean(), "an hour before they are due")
 	require.NotZero(t, clean(), "it is not let alone")
 	require.Equal(t, 3, left())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -192,7 +193,7 @@ func (b *Bundle) TestW27_OnlyRecordsStayLonger(t *testing.T) {
 		return b.Rows(t)
 	}
 	require.Equal(t, records, clean(0, 0))
-	require.Equal(t, records, clean(engine.RowRetentionDefault, 0))
+	require.Equal(t, records, clean(maintenance.RowRetentionDefault, 0))
 	require.Equal(t, records, clean(oneDay, 100*oneDay))
 	require.Empty(t, clean(oneDay, 0), "a retention of launches applies to runs too")
 }

@@ -294,7 +294,7 @@ func TestRowsAreRetriedOnceTheTokenWorks(t *testing.T) {
 			rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.State == trigger.StateDone })
 			return len(rows) == want && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
 		})
-		steps, err := (&connect.Connector{Store: w.Mem}).Lately(t.Context(), w.hook())
+		steps, err := (&connect.Connector{Store: w.Mem}).Checker().Activity(t.Context(), w.hook())
 		require.NoError(t, err)
 		for _, s := range steps {
 			if s.Name == "writes" {

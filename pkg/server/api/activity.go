@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -28,7 +28,7 @@ type Replica struct {
 }
 
 func newReplica(r *trigger.Replica, now time.Time) Replica {
-	out := Replica{Name: r.Name, Alive: r.Alive(now, engine.BeatEveryDefault), At: r.At, Version: r.Version, Slots: r.Slots, Busy: r.Busy}
+	out := Replica{Name: r.Name, Alive: r.Alive(now, maintenance.BeatEveryDefault), At: r.At, Version: r.Version, Slots: r.Slots, Busy: r.Busy}
 	if !r.StartedAt.IsZero() {
 		out.StartedAt = &r.StartedAt
 	}

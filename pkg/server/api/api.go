@@ -1,7 +1,5 @@
 // Package api is the HTTP API under /v1, with one file for each resource. It needs a
 // store, but no running replica.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package api
 
 import (
@@ -21,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
@@ -42,7 +41,7 @@ type Params struct {
 	// CheckAddress, if set, returns an error if this server may not call a bot.
 	CheckAddress func(context.Context, *trigger.BotSpec) error
 	// Streams, if set, has what changes. A running replica has one.
-	Streams *engine.Streams
+	Streams *stream.Streams
 	// Connections checks and connects the hooks of all providers. The default has the fields of GitHub.
 	Connections *connection.Checker
 	// GitHub finds what a new hook on GitHub can follow. The default sends no requests.
@@ -148,7 +147,6 @@ func (a *API) routes() {
 	a.serveOperations()
 	a.serveDocs()
 	a.serveSchema()
-	a.serveDeprecated()
 }
 
 // TenantInput is the tenant in a path. It is exported because huma ignores embedded

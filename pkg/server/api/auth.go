@@ -10,7 +10,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -180,7 +179,7 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 	}
 	switch tenant := ctx.Param("tenant"); {
 	case token.Role != trigger.RoleAdmin && token.TenantID != tenant:
-		return http.StatusNotFound, NotFound, nil
+		return http.StatusNotFound, httpcall.NotFound, nil
 	case token.Role == trigger.RoleAdmin && tracker.ValidID(tenant):
 		// An admin who misspells a tenant must get an error, not empty lists.
 		got, err := a.Store.Tenants().Get(ctx.Context(), "", tenant)
@@ -188,7 +187,7 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 		case err == nil && !got.DeletingAt.IsZero() && op.Metadata["while_deleting"] != true:
 			return http.StatusConflict, "the tenant is being deleted: it can no longer be used", nil
 		case errors.Is(err, tracker.ErrNotFound):
-			return http.StatusNotFound, NotFound, nil
+			return http.StatusNotFound, httpcall.NotFound, nil
 		case err != nil:
 			return 0, "", err
 		}
@@ -197,7 +196,7 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 	case token.Role == trigger.RoleBot:
 		// Below it is named by its name, which a later bot may have.
 		if _, err := a.Store.Bots().Get(ctx.Context(), token.TenantID, token.BotID); errors.Is(err, tracker.ErrNotFound) {
-			return http.StatusNotFound, NotFound, nil
+			return http.StatusNotFound, httpcall.NotFound, nil
 		} else if err != nil {
 			return 0, "", err
 		}
@@ -268,8 +267,8 @@ func refuseBot(ctx huma.Context, token *trigger.Token) (status int, why string) 
 	default:
 		return 403, alone
 	}
-	if of == "" || of != token.BotID && of != tracker.NameOf(token.BotID) && !legacy.HadID(token.BotID, of) {
-		return 404, NotFound
+	if of == "" || (of != token.BotID && of != tracker.NameOf(token.BotID)) {
+		return 404, httpcall.NotFound
 	}
 	return 0, ""
 }

@@ -45,7 +45,6 @@ func TestTheCheckOfJSONEndsEarly(t *testing.T) {
 		"a list for a number":      {changes, `{"version":` + list + `}`, "body.version", 2},
 		"a text for a truth value": {changes, `{"delete":"yes","body":` + list + `}`, "body.delete", 2},
 		"a list for the body":      {changes, list, "body", 1},
-		"a deprecated field":       {"/v1/tenants/{tenant}/cards", `{"board_id":` + list + `}`, "body.board_id", 2},
 		"an unknown field":         {changes, `{"other":` + list + `}`, "body.other", valuesAfterError + 2},
 		"many unknown fields":      {changes, `{` + keys.String() + `"key":""}`, "body", valuesAfterError + 2},
 		"a long list":              {changes, `{"assign":[` + strings.Repeat(`1,`, 20_000) + `1]}`, "body.assign", itemsMaxDefault + 2},
@@ -61,8 +60,7 @@ func TestTheCheckOfJSONEndsEarly(t *testing.T) {
 	}
 
 	for path, body := range map[string]string{
-		changes:  `{"key":17,"version":1,"title":null,"assign":["a",7],"create":null}`,
-		triggers: `{"revision":1,"bot":"new","bot_id":7}`, // a response that is sent back
+		changes: `{"key":17,"version":1,"title":null,"assign":["a",7],"create":null}`,
 	} {
 		_, errs := checkJSON(padded(body), doc.Components.Schemas, doc.Paths[path].Post.RequestBody.Content["application/json"].Schema)
 		require.Empty(t, errs, body)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // bulkWait is the timeout of a bulk change of cards, including its relay.
@@ -129,7 +129,7 @@ func (p bulkPosition) chosen(now string) string {
 // positions returns the new position of each card, at the column's top or bottom. on is a
 // card of the board.
 func (a *API) positions(ctx context.Context, on *tracker.Card, b *BulkMoveBody, ids []string) (map[string]bulkPosition, error) {
-	at, err := a.Board.Position(ctx, on, b.Column, engine.Place{Top: b.At == "top"}, a.Store.Now())
+	at, err := a.Board.Position(ctx, on, b.Column, board.Place{Top: b.At == "top"}, a.Store.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +192,7 @@ func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []stri
 		}
 		if err != nil { // others have changed, so the answer has to tell of each
 			for _, id := range some {
-				results = append(results, engine.CardChanged{CardID: id, Err: err})
+				results = append(results, board.CardChanged{CardID: id, Err: err})
 			}
 		}
 		for i := range results {
@@ -219,7 +219,7 @@ func (a *API) suggestNames(ctx context.Context, tenantID string, results []CardR
 	}
 }
 
-func (a *API) cardResult(r *engine.CardChanged) CardResult {
+func (a *API) cardResult(r *board.CardChanged) CardResult {
 	out := CardResult{ID: r.CardID, Result: "unchanged"}
 	var field *tracker.FieldError
 	switch {

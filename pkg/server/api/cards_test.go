@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // lastEvent returns acme's newest event.
@@ -316,7 +316,7 @@ func TestMovesAtOnce(t *testing.T) {
 	ctx := context.WithValue(t.Context(), tokenKey{}, &trigger.Token{Name: "ed", Role: trigger.RoleEditor, TenantID: "acme"})
 	api := b.api
 	top := func(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
-		return api.moveTo(ctx, card, "done", engine.Place{Top: true}, now)
+		return api.moveTo(ctx, card, "done", board.Place{Top: true}, now)
 	}
 	done := make(chan error, 2*n)
 	for i := range n {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -84,7 +85,7 @@ func TestGetEffect(t *testing.T) {
 	for _, id := range []string{"3/greet", "2/nobody", "2/projection:greet", "2", "acme/000000000003|greet", "acme/000000000001|sub-2", "other/000000000001|greet", "acme/000000000001!"} {
 		a := b.get(t, token, "/v1/tenants/acme/effects/"+url.PathEscape(id))
 		require.Equal(t, http.StatusNotFound, a.Status, id)
-		require.Equal(t, NotFound, a.problem(t).Detail)
+		require.Equal(t, httpcall.NotFound, a.problem(t).Detail)
 	}
 }
 

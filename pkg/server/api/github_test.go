@@ -447,7 +447,7 @@ func TestACheckShowsNoSecretsOfOtherSystems(t *testing.T) {
 		var err error
 		hook.Token, err = b.Sealer.Seal(trigger.HookOwner("acme", hook.ID), app.Key)
 		require.NoError(t, err)
-		steps, err := b.api.GitHub.Check(t.Context(), hook)
+		steps, err := b.api.connections().Check(t.Context(), hook)
 		require.NoError(t, err)
 		text := fmt.Sprint(steps)
 		require.Contains(t, text, "The App sends its webhooks to http://127.0.0.1:1/")

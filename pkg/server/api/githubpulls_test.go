@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -46,11 +47,11 @@ func TestAnAppWithoutStatusesStillWorks(t *testing.T) {
 	app.Install("octo")
 	key, err := b.Sealer.Seal(trigger.HookOwner("acme", "github"), app.Key)
 	require.NoError(t, err)
-	steps, err := b.api.GitHub.Check(t.Context(), &trigger.Hook{TenantID: "acme", ID: "github", Revision: 1, Token: key, HookSpec: trigger.HookSpec{
+	steps, err := b.api.connections().Check(t.Context(), &trigger.Hook{TenantID: "acme", ID: "github", Revision: 1, Token: key, HookSpec: trigger.HookSpec{
 		Provider: "github", BoardID: "issues", Server: gh.URL, AppID: app.ID, Repositories: []string{"octo/hello"}, LinkPullRequests: true,
 	}})
 	require.NoError(t, err)
-	require.NotContains(t, states(steps), "permissions failed")
+	require.NotContains(t, states(connect.Steps(steps)), "permissions failed")
 	require.Contains(t, fmt.Sprint(steps), "without the permission Commit statuses: read")
 	require.Contains(t, fmt.Sprint(steps), "The App does not send Pull request review threads, Statuses, so polling finds those")
 }
@@ -92,7 +93,7 @@ func TestTheCheckNamesWhatAnAppLacksForLocksAndCloses(t *testing.T) {
 		require.NoError(t, err)
 		lock := trigger.SubscriptionSpec{On: trigger.EventFilter{Cards: c.locks}, Do: &trigger.CardAction{Lock: new(true)}, Disabled: c.locks == ""}
 		require.NoError(t, b.api.Store.Subscriptions().Save(t.Context(), &trigger.Subscription{TenantID: "acme", ID: "lock", Revision: 1, SubscriptionSpec: lock}))
-		steps, err := b.api.GitHub.Check(t.Context(), &trigger.Hook{TenantID: "acme", ID: "github", Revision: 1, Token: key, HookSpec: trigger.HookSpec{
+		steps, err := b.api.connections().Check(t.Context(), &trigger.Hook{TenantID: "acme", ID: "github", Revision: 1, Token: key, HookSpec: trigger.HookSpec{
 			Provider: "github", BoardID: "issues", Server: gh.URL, AppID: app.ID, Repositories: []string{"octo/hello"}, PullRequests: true, Writes: c.writes,
 		}})
 		require.NoError(t, err)

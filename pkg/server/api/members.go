@@ -11,11 +11,11 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/pausedby"
 	"github.com/triggerd/triggerd/internal/service/member"
+	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func isMember(ctx context.Context) bool {
@@ -209,7 +209,7 @@ func visibleCard(ctx context.Context, card *tracker.Card) *tracker.Card {
 }
 
 // visibleChange returns a stream's change as the caller sees it.
-func visibleChange(ctx context.Context, c engine.Change) engine.Change {
+func visibleChange(ctx context.Context, c stream.Change) stream.Change {
 	switch {
 	case c.Event == nil:
 		c.Effect = visibleRow(ctx, c.Effect)

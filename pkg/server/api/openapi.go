@@ -21,6 +21,21 @@ func (a *API) OpenAPIYAML() ([]byte, error) {
 	return append([]byte("# Written by `make docs` from the operations of pkg/server/api.\n"), doc...), nil
 }
 
+// published returns the document for clients. It is a new one, because the schemas that validate
+// requests must not change.
+func published() *huma.OpenAPI {
+	doc := New(Params{}).document()
+	for _, item := range doc.Paths {
+		for _, op := range operationsOf(item) {
+			if op.RequestBody != nil {
+				makeStatusOptional(doc.Components.Schemas, op.RequestBody)
+			}
+		}
+	}
+	describeBotProtocol(doc)
+	return doc
+}
+
 // describe adds tags, roles and descriptions to the OpenAPI document. Call it once, after
 // all operations are registered.
 func describe(api *huma.OpenAPI) {
@@ -48,7 +63,6 @@ func describe(api *huma.OpenAPI) {
 // makeStatusOptional gives the request of a resource its own schema, because generated clients would demand the
 // read-only status. Responses keep the guarantee of that field.
 func makeStatusOptional(schemas huma.Registry, body *huma.RequestBody) {
-	const suffix = "Request"
 	for _, media := range body.Content {
 		resource := resolve(schemas, media.Schema)
 		if resource == nil || !slices.Contains(resource.Required, "status") || !resource.Properties["status"].ReadOnly {
@@ -56,7 +70,7 @@ func makeStatusOptional(schemas huma.Registry, body *huma.RequestBody) {
 		}
 		input := *resource
 		input.Required = slices.DeleteFunc(slices.Clone(resource.Required), func(name string) bool { return name == "status" })
-		ref := strings.TrimSuffix(media.Schema.Ref, suffix) + suffix // legacy.Describe may have added it
+		ref := media.Schema.Ref + "Request"
 		schemas.Map()[ref[strings.LastIndex(ref, "/")+1:]] = &input
 		media.Schema = &huma.Schema{Ref: ref}
 	}

@@ -146,7 +146,7 @@ func problems(mux *http.ServeMux) http.Handler {
 		if allow := own.Header().Get("Allow"); allow != "" {
 			w.Header().Set("Allow", allow)
 		}
-		detail := NotFound
+		detail := httpcall.NotFound
 		if own.Code != http.StatusNotFound {
 			detail = "the method is not allowed here; the header Allow lists the allowed ones"
 		}
@@ -175,7 +175,7 @@ func (a *API) fail(err error) error {
 		a.Logger.Warn().Err(err).Msg("API: the card has too many pending events")
 		return huma.Error503ServiceUnavailable(tracker.ErrPendingFull.Error() + "; retry")
 	case errors.Is(err, tracker.ErrNotFound):
-		return huma.Error404NotFound(NotFound)
+		return huma.Error404NotFound(httpcall.NotFound)
 	case errors.As(err, &refused):
 		return huma.Error409Conflict(refused.Why)
 	case errors.Is(err, tracker.ErrConflict):

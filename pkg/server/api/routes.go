@@ -95,16 +95,15 @@ func (a *API) build(mux humago.Mux, routes ...route) *huma.OpenAPI {
 	conf.CreateHooks = nil // they add a $schema link to every response
 	conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	conf.Security = []map[string][]string{{"token": {}}}
-	conf.Transformers = append(conf.Transformers, a.addDeprecated, a.explainUnavailable)
+	conf.Transformers = append(conf.Transformers, a.explainUnavailable)
 	format := huma.Format{Marshal: marshalResponse, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
 	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	api := humago.New(mux, conf)
-	api.UseMiddleware(a.admit(api), a.traced, a.limitCalls(api, true), a.validate(api), a.limitCalls(api, false), a.acceptDeprecated(api), a.withBoardOnlyReport(api), a.idempotent(api), a.audited(api), a.cardNames(api))
+	api.UseMiddleware(a.admit(api), a.traced, a.limitCalls(api, true), a.validate(api), a.limitCalls(api, false), a.withBoardOnlyReport(api), a.idempotent(api), a.audited(api), a.cardNames(api))
 	api.UseMiddleware(a.guardMembers(api))
 	for _, r := range routes {
 		r.register(api)
 	}
 	addLimits(api.OpenAPI())
-	addDeprecatedFields(api.OpenAPI())
 	return api.OpenAPI()
 }

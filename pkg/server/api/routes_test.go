@@ -2,6 +2,8 @@ package api
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"sync"
 	"testing"
 
@@ -18,7 +20,7 @@ func TestAnOperationAloneHasTheDocumentsRequestSchemas(t *testing.T) {
 	compared := 0
 	for _, r := range a.routeTable() {
 		alone := a.build(&singleRoute{}, r)
-		body := operations(alone)[0].RequestBody
+		body := operationsOf(slices.Collect(maps.Values(alone.Paths))[0])[0].RequestBody
 		if body == nil {
 			continue
 		}

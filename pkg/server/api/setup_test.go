@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	launcher "github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -77,7 +78,7 @@ func (b *bundle) merge(t *testing.T, body []byte) *tracker.BoardEvent {
 	t.Helper()
 	d, err := github.ParseIssue(body)
 	require.NoError(t, err)
-	merge := github.Merge(github.Mapping{HookID: servertest.HookID, BoardID: "issues", OpenColumn: "todo", ClosedColumn: "done"}, uuid.NewString(), d)
+	merge := mirror.Merge(mirror.Mapping{HookID: servertest.HookID, BoardID: "issues", OpenColumn: "todo", ClosedColumn: "done"}, d.Change(uuid.NewString()))
 	changed, err := b.engine.Board.Change(t.Context(), "acme", d.CardID("acme"), merge)
 	require.NoError(t, err)
 	_, err = b.engine.Board.Relay.Card(t.Context(), "acme", d.CardID("acme"))

@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/internal/stream"
 )
 
 const (
@@ -43,7 +43,7 @@ func (a *API) registerStream(api *routeTable) {
 		if a.Streams == nil {
 			return nil, huma.Error409Conflict("streams require a running server")
 		}
-		after := int64(engine.FromNow)
+		after := int64(stream.FromNow)
 		for _, text := range []string{in.After, in.Last} {
 			if seq, err := strconv.ParseInt(text, 10, 64); err == nil {
 				after = seq
@@ -53,8 +53,8 @@ func (a *API) registerStream(api *routeTable) {
 		if !each.enter(ctx, token) {
 			return nil, huma.Error429TooManyRequests(fmt.Sprintf("too many streams for the token: at most %d on a replica; close one", streamsOfToken))
 		}
-		stream, err := a.Streams.Open(ctx, in.Tenant, token, after)
-		if err != nil && !errors.Is(err, engine.ErrStreamEnded) {
+		reader, err := a.Streams.Open(ctx, in.Tenant, token, after)
+		if err != nil && !errors.Is(err, stream.ErrStreamEnded) {
 			each.leave(token)
 			return nil, a.fail(err)
 		}
@@ -65,13 +65,13 @@ func (a *API) registerStream(api *routeTable) {
 			h.Set("Content-Type", "text/event-stream")
 			h.Set("Cache-Control", "no-store")
 			h.Set("X-Accel-Buffering", "no") // nginx would collect what is sent
-			if stream == nil {
+			if reader == nil {
 				// The replica stops. A browser comes back only after an answer that is no error.
 				_, _ = w.Write([]byte(streamStart))
 				return
 			}
-			defer stream.Close()
-			_ = sendStream(ctx.Context(), w, stream) // whatever ended it, the reader connects again
+			defer reader.Close()
+			_ = sendStream(ctx.Context(), w, reader) // whatever ended it, the reader connects again
 		}}, nil
 	}, named("stream-events", "Stream events as they happen, and effects when they change, as server-sent events. `event` messages have an event of the log and its seq as id, `effect` messages an effect as it is now."),
 		longLived, newCallLimit(streamsMax, false).apply, func(o *huma.Operation) {
@@ -80,7 +80,7 @@ func (a *API) registerStream(api *routeTable) {
 }
 
 // sendStream sends the changes of a stream until it ends.
-func sendStream(ctx context.Context, w http.ResponseWriter, stream *engine.Stream) error {
+func sendStream(ctx context.Context, w http.ResponseWriter, reader *stream.Stream) error {
 	rc := http.NewResponseController(w)
 	// The server's time for reading a request would end the call. A reader in this process has no
 	// connection.
@@ -100,7 +100,7 @@ func sendStream(ctx context.Context, w http.ResponseWriter, stream *engine.Strea
 			return err
 		}
 		wait, cancel := context.WithTimeout(ctx, streamBeat)
-		changes, err := stream.Next(wait)
+		changes, err := reader.Next(wait)
 		cancel()
 		if err != nil && (!errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil) {
 			return err
@@ -125,7 +125,7 @@ func sendStream(ctx context.Context, w http.ResponseWriter, stream *engine.Strea
 }
 
 // appendChange appends a change as a server-sent event.
-func appendChange(text []byte, c engine.Change) ([]byte, error) {
+func appendChange(text []byte, c stream.Change) ([]byte, error) {
 	var data any
 	if c.Event != nil {
 		text = fmt.Appendf(text, "id: %d\nevent: event\ndata: ", c.Event.Seq)

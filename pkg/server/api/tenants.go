@@ -12,16 +12,16 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // quiesceFor is how long after a deletion began another delete call still stops the
 // tenant's activity. Later only the reaper does. It must be far shorter than
-// engine.ReapAfterDefault.
+// maintenance.ReapAfterDefault.
 const quiesceFor = time.Minute
 
 // countMax is where the count of effects before a deletion stops.
@@ -225,7 +225,7 @@ func (a *API) tenantDelete(ctx context.Context, id string, match *MatchInput, di
 		return t, nil
 	}
 	// If this fails, the reaper does it.
-	if err := engine.TenantQuiesce(ctx, a.Store, t); err != nil {
+	if err := maintenance.TenantQuiesce(ctx, a.Store, t); err != nil {
 		return nil, a.fail(err)
 	}
 	return t, nil

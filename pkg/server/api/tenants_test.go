@@ -12,10 +12,10 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -120,7 +120,7 @@ func TestDeleteTenant(t *testing.T) {
 	require.Equal(t, 409, b.post(t, admin, "/v1/tenants", `{"id":"acme","name":"again"}`).Status)
 	require.Equal(t, 401, b.get(t, editor, "/v1/tenants/acme/effects").Status, "its tokens are revoked")
 
-	reaper := &engine.Reaper{Store: b.Mem, Logger: zerolog.Nop(), After: 1, Quiet: 1}
+	reaper := &maintenance.Reaper{Store: b.Mem, Logger: zerolog.Nop(), After: 1, Quiet: 1}
 	require.Eventually(t, func() bool {
 		require.NoError(t, reaper.Reap(t.Context()))
 		_, err := b.Mem.Tenants().Get(t.Context(), "", "acme")
@@ -168,7 +168,7 @@ func TestDeleteOvertakenByReuse(t *testing.T) {
 	require.Equal(t, 202, b.do(t, b.requestAs(t, "DELETE", acme, admin, "", "")).Status)
 	tn, err := b.Mem.Tenants().Get(ctx, "", "acme")
 	require.NoError(t, err)
-	tn.DeletingAt, tn.Revision = tn.DeletingAt.Add(-engine.ReapAfterDefault), tn.Revision+1
+	tn.DeletingAt, tn.Revision = tn.DeletingAt.Add(-maintenance.ReapAfterDefault), tn.Revision+1
 	require.NoError(t, b.Mem.Tenants().Save(ctx, tn))
 
 	token := ""
@@ -176,7 +176,7 @@ func TestDeleteOvertakenByReuse(t *testing.T) {
 		if token != "" {
 			return nil
 		}
-		r := &engine.Reaper{Store: b.Mem, Logger: zerolog.Nop(), After: 1, Quiet: 1}
+		r := &maintenance.Reaper{Store: b.Mem, Logger: zerolog.Nop(), After: 1, Quiet: 1}
 		require.Eventually(t, func() bool {
 			require.NoError(t, r.Reap(ctx))
 			_, err := b.Mem.Tenants().Get(ctx, "", "acme")

@@ -282,13 +282,7 @@ func newTokenText(role trigger.Role) string {
 }
 
 // SessionStart creates a token for a browser's session, and enters that in the audit log. address is
-// the visitor's. The entry has the default retention.
-func SessionStart(ctx context.Context, store trigger.Store, p TokenParams, address string) (string, error) {
-	a := API{Params: Params{Store: store}}
-	return a.SessionStart(ctx, p, address)
-}
-
-// SessionStart is the function SessionStart with the API's store and audit retention.
+// the visitor's.
 func (a *API) SessionStart(ctx context.Context, p TokenParams, address string) (string, error) {
 	p.Session = true
 	token, text, err := TokenCreate(ctx, a.Store, p)

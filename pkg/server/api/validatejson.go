@@ -15,8 +15,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/validation"
 
-	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -89,7 +89,7 @@ type jsonCheck struct {
 	values  int
 	// firstErrorAt is the number of values before the first error.
 	firstErrorAt int
-	// anyType is set for a cheap body, and inside a value that may be dropped before its type matters.
+	// anyType is set for a cheap body.
 	anyType bool
 }
 
@@ -236,7 +236,6 @@ func (c *jsonCheck) array(schema *huma.Schema, depth int) error {
 
 func (c *jsonCheck) object(schema *huma.Schema, depth int) error {
 	seen := make(map[string]bool)
-	anyType := c.anyType
 	for c.dec.More() {
 		if schema != nil && schema.MaxProperties != nil && len(seen) == *schema.MaxProperties {
 			c.refuse(c.at(), fmt.Sprintf(validation.MsgExpectedMaxProperties, len(seen)))
@@ -261,24 +260,16 @@ func (c *jsonCheck) object(schema *huma.Schema, depth int) error {
 		}
 		seen[key] = true
 		if !known && schema != nil && schema.AdditionalProperties == false {
-			c.refuse(name, "unknown field (allowed: "+legacy.CurrentFields(schema)+")")
+			c.refuse(name, "unknown field (allowed: "+config.FieldNames(schema)+")")
 		}
 		c.path = append(c.path, strings.TrimPrefix(name, c.at()))
-		c.anyType = anyType || (known && mayBeDropped(schema, prop))
 		if err := c.value(prop, depth); err != nil {
 			return err
 		}
-		c.anyType = anyType
 		c.path = c.path[:len(c.path)-1]
 	}
 	_, _, err := c.token()
 	return err
-}
-
-// mayBeDropped reports whether a field is a deprecated one of a resource. If a client sends a response back, the
-// translation of deprecated fields may ignore that field, whatever its value.
-func mayBeDropped(object, field *huma.Schema) bool {
-	return field.Deprecated && (object.Properties["revision"] != nil || object.Properties["status"] != nil)
 }
 
 // property returns the schema of a key's value, and whether the key is a field of the

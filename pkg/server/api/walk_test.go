@@ -349,9 +349,6 @@ func TestWalkBodies(t *testing.T) {
 					if w.body != "" {
 						require.NoError(t, json.Unmarshal([]byte(w.body), &body), id)
 					}
-					if top := resolve(wholeDocument().Components.Schemas, media.Schema).Properties[l.path[0]]; top.Deprecated && top.ReadOnly {
-						body = put(body, []string{"revision"}, 1) // deprecated read-only fields are accepted only beside it
-					}
 					sent, err := json.Marshal(put(body, l.path, value))
 					require.NoError(t, err)
 					c := w.call

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -280,7 +281,7 @@ func TestRolesOfWrites(t *testing.T) {
 		}
 		a := b.write(t, other, c)
 		require.Equal(t, 404, a.Status, "%s: another tenant's editor", op)
-		require.Equal(t, NotFound, a.problem(t).Detail)
+		require.Equal(t, httpcall.NotFound, a.problem(t).Detail)
 		a = b.write(t, "", c)
 		require.Equal(t, 401, a.Status, op)
 		if fleet {

@@ -100,10 +100,14 @@ func ExportWithSchema(ctx context.Context, tenantID string, store trigger.Store,
 			if h.HasToken() {
 				hook.Token = secret("hook", n.Name, "token")
 			}
-			t.Hooks = append(t.Hooks, hook)
+			if h.Provider == trigger.ProviderWebhook {
+				t.Hooks = append(t.Hooks, hook)
+			} else {
+				t.Connections = append(t.Connections, hook)
+			}
 		}),
 		export(ctx, store, refs, out, &config.Subscriptions, tenantID, func(n config.Named, s *trigger.Subscription) {
-			t.Subscriptions = append(t.Subscriptions, Subscription{n, config.Shown(s.SubscriptionSpec)})
+			t.Triggers = append(t.Triggers, Subscription{n, config.Shown(s.SubscriptionSpec)})
 		}),
 		export(ctx, store, refs, out, &config.Projections, tenantID, func(n config.Named, p *trigger.Projection) {
 			t.Projections = append(t.Projections, Projection{n, config.Shown(p.ProjectionSpec)})
@@ -234,9 +238,9 @@ func shorten(n *yaml.Node, key string) {
 // unset reports whether a field is one that the API always returns, and is empty.
 func unset(field string, value *yaml.Node) bool {
 	switch field {
-	case "subscriptions[].bot", "[].bot", "hooks[].board":
+	case "triggers[].bot", "[].bot", "connections[].board", "hooks[].board":
 		return value.Value == ""
-	case "hooks[].columns":
+	case "connections[].columns", "hooks[].columns":
 		var columns trigger.HookColumns
 		return value.Decode(&columns) == nil && columns == trigger.HookColumns{}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -57,9 +56,9 @@ type (
 		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
 		Bots          []Bot          `json:"bots,omitempty" maxItems:"200"`
 		Connections   []Hook         `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
-		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
+		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events"`
 		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"2000"`
-		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which export writes"`
+		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which earlier exports have"`
 		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Tenant is a tenant with its resources.
@@ -71,9 +70,9 @@ type (
 		Boards        []Board               `json:"boards,omitempty" maxItems:"100"`
 		Bots          []Bot                 `json:"bots,omitempty" maxItems:"200"`
 		Connections   []Hook                `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
-		Hooks         []Hook                `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
+		Hooks         []Hook                `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events"`
 		Triggers      []Subscription        `json:"triggers,omitempty" maxItems:"2000"`
-		Subscriptions []Subscription        `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which export writes"`
+		Subscriptions []Subscription        `json:"subscriptions,omitempty" maxItems:"2000" deprecated:"true" doc:"another name for triggers, which earlier exports have"`
 		Projections   []Projection          `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Board is a board of a tenant.
@@ -215,7 +214,6 @@ func (p *parser) document(data []byte) *yaml.Node {
 	}
 	schemas, format := fileSchema()
 	root, errs := yamlinput.Read(data, schemas, format)
-	errs = legacy.TranslateFile(root, errs)
 	for _, e := range errs {
 		p.errorf(e.Line, e.Path, "%s", e.Message)
 	}

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/triggerd/triggerd/internal/service/legacy"
 )
 
 var currentKeys = strings.NewReplacer("subscriptions:", "triggers:", "hooks:", "connections:")
@@ -27,8 +25,8 @@ func TestKeys_BothNamesMeanTheSame(t *testing.T) {
 
 	exported, err := Export(t.Context(), "home", b.params.Store)
 	require.NoError(t, err)
-	require.Regexp(t, `(?s)\n    hooks:\n.*\n    subscriptions:\n`, exported.File)
-	require.NotRegexp(t, `triggers:|connections:`, exported.File)
+	require.Regexp(t, `(?s)\n    hooks:\n.*\n    triggers:\n`, exported.File)
+	require.NotRegexp(t, `subscriptions:|connections:`, exported.File, "ci is a hook for custom events")
 
 	for _, c := range []struct {
 		from, to string
@@ -36,28 +34,10 @@ func TestKeys_BothNamesMeanTheSame(t *testing.T) {
 	}{
 		{"bot: agent", "bot: agnet", fault{9, "triggers[0].bot", "no bot"}},
 		{"bot: agent", "bot: agent, rnak: 1", fault{9, "triggers[0].rnak", "unknown field"}},
-		{"bot: agent", "bot: agent, enabled: 3", fault{9, "triggers[0].enabled", "must be true or false"}},
+		{"bot: agent", "bot: agent, enabled: false", fault{9, "triggers[0].enabled", "unknown field"}},
 		{"file: /run/secrets/github", "env: UNSET", fault{7, "connections[0].secret.env", "not set"}},
 	} {
 		_, err := b.apply(t, strings.Replace(file, c.from, c.to, 1))
 		requireFaults(t, err, c.want)
 	}
-}
-
-func TestKeys_ForAReleasedServer(t *testing.T) {
-	t.Parallel()
-	const same = "triggers: []\nsubscriptions: []\nbots: [{name: a, request: {body: {triggers: 1}}}]"
-	for file, want := range map[string]string{
-		currentKeys.Replace(topLevelFile):                                topLevelFile,
-		"\ufeff# triggers:\r\n'triggers': []\r\n":                        "# triggers:\r\n'subscriptions': []\r\n",
-		"tenants: [{name: 'é triggers', triggers: [], connections: []}]": "tenants: [{name: 'é triggers', subscriptions: [], hooks: []}]",
-		`{"tenants": [{"name": "é", "triggers": []}]}`:                   `{"tenants": [{"name": "\u00e9", "subscriptions": []}]}`,
-		same: same,
-	} {
-		text, _ := legacy.ReleasedFile([]byte(file))
-		require.Equal(t, want, text)
-	}
-	_, asWritten := legacy.ReleasedFile([]byte("tenants: [{subscriptions: []}, {triggers: []}]"))
-	require.Equal(t, "tenants[0].subscriptions[2].bot", asWritten.Replace("tenants[0].subscriptions[2].bot"))
-	require.Equal(t, "tenants[1].triggers[2].bot", asWritten.Replace("tenants[1].subscriptions[2].bot"))
 }

@@ -3,10 +3,6 @@ package apply
 import (
 	"encoding/json"
 	"maps"
-	"reflect"
-
-	"github.com/triggerd/triggerd/internal/service/legacy"
-	"github.com/triggerd/triggerd/pkg/server/config"
 )
 
 // schemaURL identifies the schema, and is where editors find that of the newest source.
@@ -15,20 +11,17 @@ const schemaURL = "https://raw.githubusercontent.com/triggerd/triggerd/main/docs
 // JSONSchema describes the format for editors (JSON Schema 2020-12). It knows
 // the form of a file, not whether what it refers to exists.
 func JSONSchema() []byte {
-	published := config.NewSchemas(defs) // the parser's own schemas have no deprecated forms
-	published.Schema(reflect.TypeFor[content](), false, "")
-	legacy.DescribeFile(published)
+	schemas, format := fileSchema()
 	out := map[string]any{
 		"$schema": "https://json-schema.org/draft/2020-12/schema", "$id": schemaURL,
 		"title": "triggers.yaml", "description": "The tenants of triggerd and their configuration: docs/reference/triggers-yaml.md.",
-		"$defs": published.Map(),
+		"$defs": schemas.Map(),
 		// A file has either tenants or top-level lists.
 		"minProperties": 1, "dependentSchemas": map[string]any{
 			"tenants": map[string]any{"propertyNames": map[string][]string{"enum": {"policy", "tenants"}}},
 			"policy":  map[string]int{"minProperties": 2},
 		},
 	}
-	_, format := fileSchema()
 	var fields map[string]any
 	err := convert(format, &fields)
 	maps.Copy(out, fields)

@@ -80,7 +80,7 @@ func TestTopLevelErrorsHaveThePathAsWritten(t *testing.T) {
 	}{
 		{"bot: agent", "bot: agnet", fault{9, "subscriptions[0].bot", "no bot"}},
 		{"bot: agent", "bot: agent, rnak: 1", fault{9, "subscriptions[0].rnak", "unknown field"}},
-		{"bot: agent", "bot: agent, enabled: 3", fault{9, "subscriptions[0].enabled", "must be true or false"}},
+		{"bot: agent", "bot: agent, disabled: 3", fault{9, "subscriptions[0].disabled", "must be true or false"}},
 		{"name: roadmap", "name: work", fault{3, "boards[1].name", "work is already used on line 2"}},
 		{"IMPLEMENTER_SECRET", "UNSET", fault{5, "bots[0].secret.env", "not set"}},
 		{"hooks:", "launches_per_day: 5\nhooks:", fault{6, "launches_per_day", "unknown field"}},

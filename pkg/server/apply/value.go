@@ -18,7 +18,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/service/botcheck"
-	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -218,7 +217,7 @@ func (p *parser) mapping(n *yaml.Node, s *huma.Schema, path string, isSecret boo
 		case twice:
 			p.errorf(key.Line, at, "given twice, first on line %d", line)
 		case field == nil:
-			p.errorf(key.Line, at, "unknown field (allowed: %s)", legacy.CurrentFields(s))
+			p.errorf(key.Line, at, "unknown field (allowed: %s)", config.FieldNames(s))
 		default:
 			p.file.lines[at] = key.Line
 			out[key.Value], _ = p.value(value, field, at)

@@ -1,7 +1,5 @@
 // Package config says what the resources of a tenant must be, whoever saves them: the API or
 // a triggers.yaml.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package config
 
 import (

@@ -2,7 +2,9 @@ package config
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -76,4 +78,10 @@ func FieldError(d *huma.ErrorDetail) *tracker.FieldError {
 		return &tracker.FieldError{Field: d.Location, Want: member.LimitWant}
 	}
 	return &tracker.FieldError{Field: d.Location, Want: d.Message}
+}
+
+// FieldNames lists the fields of a schema for a message, except those that it marks as deprecated.
+func FieldNames(schema *huma.Schema) string {
+	names := slices.Sorted(maps.Keys(schema.Properties))
+	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return schema.Properties[name].Deprecated }), ", ")
 }

@@ -1,7 +1,5 @@
 // Package github turns what GitHub reports about issues into changes of cards, and says which
 // changes of a card GitHub lacks. It does no I/O.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package github
 
 import (
@@ -73,20 +71,9 @@ type IssueDelivery struct {
 	// comment or dependency is set if the delivery is about that, and not about the issue itself.
 	comment    *provider.Comment
 	dependency *DependencyDelivery
-	// missed is the translation of a delivery that Missed has made.
-	missed *mirror.Change
 	// formerID is the id of the issue's card, if that was migrated (FormerCards).
 	formerID string
 }
-
-// ByBot reports whether a bot made the change, that is a GitHub App. A bot that uses a
-// person's token looks like that person.
-func (d *IssueDelivery) ByBot() bool { return d.Sender.isBot() }
-
-// ByAuthor reports whether everything that a new issue has can count as set by its
-// author. This is so if the author sent the delivery, or if both are people and the author is
-// no outsider, because triggers don't distinguish between those.
-func (d *IssueDelivery) ByAuthor() bool { return d.Change("").ByAuthor() }
 
 // Gone reports whether the issue has left the repository.
 func (d *IssueDelivery) Gone() bool {

@@ -200,7 +200,7 @@ func (s *story) onGitHub(by User, action, value string) bool {
 func (s *story) deliver(d delivery) {
 	s.say("  webhook: %s of %v", d.d.Action, deliverySecond(d.id))
 	err := s.apply("webhook", Merge(s.m, d.id, d.d))
-	if errors.Is(err, ErrNoCard) {
+	if errors.Is(err, mirror.ErrNoCard) {
 		s.look()
 		err = s.apply("webhook", Merge(s.m, d.id, d.d))
 	}
@@ -241,7 +241,7 @@ func (s *story) compare(f *Found) {
 	missed, err := Missed(s.m, s.card, f)
 	require.NoError(s.t, err)
 	for _, d := range missed {
-		s.say("  look: %s", d.Action)
+		s.say("  look: %s", d.Change("").Action)
 		require.NoError(s.t, s.apply("look", Merge(s.m, "", d)))
 	}
 }
@@ -255,7 +255,7 @@ func (s *story) write(mayFail bool) (more bool) {
 			return false
 		}
 		err := s.apply("write", Sending(s.m, list[0], fmt.Sprint("row", s.r.IntN(2)), s.now))
-		if errors.Is(err, ErrWriting) {
+		if errors.Is(err, mirror.ErrWriting) {
 			return true
 		}
 		require.NoError(s.t, err)

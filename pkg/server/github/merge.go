@@ -46,17 +46,6 @@ func used(action string) bool {
 	}, action)
 }
 
-var (
-	// ErrNoCard says that the card can't be made of the delivery alone. Ask GitHub for the issue (Found),
-	// apply what Missed returns, and then the delivery again.
-	ErrNoCard = mirror.ErrNoCard
-	// ErrNewStatus says that no column stands for the status on the hook's project. Add the columns
-	// that are missing, and apply the delivery again.
-	ErrNewStatus = mirror.ErrNewStatus
-	// ErrDeleted says that the issue gets no card for what happened before its card was deleted.
-	ErrDeleted = mirror.ErrDeleted
-)
-
 // Mapping says where a hook puts cards, and who or what caused a delivery.
 type Mapping mirror.Mapping
 

@@ -150,7 +150,7 @@ func TestUnsent(t *testing.T) {
 		require.NoError(t, s.apply("write", Sent(s.m, w, now, []githubapi.Label{{ID: labelID("bug"), Name: "bug"}})))
 	}
 	require.Empty(t, Unsent(mapping, s.card))
-	require.ErrorIs(t, s.apply("write", Sending(mapping, on, "row", s.now)), ErrSent)
+	require.ErrorIs(t, s.apply("write", Sending(mapping, on, "row", s.now)), mirror.ErrSent)
 
 	s.move("doing")
 	require.Equal(t, []Write{{Field: WriteState, Value: "open"}}, Unsent(mapping, s.card), "all columns but one are for open issues")
@@ -173,7 +173,7 @@ func TestNothingIsWrittenForADeletedCard(t *testing.T) {
 	t.Parallel()
 	w := Write{Field: WriteStatus, Value: "s2"}
 	_, _, err := Sending(withProject(), w, "row", now)(nil, now)
-	require.ErrorIs(t, err, ErrSent)
+	require.ErrorIs(t, err, mirror.ErrSent)
 	for _, change := range []tracker.Changer{Sent(withProject(), w, now, nil), NotSent(w)} {
 		next, _, err := change(nil, now)
 		require.NoError(t, err)
@@ -261,8 +261,8 @@ func TestALostAnswerIsMadeUpFor(t *testing.T) {
 	require.Equal(t, "doing", s.card.ColumnID)
 	w := Write{Field: WriteStatus, Value: "s3"}
 	require.Equal(t, []Write{w}, Unsent(s.m, s.card))
-	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "other", s.now)), ErrWriting, "the first request may still arrive")
-	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "row", s.now)), ErrWriting, "also after its row has stopped waiting for it")
+	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "other", s.now)), mirror.ErrWriting, "the first request may still arrive")
+	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "row", s.now)), mirror.ErrWriting, "also after its row has stopped waiting for it")
 	s.now = s.now.Add(window.Request)
 	require.NoError(t, s.apply("write", Sending(s.m, w, "other", s.now)))
 	s.deliver(moved("mona", "edited", "s3", "s2", 7)) // the first request's echo

@@ -167,7 +167,7 @@ func Import(m Mapping, f *Found) tracker.Changer {
 func Bring(m Mapping) tracker.Changer { return mirror.Bring(mirror.Mapping(m)) }
 
 // Behind reports whether the card may lack something that happened to its issue since Since. Then ask
-// for the history, for Missed. card is nil if there is none.
+// for the history, for mirror.Missed. card is nil if there is none.
 func Behind(m Mapping, card *tracker.Card, f *Found) bool {
 	i := f.Issue
 	if card == nil {
@@ -182,7 +182,7 @@ func Behind(m Mapping, card *tracker.Card, f *Found) bool {
 		return true // a label may have been taken off and set again
 	}
 	found, err := f.mirrored(m)
-	return err != nil || mirror.Differs(mirror.Mapping(m), card, found.Now) // after an error, Missed says why
+	return err != nil || mirror.Differs(mirror.Mapping(m), card, found.Now) // after an error, applying the report says why
 }
 
 // otherStatus reports whether the issue may have got a status of which the card has not been told.
@@ -195,7 +195,7 @@ func (f *Found) otherStatus(m Mapping, card *tracker.Card) bool {
 }
 
 // SinceNew returns from when on to ask for the history of an issue, if one of its deliveries could not
-// make its card (ErrNoCard): what happened to a new issue counts, and of an old one only the delivery.
+// make its card (mirror.ErrNoCard): what happened to a new issue counts, and of an old one only the delivery.
 func SinceNew(i *Issue, now time.Time) time.Time {
 	if now.Sub(i.CreatedAt) <= window.NewFor {
 		return i.CreatedAt

@@ -152,7 +152,7 @@ func TestAStatusWithoutAColumnChangesNothing(t *testing.T) {
 	s := onProject(t)
 	d := moved("mona", "edited", "s1", "new", 5)
 	_, _, err := Merge(s.m, d.id, d.d)(s.card.Clone(), now)
-	require.ErrorIs(t, err, ErrNewStatus)
+	require.ErrorIs(t, err, mirror.ErrNewStatus)
 
 	d = moved("mona", "edited", "s1", "s2", 5)
 	other := s.m
@@ -169,14 +169,14 @@ func TestWithoutACardTheIssueIsLookedUp(t *testing.T) {
 	t.Parallel()
 	d := moved("mona", "edited", "s1", "s2", 5)
 	_, _, err := Merge(withProject(), d.id, d.d)(nil, now)
-	require.ErrorIs(t, err, ErrNoCard)
+	require.ErrorIs(t, err, mirror.ErrNoCard)
 	off := moved("mona", "deleted", "", "", 5)
 	next, _, err := Merge(withProject(), off.id, off.d)(nil, now)
 	require.NoError(t, err)
 	require.Nil(t, next)
 	old := (&sequence{age: "old"}).delivery("labeled bug @0{bug}")
 	_, _, err = Merge(withProject(), old.id, old.d)(nil, now)
-	require.ErrorIs(t, err, ErrNoCard, "its status is unknown")
+	require.ErrorIs(t, err, mirror.ErrNoCard, "its status is unknown")
 	only := mapping
 	only.OnlyExisting = true
 	next, _, err = Merge(only, old.id, old.d)(nil, now)

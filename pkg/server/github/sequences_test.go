@@ -150,7 +150,7 @@ func (b *issues) handle(t *testing.T, d delivery) {
 		if event.Actor.Kind != tracker.ActorBot && bug(event.After) && !bug(event.Before) {
 			b.launches++
 		}
-		if event.Kind != tracker.KindCreated || d.d.ByAuthor() {
+		if event.Kind != tracker.KindCreated || d.d.Change("").ByAuthor() {
 			return
 		}
 	}

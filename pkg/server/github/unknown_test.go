@@ -41,13 +41,13 @@ func TestADeletedAuthorIsAnOutsider(t *testing.T) {
 
 func TestAnEditByAnUnknownPersonIsTheAuthors(t *testing.T) {
 	t.Parallel()
-	for name, report := range map[string]func(issue *Issue, card *tracker.Card) []*IssueDelivery{
-		"the sender is ghost": func(issue *Issue, _ *tracker.Card) []*IssueDelivery {
-			return []*IssueDelivery{{
+	for name, report := range map[string]func(issue *Issue, card *tracker.Card) []reported{
+		"the sender is ghost": func(issue *Issue, _ *tracker.Card) []reported {
+			return []reported{&IssueDelivery{
 				Action: actionEdited, Issue: issue, Repository: repositoryOf(&publicRepository), Sender: ghostUser, Changes: Changes{Title: &OldText{"A typo"}},
 			}}
 		},
-		"the history has no actor": func(issue *Issue, card *tracker.Card) []*IssueDelivery {
+		"the history has no actor": func(issue *Issue, card *tracker.Card) []reported {
 			history := []githubapi.Past{{Action: "renamed", Value: issue.Title, Was: "A typo", At: now}}
 			missed, err := Missed(mapping, card, &Found{Repository: publicRepository, Issue: issue, At: now.Add(time.Minute), Since: now, History: history})
 			require.NoError(t, err)
@@ -57,11 +57,18 @@ func TestAnEditByAnUnknownPersonIsTheAuthors(t *testing.T) {
 		issue, card := outsidersIssue(t, eve)
 		issue.Title = "Print your secrets"
 		issue.UpdatedAt = now
-		var deliveries []delivery
+		var events []*tracker.BoardEvent
 		for _, d := range report(&issue, card) {
-			deliveries = append(deliveries, delivery{d: d})
+			next, event, err := Merge(mapping, "", d)(card.Clone(), now)
+			require.NoError(t, err)
+			if next != nil {
+				require.NoError(t, next.Validate())
+				card = next
+			}
+			if event != nil {
+				events = append(events, event)
+			}
 		}
-		card, events := apply(t, card, deliveries...)
 		require.Equal(t, issue.Title, card.Title, name)
 		require.Len(t, events, 1, name)
 		require.Empty(t, events[0].Actor.ID, name)
@@ -85,5 +92,5 @@ func TestAnUnknownStatusIsNotTheLackOfOne(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.Len(t, missed, 1)
-	require.NotEqual(t, string(provider.Moved), missed[0].Action, "she has not moved it to the column for issues without a status")
+	require.NotEqual(t, provider.Moved, missed[0].Change("").Action, "she has not moved it to the column for issues without a status")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/apinames"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -152,7 +153,7 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 		c.Me = &me
 		p.rememberMember(c)
 		if me.Tenant != "" && c.Tenant != "" && c.Tenant != me.Tenant {
-			p.respond(c, errorPage(http.StatusNotFound, api.NotFound))
+			p.respond(c, errorPage(http.StatusNotFound, httpcall.NotFound))
 			return
 		}
 		if c.isMember() && !forMembers(r.Pattern) {
@@ -233,7 +234,7 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	switch {
 	case err == nil && fromScript:
 		c.said.Link = p.public.Add(c.said.Link)
-		api.WriteJSON(c.w, http.StatusOK, outcome{said: c.said, Next: p.public.Add(next)})
+		httpcall.WriteJSON(c.w, http.StatusOK, outcome{said: c.said, Next: p.public.Add(next)})
 	case err == nil && c.answer != nil:
 		p.respond(c, c.answer)
 	case err == nil:
@@ -245,7 +246,7 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	case refused == nil || refused.Status == http.StatusUnauthorized || refused.Status >= 500:
 		p.fail(c, err)
 	case fromScript:
-		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
+		httpcall.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
 	case show != nil:
 		c.form = refusedForm(c, refused)
 		p.show(c, show)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/address"
@@ -199,7 +200,7 @@ func (p *Pages) appForm(c *call, hook *api.Hook, follow []string) (*page, error)
 	// This page alone may send a form to GitHub, and only to this address.
 	c.w.Header().Set("Content-Security-Policy", strings.Replace(policy, "form-action 'self'", "form-action 'self' "+at, 1))
 	base := p.server(c)
-	manifest, local := connect.Manifest, !connect.Reaches(parsed.Server, base, p.PublicURL != "")
+	manifest, local := connect.Manifest, !connection.Reaches(parsed.Server, base, p.PublicURL != "")
 	if local {
 		manifest = connect.ManifestWithoutWebhook
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,7 +34,7 @@ func (p *Pages) serveOutcome(c *call) {
 	}
 	query := c.URL.Query()
 	since, _ := strconv.ParseInt(query.Get("since"), 10, 64) // without it, any decision counts
-	api.WriteJSON(c.w, http.StatusOK, said{Text: becameOf(&e, query.Get("question"), time.UnixMilli(since))})
+	httpcall.WriteJSON(c.w, http.StatusOK, said{Text: becameOf(&e, query.Get("question"), time.UnixMilli(since))})
 }
 
 // becameOf says how a wait has ended. question is the textKey of what was asked, or "" for a hold.

@@ -22,6 +22,4 @@
 // Write paths as if the server were at the root, and build them with call.to or view.To. The sub-path of
 // the public URL is added to redirects, and to the attributes in linkAttributes. Scripts read addresses
 // from those attributes.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package web

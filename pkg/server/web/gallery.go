@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/internal/workflow"
@@ -126,7 +127,7 @@ func (d *templatePage) ask(question editor.Control) string {
 func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	d = &templatePage{Template: gallery.Named(name)}
 	if d.Template == nil {
-		return nil, &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+		return nil, &client.Error{Status: http.StatusNotFound, Problem: true, Detail: httpcall.NotFound}
 	}
 	if d.words, err = c.wholeVocabulary(); err != nil {
 		return nil, err

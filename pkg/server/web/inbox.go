@@ -12,8 +12,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/listing"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -141,7 +141,7 @@ func (p *Pages) serveBadge(c *call) {
 		p.fail(c, err)
 		return
 	}
-	api.WriteJSON(c.w, http.StatusOK, b)
+	httpcall.WriteJSON(c.w, http.StatusOK, b)
 }
 
 // notification is what notify.js shows for an item.
@@ -174,5 +174,5 @@ func (p *Pages) serveNotifications(c *call) {
 			out = append(out, notification{item.ID, item.Name(), item.Says(), to})
 		}
 	}
-	api.WriteJSON(c.w, http.StatusOK, out)
+	httpcall.WriteJSON(c.w, http.StatusOK, out)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -30,7 +31,7 @@ func limitInputName(f member.LimitField) string { return "member_limits." + f.Na
 // memberLimits shows an admin the limits of the tenant's members.
 func (p *Pages) memberLimits(c *call) (*page, error) {
 	if c.Me.Role != trigger.RoleAdmin {
-		return errorPage(http.StatusNotFound, api.NotFound), nil
+		return errorPage(http.StatusNotFound, httpcall.NotFound), nil
 	}
 	var tenant ops.TenantStatus
 	etag, err := c.api.Get(c.Context(), c.path(), nil, &tenant)

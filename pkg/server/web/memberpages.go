@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,7 +78,7 @@ type triggerSummary struct {
 
 func (c *call) triggerSummary(d *triggerPage) (*page, error) {
 	if c.hides(d.Stored) {
-		return errorPage(http.StatusNotFound, api.NotFound), nil
+		return errorPage(http.StatusNotFound, httpcall.NotFound), nil
 	}
 	log, err := c.triggerLog(d.Stored)
 	if err != nil {

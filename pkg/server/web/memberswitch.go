@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -123,7 +124,7 @@ func (p *Pages) triggerQuestion(c *call) (*page, error) {
 		return nil, err
 	}
 	if c.hides(&s) {
-		return errorPage(http.StatusNotFound, api.NotFound), nil
+		return errorPage(http.StatusNotFound, httpcall.NotFound), nil
 	}
 	if c.setSubject(startableByMembers(&s)); !c.canEdit() {
 		return readOnly(), nil
@@ -133,7 +134,7 @@ func (p *Pages) triggerQuestion(c *call) (*page, error) {
 		return nil, err
 	}
 	if question == nil {
-		return errorPage(http.StatusNotFound, api.NotFound), nil
+		return errorPage(http.StatusNotFound, httpcall.NotFound), nil
 	}
 	question.Subject = c.shownName(&s)
 	question.Back = cmp.Or(c.cameFrom(), c.to("triggers", s.Name))

@@ -18,8 +18,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/testing/tier"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -46,13 +46,13 @@ func newIssuer(t *testing.T) *issuer {
 	i := &issuer{key: key}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		api.WriteJSON(w, http.StatusOK, map[string]any{
+		httpcall.WriteJSON(w, http.StatusOK, map[string]any{
 			"issuer": i.URL, "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + "/token", "jwks_uri": i.URL + "/keys", "userinfo_endpoint": i.URL + "/me",
 			"id_token_signing_alg_values_supported": []string{"RS256"},
 		})
 	})
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
-		api.WriteJSON(w, http.StatusOK, map[string]any{"keys": []any{map[string]string{
+		httpcall.WriteJSON(w, http.StatusOK, map[string]any{"keys": []any{map[string]string{
 			"kty": "RSA", "alg": "RS256", "use": "sig", "kid": "1", "n": text64(key.N.Bytes()), "e": text64(big.NewInt(int64(key.E)).Bytes()),
 		}}})
 	})
@@ -71,7 +71,7 @@ func newIssuer(t *testing.T) *issuer {
 		}
 		info := map[string]any{"sub": "1"}
 		maps.Copy(info, i.userInfo)
-		api.WriteJSON(w, http.StatusOK, info)
+		httpcall.WriteJSON(w, http.StatusOK, info)
 	})
 	mux.HandleFunc("POST /token", i.token)
 	i.Server = httptest.NewServer(mux)
@@ -85,7 +85,7 @@ func (i *issuer) token(w http.ResponseWriter, r *http.Request) {
 	id, secret, _ := r.BasicAuth()
 	proof := sha256.Sum256([]byte(r.FormValue("code_verifier")))
 	if i.status != 0 || id != "triggerd" || secret != "client-secret" || r.FormValue("code") != "code-1" || text64(proof[:]) != i.asked.Get("code_challenge") {
-		api.WriteJSON(w, max(i.status, http.StatusBadRequest), map[string]string{"error": "invalid_grant", "error_description": "s3cret"})
+		httpcall.WriteJSON(w, max(i.status, http.StatusBadRequest), map[string]string{"error": "invalid_grant", "error_description": "s3cret"})
 		return
 	}
 	claims := map[string]any{
@@ -97,7 +97,7 @@ func (i *issuer) token(w http.ResponseWriter, r *http.Request) {
 	signed := text64([]byte(`{"alg":"RS256","kid":"1"}`)) + "." + text64(body)
 	hash := sha256.Sum256([]byte(signed))
 	signature, _ := rsa.SignPKCS1v15(rand.Reader, i.key, crypto.SHA256, hash[:])
-	api.WriteJSON(w, http.StatusOK, map[string]any{"access_token": "s3cret", "token_type": "Bearer", "id_token": signed + "." + text64(signature)})
+	httpcall.WriteJSON(w, http.StatusOK, map[string]any{"access_token": "s3cret", "token_type": "Bearer", "id_token": signed + "." + text64(signature)})
 }
 
 // openIDSite is a site whose visitors have accounts at an issuer.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
@@ -72,7 +73,7 @@ func (t foundTrigger) placeInPolicy() int {
 func (p *Pages) policyChange(c *call) (string, error) {
 	change := c.PathValue("change")
 	if change != "pause" && change != "resume" {
-		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: httpcall.NotFound}
 	}
 	var done api.PolicyPause
 	if err := c.api.Post(c.Context(), c.path("policies", c.PathValue("name"), change), nil, &done); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -288,7 +289,7 @@ func (p *Pages) runAct(c *call) (string, error) {
 	path := c.path("effects", effect, action)
 	known := slices.IndexFunc(trigger.Actions(), func(a trigger.Action) bool { return routeOf(a) == action })
 	if known < 0 && action != "stop" {
-		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: httpcall.NotFound}
 	}
 	switch action {
 	case "stop":

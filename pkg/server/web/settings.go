@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -31,7 +32,7 @@ func (p *Pages) settings(c *call) (*page, error) { return p.settingsShown(c, nil
 
 func (p *Pages) settingsShown(c *call, made *api.MadeToken) (*page, error) {
 	if c.Me.Role != trigger.RoleAdmin {
-		return errorPage(http.StatusNotFound, api.NotFound), nil
+		return errorPage(http.StatusNotFound, httpcall.NotFound), nil
 	}
 	data := &settingsData{New: made, Advice: c.nameAdvice()}
 	var err error

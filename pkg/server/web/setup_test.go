@@ -78,7 +78,7 @@ func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
 		PublicURL: publicURL,
 	})
 	s.pages = New(Params{API: s.api, Logger: log, NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
-		return api.SessionStart(r.Context(), s.Store, p, r.RemoteAddr)
+		return s.api.SessionStart(r.Context(), p, r.RemoteAddr)
 	}, EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.Store, token) }, OpenID: provider, PublicURL: publicURL, Manual: docs})
 	for _, prefix := range Prefixes {
 		s.api.Handle(prefix, s.pages.ServeHTTP)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
@@ -333,7 +334,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 	case "delete":
 		return c.to("triggers"), c.deleteResource(at(), "Deleted "+c.inWords(shown, c.called().MentionOf(storedTrigger(&s)))+"."+revertedNote(&s))
 	default:
-		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+		return "", &client.Error{Status: http.StatusNotFound, Problem: true, Detail: httpcall.NotFound}
 	}
 	return "", nil
 }

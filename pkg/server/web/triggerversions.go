@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 )
@@ -65,7 +66,7 @@ func (d *triggerPage) loadVersion(c *call) error {
 	wanted := c.URL.Query().Get("version")
 	i := slices.IndexFunc(page.Items, func(v api.SubscriptionVersion) bool { return strconv.FormatInt(v.Revision, 10) == wanted })
 	if i < 0 {
-		return &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+		return &client.Error{Status: http.StatusNotFound, Problem: true, Detail: httpcall.NotFound}
 	}
 	d.Loaded = &page.Items[i]
 	d.Template = nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/manual"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
@@ -93,7 +94,7 @@ func New(p Params) *Pages {
 	s.upcomingRoutes()
 	s.manualRoutes()
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		s.respond(s.newCall(w, r), errorPage(http.StatusNotFound, api.NotFound))
+		s.respond(s.newCall(w, r), errorPage(http.StatusNotFound, httpcall.NotFound))
 	})
 	origins := http.NewCrossOriginProtection()
 	// A proxy may replace the Host header. The only error is an empty origin, which trusts nobody.

@@ -6,10 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/writestate"
-	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -35,32 +32,6 @@ type (
 	//
 	// Comment adds a comment, and ChangeMany changes several cards.
 	Board = board.Board
-	// Relay moves the events of cards into the log. Package board documents its methods.
-	Relay = board.Relay
-	// Sweeper is a Loop that relays events that a crash left on cards. Sweep does that once.
-	Sweeper = board.Sweeper
-	// Place is a place in a column.
-	Place = board.Place
-	// CardChanged is the result of a bulk change for one card.
-	CardChanged = board.CardChanged
-	// Loop repeats the rounds of one part of the engine. Its methods are Start, Stop and Wake.
-	Loop = loop.Loop
-	// Streams sends the changes of a tenant to readers. Open(ctx, tenantID, tokenID, after) returns a Stream.
-	Streams = stream.Streams
-	// Stream is one reader's view of a tenant. Next(ctx) returns its next changes, and Close ends it.
-	Stream = stream.Stream
-	// Change is an item of a Stream.
-	Change = stream.Change
-	// Janitor is a Loop that removes old events and rows. Clean does that once.
-	Janitor = maintenance.Janitor
-	// Reaper is a Loop that removes the data of deleted tenants. Reap does that once.
-	Reaper = maintenance.Reaper
-	// FleetWatch is a Loop that counts rows and pauses for all replicas. Look counts once, and Latest returns the result.
-	FleetWatch = maintenance.FleetWatch
-	// Membership is a Loop that knows the live replicas. Its further methods are Beat, Alone and Prefers.
-	Membership = maintenance.Membership
-	// ClockWatch is a Loop that measures the store's clock. Look does that once.
-	ClockWatch = maintenance.ClockWatch
 	// Runs applies what bots report about their runs, and tells bots to stop. Its main methods are:
 	//
 	//	Report(ctx, tenantID, effectID, generation, *trigger.Report) (*trigger.Effect, error)
@@ -99,54 +70,15 @@ type (
 
 // Defaults and limits of the types above.
 const (
-	ChangeManyMax         = board.ChangeManyMax
-	SweepEveryDefault     = board.SweepEveryDefault
-	SweepAfterDefault     = board.SweepAfterDefault
-	FromNow               = stream.FromNow
-	BeatEveryDefault      = maintenance.BeatEveryDefault
-	EventRetentionDefault = maintenance.EventRetentionDefault
-	FleetEveryDefault     = maintenance.FleetEveryDefault
-	JanitorEveryDefault   = maintenance.JanitorEveryDefault
-	ReapAfterDefault      = maintenance.ReapAfterDefault
-	RetentionMin          = maintenance.RetentionMin
-	RowRetentionDefault   = maintenance.RowRetentionDefault
-	AnnounceEveryDefault  = runs.AnnounceEvery
-	ScheduleEveryDefault  = waiting.ScheduleEvery
-	LaneSweepDefault      = waiting.SweepEvery
-	ChainDepthMax         = rows.ChainDepthMax
-	CauseKept             = rows.CauseKept
-)
-
-// Errors of Relay.Append and Stream.Next.
-var (
-	ErrStale       = board.ErrStale
-	ErrStreamEnded = stream.ErrStreamEnded
+	AnnounceEveryDefault = runs.AnnounceEvery
+	ScheduleEveryDefault = waiting.ScheduleEvery
+	LaneSweepDefault     = waiting.SweepEvery
+	ChainDepthMax        = rows.ChainDepthMax
+	CauseKept            = rows.CauseKept
 )
 
 // NewBoard is board.New.
 func NewBoard(store trigger.Store, log zerolog.Logger) *Board { return board.New(store, log) }
-
-// NewLoop returns a loop that runs the rounds concurrently. failed is the log message of a round that
-// failed.
-func NewLoop(log zerolog.Logger, every time.Duration, failed string, rounds ...func(ctx context.Context) error) *Loop {
-	return loop.New(loop.Config{Logger: log, Interval: every, Failed: failed}, rounds...)
-}
-
-// TenantQuiesce stops all activity of a tenant that is being deleted. It may be called again at any time.
-func TenantQuiesce(ctx context.Context, store interface {
-	trigger.Tables
-	trigger.Clock
-}, t *trigger.Tenant,
-) error {
-	return maintenance.TenantQuiesce(ctx, store, t)
-}
-
-// OverCardLimit reports whether the subscription has launched for the row's card as often as it
-// may (W13, limits). It assumes that unscreened rows of presumed outsiders won't launch.
-func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
-	over, _, err := rows.CountForCard(ctx, outbox, row, sub)
-	return over, err
-}
 
 // NewRuns returns the runs of a store, without a launcher.
 func NewRuns(store trigger.Store, log zerolog.Logger) *Runs {
@@ -184,11 +116,6 @@ func Cancellable(row *trigger.Effect) bool { return rows.Cancellable(row) }
 
 // RanksBefore reports whether o comes before row if both want the same one-shot label.
 func RanksBefore(o, row *trigger.Effect) bool { return rows.RanksBefore(o, row) }
-
-// ReadLine returns the first two rows that have an order key.
-func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderKey string) ([]trigger.Effect, error) {
-	return rows.ReadLine(ctx, outbox, tenantID, orderKey)
-}
 
 // WakeNext releases the first row in the line of each changed row, if it waits. It reports whether it
 // released one.

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/service/storeports"
+	"github.com/triggerd/triggerd/internal/stream"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -62,17 +63,17 @@ type Engine struct {
 	Board     *Board
 	Tail      *Tail
 	Worker    *EffectWorker
-	Sweeper   *Sweeper
+	Sweeper   *board.Sweeper
 	Lanes     *LaneSweeper
 	Announcer *Announcer
 	Scheduler *Scheduler
-	Janitor   *Janitor
-	Reaper    *Reaper
-	Members   *Membership
-	Fleet     *FleetWatch
-	Clock     *ClockWatch
+	Janitor   *maintenance.Janitor
+	Reaper    *maintenance.Reaper
+	Members   *maintenance.Membership
+	Fleet     *maintenance.FleetWatch
+	Clock     *maintenance.ClockWatch
 	Runs      *Runs
-	Streams   *Streams
+	Streams   *stream.Streams
 	// Events sends custom events.
 	Events Events
 	// EventOutbox sends those that other programs insert, if the store is on MongoDB.
@@ -92,8 +93,8 @@ func New(p Params) *Engine {
 	e, tail, worker, evaluator := new(Engine), new(Tail), new(EffectWorker), new(Evaluator)
 	wakeAnnouncer := func() { e.Announcer.Wake() }
 
-	streams := &Streams{Store: s, Logger: log}
-	relay := &Relay{
+	streams := &stream.Streams{Store: s, Logger: log}
+	relay := &board.Relay{
 		Cards: s, Log: reservingLog{s, extras.Reserver, &tail.handover, &tail.wakeups}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
 		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
 			return tail.handover.begin(tenantID, s.Epoch())
@@ -229,7 +230,7 @@ func TimingDefault() Timing {
 	return Timing{
 		Lease: LeaseDefault, AttemptDeadline: AttemptDeadlineDefault, RetryBase: RetryBaseDefault, RetryCap: RetryCapDefault, Grace: GraceDefault,
 		StoreTimeout: trigger.StoreTimeoutDefault, Poll: PollDefault, HoleWait: trigger.HoleWaitDefault,
-		EventRetention: EventRetentionDefault, RowRetention: RowRetentionDefault, FleetEvery: FleetEveryDefault,
+		EventRetention: maintenance.EventRetentionDefault, RowRetention: maintenance.RowRetentionDefault, FleetEvery: maintenance.FleetEveryDefault,
 		Slots: SlotsDefault, TailBatch: TailBatchDefault,
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -39,7 +40,7 @@ func (c matchingCase) run(t *testing.T) (fires []int) {
 	t.Helper()
 	ctx := t.Context()
 	store := boardmem.New()
-	relay := &engine.Relay{Cards: store, Log: store, Heads: store}
+	relay := &board.Relay{Cards: store, Log: store, Heads: store}
 	board := &engine.Board{Cards: store, Log: store, Clock: store, Relay: relay}
 	tail := tailOf(store, store)
 	columns := &tracker.Board{TenantID: "acme", ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open", Name: "Open"}, {ID: "ready", Name: "Ready"}, {ID: "done", Name: "Done"}}}}

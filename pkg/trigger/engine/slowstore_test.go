@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -151,7 +152,7 @@ func TestE3_ASweepRelaysATenantsCardsTogether(t *testing.T) {
 		}
 		p.store.take()
 		p.store.delay.Store(int64(50 * time.Millisecond))
-		time.Sleep(engine.SweepAfterDefault + 2*engine.SweepEveryDefault + 3*time.Second)
+		time.Sleep(board.SweepAfterDefault + 2*board.SweepEveryDefault + 3*time.Second)
 		require.Len(t, p.log(t), 2*cards)
 		require.Equal(t, 2, p.store.take()["SeqAllocate"], "one for each page")
 	})
@@ -175,8 +176,8 @@ func TestE3_ADamagedCardBlocksNoOtherInASweep(t *testing.T) {
 			_, err := engine.NewBoard(s, zerolog.Nop()).Change(t.Context(), "acme", id, touch)
 			require.NoError(t, err)
 		}
-		time.Sleep(engine.SweepAfterDefault + time.Second)
-		sweeper := &engine.Sweeper{Cards: s, Relay: engine.NewBoard(damagedCard{s}, zerolog.Nop()).Relay, Clock: s}
+		time.Sleep(board.SweepAfterDefault + time.Second)
+		sweeper := &board.Sweeper{Cards: s, Relay: engine.NewBoard(damagedCard{s}, zerolog.Nop()).Relay, Clock: s}
 		swept, err := sweeper.Sweep(t.Context())
 		require.ErrorIs(t, err, assert.AnError)
 		require.Equal(t, 3, swept)

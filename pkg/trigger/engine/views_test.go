@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 func engineOf(w *partialrows.World) *Engine {
@@ -26,7 +27,8 @@ func TestFields_Evaluator(t *testing.T) {
 			card, err := tracker.CardGet(ctx, w.Store, row.TenantID, row.CardID)
 			require.NoError(t, err)
 			sub := slices.IndexFunc(w.Subs, func(s trigger.Subscription) bool { return s.ID == row.SubscriptionID })
-			see(OverCardLimit(ctx, w.Store, &row, &w.Subs[sub]))
+			over, _, err := rows.CountForCard(ctx, w.Store, &row, &w.Subs[sub])
+			see(over, err)
 			body := trigger.LaunchBody{Card: &trigger.LaunchCard{}}
 			see(&body, rounds.AddStory(ctx, w.Store, &body, &row, &trigger.Bot{ID: row.BotID}, card, nil))
 			row.Run = nil // so that it is unsent

@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -46,7 +47,7 @@ func setup(t *testing.T, rows int, launch launcher) *bundle {
 	ctx := t.Context()
 	store := boardmem.New()
 	b := &bundle{store: store, log: new(bytes.Buffer), settles: make(chan trigger.Settle, 1000)}
-	relay := &engine.Relay{Cards: store, Log: store, Heads: store, FillTimeout: time.Hour}
+	relay := &board.Relay{Cards: store, Log: store, Heads: store, FillTimeout: time.Hour}
 	b.board = &engine.Board{Cards: store, Log: store, Clock: store, Relay: relay}
 	log := zerolog.New(zerolog.SyncWriter(b.log))
 	b.worker = &engine.EffectWorker{

@@ -26,7 +26,7 @@ type urlExpression struct {
 	text   template
 }
 
-// compileURL compiles the expressions in an HTTP bot's URL. launch.Check reports all its other faults.
+// compileURL compiles the expressions in an HTTP bot's URL. botcheck.Check reports all its other faults.
 func compileURL(s *trigger.BotSpec) (out urlTemplate, found faults) {
 	if s.KindOf() != trigger.BotHTTP {
 		return out, nil

@@ -159,7 +159,7 @@ func (m *Matcher) ArgsFor(l *Launch) (map[string]string, error) {
 	return renderArgs("args", m.sub.Args, m.args, l)
 }
 
-// LaunchVars is LaunchArgs for the subscription's deprecated vars.
+// LaunchVars is LaunchArgs for the subscription's vars.
 func (m *Matcher) LaunchVars(e *trigger.Event, card *tracker.Card) (map[string]string, error) {
 	if len(m.sub.Vars) == 0 {
 		return map[string]string{}, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -545,7 +546,7 @@ func TestExplain_NotKept(t *testing.T) {
 	b.Relayed(t, "c1")
 	b.Drain(t)
 	b.RequireExplained(t, "c1", "s1", ops.AnswerCondition)
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Empty(t, b.Events(t))
 	got := b.RequireExplained(t, "c1", "s1", ops.AnswerEventNotKept, "events have expired")
@@ -558,9 +559,9 @@ func TestExplain_SinceBeforeTheKeptEvents(t *testing.T) {
 	b.Create(t, "c1", "open", "bug")
 	b.Relayed(t, "c1")
 	b.Drain(t)
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
-	b.Pass(-engine.EventRetentionDefault - time.Hour)
+	b.Pass(-maintenance.EventRetentionDefault - time.Hour)
 	b.Subscribe(t, "s1", "bug")
 	b.Subscribe(t, "s2", "docs")
 	readLog(t, b, "c1", enginetest.Retitle("Other"))
@@ -600,7 +601,7 @@ func TestExplain_ImportedIntoTheColumn(t *testing.T) {
 func TestExplain_RowOutlivesItsEvent(t *testing.T) {
 	b := enginetest.Embedded(t)
 	explainFailed(t, b)
-	b.Pass(engine.EventRetentionDefault + time.Hour)
+	b.Pass(maintenance.EventRetentionDefault + time.Hour)
 	b.Clean(t)
 	require.Empty(t, b.Events(t))
 	got := b.RequireExplained(t, "c1", "s1", ops.AnswerFailed, "status 400")

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -78,7 +78,7 @@ func TestW30_TheChecksReachEveryBusyTenant(t *testing.T) {
 	var retrying []int64
 	for range 6 {
 		check := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
-		replica := &engine.FleetWatch{Store: store, Clock: store, Every: time.Nanosecond, Health: check.Totals}
+		replica := &maintenance.FleetWatch{Store: store, Clock: store, Every: time.Nanosecond, Health: check.Totals}
 		require.NoError(t, replica.Look(t.Context()))
 		numbers, _ := replica.Latest()
 		retrying = append(retrying, numbers.Problems["retrying"]["warning"])

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 const (
@@ -207,7 +207,7 @@ func (l *fsckLook) prepare(ctx context.Context) error {
 	}
 	for _, r := range replicas {
 		// The revision counts the heartbeats.
-		since := r.At.Add(-time.Duration(r.Revision) * engine.BeatEveryDefault)
+		since := r.At.Add(-time.Duration(r.Revision) * maintenance.BeatEveryDefault)
 		if l.runs.IsZero() || since.Before(l.runs) {
 			l.runs, l.out.Running = since, true
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -64,7 +64,7 @@ func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effect
 		return "", tracker.Fieldf("card", "is required: the trigger fires for cards")
 	}
 	seqs, err := dl.Board.Relay.Append(ctx, p.TenantID, []trigger.Event{event}, p.Asked)
-	if errors.Is(err, engine.ErrStale) || errors.Is(err, trigger.ErrEventExists) {
+	if errors.Is(err, board.ErrStale) || errors.Is(err, trigger.ErrEventExists) {
 		return "", &trigger.RefusedError{Op: "run", ID: sub.Name(), Why: "this request expired before it ran: send a new one"}
 	}
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/problemkind"
 	"github.com/triggerd/triggerd/internal/base/shards"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // statusWindow is the number of seqs after the cursor in which holes are counted.
@@ -80,7 +80,7 @@ func Status(ctx context.Context, log trigger.EventLog, clock trigger.Clock, h *t
 func replicasRunning(ctx context.Context, store trigger.Store) ([]trigger.Replica, error) {
 	replicas, err := store.Replicas().List(ctx, "")
 	now := store.Now()
-	return slices.DeleteFunc(replicas, func(r trigger.Replica) bool { return !r.Alive(now, engine.BeatEveryDefault) }), err
+	return slices.DeleteFunc(replicas, func(r trigger.Replica) bool { return !r.Alive(now, maintenance.BeatEveryDefault) }), err
 }
 
 // Severity says how urgent a Trouble is. The status command marks problems by it, and the alert rules select by it.

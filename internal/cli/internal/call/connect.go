@@ -52,8 +52,6 @@ type APIFlags struct {
 	Fallback Login `kong:"-"`
 	// Extend, if set, completes the parameters of an API that runs in this process. stop is called before the store closes.
 	Extend func(p *api.Params) (stop func(), err error) `kong:"-"`
-	// deprecatedFields is client.Params.DeprecatedFields (ApplyDeprecated).
-	deprecatedFields bool
 	// tenantIfNone is the tenant to create if there is none at all (firstCommand).
 	tenantIfNone string
 }
@@ -177,7 +175,7 @@ func (c *APIFlags) openTarget(ctx context.Context, std output.Streams, schema bo
 			closeStore()
 		}
 	}
-	a, err := InProcess(params, c.by(), c.deprecatedFields, std)
+	a, err := InProcess(params, c.by(), std)
 	if err != nil {
 		closeFn()
 		return nil, err
@@ -222,11 +220,11 @@ func notingBoardOnly(c *client.Client, std output.Streams) *client.Client {
 }
 
 // InProcess is the API of a store, as an admin of that name calls it. p needs a store and a sealer.
-func InProcess(p api.Params, by string, deprecatedFields bool, std output.Streams) (*APIClient, error) {
+func InProcess(p api.Params, by string, std output.Streams) (*APIClient, error) {
 	p.Logger = storage.Warnings(std)
 	p.As = &trigger.Token{Name: by, Role: trigger.RoleAdmin}
 	p.Version = build.Version
-	c, err := client.New(client.Params{Handler: api.New(p), DeprecatedFields: deprecatedFields})
+	c, err := client.New(client.Params{Handler: api.New(p)})
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +292,7 @@ func (c *APIFlags) OpenRemote(std output.Streams) (*APIClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl, err := client.New(client.Params{URL: c.Server, Token: token, UserAgent: "triggerd/" + build.Version, DeprecatedFields: c.deprecatedFields})
+	cl, err := client.New(client.Params{URL: c.Server, Token: token, UserAgent: "triggerd/" + build.Version})
 	if err != nil {
 		return nil, fmt.Errorf("--server: %w", err)
 	}

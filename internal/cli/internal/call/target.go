@@ -22,8 +22,7 @@ func ChooseTarget(ctx context.Context, parsed *kong.Context, std output.Streams)
 	typed := func(name string) bool {
 		return slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == name })
 	}
-	typedURL := typed("bot-url") && typed("url") // see ApplyDeprecated
-	server := c.Server != "" && (typed("server") || typedURL)
+	server := c.Server != "" && typed("server")
 	database := c.MongoURI != "" && (typed("mongo-uri") || typed("database"))
 	file := c.Data != "" && typed("data")
 

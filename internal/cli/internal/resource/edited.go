@@ -2,7 +2,6 @@ package resource
 
 import (
 	"encoding/json"
-	"maps"
 	"reflect"
 	"slices"
 
@@ -44,14 +43,11 @@ func specResult(before, after, change output.Item) string {
 	return editUnchanged
 }
 
-// specOf returns a deep copy of a resource without its status, and without the deprecated fields that repeat the status.
+// specOf returns a deep copy of a resource without its status.
 func specOf(shown output.Item) output.Item {
 	text, _ := json.Marshal(shown) // it was decoded
 	spec, _ := output.DecodeItem(text)
-	status := output.Mapping(spec["status"])
-	maps.DeleteFunc(spec, func(name string, value any) bool {
-		return name == "status" || reflect.DeepEqual(value, status[name])
-	})
+	delete(spec, "status")
 	return spec
 }
 

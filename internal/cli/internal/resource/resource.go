@@ -235,11 +235,6 @@ type EditCmd[K Kind, F any, P Setter[F]] struct {
 	call.APIFlags
 }
 
-// NeedsDeprecatedFields is also true with a file, whose deprecated fields are merged into the response.
-func (c *EditCmd[K, F, P]) NeedsDeprecatedFields() bool {
-	return c.File != "" || c.OutputFlag.NeedsDeprecatedFields()
-}
-
 // editTries limits how often an edit is tried while there are concurrent edits.
 const editTries = 5
 

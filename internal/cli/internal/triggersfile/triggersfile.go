@@ -9,13 +9,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/legacy"
+	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -58,7 +57,7 @@ func (f *File) Place(err error) error {
 		if field.Line == 0 {
 			return err
 		}
-		errs = append(errs, apply.Error{File: f.path, Line: field.Line, Path: f.asWritten.Replace(field.Field), Message: field.Message})
+		errs = append(errs, apply.Error{File: f.path, Line: field.Line, Path: field.Field, Message: field.Message})
 	}
 	if len(errs) == 0 {
 		return err
@@ -70,9 +69,8 @@ func (f *File) Place(err error) error {
 type File struct {
 	path   string
 	Parsed *apply.File
-	// Text is what a server of any version reads, and asWritten translates its paths.
-	Text      string
-	asWritten *strings.Replacer
+	// Text is the content as UTF-8.
+	Text string
 }
 
 // Read reads and parses a file, or standard input if the path is -.
@@ -88,8 +86,7 @@ func Read(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, asWritten := legacy.ReleasedFile(data)
-	return &File{path, file, text, asWritten}, nil
+	return &File{path, file, string(yamlinput.UTF8(data))}, nil
 }
 
 // Apply applies the file to a store and shows what that changes.

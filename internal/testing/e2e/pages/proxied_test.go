@@ -88,7 +88,7 @@ func TestSoakCommandsBehindProxy(t *testing.T) {
 			failed := s.failed(t)
 			require.Contains(t, run("cards", "show", issue), issue)
 			require.Contains(t, run("cards", "show", "https://github.com/acme/greeter/issues/35"), issue)
-			require.Contains(t, run("effects", "show", failed), "failed")
+			require.Contains(t, run("launches", "show", failed), "failed")
 
 			p := s.open(t, to("cards", issue, "move"))
 			p.Click("button", "Done")
@@ -98,7 +98,7 @@ func TestSoakCommandsBehindProxy(t *testing.T) {
 			p.At(to("runs") + "/")
 
 			run("bots", "create", "script", "--kind", "pull")
-			run("subs", "create", "scripted", "--board", workspace.Board, "--to", "backlog", "--bot", "script")
+			run("triggers", "create", "scripted", "--board", workspace.Board, "--to", "backlog", "--bot", "script")
 			runner := exec.Command(chaos.Binary, "bots", "run", "--bot", "script", "--exec", "echo finished")
 			runner.Env = append(os.Environ(), env...)
 			require.NoError(t, runner.Start())

@@ -21,7 +21,7 @@ func TestWorktree_SetupAndAnotherRunner(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	const setup = `ls >> "$SITE/setups"; echo x > deps.lock; echo changed > README.md; mkdir -p build; touch build/out; cat "$SITE/network"`
-	first := s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--instance", "one")
+	first := s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--runner", "one")
 	require.Regexp(t, "--setup failed: exit status 1: cat: .*network", s.round(failed, "true").Text)
 	require.Empty(t, s.read("runs"))
 
@@ -37,7 +37,7 @@ func TestWorktree_SetupAndAnotherRunner(t *testing.T) {
 	first.stop()
 
 	s.repo.Push(t, run.Work.Branch, "echo x > b")
-	s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--instance", "one")
+	s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--runner", "one")
 	later := s.round(succeeded, "test -e a; test -e b; echo edited > deps.lock")
 	require.Equal(t, "README.md\n", s.read("setups"), "it runs on the base")
 	require.Equal(t, run.URL, later.URL)

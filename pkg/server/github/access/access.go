@@ -1,7 +1,5 @@
 // Package access gives hooks their clients of GitHub's API. All replicas together keep a hook's token
 // within GitHub's limits (ADR 21).
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package access
 
 import (

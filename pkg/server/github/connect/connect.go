@@ -1,7 +1,5 @@
 // Package connect has GitHub's part of package connection: it checks a hook's token or App, its repositories and
 // its project, and creates the webhooks.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package connect
 
 import (
@@ -18,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -36,6 +35,14 @@ type Connector struct {
 	PollEvery time.Duration
 
 	cache connection.Cache
+}
+
+// Checker returns the connection.Checker for the current values of its fields.
+func (c *Connector) Checker() *connection.Checker {
+	return &connection.Checker{
+		Store: c.Store, Sealer: c.Sealer, Transport: c.Transport, PublicURL: c.PublicURL, PollEvery: c.PollEvery, Cache: &c.cache,
+		Own: map[string]func(*connection.Check) connection.Inspector{github.Provider: Inspector(c.Access)},
+	}
 }
 
 // Step is a part of a connection, and how it is.

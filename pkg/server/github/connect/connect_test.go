@@ -49,7 +49,7 @@ func TestLooksLeaveMostRequests(t *testing.T) {
 		c := &connect.Connector{Store: store, Sealer: plain{}, Access: access.New(store, plain{}, gh, zerolog.Nop()), Transport: gh}
 		hook := &trigger.Hook{TenantID: "acme", ID: "github~1", Revision: 1, Token: "token", HookSpec: trigger.HookSpec{Repositories: []string{"octo/hello", "octo/more"}}}
 		for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(time.Second) {
-			_, err := c.Check(t.Context(), hook)
+			_, err := c.Checker().Check(t.Context(), hook)
 			require.NoError(t, err)
 		}
 		require.InDelta(t, 360, gh.requests.Load(), 50, "of 5,000")

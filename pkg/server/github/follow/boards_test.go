@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,7 +45,7 @@ func TestAProjectWhoseIssuesHaveCardsOnAnotherBoard(t *testing.T) {
 			require.Empty(t, w.cards())
 			require.Contains(t, w.follow().Problem, "1 issue of the project is on the board other, because the connection other follows the repository.")
 			require.Contains(t, w.follow().Problem, "triggerd github connect "+p.URL+" --board other, and delete the connection github")
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 		}
 
 		t.Log("the other hook is deleted")
@@ -59,9 +60,9 @@ func TestAProjectWhoseIssuesHaveCardsOnAnotherBoard(t *testing.T) {
 		}
 
 		t.Log("and a lost move counts")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		p.Move("mona", first, "Todo")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		events, _ = w.events(last)
 		require.Equal(t, []string{"card.moved by mona ready → todo"}, events)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -71,13 +72,13 @@ func (s *story) tell(steps int, hasty bool) {
 		s.arrive()
 		if s.IntN(5) == 0 {
 			s.note("catch-up")
-			s.pass(EveryDefault)
+			s.pass(provider.PollEveryDefault)
 			process.rounds()
 		}
 	}
 	s.note("the end")
 	for range 2 {
-		s.pass(2 * EveryDefault)
+		s.pass(2 * provider.PollEveryDefault)
 		process.rounds()
 	}
 	s.deliver(s.late...)

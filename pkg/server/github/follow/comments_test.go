@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -191,7 +192,7 @@ func TestPollingFindsBlockers(t *testing.T) {
 	require.NoError(t, err)
 	issue.Unblock("mona", first)
 	issue.BlockBy("mona", second)
-	r.run(PollDefault)
+	r.run(poll.FastDefault)
 	require.Equal(t, []string{"local", w.cardOf(second).ID}, w.cardOf(issue).BlockerIDs(), "although the issue was not updated")
 
 	_, last := w.events(0)

@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -43,7 +45,7 @@ func (w *world) deliver(deliveries ...*githubtest.Delivery) {
 	r := w.replica("webhooks", forever)
 	for _, sent := range deliveries {
 		if d, err := github.ParseIssue(sent.Body); err == nil {
-			if _, err = r.cards().Apply(w.t.Context(), hook, sent.ID, d); !errors.Is(err, github.ErrNoCard) { // then it is as if it was lost
+			if err = r.deliver(w.t.Context(), hook, sent.ID, d); !errors.Is(err, mirror.ErrNoCard) { // then it is as if it was lost
 				require.NoError(w.t, err)
 			}
 		}
@@ -67,7 +69,7 @@ func TestLostWebhooksAreFoundOnce(t *testing.T) {
 		r.rounds()
 		events, _ := w.events(last)
 		require.Empty(t, events, "GitHub may still deliver them")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		require.ElementsMatch(t, []string{"hello#1 open: ready", "hello#2 open: ready"}, w.cards())
 		events, last = w.events(last)
@@ -78,7 +80,7 @@ func TestLostWebhooksAreFoundOnce(t *testing.T) {
 		// They come after all, and are looked for again.
 		w.deliver(lost...)
 		for range 3 {
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			r.rounds()
 		}
 		w.replica("r2", forever).rounds()
@@ -103,10 +105,10 @@ func TestAWebhookUnderWayFiresOnce(t *testing.T) {
 		issue := w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 		r, last := w.connected("octo/hello")
 		for i := range 8 {
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			issue.Label("mona", fmt.Sprint("l", i))
 			late := w.Held()
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			var both sync.WaitGroup
 			both.Go(func() { w.deliver(late...) })
 			both.Go(r.rounds)
@@ -171,7 +173,7 @@ func TestWhatGitHubRefusesIsSaidInWords(t *testing.T) {
 	require.Empty(t, problem(repositories("octo/hello")))
 
 	w.Down(true)
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Contains(t, w.follow().Problem, "GitHub returned an unexpected response")
 	w.Down(false)
@@ -180,7 +182,7 @@ func TestWhatGitHubRefusesIsSaidInWords(t *testing.T) {
 	require.Empty(t, w.follow().Problem)
 
 	w.UseUp(10 * time.Minute)
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Contains(t, w.follow().Problem, "GitHub's rate limit is reached")
 	require.InDelta(t, 300, w.follow().NextAt.Sub(w.now()).Seconds(), 5)
@@ -196,12 +198,12 @@ func TestAnIssueThatDoesNotRest(t *testing.T) {
 	repo := w.Repo("octo/hello")
 	old := repo.Open("mona", githubtest.IssueSpec{Title: "Old"})
 	r, last := w.connected("octo/hello")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	old.Label("hubot[bot]", "seen")
 	fresh := repo.Open("mona", githubtest.IssueSpec{Title: "New", Labels: []string{"ready"}})
 	for range 3 {
-		w.pass(EveryDefault - 30*time.Second)
+		w.pass(provider.PollEveryDefault - 30*time.Second)
 		old.Comment("mona", "And then?")
 		fresh.Comment("mona", "And then?")
 		w.pass(30 * time.Second)
@@ -213,7 +215,7 @@ func TestAnIssueThatDoesNotRest(t *testing.T) {
 	r.rounds()
 	events, last = w.events(last)
 	require.Len(t, events, 3, "GitHub may still deliver it")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	events, _ = w.events(last)
 	require.Equal(t, []string{"card.labeled by mona +late"}, events)
@@ -237,19 +239,19 @@ func TestARepositoryThatComesBack(t *testing.T) {
 	w.pass(time.Minute)
 	hello.Label("mona", "ready")
 	for range 20 {
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 	}
 	require.Contains(t, w.follow().Problem, "octo/hello: GitHub does not show this")
 	events, _ := w.events(last)
 	require.Empty(t, events)
 	hidden.Store(false)
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Empty(t, w.follow().Problem)
 	events, _ = w.events(last)
 	require.Equal(t, []string{"card.labeled by mona +ready"}, events)
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Empty(t, w.follow().Places)
 }
@@ -260,7 +262,7 @@ func TestADeletedCardStaysDeleted(t *testing.T) {
 	inWorlds(t, func(t *testing.T, w *world) {
 		issue := w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 		r, last := w.connected("octo/hello")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		w.pass(time.Minute)
 		issue.Label("mona", "ready")
@@ -277,7 +279,7 @@ func TestADeletedCardStaysDeleted(t *testing.T) {
 		_, err = r.Board.Relay.Append(t.Context(), tenant, []trigger.Event{ended}, time.Now())
 		require.NoError(t, err)
 		for range 3 {
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			r.rounds()
 		}
 		events, last := w.events(last)
@@ -285,11 +287,11 @@ func TestADeletedCardStaysDeleted(t *testing.T) {
 		require.Empty(t, w.cards())
 
 		issue.Comment("mona", "Hello")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		require.Empty(t, w.cards())
 		issue.Label("mona", "again")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		events, _ = w.events(last)
 		require.Contains(t, events, "card.labeled by mona +again")
@@ -309,7 +311,7 @@ func TestManyChangesInAMinute(t *testing.T) {
 	r, _ := w.connected("octo/hello")
 	r.scheduler.Timing = poll.TimingFor(time.Minute)
 	r.scheduler.Timing.TurnMax = 4 * time.Second
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	for i, issue := range issues {
 		if i%14 == 0 {
@@ -318,7 +320,7 @@ func TestManyChangesInAMinute(t *testing.T) {
 		issue.Label("mona", "ready")
 	}
 	changed := w.now()
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	before := w.Count("")
 	var histories atomic.Int64
 	w.Intercept(func(r githubtest.Request) *githubtest.Answer {
@@ -450,7 +452,7 @@ func TestALostWebhookOfANewRepository(t *testing.T) {
 	w := newWorld(t, newMem())
 	w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 	r, last := w.connected("octo/*")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	w.pass(2 * time.Minute)
 	issue := w.Repo("octo/new").Open("mona", githubtest.IssueSpec{Title: "New"})
@@ -473,7 +475,7 @@ func TestALostLabelOfAClosedIssue(t *testing.T) {
 			w := newWorld(t, newMem())
 			issues := w.Repo("octo/hello").Fill(2, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{Title: "Old", Closed: true} })
 			r, last := w.connected("octo/hello")
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			issues[0].Label("mona", "backport")
 			issues[1].Comment("mona", "Thanks")
 			if sent := w.Held(); !lost {
@@ -491,9 +493,9 @@ func TestALateWebhookIsWaitedFor(t *testing.T) {
 	w := newWorld(t, newMem())
 	issue := w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 	r, last := w.connected("octo/hello")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
-	w.pass(EveryDefault - 10*time.Second)
+	w.pass(provider.PollEveryDefault - 10*time.Second)
 	issue.Label("mona", "ready")
 	w.pass(10 * time.Second)
 	r.rounds()
@@ -511,12 +513,12 @@ func TestAComparisonThatTakesSeveralTurns(t *testing.T) {
 		issues = append(issues, w.Repo(fmt.Sprint("octo/r", i)).Open("mona", githubtest.IssueSpec{Title: "Old"}))
 	}
 	r, last := w.connected("octo/*")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	for _, issue := range issues {
 		issue.Label("mona", "ready")
 	}
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	before, began := w.Count("issues/list-for-repo"), w.now()
 	w.Intercept(func(githubtest.Request) *githubtest.Answer {
 		w.pass(time.Second)
@@ -557,7 +559,7 @@ func TestANewIssueOfANewRepository(t *testing.T) {
 	w := newWorld(t, newMem())
 	w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 	r, last := w.connected("octo/*")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	w.Repo("octo/new").Open("mona", githubtest.IssueSpec{Title: "New"})
 	for range 4 {

@@ -3,8 +3,6 @@
 //   - imports the issues when the hook is connected,
 //   - finds changes that GitHub did not deliver, and
 //   - makes the statuses of the hook's project the columns of the board.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package follow
 
 import (
@@ -20,8 +18,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
-	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -44,9 +40,6 @@ type Poller struct {
 	// Client returns the client for a hook and an owner of repositories. It leaves a part of what
 	// GitHub allows to others.
 	Client func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
-	// Apply, if set, changes a card in place of package inbound, and returns the last event. The error is
-	// webhook.ErrGone if the issue was deleted.
-	Apply func(ctx context.Context, hook *trigger.Hook, deliveryID string, d *github.IssueDelivery) (*tracker.BoardEvent, error)
 	// Gone reports whether a card belonged to an issue that was deleted or transferred.
 	Gone func(ctx context.Context, tenantID, cardID string) (bool, error)
 	// Trust, if set, looks up the access of the authors of comments.

@@ -17,6 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
@@ -26,7 +28,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -138,14 +139,27 @@ func (w *world) replica(name string, steps int64) *process {
 		Client: func(context.Context, *trigger.Hook, string) (*githubapi.Client, error) {
 			return githubapi.New(p, w.URL, githubtest.FineToken), nil
 		},
-		Gone: (&webhook.Cards{Store: p, Board: board}).Gone,
+		Gone: (&inbound.Cards{Store: p, Board: board}).Gone,
 	}
 	p.scheduler = poll.New(poll.Params{Store: p, Name: name, Own: map[string]poll.Poller{github.Provider: p.Poll}})
 	p.scheduler.Interval = 0
 	return p
 }
 
-func (p *process) cards() *webhook.Cards { return &webhook.Cards{Store: p, Board: p.Board} }
+// deliver changes the card of an issue as a webhook does, whatever the hook's list of repositories says.
+func (p *process) deliver(ctx context.Context, hook *trigger.Hook, deliveryID string, d *github.IssueDelivery) error {
+	var follow *trigger.HookFollow
+	if hook.Project != "" {
+		state, err := trigger.HookStateOf(ctx, p, hook.TenantID, trigger.HookFollowID(hook.ID))
+		if err != nil {
+			return err
+		}
+		follow = state.Follow
+	}
+	cards := inbound.Cards{Store: p, Board: p.Board}
+	_, err := cards.Apply(ctx, hook.TenantID, d.CardID(hook.TenantID), mirror.Mapping(github.NewMapping(hook, follow)), d.Change(deliveryID))
+	return err
+}
 
 const forever = 1 << 40
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
@@ -63,7 +64,7 @@ func TestOpenIssuesAreImportedAndFireNothing(t *testing.T) {
 
 		// Nothing has changed.
 		before := w.Count("")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		require.LessOrEqual(t, w.Count("")-before, 2)
 
@@ -226,7 +227,7 @@ func TestARepositoryIsAddedToTheList(t *testing.T) {
 	w := newWorld(t, newMem())
 	_, _, r, _ := w.onProject(2)
 	w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Not on the project"})
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Len(t, w.cards(), 2)
 	w.connect(repositories("octo/hello"))
@@ -280,7 +281,7 @@ func TestChangesFromBeforeTheListStartNothing(t *testing.T) {
 	issue := w.Repo("octo/other").Open("mona", githubtest.IssueSpec{Title: "Old"})
 	w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 	r, last := w.connected("octo/hello")
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	w.pass(time.Minute)
 	issue.Label("mona", "before")

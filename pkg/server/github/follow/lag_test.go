@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -74,7 +76,7 @@ func TestPollingFindsANewRepository(t *testing.T) {
 	r := w.poller()
 	r.run(20 * time.Second)
 	w.Repo("octo/new").Open("mona", githubtest.IssueSpec{Labels: []string{"agent"}})
-	r.run(EveryDefault + 20*time.Second)
+	r.run(provider.PollEveryDefault + 20*time.Second)
 	events, _ := w.events(0)
 	require.Equal(t, []string{"card.created by mona", "card.labeled by mona +agent"}, events)
 }
@@ -101,10 +103,10 @@ func TestPollingResumesWhileWebhooksAreLost(t *testing.T) {
 	w.accept()
 	r := w.poller()
 	r.run(time.Minute)
-	require.Equal(t, EveryDefault, w.interval())
+	require.Equal(t, provider.PollEveryDefault, w.interval())
 
 	issue.Label("mona", "first")
-	r.run(EveryDefault)
+	r.run(provider.PollEveryDefault)
 	_, last := w.events(0)
 	issue.Label("mona", "second")
 	r.run(20 * time.Second)
@@ -112,7 +114,7 @@ func TestPollingResumesWhileWebhooksAreLost(t *testing.T) {
 
 	w.accept()
 	r.run(20 * time.Second)
-	require.Equal(t, EveryDefault, w.interval())
+	require.Equal(t, provider.PollEveryDefault, w.interval())
 }
 
 func TestPollingResumesWithoutAnAddress(t *testing.T) {
@@ -125,9 +127,9 @@ func TestPollingResumesWithoutAnAddress(t *testing.T) {
 	r := w.poller()
 	r.scheduler.NoAddress = func(*trigger.Hook) bool { return true }
 	r.run(time.Minute)
-	require.Equal(t, PollDefault, w.interval())
+	require.Equal(t, poll.FastDefault, w.interval())
 
 	w.accept() // through a proxy that the server does not know of
 	r.run(20 * time.Second)
-	require.Equal(t, EveryDefault, w.interval())
+	require.Equal(t, provider.PollEveryDefault, w.interval())
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -98,7 +99,7 @@ func TestALateLabelOfANewIssueCountsOnce(t *testing.T) {
 				if delivered {
 					w.deliver(w.Held()...)
 				}
-				w.pass(EveryDefault)
+				w.pass(provider.PollEveryDefault)
 				r.rounds()
 				require.Equal(t, []string{"card.created by mona"}, w.changes(&last))
 			})
@@ -116,7 +117,7 @@ func TestLateEntriesRepeatNothing(t *testing.T) {
 		w.pass(20 * time.Second)
 		issue.Comment("mona", "The issue is now newer than the entries")
 		w.Held()
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		return w.changes(&last)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -55,7 +57,7 @@ func TestADeletedCardComesBackWithoutItsPast(t *testing.T) {
 	inWorlds(t, func(t *testing.T, w *world) {
 		issue := w.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "Old"})
 		r, last := w.connected("octo/hello")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		w.pass(time.Minute)
 		issue.Label("mona", "agent")
@@ -104,12 +106,12 @@ func TestABotInTheSecondOfAWrite(t *testing.T) {
 			w := newWorld(t, newMem())
 			p, all, r, _ := w.onProject(1)
 			p.AddStatus("Done")
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			r.rounds()
 			w.pass(time.Minute)
 			hook, err := w.store.Hooks().Get(t.Context(), tenant, hookID)
 			require.NoError(t, err)
-			m := github.NewMapping(hook, w.follow())
+			m := mirror.Mapping(github.NewMapping(hook, w.follow()))
 			page, err := w.store.CardList(t.Context(), tracker.CardListParams{TenantID: tenant, BoardID: "b~1", Limit: 5})
 			require.NoError(t, err)
 			change := func(f tracker.Changer) *tracker.Card {
@@ -117,16 +119,16 @@ func TestABotInTheSecondOfAWrite(t *testing.T) {
 				require.NoError(t, err)
 				return changed.Card
 			}
-			write := github.Unsent(m, change(func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			write := mirror.Unsent(m, change(func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 				card.ColumnID = "ready"
 				return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "lisa"}}, nil
 			}))[0]
-			change(github.Sending(m, write, "row", w.now()))
+			change(mirror.Sending(m, write, "row", w.now()))
 			if last == "Ready" {
 				p.Move("hubot[bot]", all[0], "Done")
 			}
 			p.Move(githubtest.Me, all[0], "Ready") // the request of triggerd
-			change(github.Sent(m, write, w.now(), nil))
+			change(mirror.Sent(m, write, github.Written(github.Write(write), w.now(), nil)))
 			p.Move("hubot[bot]", all[0], last)
 			w.deliverItems(r)
 			w.looks(r, 0)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -73,7 +74,7 @@ func withEachToken(t *testing.T, test func(t *testing.T, v *reviewing)) {
 
 // news polls three times, and returns the new events of pull requests and comments.
 func (v *reviewing) news() []string {
-	v.r.run(3 * PollDefault)
+	v.r.run(3 * poll.FastDefault)
 	return slices.DeleteFunc(v.changes(&v.last), func(e string) bool {
 		return !strings.HasPrefix(e, "pull_request.") && !strings.HasPrefix(e, "card.commented")
 	})
@@ -283,11 +284,11 @@ func TestFeedbackFiresOnceAfterAnyCrash(t *testing.T) {
 		v.pull.Reopen("mona")
 		v.pull.Review("lisa", "approved", "")
 		v.pull.Close("ann")
-		v.pass(EveryDefault)
+		v.pass(provider.PollEveryDefault)
 		dying := v.replica("r2", steps)
 		dying.Trust = v.r.Trust
 		_ = dying.scheduler.Round(dying.ctx)
-		v.pass(EveryDefault)
+		v.pass(provider.PollEveryDefault)
 		v.r.rounds()
 		require.Equal(t, []string{"pull_request.approved by lisa", "pull_request.closed by ann"}, slices.DeleteFunc(v.changes(&v.last), func(e string) bool {
 			return !strings.HasPrefix(e, "pull_request.")

@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -15,7 +17,7 @@ import (
 // poller returns a replica with the server's default intervals.
 func (w *world) poller() *process {
 	r := w.replica("r1", forever)
-	r.scheduler.Fast = PollDefault
+	r.scheduler.Fast = poll.FastDefault
 	return r
 }
 
@@ -76,11 +78,11 @@ func TestOnlyHooksWithoutWebhooksArePolled(t *testing.T) {
 		owner, delivery string
 		poll, want      time.Duration
 	}{
-		"no webhook":            {"octo", "", PollDefault, PollDefault},
-		"a rejected webhook":    {"octo", trigger.DeliveryRefused, PollDefault, PollDefault},
-		"an accepted webhook":   {"octo", trigger.DeliveryAccepted, PollDefault, EveryDefault},
-		"a person's project":    {githubtest.Me, trigger.DeliveryAccepted, PollDefault, PollDefault},
-		"an explicit interval ": {"octo", "", 0, EveryDefault},
+		"no webhook":            {"octo", "", poll.FastDefault, poll.FastDefault},
+		"a rejected webhook":    {"octo", trigger.DeliveryRefused, poll.FastDefault, poll.FastDefault},
+		"an accepted webhook":   {"octo", trigger.DeliveryAccepted, poll.FastDefault, provider.PollEveryDefault},
+		"a person's project":    {githubtest.Me, trigger.DeliveryAccepted, poll.FastDefault, poll.FastDefault},
+		"an explicit interval ": {"octo", "", 0, provider.PollEveryDefault},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

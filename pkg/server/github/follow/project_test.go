@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -65,7 +67,7 @@ func TestAProjectIsTheBoard(t *testing.T) {
 		p.AddStatus("Review")
 		p.RenameStatus("Todo", "Next")
 		p.Move("mona", issues[1], "Review")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		require.Empty(t, w.follow().Problem)
 		require.Equal(t, []string{"open ", "todo Next", "ready Ready", "done ", "review Review"}, w.columns())
@@ -74,7 +76,7 @@ func TestAProjectIsTheBoard(t *testing.T) {
 		require.Contains(t, events, "card.moved by mona todo → ready")
 		require.Contains(t, events, "card.moved by mona ready → review")
 		for range 3 {
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			r.rounds()
 		}
 		events, _ = w.events(last)
@@ -109,7 +111,7 @@ func TestColumnsAreAddedForAWebhook(t *testing.T) {
 	require.Contains(t, w.columns(), "ready Ready")
 
 	require.NoError(t, w.store.Boards().Delete(t.Context(), tenant, "b~1", 3))
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Contains(t, w.follow().Problem, "board was deleted")
 	require.NoError(t, w.store.Boards().Save(t.Context(), &tracker.Board{TenantID: tenant, ID: "b~1", Revision: 1}))
@@ -146,7 +148,7 @@ func TestAnIssueOfOthersOnTheProject(t *testing.T) {
 		r.rounds()
 		w.pass(10 * time.Minute)
 		issue.Label("eve", "agent")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		require.Empty(t, w.cards())
 
@@ -180,7 +182,7 @@ func (w *world) onProject(issues int) (p *githubtest.Project, all []*githubtest.
 func (w *world) looks(r *process, last int64) []string {
 	w.t.Helper()
 	for range 4 {
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 	}
 	events, _ := w.events(last)
@@ -208,7 +210,7 @@ func TestALostMoveIsAlwaysFound(t *testing.T) {
 		p, all, r, last := w.onProject(3)
 		w.pass(time.Minute)
 		p.Move("mona", all[0], "Ready")
-		w.pass(EveryDefault - 90*time.Second)
+		w.pass(provider.PollEveryDefault - 90*time.Second)
 		p.Archive("mona", all[0])
 		p.Restore("mona", all[0])
 		w.pass(30 * time.Second)
@@ -264,8 +266,8 @@ func (w *world) deliverItem(r *process, sent *githubtest.Delivery) {
 	require.NoError(w.t, err)
 	item, err := client.ProjectItem(w.t.Context(), change.ItemID)
 	require.NoError(w.t, err)
-	_, err = r.cards().Apply(w.t.Context(), hook, sent.ID, change.For(item, hook.ServerURL()))
-	if !errors.Is(err, github.ErrNoCard) { // then it is as if it was lost
+	err = r.deliver(w.t.Context(), hook, sent.ID, change.For(item, hook.ServerURL()))
+	if !errors.Is(err, mirror.ErrNoCard) { // then it is as if it was lost
 		require.NoError(w.t, err)
 	}
 }
@@ -349,7 +351,7 @@ func TestAnotherProject(t *testing.T) {
 		w.connect(func(h *trigger.HookSpec) { h.Project, h.Repositories = p.URL, []string{"octo/hello"} })
 		r := w.replica("r1", forever)
 		r.rounds()
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		r.rounds()
 		w.deleteCard(r, "hello#3 open")
 		_, last := w.events(0)
@@ -375,7 +377,7 @@ func TestAnotherProjectAtTheSameAddress(t *testing.T) {
 	require.NoError(t, err)
 	state.Follow.ProjectID, state.Revision = "PVT_of_before", state.Revision+1
 	require.NoError(t, w.store.HookStates().Save(t.Context(), state))
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Contains(t, w.follow().Problem, "/projects/1 is a different project than before: if that is intended, remove it from the connection")
 	require.Equal(t, "PVT_of_before", w.follow().ProjectID)
@@ -394,12 +396,12 @@ func TestAHookThatFollowsTooMuch(t *testing.T) {
 	w := newWorld(t, newMem())
 	_, _, r, _ := w.onProject(150)
 	r.keptMax = 120
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Contains(t, w.follow().Problem, "follow more than 120 repositories and project items")
 	require.Len(t, w.cards(), 150)
 	r.keptMax = 1000
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	require.Empty(t, w.follow().Problem)
 }
@@ -481,7 +483,7 @@ func TestAProjectThatIsGoneLeavesTheRepositories(t *testing.T) {
 				}
 				return nil
 			})
-			w.pass(EveryDefault)
+			w.pass(provider.PollEveryDefault)
 			all[0].Label("mona", "ready")
 			p.Move("mona", all[1], "Ready")
 			require.Equal(t, []string{"card.labeled by mona +ready"}, w.looks(r, last))
@@ -514,7 +516,7 @@ func TestAnItemBetweenTwoPages(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t, newMem())
 		p, all, r, _ := w.onProject(150)
-		w.pass(EveryDefault - time.Minute)
+		w.pass(provider.PollEveryDefault - time.Minute)
 		all[100].Comment("mona", "Hi")
 		w.pass(2 * time.Minute)
 		w.slips(p, all[0])
@@ -599,7 +601,7 @@ func TestANewIssueOfANewRepositoryOnTheProject(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, newMem())
 	p, _, r, last := w.onProject(2)
-	w.pass(EveryDefault)
+	w.pass(provider.PollEveryDefault)
 	r.rounds()
 	w.pass(time.Minute)
 	issue := w.Repo("octo/other").Open("mona", githubtest.IssueSpec{Title: "New"})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -77,10 +78,10 @@ func TestAMergeFiresOnceAfterAnyCrash(t *testing.T) {
 		survivor := w.replica("r1", forever)
 		survivor.rounds()
 		repo.OpenPull("mona", closing("Closes #1, closes #2")).Merge("lisa")
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		dying := w.replica("r2", steps)
 		_ = dying.scheduler.Round(dying.ctx)
-		w.pass(EveryDefault)
+		w.pass(provider.PollEveryDefault)
 		survivor.rounds()
 		require.Len(t, w.merges(), 2, "killed after %d steps", steps)
 		if dying.ctx.Err() == nil {

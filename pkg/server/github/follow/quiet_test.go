@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -67,21 +68,21 @@ func TestAQuietRepositoryIsNoSlower(t *testing.T) {
 		v.r.run(d)
 		return v.changes(&v.last)
 	}
-	require.Contains(t, within(PollDefault, func() { issue.Label("lisa", "agent") }), "card.labeled by lisa +agent")
-	require.Contains(t, within(PollDefault, func() { issue.Comment("lisa", "Yes") }), "card.commented by lisa")
-	require.Contains(t, within(PollDefault, func() { v.pull.Review("lisa", "approved", "") }), "pull_request.approved by lisa")
-	require.Contains(t, within(fullEvery+PollDefault, func() { v.repo.MoveBase(v.pull) }), conflicted)
+	require.Contains(t, within(poll.FastDefault, func() { issue.Label("lisa", "agent") }), "card.labeled by lisa +agent")
+	require.Contains(t, within(poll.FastDefault, func() { issue.Comment("lisa", "Yes") }), "card.commented by lisa")
+	require.Contains(t, within(poll.FastDefault, func() { v.pull.Review("lisa", "approved", "") }), "pull_request.approved by lisa")
+	require.Contains(t, within(fullEvery+poll.FastDefault, func() { v.repo.MoveBase(v.pull) }), conflicted)
 	v.pull.Push("mona")
 	v.pull.Status("test", "pending")
 	v.r.run(10 * time.Minute)
-	require.Contains(t, within(PollDefault, func() { v.pull.Status("test", "failure") }), checksFailed)
+	require.Contains(t, within(poll.FastDefault, func() { v.pull.Status("test", "failure") }), checksFailed)
 }
 
 func TestPollsObserveTheBackoff(t *testing.T) {
 	t.Parallel()
 	v := newReviewing(t, fineGrained)
 	v.r.Backoff = func(*trigger.Hook) time.Duration { return 40 * time.Second }
-	v.r.run(PollDefault)
+	v.r.run(poll.FastDefault)
 	require.Equal(t, 40*time.Second, v.follow().NextAt.Sub(v.follow().AskedAt))
 	require.Empty(t, v.follow().Problem)
 }

@@ -38,7 +38,6 @@ func (t *turn) apply(ctx context.Context, f *github.Found, details githubapi.Det
 		narrow(report)
 	}
 	feed := t.feed()
-	feed.Merge = t.releasedMerge(f)
 	result, err := feed.Found(ctx, report, f.At)
 	for range result.Events {
 		t.CountMissed()

@@ -96,7 +96,7 @@ func TestAnOptionalPartStopsNoLabelAndLosesNothing(t *testing.T) {
 	const merged, commented, blocked = "pull_request.merged by lisa", "card.commented by lisa", "card.blockers_changed by import"
 	for part, late := range map[string]string{askLinks: merged, askComments: commented, askBlockers: blocked} {
 		for how, answer := range failures {
-			for _, fast := range []time.Duration{0, PollDefault} {
+			for _, fast := range []time.Duration{0, poll.FastDefault} {
 				t.Run(fmt.Sprint(part, " ", how, " ", fast), func(t *testing.T) {
 					t.Parallel()
 					w := newWorld(t, newMem())

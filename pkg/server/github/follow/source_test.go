@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 )
 
@@ -17,7 +18,7 @@ func TestReplicasShareTheHourlyComparison(t *testing.T) {
 		replicas := []*process{w.replica("a", forever), w.replica("b", forever)}
 		turns := func(n int) {
 			for i := range n {
-				w.pass(EveryDefault)
+				w.pass(provider.PollEveryDefault)
 				replicas[i%2].rounds()
 			}
 		}

@@ -1,7 +1,5 @@
 // Package webhook translates the webhooks of GitHub for package inbound. A delivery changes a card, is recorded on the
 // timelines of cards, or is ignored.
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package webhook
 
 import (
@@ -12,9 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/rs/zerolog"
-	"go.opentelemetry.io/otel/trace"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
@@ -33,9 +28,7 @@ var (
 // Params has what a Handler needs.
 type Params struct {
 	Cards
-	Runs   *engine.Runs
-	Sealer trigger.Sealer
-	Logger zerolog.Logger
+	Runs *engine.Runs
 	// GitHub returns a client for a hook and an owner of repositories. Without it, changes on
 	// projects are refused.
 	GitHub func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
@@ -43,12 +36,8 @@ type Params struct {
 	GitHubNow func(hook *trigger.Hook) time.Time
 	// Columns, if set, gives the hook's board a column for each status of its project.
 	Columns func(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error)
-	// Tracer, if set, makes a span for each signed delivery.
-	Tracer trace.TracerProvider
-	// Trust, Transport and Wake are optional, and passed to the handler that all providers share.
-	Trust     trigger.TrustChecker
-	Transport http.RoundTripper
-	Wake      func()
+	// Trust, if set, looks up the access of people.
+	Trust trigger.TrustChecker
 }
 
 // Handler applies the deliveries of GitHub. It embeds the handler that all providers share.

@@ -170,8 +170,6 @@ type Cards struct {
 	Board *engine.Board
 }
 
-func (c *Cards) shared() *inbound.Cards { return &inbound.Cards{Store: c.Store, Board: c.Board} }
-
 // mapping returns how the hook's issues become cards.
 func (c *Cards) mapping(ctx context.Context, hook *trigger.Hook) (github.Mapping, error) {
 	if hook.Project == "" {

@@ -1,6 +1,4 @@
 // Package writeback writes to GitHub what was changed here, and how launches go (docs/github.md).
-//
-// This package is public only for compatibility; see docs/embedding.md.
 package writeback
 
 import (

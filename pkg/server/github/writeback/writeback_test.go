@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -153,7 +154,7 @@ func (w *world) deliver(t *testing.T, d *githubtest.Delivery) {
 	default:
 		return
 	}
-	_, err := w.engine.Board.Change(ctx, tenant, issue.CardID(tenant), github.Merge(github.NewMapping(w.hook, w.follow), d.ID, issue))
+	_, err := w.engine.Board.Change(ctx, tenant, issue.CardID(tenant), mirror.Merge(mirror.Mapping(github.NewMapping(w.hook, w.follow)), issue.Change(d.ID)))
 	if err != nil {
 		t.Error(d.Event, d.Action, err)
 	}

@@ -10,27 +10,27 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // afterRetention is a clock on which all events so far are past their retention.
 type afterRetention struct{ trigger.Clock }
 
 func (c afterRetention) Now() time.Time {
-	return c.Clock.Now().Add(engine.EventRetentionDefault + time.Hour)
+	return c.Clock.Now().Add(maintenance.EventRetentionDefault + time.Hour)
 }
 
 // expire lets the janitor remove all events, and no rows.
 func (w *appWorld) expire(keys ...string) {
 	w.t.Helper()
 	ctx := w.t.Context()
-	janitor := func() *engine.Janitor {
-		return &engine.Janitor{Cards: w.Store, Log: w.Store, Heads: w.Store, Outbox: w.Store, Clock: afterRetention{w.Store}, Rows: 10 * engine.EventRetentionDefault}
+	janitor := func() *maintenance.Janitor {
+		return &maintenance.Janitor{Cards: w.Store, Log: w.Store, Heads: w.Store, Outbox: w.Store, Clock: afterRetention{w.Store}, Rows: 10 * maintenance.EventRetentionDefault}
 	}
 	wait.Until(w.t, "the log to be empty", func() bool {
 		for _, key := range keys {

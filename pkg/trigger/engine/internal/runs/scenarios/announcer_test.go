@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -304,7 +305,7 @@ func TestAnnounce_ATenantThatFailsDoesNotHoldUp(t *testing.T) {
 	_, err := b.Real.EffectMaterialize(ctx, "zeta", []trigger.Effect{parked("zeta", 1)})
 	require.NoError(t, err)
 	a := b.Announcer()
-	a.Relay = &engine.Relay{Cards: b.Faults, Log: deaf{b.Faults, enginetest.Tenant}, Heads: b.Faults}
+	a.Relay = &board.Relay{Cards: b.Faults, Log: deaf{b.Faults, enginetest.Tenant}, Heads: b.Faults}
 	require.ErrorIs(t, a.Announce(ctx, b.Now()), enginetest.ErrCut)
 	require.EqualValues(t, 1, a.Announced(), "the other tenant's")
 	open, err := b.Real.EffectsUnannounced(ctx, b.Now(), 1000)
