@@ -157,6 +157,7 @@ type forTokens struct{ http.RoundTripper }
 // RoundTrip implements http.RoundTripper.
 func (t forTokens) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.Body, r.ContentLength = nil, 0 // ghinstallation sends "null", which GitHub's description does not allow
+	r.Header.Del("Content-Type")
 	answer, err := t.RoundTripper.RoundTrip(r)
 	if err != nil {
 		return nil, err
