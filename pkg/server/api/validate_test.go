@@ -282,5 +282,6 @@ func TestBodyTimeout(t *testing.T) {
 			require.NoError(t, resp.Body.Close())
 			require.Equal(t, status, resp.StatusCode, sent)
 		}
+		time.Sleep(time.Second) // net/http waits before it closes a connection with an unread body
 	})
 }
