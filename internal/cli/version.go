@@ -10,7 +10,7 @@ import (
 )
 
 // newestVersion is the version of the changelog's first section.
-const newestVersion = "0.12.0"
+const newestVersion = "0.13.0"
 
 type versionCmd struct{}
 
