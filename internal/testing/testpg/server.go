@@ -48,6 +48,7 @@ type Server struct {
 	janitor   *Process
 	postgres  *Process
 	databases atomic.Int64
+	copies    atomic.Int64
 	template  func() error
 }
 
@@ -178,13 +179,19 @@ func (p *Process) Stop() {
 	_ = p.cmd.Wait() // the status is that of a killed program
 }
 
-func (s *Server) start(ctx context.Context) (err error) {
-	s.postgres, err = s.startDaemon(s.Program("postgres"), "-D", "data", "-p", strconv.Itoa(s.Port), "-h", "127.0.0.1", "-k", "",
-		"-c", "max_connections=300", "-c", "shared_buffers=64MB")
-	if err != nil {
+func (s *Server) start(ctx context.Context) error {
+	if err := s.launch(); err != nil {
 		return err
 	}
 	return s.awaitPort(ctx, s.Port)
+}
+
+// launch starts PostgreSQL with further flags, and doesn't wait for it.
+func (s *Server) launch(flags ...string) (err error) {
+	command := []string{s.Program("postgres"), "-D", "data", "-p", strconv.Itoa(s.Port), "-h", "127.0.0.1", "-k", "",
+		"-c", "max_connections=300", "-c", "shared_buffers=64MB"}
+	s.postgres, err = s.startDaemon(append(command, flags...)...)
+	return err
 }
 
 // awaitPort waits until a query through the port succeeds.
