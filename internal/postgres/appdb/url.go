@@ -18,7 +18,7 @@ var prismaParameters = []string{
 	"max_connection_lifetime", "max_idle_connection_lifetime", "sslaccept",
 }
 
-// CheckURL returns ErrURL if Open would.
+// CheckURL returns an error if Open would: ErrURL, or one that names an unsupported parameter.
 func CheckURL(url string) error {
 	_, err := parse(url)
 	return err
@@ -43,6 +43,9 @@ func parse(url string) (*pgxpool.Config, error) {
 	}
 	for _, name := range prismaParameters {
 		delete(config.ConnConfig.RuntimeParams, name)
+	}
+	if err := takeLibpqParameters(&config.ConnConfig.Config); err != nil {
+		return nil, err
 	}
 	return config, nil
 }
