@@ -90,7 +90,7 @@ func callWithin[T any](ctx context.Context, db *DB, timeout time.Duration, scan 
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	rows, err := send(limited, db, scan, sql, args)
-	if isBrokenConnection(err) && limited.Err() == nil { // a restart or a proxy has closed the idle connections
+	if needsNewConnections(err) && limited.Err() == nil {
 		db.pool.Reset()
 		rows, err = send(limited, db, scan, sql, args)
 	}

@@ -20,6 +20,7 @@ const (
 	classConnection    = "08"
 	classAuthorization = "28"
 	classShutdown      = "57P"
+	codeReadOnly       = "25006"
 	codeNoDatabase     = "3D000"
 	codeNoSchema       = "3F000"
 	codeNoFunction     = "42883"
@@ -56,6 +57,12 @@ func isBrokenConnection(err error) bool {
 	return err != nil && isUnreachable(err) && !isConnectError(err)
 }
 
+// needsNewConnections reports whether a new connection may succeed where one of the pool has failed. A restart or a proxy
+// closes the idle connections. After a switchover, they stay open, but lead to a standby. err may be nil.
+func needsNewConnections(err error) bool {
+	return isBrokenConnection(err) || sqlState(err) == codeReadOnly
+}
+
 // explain returns the cause of a call's error, and the next step.
 func (db *DB) explain(ctx context.Context, err error) error {
 	code := sqlState(err)
@@ -68,6 +75,8 @@ func (db *DB) explain(ctx context.Context, err error) error {
 		return &pgoutbox.Error{Cause: "it doesn't respond in time", Next: "Check the database's load and locks, and the host and the port in " + flag + "."}
 	case isUnreachable(err):
 		return &pgoutbox.Error{Cause: "it can't be reached: " + db.text(err), Next: "Check that the database runs, and the host, the port and sslmode in " + flag + "."}
+	case code == codeReadOnly:
+		return &pgoutbox.Error{Cause: "it is read-only: " + db.text(err), Next: "After a switchover, triggerd continues once the address leads to the new primary. Otherwise, put the primary's address into " + flag + "."}
 	case code == codeNoSchema:
 		return &pgoutbox.Error{Cause: "the database has no schema triggerd", Next: installAdvice}
 	case code == codeNoPrivilege:
