@@ -11325,7 +11325,7 @@ components:
         at_least:
           type: boolean
         board:
-          description: "board_changes_stuck, postgres_stuck: the board that the change names"
+          description: "board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names"
           type: string
         bot:
           type: string
@@ -11386,6 +11386,7 @@ components:
             - postgres_not_imported
             - postgres_tenant_unknown
             - postgres_stuck
+            - postgres_left_out
             - reference_broken
             - label_vanished
             - repository_unfollowed

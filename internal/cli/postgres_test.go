@@ -147,6 +147,7 @@ func TestPostgresImportRepairsARestore(t *testing.T) {
 
 	restored := testpg.New(t)
 	restored.Load(t, dump)
+	restored.Connect(t, testpg.Owner).Do("update triggerd.verified set server = triggerd.server()") // or the reader would find the differences first
 	p = serve("--application-postgres", restored.URL(testpg.Reader))
 	target = []string{"--server", "http://" + find(t, p.err.String(), `"listen":"([^"]+)"`), "--token-file", tokenFile}
 	require.Equal(t, team.ID+": imported; cards and boards that only triggerd had: 2\n", run(exit.Done, "postgres", "import", "--all").out)
@@ -157,8 +158,8 @@ func TestPostgresImportRepairsARestore(t *testing.T) {
 	require.Contains(t, run(exit.Done, "boards", "show", laterBoard, "--tenant", team.ID, "-o", "json").out, `"retired": true`)
 
 	app = restored.Connect(t, testpg.Owner)
-	app.Do("insert into label (board_id, name) select $1, 'l' || n from generate_series(1, 100) n", team.Board)
-	app.Do("insert into task_label select $1, id from label where board_id = $2", team.Cards[0], team.Board)
+	app.Do("update team set zone = 'No such zone'")
+	app.Do("update task set due_at = now() where id = $1", team.Cards[0])
 	require.Contains(t, run(exit.Troubles, "postgres", "import", "--tenant", team.ID).out, "stuck: 1")
 	p.interrupt()
 	p.end(t)

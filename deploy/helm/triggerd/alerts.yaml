@@ -185,7 +185,7 @@ groups:
       - alert: TriggerdConfigurationBroken
         expr: >-
           max by (kind) (triggerd_fleet_problems{
-            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_index_missing|outbox_rejected|board_changes_stuck|card_changes_stuck|postgres_broken|postgres_not_imported|postgres_tenant_unknown|postgres_stuck|reference_broken|label_vanished|repository_unfollowed|token_read_only|subscription_failing|run_limit|blocker_cycle|unwarned|budget_uncounted|red_base"}) > 0
+            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_index_missing|outbox_rejected|board_changes_stuck|card_changes_stuck|postgres_broken|postgres_not_imported|postgres_tenant_unknown|postgres_stuck|postgres_left_out|reference_broken|label_vanished|repository_unfollowed|token_read_only|subscription_failing|run_limit|blocker_cycle|unwarned|budget_uncounted|red_base"}) > 0
           unless max by (kind) (triggerd_fleet_problems - triggerd_fleet_member_problems) == 0
         for: 5m
         labels:

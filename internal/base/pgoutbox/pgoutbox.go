@@ -5,6 +5,8 @@ package pgoutbox
 import (
 	"context"
 	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // Database calls the schema's functions. Each call is a transaction of its own, and may be repeated. Its errors are
@@ -13,6 +15,7 @@ type Database interface {
 	Outbox
 	Progress
 	Importer
+	Verifier
 	// Check returns an error if the database can't be reached, or lacks the schema in this program's version.
 	Check(ctx context.Context) error
 	// Survey returns the state of all tenants. Its Stuck has at most stuckPerTenant entries for each.
@@ -27,8 +30,9 @@ type Outbox interface {
 	Read(ctx context.Context, maxRows, maxBytes int, skip []string) ([]Row, error)
 	// Done deletes changes that were applied.
 	Done(ctx context.Context, ids []int64) error
-	// Repair replaces a change, and its card's later ones, with an import.
-	Repair(ctx context.Context, id int64) error
+	// Repair imports a card as it was before a change, and sends that change and the later ones again. Those that were
+	// made by appliedUntil become part of the import.
+	Repair(ctx context.Context, id int64, appliedUntil time.Time) error
 	// Reject deletes an invalid change. Its card or board is stuck until its next change, which arrives as an import.
 	Reject(ctx context.Context, id int64, reason string) error
 }
@@ -54,6 +58,33 @@ type Importer interface {
 	ImportedTenants(ctx context.Context) ([]string, error)
 	// Backlog counts a tenant's waiting work.
 	Backlog(ctx context.Context, tenantID string) (Backlog, error)
+}
+
+// Verifier finds what differs after PostgreSQL may have lost commits.
+type Verifier interface {
+	// Unverified returns some of the tenants that were last compared on another server, or before a restart.
+	Unverified(ctx context.Context, limit int) ([]Unverified, error)
+	// Copies returns a page of the schema's copies, in the order of the database.
+	Copies(ctx context.Context, tenantID string, kind Kind, after string, limit int) ([]Copy, error)
+	// Probe sends an empty change of each card, or each board again.
+	Probe(ctx context.Context, tenantID string, kind Kind, keys []string) error
+	// Verified records that a tenant was compared.
+	Verified(ctx context.Context, tenant Unverified) error
+}
+
+// Unverified is a tenant that has to be compared.
+type Unverified struct {
+	TenantID string
+	// Server identifies the present run of PostgreSQL.
+	Server string
+}
+
+// Copy is the state of a card or a board that the schema has last sent or received.
+type Copy struct {
+	Key     string
+	Version int64
+	// State is nil for a board.
+	State *tracker.CardState
 }
 
 // Kind says what a key names.
@@ -124,7 +155,9 @@ type Backlog struct {
 type Survey struct {
 	Backlogs []Backlog
 	Stuck    []Stuck
-	Broken   []Finding
+	// LeftOut has the first entry of each of at most StuckMax tenants.
+	LeftOut []LeftOut
+	Broken  []Finding
 }
 
 // Stuck is a card or a board whose changes can't be collected or applied.
@@ -137,6 +170,17 @@ type Stuck struct {
 	Since    time.Time `json:"since"`
 	// Rejected is set if triggerd has rejected the change. Otherwise the application's query has failed.
 	Rejected bool `json:"rejected,omitempty"`
+}
+
+// LeftOut is a card or a board that arrives without a value, because triggerd can't take that value.
+type LeftOut struct {
+	TenantID string    `json:"tenant"`
+	Kind     Kind      `json:"kind"`
+	Key      string    `json:"key"`
+	Cause    string    `json:"cause"`
+	Since    time.Time `json:"since"`
+	// Count is the number of such cards and boards in the tenant.
+	Count int64 `json:"count"`
 }
 
 // Finding is something that is wrong with the application's queries or watches.

@@ -40,6 +40,8 @@ type Report struct {
 	// Stuck has at most StuckMax entries, and StuckCount counts all.
 	Stuck      []Stuck `json:"stuck,omitempty"`
 	StuckCount int64   `json:"stuck_count,omitempty"`
+	// LeftOut is as in a Survey.
+	LeftOut []LeftOut `json:"left_out,omitempty"`
 
 	// The lists of tenants are in order, and have at most TenantsMax ids.
 
@@ -66,6 +68,11 @@ func (r *Report) Of(tenantID string) *Report {
 		if stuck.TenantID == tenantID {
 			part.Stuck = append(part.Stuck, stuck)
 			part.StuckCount++
+		}
+	}
+	for _, leftOut := range r.LeftOut {
+		if leftOut.TenantID == tenantID {
+			part.LeftOut = append(part.LeftOut, leftOut)
 		}
 	}
 	if has(r.Late, tenantID) || has(r.Late, "") {

@@ -97,6 +97,10 @@ var Table = []Kind{
 	},
 	{Code: "postgres_stuck", Severities: warning, Section: "docs/ops/postgres.md#stuck-cards-and-boards", AlertPerCause: true},
 	{
+		Code: "postgres_left_out", Severities: warning, Section: "docs/ops/postgres.md#values-that-are-left-out",
+		Title: "{count} from the application's PostgreSQL arrived without an invalid value", Counts: "record",
+	},
+	{
 		Code: "reference_broken", Severities: warning, Section: "docs/ops/monitoring.md#problems",
 		Title: "{owner} refers to something deleted", Member: gone,
 	},

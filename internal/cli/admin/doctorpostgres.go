@@ -48,6 +48,13 @@ func postgresProblems(ctx context.Context, db *appdb.DB) (problems []boardmongo.
 			Do:   "`triggerd status` names them.",
 		})
 	}
+	if len(survey.LeftOut) > 0 {
+		first := survey.LeftOut[0]
+		problems = append(problems, boardmongo.Problem{
+			What: fmt.Sprintf("Invalid values are left out, as of the %s %s: %s.", first.Kind, first.Key, first.Cause),
+			Do:   "`triggerd status` names the tenants.",
+		})
+	}
 	if all.Lag > pgoutbox.LateAfter {
 		problems = append(problems, boardmongo.Problem{
 			What: fmt.Sprintf("A change has waited in PostgreSQL for %d seconds.", int(all.Lag.Seconds())),

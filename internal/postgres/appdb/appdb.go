@@ -25,6 +25,9 @@ const (
 	// outageLasts is how long the quick calls fail at once after the database was unreachable.
 	outageLasts = 5 * time.Second
 
+	// collectTimeout is how long one card's or board's queries may hold up all others. The schema then sets that key aside.
+	collectTimeout = 5 * time.Second
+
 	// isolation precedes each call. A SERIALIZABLE reader could make the application's transactions fail.
 	isolation = "set transaction isolation level read committed"
 )
@@ -75,7 +78,7 @@ func (db *DB) Close() { db.pool.Close() }
 
 // call runs one statement, and returns its rows. Its error is explained.
 func call[T any](ctx context.Context, db *DB, scan pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
-	return callWithin(ctx, db, callTimeout, scan, sql, args)
+	return callWithin(ctx, db, limits{call: callTimeout, statement: callTimeout}, scan, sql, args)
 }
 
 // callQuickly is call for somebody who must not wait for an unreachable database.
@@ -83,16 +86,19 @@ func callQuickly[T any](ctx context.Context, db *DB, scan pgx.RowToFunc[T], sql 
 	if o := db.outage.Load(); o != nil && time.Since(o.at) < outageLasts {
 		return nil, o.err
 	}
-	return callWithin(ctx, db, quickTimeout, scan, sql, args)
+	return callWithin(ctx, db, limits{call: quickTimeout, statement: callTimeout}, scan, sql, args)
 }
 
-func callWithin[T any](ctx context.Context, db *DB, timeout time.Duration, scan pgx.RowToFunc[T], sql string, args []any) ([]T, error) {
-	limited, cancel := context.WithTimeout(ctx, timeout)
+// limits are the timeouts of a call. That of its statement replaces the server's statement_timeout.
+type limits struct{ call, statement time.Duration }
+
+func callWithin[T any](ctx context.Context, db *DB, within limits, scan pgx.RowToFunc[T], sql string, args []any) ([]T, error) {
+	limited, cancel := context.WithTimeout(ctx, within.call)
 	defer cancel()
-	rows, err := send(limited, db, scan, sql, args)
+	rows, err := send(limited, db, within.statement, scan, sql, args)
 	if needsNewConnections(err) && limited.Err() == nil {
 		db.pool.Reset()
-		rows, err = send(limited, db, scan, sql, args)
+		rows, err = send(limited, db, within.statement, scan, sql, args)
 	}
 	switch {
 	case err == nil:
@@ -108,9 +114,10 @@ func callWithin[T any](ctx context.Context, db *DB, timeout time.Duration, scan 
 	return nil, explained
 }
 
-func send[T any](ctx context.Context, db *DB, scan pgx.RowToFunc[T], sql string, args []any) (found []T, _ error) {
+func send[T any](ctx context.Context, db *DB, timeout time.Duration, scan pgx.RowToFunc[T], sql string, args []any) (found []T, _ error) {
 	var batch pgx.Batch
 	batch.Queue(isolation)
+	batch.Queue(fmt.Sprintf("set local statement_timeout = %d", timeout.Milliseconds()))
 	batch.Queue(sql, args...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, scan)
 		return err

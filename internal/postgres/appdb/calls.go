@@ -33,10 +33,11 @@ func (db *DB) Check(ctx context.Context) error {
 // Collect implements pgoutbox.Outbox.
 func (db *DB) Collect(ctx context.Context, skip []string) (pgoutbox.Collected, error) {
 	var version int
-	collected, err := only(call(ctx, db, func(row pgx.CollectableRow) (c pgoutbox.Collected, _ error) {
+	within := limits{call: callTimeout, statement: collectTimeout}
+	collected, err := only(callWithin(ctx, db, within, func(row pgx.CollectableRow) (c pgoutbox.Collected, _ error) {
 		err := row.Scan(&version, &c.Handled, &c.HasChanges)
 		return c, err
-	}, "select triggerd.version(), handled, has_changes from triggerd.collect($1::text[])", array(skip)))
+	}, "select triggerd.version(), handled, has_changes from triggerd.collect($1::text[])", []any{array(skip)}))
 	if err != nil {
 		return collected, err
 	}
@@ -49,7 +50,7 @@ func array(ids []string) []string { return append([]string{}, ids...) }
 // Read implements pgoutbox.Outbox.
 func (db *DB) Read(ctx context.Context, maxRows, maxBytes int, skip []string) ([]pgoutbox.Row, error) {
 	return call(ctx, db, pgx.RowToStructByPos[pgoutbox.Row],
-		"select id, tenant, kind, key, change from triggerd.read($1::int, $2::bigint, $3::text[])", maxRows, maxBytes, array(skip))
+		"select id, tenant, kind, key, fields from triggerd.read($1::int, $2::bigint, $3::text[])", maxRows, maxBytes, array(skip))
 }
 
 // Done implements pgoutbox.Outbox.
@@ -58,8 +59,8 @@ func (db *DB) Done(ctx context.Context, ids []int64) error {
 }
 
 // Repair implements pgoutbox.Outbox.
-func (db *DB) Repair(ctx context.Context, id int64) error {
-	return db.exec(ctx, "select triggerd.repair($1::bigint)", id)
+func (db *DB) Repair(ctx context.Context, id int64, appliedUntil time.Time) error {
+	return db.exec(ctx, "select triggerd.repair($1::bigint, $2::timestamptz)", id, appliedUntil)
 }
 
 // Reject implements pgoutbox.Outbox.
@@ -150,6 +151,9 @@ func (db *DB) Survey(ctx context.Context, stuckPerTenant int) (survey pgoutbox.S
 	if survey.Broken, err = db.findings(ctx, "select code, subject, message from triggerd.problems() order by 1, 2 limit $1"); err != nil {
 		return survey, err
 	}
+	if survey.LeftOut, err = db.leftOut(ctx); err != nil {
+		return survey, err
+	}
 	for _, backlog := range survey.Backlogs {
 		if backlog.Stuck > 0 {
 			survey.Stuck, err = db.stuck(ctx, stuckPerTenant)
@@ -169,6 +173,16 @@ func (db *DB) stuck(ctx context.Context, perTenant int) ([]pgoutbox.Stuck, error
 		return s, err
 	}, `select tenant, kind, key, error, since, is_rejected from triggerd.stuck_keys(null, $1::int)
 	    order by row_number() over (partition by tenant order by kind, since, key), tenant limit $2`, perTenant, pgoutbox.StuckMax)
+}
+
+func (db *DB) leftOut(ctx context.Context) ([]pgoutbox.LeftOut, error) {
+	return call(ctx, db, func(row pgx.CollectableRow) (pgoutbox.LeftOut, error) {
+		l, err := pgx.RowToStructByPos[pgoutbox.LeftOut](row)
+		l.Key = shown(l.Key)
+		l.Cause = shown(l.Cause)
+		l.Since = l.Since.UTC().Truncate(time.Millisecond)
+		return l, err
+	}, "select * from triggerd.left_out_values() limit $1", pgoutbox.StuckMax)
 }
 
 // Advice returns what works, but is slow or incomplete. It plans the application's queries, so it is only for doctor.

@@ -83,7 +83,7 @@ func (db *DB) explain(ctx context.Context, err error) error {
 		grant := fmt.Sprintf("select triggerd.grant_reader('%s')", strings.ReplaceAll(db.role, "'", "''"))
 		return &pgoutbox.Error{Cause: "the role " + db.role + " lacks a grant: " + db.text(err), Next: "As the owner of the application's tables, run `" + grant + "`."}
 	case code == codeNoFunction, code == codeNoColumn:
-		if versions, err := send(ctx, db, pgx.RowTo[int], selectVersion, nil); err == nil && versions[0] != schema.Version {
+		if versions, err := send(ctx, db, callTimeout, pgx.RowTo[int], selectVersion, nil); err == nil && versions[0] != schema.Version {
 			return checkVersion(versions[0])
 		}
 		return &pgoutbox.Error{Cause: "the schema triggerd is incomplete: " + db.text(err), Next: installAdvice}

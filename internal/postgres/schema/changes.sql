@@ -1,4 +1,4 @@
--- FROM NOTES TO CHANGES. collect and receive call these functions, which lock the copy that they change.
+-- SENDING CHANGES. collect and receive call these functions, which lock the copy that they change.
 
 -- is_copied reports whether a tenant is imported, and makes forget wait until this transaction ends.
 create or replace function triggerd.is_copied(_tenant text) returns boolean language plpgsql as $$
@@ -42,20 +42,26 @@ end $$;
 
 -- send queues a change with the copy's next version. A change that needs none of the earlier ones jumps to the
 -- current time in milliseconds, which is above the versions of both sides after any restore.
+-- The copy has the state from before the change.
 create or replace function triggerd.send(inout _copy triggerd.copies, _origin bigint, _change jsonb) language plpgsql as $$
 declare
-  _is_whole boolean := _copy.kind = 'board' or _change ?| '{import,delete}';
+  _is_whole boolean := _copy.kind = 'board' or jsonb_exists_any(_change, '{import,delete}');
 begin
-  _copy.version := greatest(_copy.version + 1, case when _is_whole then (extract(epoch from clock_timestamp()) * 1000)::bigint end);
+  _copy.version := greatest(_copy.version + 1, case when _is_whole then triggerd.clock() / 1000 end);
   _copy.rev := 0;
-  if _change ?| '{create,import}' then
-    _copy.whole_at := triggerd.mark();
+  if jsonb_exists_any(_change, '{create,import}') then
+    _copy.whole_at := triggerd.clock();
   end if;
   _change := jsonb_strip_nulls(_change)
     || jsonb_build_object(case _copy.kind when 'card' then 'key' else 'board' end, _copy.key, 'version', _copy.version);
-  insert into triggerd.outbox (origin, at, tenant, kind, key, version, is_whole, bytes, change)
-  values (_origin, coalesce((_change ->> 'at')::timestamptz, now()), _copy.tenant, _copy.kind, _copy.key, _copy.version,
-          _is_whole, octet_length(_change::text), _change);
+  loop -- until no other transaction has taken the same microsecond
+    insert into triggerd.outbox (id, origin, at, tenant, kind, key, version, is_whole, bytes, change, before)
+    values (greatest(triggerd.clock(), (select max(id) + 1 from triggerd.outbox)), _origin, coalesce((_change ->> 'at')::timestamptz, now()),
+            _copy.tenant, _copy.kind, _copy.key, _copy.version, _is_whole, octet_length(_change::text), _change,
+            case when not _is_whole then _copy.state - 'body' end)
+    on conflict do nothing;
+    exit when found;
+  end loop;
 end $$;
 
 -- leave sends a deletion to each of the tenants that may have the key in triggerd, apart from the key's present tenant.
@@ -72,6 +78,9 @@ begin
   end loop;
   _copy.tenant := coalesce(_own, _copy.tenant);
   if _own is distinct from _tenant then
+    if _copy.kind = 'card' and _copy.state <> '{}' then
+      insert into triggerd.departures (key, tenant) values (_copy.key, _own) on conflict do nothing;
+    end if;
     _copy.state := '{}';
   end if;
 end $$;
@@ -81,11 +90,13 @@ create or replace function triggerd.send_board(_key text, _origin bigint, _is_im
 returns void language plpgsql as $$
 declare
   _copy triggerd.copies := triggerd.lock_copy('board', _key);
-  _after jsonb := triggerd.snapshot_of(triggerd.app_board(_key));
+  _change record := triggerd.board_change(triggerd.app_board(_key));
+  _after jsonb := _change.snapshot;
 begin
   if not triggerd.is_copied(_after ->> 'tenant') then
     _after := '{}';
   end if;
+  perform triggerd.report('board', _key, _after ->> 'tenant', case when _after <> '{}' then _change.left_out end);
   if _after <> _copy.state or _is_import then
     delete from triggerd.stuck where kind = 'board' and key = _key and retry_at is null;
     _copy := triggerd.leave(_copy, _origin, '{}', _holders || _copy.tenant, _after ->> 'tenant');
@@ -103,8 +114,8 @@ create or replace function triggerd.send_board_first(_tenant text, _board text, 
 begin
   if not exists (select from triggerd.copies where kind = 'board' and key = _board and tenant = _tenant and state <> '{}') then
     perform triggerd.send_board(_board, _origin);
-  elsif exists (select from triggerd.notes where kind = 'board' and key = _board and lane is not null)
-    or exists (select from triggerd.notes where kind = 'tenant' and key = _tenant and lane is not null)
+  elsif exists (select from triggerd.journal where kind = 'board' and key = _board and lane = 'boards')
+    or exists (select from triggerd.journal where kind = 'tenant' and key = _tenant and lane = 'boards')
   then
     -- If the copy is locked, another transaction is sending the board.
     perform from triggerd.copies where kind = 'board' and key = _board for update skip locked;
@@ -124,106 +135,27 @@ begin
   end if;
 end $$;
 
--- whole_card returns the fields of "create" and "import".
-create or replace function triggerd.whole_card(_state jsonb) returns jsonb language plpgsql immutable as $$
+-- import_of returns the fields of a change that imports a state. _live is the card's row in the query, or null.
+create or replace function triggerd.import_of(_state jsonb, _live jsonb, _active_at timestamptz) returns jsonb language plpgsql stable as $$
 begin
-  return triggerd.summary(_state) || jsonb_build_object(
-    'board', _state -> 'board', 'title', _state -> 'title', 'body', _state -> 'body', 'display_name', _state -> 'display_name');
+  return jsonb_build_object('state', triggerd.summary(_state), 'import', triggerd.whole_card(_state) || jsonb_build_object(
+    'author', case when triggerd.is_name_id(_live ->> 'author') then _live ->> 'author' end,
+    'created_at', triggerd.valid_time(_live ->> 'created_at')::timestamptz,
+    'active_at', greatest(triggerd.valid_time(_live ->> 'active_at')::timestamptz, _active_at)));
 end $$;
 
--- send_step sends the changes that take a card from its copy to the state _after. _step is a row of collect_card's loop.
-create or replace function triggerd.send_step(_copy triggerd.copies, _step record, _after jsonb) returns triggerd.copies language plpgsql as $$
-declare
-  _head jsonb := jsonb_build_object('at', _step.at, 'bulk', left(_step.bulk, 60)) || coalesce(_step.who, '{}');
-  _is_first boolean := _copy.version = 0;
-  _first_note bigint;
-  _refused jsonb;
-  _comment jsonb;
+-- send_arrival sends a card to a tenant that lacks it. If a write has brought the card, it is created, or returns to a
+-- tenant that it has left. Otherwise it is only imported.
+create or replace function triggerd.send_arrival(inout _copy triggerd.copies, _origin bigint, _head jsonb, _after jsonb, _live jsonb,
+  _is_written boolean) language plpgsql as $$
 begin
-  if _copy.state <> '{}' or _step.is_import then
-    _copy := triggerd.leave(_copy, _step.origin, _head, _step.holders || _copy.tenant, _after ->> 'tenant');
+  if not _is_written then
+    _head := _head || triggerd.import_of(_after, _live, _copy.active_at);
+  elsif exists (select from triggerd.departures where tenant = _copy.tenant and key = _copy.key) then
+    _head := _head || triggerd.import_of(_after, _live, _copy.active_at) || jsonb_build_object('returns', nullif(not triggerd.is_bot(_head), false));
+  else
+    _head := _head || jsonb_build_object('state', triggerd.summary(_after), 'create', triggerd.whole_card(_after));
   end if;
-  if _after = '{}' then
-    _copy.active_at := null;
-    return _copy;
-  end if;
-  if _head ->> 'actor' is not null and _head ->> 'cause' is null then
-    _copy.active_at := _step.at;
-  end if;
-  _copy.tenant := _after ->> 'tenant';
-  _copy.board := _after ->> 'board';
-  if _copy.board is null or not _after ? 'column' then
-    raise 'the query of the cards returns no board or no column_id for this card. Correct the query, and call triggerd.define again';
-  end if;
-  perform triggerd.send_board_first(_copy.tenant, _copy.board, _step.origin);
-
-  if _copy.state <> '{}' and not _step.was_rejected then
-    if _step.result is not null and _step.who is null then -- the fields of a result that the handler didn't store
-      select jsonb_object_agg(field, _after -> field) into _refused from jsonb_object_keys(_step.result) field;
-      _copy := triggerd.send_edit(_copy, _step.origin, _head || '{"refusal": true}', jsonb_strip_nulls(_copy.state || coalesce(_refused, '{}')));
-    end if;
-    _copy := triggerd.send_edit(_copy, _step.origin, _head, _after);
-  end if;
-  if _copy.state = '{}' or _step.is_import or _step.comments is not null then
-    _head := _head || jsonb_build_object('state', triggerd.summary(_after));
-    _first_note := (select first_note from triggerd.tenants where id = _copy.tenant);
-  end if;
-  if _is_first and _step.created > _first_note then
-    _copy := triggerd.send(_copy, _step.origin, _head || jsonb_build_object('create', triggerd.whole_card(_after)));
-  elsif _copy.state = '{}' or _step.is_import then
-    _copy := triggerd.send(_copy, _step.origin, _head || jsonb_build_object('import', triggerd.whole_card(_after) || jsonb_build_object(
-      'author', nullif(_step.live ->> 'author', ''),
-      'created_at', triggerd.valid_time(_step.live ->> 'created_at')::timestamptz,
-      'active_at', greatest(triggerd.valid_time(_step.live ->> 'active_at')::timestamptz, _copy.active_at))));
-  end if;
-  for _comment in select jsonb_array_elements(_step.comments) loop
-    continue when (_comment ->> 'note')::bigint < _first_note;
-    _copy := triggerd.send(_copy, _step.origin, _head || (_comment - 'note'));
-  end loop;
+  _copy := triggerd.send(_copy, _origin, _head);
   _copy.state := _after;
-  return _copy;
-end $$;
-
--- collect_card turns a card's notes into steps: one for each transaction with a patch, and a last one for whatever
--- still differs from the application's card. After a rejected change, all notes are one step, which imports the card.
-create or replace function triggerd.collect_card(_key text) returns triggerd.copies language plpgsql as $$
-declare
-  _copy triggerd.copies := triggerd.lock_copy('card', _key);
-  _was_rejected boolean := triggerd.unstick('card', _key);
-  _step record;
-  _after jsonb;
-begin
-  for _step in -- one statement, so that the notes and the application's card are of one snapshot
-    with gone as (delete from triggerd.notes where kind = 'card' and key = _key returning *),
-    steps as (select *, case when count(patch) over (partition by tx) > 0 and not _was_rejected then tx end as step from gone)
-    select step is null as is_last,
-           triggerd.merged(patch order by id) as patch,
-           triggerd.merged(result order by id) as result,
-           (select triggerd.app_card(_key)) as live,
-           coalesce(min(coalesce(origin, id)), min(min(coalesce(origin, id))) over (), 0) as origin,
-           coalesce(max(at), now()) as at,
-           max(bulk) as bulk,
-           triggerd.merged(jsonb_build_object('actor', actor, 'cause', cause) order by id) filter (where coalesce(actor, cause) is not null) as who,
-           jsonb_agg(jsonb_build_object('note', id, 'actor', actor, 'cause', cause, 'comment', comment) order by id)
-             filter (where comment is not null) as comments,
-           array_agg(holder) filter (where holder is not null) as holders,
-           min(id) filter (where is_new) as created,
-           -- A tenant's import skips a card that was sent as a whole since. It could undo a result that is on its way.
-           coalesce(bool_or(is_import and (request is null or request > _copy.whole_at)), false) or _was_rejected as is_import,
-           _was_rejected as was_rejected
-    from steps full join (select) last on false
-    group by step
-    order by step is null, max(id)
-  loop
-    _after := case when _step.is_last then triggerd.state_of(_step.live) else jsonb_strip_nulls(_copy.state || _step.patch) end;
-    continue when _after = _copy.state and _step.comments is null and not _step.is_import;
-    if not triggerd.is_copied(_after ->> 'tenant') then
-      _after := '{}';
-    end if;
-    -- Patches that crossed may add up to a part of a card. The last step has the whole card.
-    continue when not _step.is_last and _after <> '{}' and not _after ?& '{board,column}';
-    _copy := triggerd.send_step(_copy, _step, _after);
-  end loop;
-  perform triggerd.save_copy(_copy);
-  return _copy;
 end $$;

@@ -24,7 +24,7 @@ func TestChanges_OfACardsLife(t *testing.T) {
 	require.Equal(t, []content{{Actor: "ann", Create: created}}, r.changes())
 
 	r.app.Do("update task set position = 5 where id = $1", key)
-	require.Zero(t, testpg.Value[int](r.owner, "select count(*) from triggerd.notes"), "an ignored column leaves no note")
+	require.Zero(t, testpg.Value[int](r.owner, "select count(*) from triggerd.journal"), "an ignored column leaves no note")
 
 	r.app.Do("insert into comment (task_id, author_id, body) values ($1, $2, 'Hi'), ($1, $3, 'Ho')", key, team.People[0], team.People[1])
 	require.Equal(t, []content{{Actor: team.People[0], Comment: "Hi"}, {Actor: team.People[1], Comment: "Ho"}}, r.changes())
@@ -32,7 +32,7 @@ func TestChanges_OfACardsLife(t *testing.T) {
 	r.app.Do("update task set archived = true where id = $1", key)
 	require.Equal(t, []string{"delete"}, kinds(r.changes()))
 	r.app.Do("update task set archived = false where id = $1", key)
-	require.Equal(t, []string{"import"}, kinds(r.changes()))
+	require.Equal(t, []string{"return"}, kinds(r.changes()))
 
 	for _, invalid := range []string{"0027-01-01", "2030-01-01 BC", "12030-01-01", "infinity"} {
 		r.app.Do("update task set due_at = now() where id = $1", key)
@@ -75,7 +75,7 @@ func TestChanges_KeepOrderAndActorDuringAnOutage(t *testing.T) {
 	require.Equal(t, moves, r.changes())
 }
 
-func TestChanges_OfABusyCardMergeAfterAHundred(t *testing.T) {
+func TestChanges_OfABusyCardsTitleMergeAfterAHundred(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 1)
 	for i := range 110 {
@@ -177,10 +177,10 @@ func TestChanges_FollowACardToAnotherTenant(t *testing.T) {
 		list string
 		want []string
 	}{
-		{other.Doing, []string{"delete", "import"}},
+		{other.Doing, []string{"delete", "create"}},
 		{stranger.Todo, []string{"delete"}},
 		{stranger.Doing, nil},
-		{r.team.Todo, []string{"import"}},
+		{r.team.Todo, []string{"return"}},
 	} {
 		r.move(r.card, step.list, "ann")
 		require.Equal(t, step.want, kinds(r.changes()))

@@ -1,13 +1,18 @@
 -- THE APPLICATION'S QUERIES. They are stored in functions: unlike a view, a function blocks no migration,
 -- and unlike a row, a function survives a dump without data.
 
+-- subquery returns a query as the table q. The line break ends a comment.
+create or replace function triggerd.subquery(_query text) returns text language sql immutable as $$
+  select '(' || _query || chr(10) || ') q'
+$$;
+
 -- generate_lookup creates a function that runs a statement for one key. _type is that of the column with the key.
 create or replace function triggerd.generate_lookup(_name text, _returns text, _source jsonb, _type text, _statement text) returns void
 language plpgsql as $generate$
 declare
   _body text;
 begin
-  if _source ? 'query' then
+  if jsonb_exists(_source, 'query') then
     -- The key is cast to the column's type, and not the reverse, so that the application's index serves.
     -- A key that isn't the text of such a value matches no row.
     _body := format($$
@@ -43,8 +48,8 @@ end $generate$;
 create or replace function triggerd.generate(_kind text, _source jsonb) returns void language plpgsql as $$
 declare
   _name text := 'app_' || _kind;
-  _by_id text := format(E'from (%s\n) q where q.id = triggerd_key', _source ->> 'query');
-  _by_parent text := format(E'from (%s\n) q where q.%I = triggerd_key', _source ->> 'query', coalesce(_source ->> 'parent', 'id'));
+  _by_id text := format('from %s where q.id = triggerd_key', triggerd.subquery(_source ->> 'query'));
+  _by_parent text := format('from %s where q.%I = triggerd_key', triggerd.subquery(_source ->> 'query'), coalesce(_source ->> 'parent', 'id'));
 begin
   perform triggerd.generate_lookup(_name, 'jsonb', _source, _source ->> 'id_type', 'select to_jsonb(q) ' || _by_id);
   perform triggerd.generate_lookup(_name || '_tenant', 'text', _source, _source ->> 'id_type', 'select q.tenant::text ' || _by_id);
@@ -60,7 +65,7 @@ declare
   _types jsonb;
   _hint text;
 begin
-  execute format(E'create view triggerd.probe as select * from (%s\n) q', _query);
+  execute 'create view triggerd.probe as select * from ' || triggerd.subquery(_query);
   select jsonb_object_agg(a.attname, case when base in ('int2'::regtype, 'int4'::regtype) then 'bigint' else format_type(base, -1) end)
     into _types
     from pg_attribute a join pg_type t on t.oid = a.atttypid, coalesce(nullif(t.typbasetype, 0), t.oid) base
@@ -77,14 +82,14 @@ end $$;
 create or replace function triggerd.check_columns(_what text, _types jsonb) returns void language plpgsql as $$
 declare
   _required text[] := case _what when 'cards' then '{id,tenant,board,column_id}' else '{id,tenant}' end;
-  _optional text[] := case _what when 'cards' then '{title,body,display_name,labels,assignees,due,locked,author,created_at,active_at}'
+  _optional text[] := case _what when 'cards' then '{title,body,display_name,url,labels,assignees,due,locked,author,created_at,active_at}'
                                  else '{title,columns,people,labels,card_url,one_assignee,time_zone}' end;
   _names text;
   _column text;
   _type text;
   _wanted text;
 begin
-  select string_agg(name, ', ') into _names from unnest(_required) name where not _types ? name;
+  select string_agg(name, ', ') into _names from unnest(_required) name where not jsonb_exists(_types, name);
   if _names is not null then
     raise 'triggerd: the query of the % lacks these columns: %. Add them, or name them with AS', _what, _names using errcode = 'TD002';
   end if;
@@ -117,9 +122,9 @@ create or replace function triggerd.define(what text, query text) returns void l
 declare
   _kind text := case what when 'cards' then 'card' when 'boards' then 'board' end;
   _parent text := case what when 'cards' then 'board' else 'tenant' end;
-  _query text := rtrim(query, E'; \t\r\n');
+  _query text := rtrim(query, '; ' || chr(9) || chr(10) || chr(13));
   _path text := array_to_string(array(select quote_ident(name) from unnest(current_schemas(false)) name
-                                      where name not like 'pg\_temp%') || 'pg_temp'::text, ', ');
+                                      where not starts_with(name, 'pg_temp')) || 'pg_temp'::text, ', ');
   _types jsonb;
   _problem text;
 begin
@@ -134,7 +139,10 @@ begin
   if _problem is not null then
     raise 'triggerd: %', _problem using errcode = 'TD002';
   end if;
-  insert into triggerd.notes (kind, key, with_cards) values ('all', '', true);
+  if _kind = 'card' then
+    perform triggerd.generate_moved_columns();
+  end if;
+  perform triggerd.note_all();
 end $$;
 
 -- An upgrade generates the functions again. Until the first define, they only say that the query is missing.

@@ -1,7 +1,36 @@
 -- GRANTS. The watches need none. Other roles get only functions, and so can't read the tables of either side.
 
--- grant_functions lets a role call some functions. It first takes away what PUBLIC has, because a dump without
--- privileges leaves every function open.
+-- revoke_all takes from the other roles whatever they have on the schema and its objects, as through default privileges
+-- or a dump without privileges. It leaves the functions in _kept to the roles that have them, but not to PUBLIC.
+create or replace function triggerd.revoke_all(_kept text[]) returns void language plpgsql as $$
+declare
+  _grant record;
+begin
+  for _grant in
+    select distinct object, case when acl.grantee = 0 then 'public' else acl.grantee::regrole::text end as grantee
+    from (select 'function ' || oid::regprocedure, coalesce(proacl, acldefault('f', proowner)), proowner, proname = any (_kept)
+          from pg_proc where pronamespace = 'triggerd'::regnamespace
+          union all
+          select 'table ' || oid::regclass, relacl, relowner, false from pg_class where relnamespace = 'triggerd'::regnamespace
+          union all
+          select 'schema triggerd', nspacl, nspowner, _kept <> '{}' from pg_namespace where nspname = 'triggerd' and pg_has_role(nspowner, 'usage')
+         ) objects (object, acls, owner, is_kept), aclexplode(acls) acl
+    where acl.grantee not in (owner, to_regrole(quote_ident(current_user))) and (acl.grantee = 0 or not is_kept)
+  loop
+    execute format('revoke all on %s from %s cascade', _grant.object, _grant.grantee);
+  end loop;
+end $$;
+
+create or replace function triggerd.reader_functions() returns text[] language sql immutable as $$
+  select '{version,collect,read,done,repair,reject,mark,versions,pending,import,prune,imported_tenants,backlog,stuck_keys,left_out_values,
+           unverified_tenants,verify,copied,probe,problems,advice}'::text[]
+$$;
+
+create or replace function triggerd.application_functions() returns text[] language sql immutable as $$
+  select '{version,receive,import,forget,problems}'::text[]
+$$;
+
+-- grant_functions lets a role call some functions.
 create or replace function triggerd.grant_functions(_role text, _functions text[]) returns void language plpgsql as $$
 declare
   _function text;
@@ -9,7 +38,7 @@ begin
   if not exists (select from pg_roles where rolname = _role) then
     raise 'triggerd: the role % does not exist. Create it first', quote_nullable(_role) using errcode = 'TD002';
   end if;
-  revoke all on all functions in schema triggerd from public;
+  perform triggerd.revoke_all(triggerd.reader_functions() || triggerd.application_functions());
   execute format('grant usage on schema triggerd to %I', _role);
   foreach _function in array _functions loop
     execute format('grant execute on function triggerd.%I to %I', _function, _role);
@@ -18,18 +47,14 @@ end $$;
 
 -- grant_reader gives a role what triggerd needs.
 create or replace function triggerd.grant_reader(role text) returns void language sql as $$
-  select triggerd.grant_functions($1,
-    '{version,collect,read,done,repair,reject,mark,versions,pending,import,prune,imported_tenants,backlog,stuck_keys,problems,advice}')
+  select triggerd.grant_functions($1, triggerd.reader_functions())
 $$;
 
 -- grant_application gives a role what the application needs, if it doesn't connect as the owner.
 create or replace function triggerd.grant_application(role text) returns void language sql as $$
-  select triggerd.grant_functions($1, '{version,receive,import,forget,problems}')
+  select triggerd.grant_functions($1, triggerd.application_functions())
 $$;
 
-revoke all on all functions in schema triggerd from public;
-
--- After an upgrade, the roles also get the new functions.
-perform case f.proname when 'collect' then triggerd.grant_reader(r.rolname) else triggerd.grant_application(r.rolname) end
-from pg_proc f, aclexplode(f.proacl) acl join pg_roles r on r.oid = acl.grantee
-where f.pronamespace = 'triggerd'::regnamespace and f.proname in ('collect', 'receive') and acl.grantee <> f.proowner;
+perform triggerd.revoke_all('{}');
+perform triggerd.grant_reader(role) from unnest(_readers) role;
+perform triggerd.grant_application(role) from unnest(_applications) role;

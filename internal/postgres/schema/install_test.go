@@ -124,7 +124,7 @@ func TestSetup_ErrorsNameTheCauseAndTheNextStep(t *testing.T) {
 		cards(columns + ", 1 as locked from task"):                       "Make it a boolean",
 		cards(columns + " from task, pg_authid"):                         `permission denied for table pg_authid. The role kanban_owner must be able to read`,
 		"define('boards', 'select 1 id, 1 tenant, array[1] as columns')": "Make it an array of JSON objects",
-		"watch('task')": "needs exactly one of card, board and tenant",
+		"watch('task')": "needs exactly one of card, board, tenant and all_tenants",
 		"watch('task', card => 'key', ignore => '{rank}')":  "the table task lacks these columns: key, rank",
 		"watch('task', card => 'id', ignore => '{id}')":     "can't ignore id",
 		"watch('task', card => 'id', matching => '[]')":     "matching must be a JSON object",
@@ -159,25 +159,8 @@ func TestAdvice_NamesUnwatchedTablesAndMissingIndexes(t *testing.T) {
 	r.db.Connect(t, testpg.Admin).Do("analyze")
 	require.Equal(t, person, subjects(), "tiny tables")
 
-	r.owner.Do("drop trigger triggerd_card on task_label; drop index task_list_id_idx, label_board_id_idx")
+	r.owner.Do("select triggerd.unwatch('task_label'); drop index task_list_id_idx, label_board_id_idx")
 	r.owner.Do("alter table task_label drop constraint task_label_pkey, add primary key (label_id, task_id)")
 	require.Equal(t, person+", unwatched_table public.task_label, missing_index public.label, missing_index public.task, missing_index public.task_label", subjects())
 	require.Contains(t, r.findings("advice")[3].Message, "The query of the cards looks up public.task by list_id without an index")
-}
-
-func TestAdvice_WarnsIfNoRecentChangeHasAnActor(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, 1)
-	warns := func() bool {
-		r.drain()
-		return testpg.Value[bool](r.reader, "select exists (select from triggerd.advice() where code = 'no_actor')")
-	}
-	require.False(t, warns(), "an import has no actor")
-	r.move(r.card, r.team.Doing, "")
-	require.True(t, warns())
-	r.move(r.card, r.team.Done, "ann")
-	r.move(r.card, r.team.Doing, "")
-	require.False(t, warns())
-	r.owner.Do("update triggerd.reader set with_actor_at = now() - interval '2 days'")
-	require.True(t, warns())
 }

@@ -2,7 +2,7 @@
 
 -- read returns the oldest changes: at least one, and then as many as fit into max_bytes.
 create or replace function triggerd.read(max_rows integer, max_bytes bigint, skip text[] default '{}')
-returns table (id bigint, tenant text, kind text, key text, version bigint, at timestamptz, change jsonb)
+returns table (id bigint, tenant text, kind text, key text, version bigint, at timestamptz, fields jsonb)
 language sql stable security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
   select id, tenant, kind, key, version, at, change
   from (select *, sum(bytes) over (order by id) as total
@@ -14,8 +14,9 @@ $$;
 -- note_import asks for the import of a card or board. If the query doesn't return the key for _holder, that tenant gets a deletion.
 create or replace function triggerd.note_import(_kind text, _key text, _holder text, _origin bigint, _is_bulk boolean default false)
 returns void language sql as $$
-  insert into triggerd.notes (kind, key, tenant, lane, origin, holder, is_import)
-  values (_kind, _key, coalesce(_holder, ''), case when _kind = 'board' then 0 when _is_bulk then 2 else 1 end, _origin, _holder, true)
+  insert into triggerd.journal (kind, key, tenant, lane, origin, holder, is_comparison, is_import)
+  values (_kind, _key, coalesce(_holder, triggerd.unsorted()),
+          case when _kind = 'board' then 'boards' when _is_bulk then 'bulk cards' else 'single cards' end::triggerd.lane, _origin, _holder, true, true)
 $$;
 
 -- done deletes changes that triggerd has applied.
@@ -23,25 +24,15 @@ create or replace function triggerd.done(ids bigint[]) returns void
 language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   _boards text[];
-  _with_actor timestamptz;
-  _without_actor timestamptz;
 begin
   -- Locking the tenants first avoids a deadlock with forget.
   perform from triggerd.tenants where id = any (array(select tenant from triggerd.outbox where id = any (ids))) for key share;
-  with gone as (delete from triggerd.outbox where id = any (ids) returning kind, key, is_whole, change)
-  select array_agg(key) filter (where kind = 'board'),
-         max(now()) filter (where not is_whole and change ? 'actor'),
-         max(now()) filter (where not is_whole and not change ?| '{actor,cause,refusal}')
-    into _boards, _with_actor, _without_actor from gone;
+  with gone as (delete from triggerd.outbox where id = any (ids) returning kind, key)
+  select array_agg(key) filter (where kind = 'board') into _boards from gone;
   if _boards is not null then -- a card may have been rejected because its board was missing
     perform triggerd.note_import('card', s.key, s.tenant, 0, true)
     from triggerd.stuck s join triggerd.copies c on c.kind = s.kind and c.key = s.key
     where s.kind = 'card' and s.is_rejected and c.board = any (_boards);
-  end if;
-  if coalesce(_with_actor, _without_actor) is not null then
-    insert into triggerd.reader as r (with_actor_at, without_actor_at) values (_with_actor, _without_actor)
-    on conflict (id) do update
-      set with_actor_at = coalesce(_with_actor, r.with_actor_at), without_actor_at = coalesce(_without_actor, r.without_actor_at);
   end if;
 end $$;
 
@@ -63,23 +54,6 @@ begin
   update triggerd.outbox o set origin = least(o.origin, drop_change.origin) where id = _next_whole; -- timers keep waiting
 end $$;
 
--- repair replaces a change whose version skips or reuses one, as after a restore, with an import.
-create or replace function triggerd.repair(id bigint) returns void
-language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
-declare
-  _change triggerd.outbox;
-  _drop record;
-begin
-  select * into _change from triggerd.outbox o where o.id = repair.id;
-  if not triggerd.is_copied(_change.tenant) then -- the change is gone, or forget is deleting it
-    return;
-  end if;
-  _drop := triggerd.drop_change(_change);
-  if not _drop.is_replaced then
-    perform triggerd.note_import(_change.kind, _change.key, _change.tenant, _drop.origin);
-  end if;
-end $$;
-
 -- reject records why a change is invalid. The key is stuck until its next state, which is sent as an import.
 create or replace function triggerd.reject(id bigint, reason text) returns void
 language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -92,7 +66,7 @@ begin
     return;
   end if;
   _drop := triggerd.drop_change(_change);
-  if _drop.is_replaced or _change.change ? 'delete' then -- triggerd can't have a key whose deletion is invalid
+  if _drop.is_replaced or jsonb_exists(_change.change, 'delete') then -- triggerd can't have a key whose deletion is invalid
     return;
   end if;
   if _drop.dropped > 1 then -- the next state exists already

@@ -19,12 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-const (
-	writers = 8
-	// exactRounds keeps a card's unread notes below the 200 from which the schema compares the card late, however slow the
-	// reader is. A transaction of raceOfMoves leaves at most three notes for a card.
-	exactRounds = 200 / 3 / writers
-)
+const writers = 8
 
 // race runs writers beside the reader, which catches up after each wave of some rounds. It returns the applied changes,
 // and the errors of the writers' transactions.
@@ -62,19 +57,6 @@ func (r *rig) race(url string, waves, rounds int, write func(ctx context.Context
 	return applied, slices.DeleteFunc(slices.Concat(errs...), isMultiXactBug)
 }
 
-// watchLateComparisons returns a function that names the actors whose notes the reader has taken without a patch.
-func (r *rig) watchLateComparisons() (actors func() []string) {
-	r.t.Helper()
-	r.owner.Do(`create table public.late (actor text);
-		create function public.record_late() returns trigger language plpgsql as $$
-		begin
-		  insert into public.late select coalesce(max(actor), '') from gone where kind = 'card' group by key, tx having count(patch) = 0;
-		  return null;
-		end $$;
-		create trigger record_late after delete on triggerd.notes referencing old table as gone execute function public.record_late()`)
-	return func() []string { return testpg.Values[string](r.owner, "select actor from public.late") }
-}
-
 // isMultiXactBug recognizes a rare error of PostgreSQL itself: "new multixact has more than one updating member".
 // The serializable writers of raceOfMoves also get it from PostgreSQL 18.6 in a database without the schema.
 func isMultiXactBug(err error) bool {
@@ -87,9 +69,8 @@ func raceOfMoves(r *rig, url string, level pgx.TxIsoLevel, prologue string) (fai
 	r.t.Helper()
 	own := testpg.Values[string](r.app, "insert into label (board_id, name) select $1, 'own' from generate_series(1, $2) returning id::text", r.team.Board, writers)
 	r.drain()
-	comparedLate := r.watchLateComparisons()
 	made := make([][]string, writers)
-	applied, failures := r.race(url, tier.Count(2, 13), exactRounds, func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error {
+	applied, failures := r.race(url, tier.Count(1, 4), 25, func(ctx context.Context, conn *pgx.Conn, writer, round int, random *rand.Rand) error {
 		actor := fmt.Sprintf("u%d-%d", writer, round)
 		key := r.team.Cards[random.IntN(len(r.team.Cards))]
 		column := []string{r.team.Todo, r.team.Doing, r.team.Review}[random.IntN(3)]
@@ -109,15 +90,10 @@ func raceOfMoves(r *rig, url string, level pgx.TxIsoLevel, prologue string) (fai
 		return err
 	})
 	r.requireAgreement(r.team.ID)
-	if level == pgx.Serializable { // quick moves may merge
-		require.NotEmpty(r.t, comparedLate())
-		return failures
-	}
-	require.Empty(r.t, comparedLate())
 	var arrived []string
 	for _, next := range applied {
 		c := next.decode(r.t)
-		require.NotEmpty(r.t, c.Actor, "a correction: %s", next.Change)
+		require.NotEqual(r.t, bot, c.Actor, "a correction: %s", next.Change)
 		if c.Move != "" {
 			arrived = append(arrived, strings.Join([]string{next.Key, c.Move, c.Actor}, " "))
 		}

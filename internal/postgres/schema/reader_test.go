@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -39,7 +38,7 @@ func TestCollect_TenantsTakeTurns(t *testing.T) {
 	backlogs := map[string]string{
 		"an import":      "select triggerd.import('TEAM')",
 		"a bulk change":  "update task set title = 'Bulk' where list_id = LIST",
-		"single changes": "insert into triggerd.notes (kind, key, lane) select 'card', id, 1 from task where list_id = LIST",
+		"single changes": "insert into triggerd.journal (kind, key, lane) select 'card', id, 'single cards' from task where list_id = LIST",
 		"stuck cards":    "update team set zone = 'No such zone' where id = TEAM; update task set due_at = now() where list_id = LIST",
 	}
 	for name, backlog := range backlogs {
@@ -140,7 +139,8 @@ func TestVersions_WaitOnlyForWhatExistedAtTheMark(t *testing.T) {
 	r := newRig(t, 2)
 	idle := r.version(r.card)
 	require.Equal(t, version{Key: r.card, Version: r.versions[place{r.team.ID, r.card}], Mark: idle.Mark, IsImported: true}, idle)
-	require.Equal(t, version{Key: "777", IsDeleted: true, Mark: idle.Mark, IsImported: true}, r.version("777"))
+	missing := r.version("777")
+	require.Equal(t, version{Key: "777", IsDeleted: true, Mark: missing.Mark, IsImported: true}, missing)
 
 	for i, write := range []string{
 		"update task set title = title || 'x' where id = " + r.card,
@@ -148,13 +148,13 @@ func TestVersions_WaitOnlyForWhatExistedAtTheMark(t *testing.T) {
 		"update team set zone = 'UTC'",
 		"truncate task_label",
 	} {
-		// Each write reaches the card, whose difference no watch has seen.
-		r.db.Connect(t, testpg.Admin).Do(fmt.Sprintf("set session_replication_role = replica; update task set title = 'Title %d' where id = %s", i, r.card))
 		earlier := r.mark()
 		r.owner.Do(write)
 		mark := r.version(r.card).Mark
 		require.False(t, r.version(r.card).waitsFor(earlier), write)
 		require.False(t, r.isPending(r.team.ID, earlier), write)
+		// Each write reaches the card, whose difference no watch has seen.
+		r.db.Connect(t, testpg.Admin).Do(fmt.Sprintf("set session_replication_role = replica; update task set title = 'Title %d' where id = %s", i, r.card))
 		for !slices.ContainsFunc(r.read(), func(next row) bool { return next.Kind == "card" }) {
 			require.True(t, r.version(r.card).waitsFor(mark), write)
 			require.True(t, r.isPending(r.team.ID, mark), write)
@@ -170,40 +170,6 @@ func TestVersions_WaitOnlyForWhatExistedAtTheMark(t *testing.T) {
 	}
 	r.move(r.team.Cards[1], r.team.Doing, "ann")
 	require.Nil(t, r.version(r.card).PendingFrom, "another card's change")
-}
-
-func TestRepair_ImportsACardAndKeepsItsActivity(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, 1)
-	before := testpg.Value[time.Time](r.app, "select clock_timestamp()")
-	r.move(r.card, r.team.Doing, "ann")
-	r.move(r.card, r.team.Review, "bo")
-	mark := r.mark()
-	r.collect()
-	r.reader.Do("select triggerd.repair($1)", r.read()[0].ID)
-	require.Empty(t, r.read())
-	require.True(t, r.version(r.card).waitsFor(mark))
-	changes := r.changes()
-	require.Equal(t, []string{"import"}, kinds(changes))
-	require.True(t, changes[0].Import.ActiveAt.After(before))
-	r.requireAgreement(r.team.ID)
-}
-
-func TestRepair_KeepsTheChangesAfterALaterImport(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, 1)
-	r.move(r.card, r.team.Doing, "ann")
-	mark := r.mark()
-	r.collect()
-	r.reader.Do("select triggerd.import(card => $1)", r.card)
-	r.collect()
-	r.move(r.card, r.team.Review, "bo")
-	r.collect()
-	r.reader.Do("select triggerd.repair($1)", r.read()[0].ID)
-	require.True(t, r.version(r.card).waitsFor(mark))
-	changes := r.changes()
-	require.Equal(t, []string{"import", "edit"}, kinds(changes))
-	require.Equal(t, content{Actor: "bo", Move: r.team.Review}, changes[1])
 }
 
 func TestReject_BlocksOnlyItsCardUntilTheNextState(t *testing.T) {
@@ -266,7 +232,7 @@ func TestBacklog_CountsChangesImportsAndTheLag(t *testing.T) {
 	r.round()
 	r.round()
 	r.move(r.card, r.team.Doing, "ann")
-	r.owner.Do("update triggerd.notes set at = at - interval '1 hour'")
+	r.owner.Do("update triggerd.journal set at = at - interval '1 hour'")
 	require.Equal(t, []backlog{{Changes: 1, LagHours: 1}, {Tenant: large.ID, Imports: 450}}, rows[backlog](r.reader, t, query))
 	r.collect(large.ID)
 	require.Equal(t, []backlog{{Tenant: r.team.ID, Changes: 1, LagHours: 1}, {Tenant: large.ID, Imports: 450}}, rows[backlog](r.reader, t, query))

@@ -11,7 +11,7 @@ declare
   _key text := _state ->> 'key';
   _copy triggerd.copies;
   _after jsonb;
-  _patch jsonb;
+  _patch jsonb := '{}';
   _write jsonb := '{}';
 begin
   if jsonb_typeof(launch) is distinct from 'object' then
@@ -32,7 +32,7 @@ begin
   if _copy.tenant is distinct from _tenant then
     return null;
   end if;
-  _copy := triggerd.collect_card(_key); -- the application's own writes go first, even those that no watch saw
+  _copy := triggerd.collect_card(_key, null); -- the application's own writes go first, even those that no watch saw
   if _copy.tenant is distinct from _tenant then
     return null;
   end if;
@@ -46,7 +46,7 @@ begin
   if (_state ->> 'version')::bigint > _copy.version then -- this database was restored
     perform triggerd.import(_tenant, _key);
   elsif (_state ->> 'version')::bigint = _copy.version and (_state ->> 'rev')::bigint > _copy.rev and _copy.state <> '{}' then
-    _after := triggerd.state_of((_copy.state - 'due' - 'locked') || _state || jsonb_build_object('column_id', _state -> 'column'));
+    _after := triggerd.card_state((_copy.state - 'due' - 'locked') || _state || jsonb_build_object('column_id', _state -> 'column'), _copy.state);
     _patch := triggerd.patch(_copy.state, _after);
     _write := _write || triggerd.edit(_patch);
     update triggerd.copies c set state = _after, rev = (_state ->> 'rev')::bigint where c.kind = 'card' and c.key = _key;
@@ -55,7 +55,11 @@ begin
     return null;
   end if;
   perform set_config('triggerd.receiving', _key, true);
-  perform triggerd.note_card(_key, null, null, null, false, _patch); -- so that at_commit runs, even if the handler writes nothing
+  perform set_config('triggerd.touched', array[_key]::text, true) where triggerd.setting('triggerd.touched') is null;
+  -- This note makes patch_at_commit run, even if the handler writes nothing.
+  insert into triggerd.journal (kind, key, lane, actor, result, is_first)
+  values ('card', _key, 'single cards', triggerd.bot(), _patch || case when jsonb_exists(_write, 'comment') then '{"comment": true}' else '{}' end::jsonb,
+          triggerd.ask_for_patch(_key));
   return _write || jsonb_build_object('key', _key);
 end $$;
 
@@ -63,7 +67,7 @@ end $$;
 -- The handler may have overwritten that change.
 create or replace function triggerd.check_received(_key text) returns void language plpgsql set enable_seqscan = off set jit = off as $$
 begin
-  if exists (select from triggerd.notes where kind = 'card' and key = _key and origin is null and tx <> pg_current_xact_id()) then
+  if exists (select from triggerd.journal where kind = 'card' and key = _key and not is_comparison and tx <> pg_current_xact_id()) then
     raise serialization_failure using message = 'triggerd: the card has changed meanwhile. Respond with an error, and the feed will retry';
   end if;
 end $$;

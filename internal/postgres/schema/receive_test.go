@@ -105,7 +105,7 @@ func TestReceive_MarksOnlyTheRefusedFields(t *testing.T) {
 	}))
 	require.NoError(t, testpg.Store(t.Context(), handler.Conn, result))
 	handler.Do("update task set title = 'A side effect'; commit")
-	require.Equal(t, []content{{Refusal: true, Move: r.team.Todo, Locked: new(false)}, {Title: "A side effect"}}, r.changes())
+	require.Equal(t, []content{{Refusal: true, Move: r.team.Todo, Locked: new(false)}, {Actor: bot, Title: "A side effect"}}, r.changes())
 	r.requireAgreement(r.team.ID)
 }
 
@@ -114,7 +114,7 @@ func TestReceive_OutsideATransactionRefusesTheResult(t *testing.T) {
 	r := newRig(t, 1)
 	r.app.Do("select triggerd.receive($1, $2)", r.team.ID, string(r.launch(r.card, func(l *launch) { l.State.Column = r.team.Done })))
 	r.app.Do("update task set list_id = $1", r.team.Done)
-	require.Equal(t, []content{{Refusal: true, Move: r.team.Todo}, {Move: r.team.Done}}, r.changes())
+	require.Equal(t, []content{{Refusal: true, Move: r.team.Todo}, {Actor: bot, Move: r.team.Done}}, r.changes())
 }
 
 func TestReceive_KeepsOnlyTheCommentOfAResultThatAnEditHasCrossed(t *testing.T) {
@@ -142,7 +142,7 @@ func TestReceive_NeverRevertsAWriteThatNoWatchSaw(t *testing.T) {
 	body := r.launch(r.card, func(l *launch) { l.State.Column = r.team.Done })
 	r.db.Connect(t, testpg.Admin).Do("set session_replication_role = replica; update task set list_id = " + r.team.Doing)
 	require.False(t, r.receive(r.team.ID, body))
-	require.Equal(t, []content{{Move: r.team.Doing}}, r.changes())
+	require.Equal(t, []content{{Actor: bot, Move: r.team.Doing}}, r.changes())
 }
 
 func TestReceive_IsAbortedIfAPersonCommitsFirst(t *testing.T) {

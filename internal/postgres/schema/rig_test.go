@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/internal/text/changejson"
 )
 
 // card is a card as triggerd has it, and as the fields "create", "import" and "state" describe it.
@@ -33,6 +34,7 @@ type content struct {
 	Actor        string   `json:"actor"`
 	Cause        string   `json:"cause"`
 	Refusal      bool     `json:"refusal"`
+	Returns      bool     `json:"returns"`
 	Create       *card    `json:"create"`
 	Import       *card    `json:"import"`
 	Delete       bool     `json:"delete"`
@@ -71,6 +73,12 @@ func (r row) decode(tb testing.TB) (c change) {
 	require.NoError(tb, json.Unmarshal(r.Change, &c))
 	return c
 }
+
+// The actors of what no person did.
+const (
+	bot       = "bot:application"
+	migration = "bot:migration"
+)
 
 type place struct{ tenant, key string }
 
@@ -177,12 +185,14 @@ func contents(t *testing.T, applied []row) (all []content) {
 	return all
 }
 
-// kinds says of each change whether it is a create, an import, a delete or an edit.
+// kinds says of each change whether it is a create, a return, an import, a delete or an edit.
 func kinds(changes []content) (all []string) {
 	for _, c := range changes {
 		switch {
 		case c.Create != nil:
 			all = append(all, "create")
+		case c.Returns:
+			all = append(all, "return")
 		case c.Import != nil:
 			all = append(all, "import")
 		case c.Delete:
@@ -199,6 +209,7 @@ func (r *rig) apply(next row) {
 	r.t.Helper()
 	c := next.decode(r.t)
 	at := place{next.Tenant, next.Key}
+	requireValid(r.t, next)
 	if next.Kind == "board" {
 		r.boards[at] = next.Change
 		if c.Delete {
@@ -206,7 +217,7 @@ func (r *rig) apply(next row) {
 		}
 		return
 	}
-	if c.Delete || c.Import != nil {
+	if c.Delete || c.Import != nil || c.Create != nil {
 		require.Greater(r.t, next.Version, r.versions[at], "%s", next.Change)
 	} else {
 		require.Equal(r.t, r.versions[at]+1, next.Version, "%s", next.Change)
@@ -217,6 +228,7 @@ func (r *rig) apply(next row) {
 	case c.Delete:
 		delete(r.cards, at)
 	case c.Create != nil:
+		require.False(r.t, exists, "%s", next.Change)
 		r.cards[at] = *c.Create
 	case c.Import != nil:
 		r.cards[at] = *c.Import
@@ -224,6 +236,23 @@ func (r *rig) apply(next row) {
 		require.True(r.t, exists, "%s", next.Change)
 		r.cards[at] = edited(before, c)
 	}
+}
+
+// requireValid reads a change as triggerd does.
+func requireValid(t *testing.T, next row) {
+	t.Helper()
+	var fields changejson.Object
+	require.NoError(t, json.Unmarshal(next.Change, &fields))
+	if next.Kind == "board" {
+		board, err := changejson.ReadBoard(fields)
+		require.NoError(t, err)
+		require.NoError(t, board.Validate(), "%s", next.Change)
+		return
+	}
+	delete(fields, "returns")
+	card, err := changejson.Read(fields)
+	require.NoError(t, err)
+	require.NoError(t, card.Validate(), "%s", next.Change)
 }
 
 func edited(c card, edit change) card {

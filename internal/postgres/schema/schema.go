@@ -5,18 +5,18 @@
 //	                       |                                          |
 //	                       +---------------- copies ------------------+
 //
-// An ordinary transaction only inserts into notes, so it has nothing to wait for. Only collect and receive lock or
+// An ordinary transaction only inserts notes, so it has nothing to wait for. Only collect and receive lock or
 // change copies.
 package schema
 
 import (
-	_ "embed"
-	"fmt"
+	"embed"
+	"strconv"
 	"strings"
 )
 
 // Version is what triggerd.version() returns once [SQL] has run. Raise it with every change to a released file.
-const Version = 1
+const Version = 2
 
 // The SQLSTATEs of the schema's own errors.
 const (
@@ -26,64 +26,32 @@ const (
 	CodeSetup = "TD002"
 )
 
-var (
-	//go:embed tables.sql
-	tables string
-	//go:embed states.sql
-	states string
-	//go:embed define.sql
-	define string
-	//go:embed watch.sql
-	watch string
-	//go:embed note.sql
-	note string
-	//go:embed changes.sql
-	changes string
-	//go:embed collect.sql
-	collect string
-	//go:embed outbox.sql
-	outbox string
-	//go:embed tenants.sql
-	tenants string
-	//go:embed pending.sql
-	pending string
-	//go:embed receive.sql
-	receive string
-	//go:embed status.sql
-	status string
-	//go:embed advice.sql
-	advice string
-	//go:embed grants.sql
-	grants string
-)
+//go:embed *.sql
+var files embed.FS
 
-// frame makes one statement of the files, so that they apply all or nothing, whichever tool runs them.
-const frame = `-- triggerd's schema for an application on PostgreSQL, version %[1]d.
--- Run it as the owner of the application's tables. Running a later version upgrades the schema, and keeps its data.
-do $triggerd$ begin
+// parts are the files in the order in which they run. None may contain what a migration tool or its language would
+// interpret, such as a question mark or a backslash.
+var parts = []string{
+	"upgrade_before", "tables", "values", "states", "define", "watched", "watch", "moves", // what the application sets up
+	"note", "patches", // the application's transaction
+	"changes", "steps", "cards", "boards", "sort", "collect", // from notes to changes
+	"outbox", "repair", "tenants", "pending", "receive", "status", "plans", "advice", "upgrade", "grants",
+}
 
-if current_setting('server_version_num')::integer < 140000 then
-  raise 'triggerd: the schema needs PostgreSQL 14 or later' using errcode = '%[2]s';
-end if;
-if to_regnamespace('triggerd') is null then
-  create schema triggerd;
-end if;
-if to_regprocedure('triggerd.version()') is not null then
-  if triggerd.version() > %[1]d then
-    raise 'triggerd: the database has version %% of the schema, and this is version %[1]d. Print the schema with a later triggerd',
-      triggerd.version() using errcode = '%[2]s';
-  end if;
-end if;
-
--- The version is a function, so that a dump without data keeps it.
-create or replace function triggerd.version() returns integer language sql stable as 'select %[1]d';
-
-%[3]s
-end $triggerd$;
-`
-
-// SQL returns the statement that installs or upgrades the schema.
+// SQL returns the statement that installs or upgrades the schema. It is one statement, so that it applies all or nothing,
+// whichever tool runs it.
 func SQL() string {
-	files := []string{tables, states, define, watch, note, changes, collect, outbox, tenants, pending, receive, status, advice, grants}
-	return fmt.Sprintf(frame, Version, CodeSetup, strings.Join(files, "\n"))
+	texts := make([]string, len(parts))
+	for i, name := range parts {
+		texts[i] = read(name)
+	}
+	return strings.NewReplacer("@VERSION@", strconv.Itoa(Version), "@FILES@", strings.Join(texts, "\n")).Replace(read("frame"))
+}
+
+func read(name string) string {
+	text, err := files.ReadFile(name + ".sql")
+	if err != nil {
+		panic(err) // the file is embedded
+	}
+	return string(text)
 }

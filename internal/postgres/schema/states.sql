@@ -18,37 +18,61 @@ begin
   return (select jsonb_agg(substr(key, length(_prefix) + 1)) from jsonb_each(_state) where starts_with(key, _prefix) and value = _value);
 end $$;
 
--- valid_time returns a date or time as it is, or null if triggerd would reject its year.
-create or replace function triggerd.valid_time(_time text) returns text language sql immutable as $$
-  select case when _time ~ '^(19|[2-9][0-9])[0-9][0-9]-[^B]*$' then _time end
+-- chosen_members is members for a list with unusual ids. It takes the first 100 that triggerd can tell apart.
+-- Those in the state _before come first, so that a further id replaces none.
+create or replace function triggerd.chosen_members(_ids jsonb, _prefix text, _before jsonb) returns jsonb language sql immutable as $$
+  select coalesce(jsonb_object_agg(_prefix || id, true), '{}')
+  from (select id
+        from (select distinct on (folded) id, is_new
+              from jsonb_array_elements_text(_ids) id, triggerd.folded(id, _prefix = 'assignee:') folded,
+                   lateral (select _before -> (_prefix || id) is null) n (is_new)
+              where triggerd.is_name_id(id) and folded <> ''
+              order by folded, is_new, id) valid
+        order by is_new, id limit 100) first
 $$;
 
 -- members turns a list of labels or assignees into a part of a state. The loop costs a commit less than a query would.
-create or replace function triggerd.members(_ids jsonb, _prefix text) returns jsonb language plpgsql immutable as $$
+create or replace function triggerd.members(_ids jsonb, _prefix text, _before jsonb) returns jsonb language plpgsql immutable as $$
 declare
   _members jsonb := '{}';
+  _id text;
 begin
-  for i in 0 .. least(coalesce(jsonb_array_length(nullif(_ids, 'null')), 0), 1000) - 1 loop -- triggerd rejects more than 100
-    continue when _ids ->> i is null;
-    _members := _members || jsonb_build_object(_prefix || (_ids ->> i), true);
+  for i in 0 .. jsonb_array_length(triggerd.list_of(_ids)) - 1 loop
+    _id := _ids ->> i;
+    if i = 100 or length(_id) > 255 or _id ~ '[^0-9a-z_-]' then
+      return triggerd.chosen_members(_ids, _prefix, _before);
+    elsif _id <> '' then
+      _members := _members || jsonb_build_object(_prefix || _id, true);
+    end if;
   end loop;
   return _members;
 end $$;
 
--- state_of turns a row of the cards' query into a state. Empty values are absent.
-create or replace function triggerd.state_of(_card jsonb) returns jsonb language plpgsql immutable as $$
+-- card_state turns a row of the cards' query into a state. Empty values are absent, and so are those that triggerd
+-- can't take. Instead of such a column, the card keeps that of its state _before.
+create or replace function triggerd.card_state(_card jsonb, _before jsonb) returns jsonb language plpgsql immutable as $$
+declare
+  _state jsonb := jsonb_strip_nulls(jsonb_build_object(
+    'tenant', _card ->> 'tenant',
+    'board', _card ->> 'board',
+    'column', case when not triggerd.is_place_id(_card ->> 'column_id') then coalesce(_before ->> 'column', _card ->> 'column_id')
+                   else _card ->> 'column_id' end,
+    'title', nullif(left(_card ->> 'title', 1024), ''),
+    'body', nullif(left(_card ->> 'body', 262144), ''),
+    'display_name', nullif(left(_card ->> 'display_name', 1024), ''),
+    'locked', nullif(_card -> 'locked', 'false'),
+    'due', left(triggerd.valid_time(_card ->> 'due'), 10)));
 begin
-  return jsonb_strip_nulls(jsonb_build_object(
-      'tenant', _card ->> 'tenant',
-      'board', _card ->> 'board',
-      'column', _card ->> 'column_id',
-      'title', nullif(left(_card ->> 'title', 1024), ''),
-      'body', nullif(left(_card ->> 'body', 262144), ''),
-      'display_name', nullif(_card ->> 'display_name', ''),
-      'locked', nullif(_card -> 'locked', 'false'),
-      'due', left(triggerd.valid_time(_card ->> 'due'), 10)))
-    || triggerd.members(_card -> 'labels', 'label:') || triggerd.members(_card -> 'assignees', 'assignee:');
+  if _card ->> 'url' <> '' then
+    _state := _state || case when triggerd.is_url(_card ->> 'url') then jsonb_build_object('url', _card ->> 'url') else '{}' end;
+  end if;
+  return _state || triggerd.members(_card -> 'labels', 'label:', _before) || triggerd.members(_card -> 'assignees', 'assignee:', _before);
 end $$;
+
+-- is_whole_card reports whether a state has all that a card needs. Patches that crossed may add up to less.
+create or replace function triggerd.is_whole_card(_state jsonb) returns boolean language sql immutable as $$
+  select jsonb_exists_all(_state, '{tenant,board,column}')
+$$;
 
 -- summary returns the field "state" of a card change, with which the feed skips the echo.
 create or replace function triggerd.summary(_state jsonb) returns jsonb language plpgsql immutable as $$
@@ -56,7 +80,7 @@ begin
   return jsonb_build_object(
     'column', _state -> 'column',
     'due', _state -> 'due',
-    'locked', _state ? 'locked',
+    'locked', jsonb_exists(_state, 'locked'),
     'labels', triggerd.ids(_state, 'label:'),
     'assignees', triggerd.ids(_state, 'assignee:'));
 end $$;
@@ -71,23 +95,15 @@ begin
       'remove_labels', triggerd.ids(_patch, 'label:', 'null'),
       'assign', triggerd.ids(_patch, 'assignee:'),
       'unassign', triggerd.ids(_patch, 'assignee:', 'null'),
-      'locked', case when _patch ? 'locked' then _patch -> 'locked' = 'true' end))
+      'locked', case when jsonb_exists(_patch, 'locked') then _patch -> 'locked' = 'true' end))
     || (select coalesce(jsonb_object_agg(field, coalesce(_patch ->> field, '')), '{}')
-        from unnest('{title,body,display_name,due}'::text[]) field
-        where _patch ? field);
+        from unnest('{title,body,display_name,due,url}'::text[]) field
+        where jsonb_exists(_patch, field));
 end $$;
 
--- snapshot_of turns a row of the boards' query into the fields of a board change, and its tenant. Each id becomes a string.
-create or replace function triggerd.snapshot_of(_board jsonb) returns jsonb language plpgsql immutable as $$
-declare
-  _snapshot jsonb := (_board - 'id') || jsonb_build_object('tenant', _board ->> 'tenant', 'title', _board ->> 'title');
-  _list text;
+-- whole_card returns the fields of "create" and "import".
+create or replace function triggerd.whole_card(_state jsonb) returns jsonb language plpgsql immutable as $$
 begin
-  foreach _list in array '{columns,people,labels}'::text[] loop
-    _snapshot := _snapshot || jsonb_build_object(_list, (
-      select jsonb_agg(entry || jsonb_build_object('id', entry ->> 'id') order by place)
-      from jsonb_array_elements(nullif(_board -> _list, 'null')) with ordinality entries (entry, place)
-      where entry <> 'null'));
-  end loop;
-  return coalesce(jsonb_strip_nulls(_snapshot), '{}');
+  return triggerd.summary(_state) || jsonb_build_object(
+    'board', _state -> 'board', 'title', _state -> 'title', 'body', _state -> 'body', 'display_name', _state -> 'display_name', 'url', _state -> 'url');
 end $$;

@@ -1,45 +1,21 @@
--- TABLES. They are private: use only the documented functions.
+-- TABLES. They are private: use only the documented functions. None has a sequence, which would change lastval().
 
--- Even "create index if not exists" would lock out the application's writes, so an installed schema skips the whole block.
-if to_regclass('triggerd.notes') is null then
+-- clock returns the time in microseconds. That is the position of a note or a change.
+create or replace function triggerd.clock() returns bigint language sql as $$
+  select (date_part('epoch', clock_timestamp()) * 1000000)::bigint
+$$;
+
+-- unsorted is a note's tenant until sort_notes has seen the note. unknown_tenant follows if the query failed then.
+create or replace function triggerd.unsorted() returns text language sql immutable as $$ select '' $$;
+create or replace function triggerd.unknown_tenant() returns text language sql immutable as $$ select chr(63) $$;
+
+-- Even "create index if not exists" would lock out the application's writes, so an installed schema skips each block.
+if to_regclass('triggerd.tenants') is null then
 
   -- The tenants whose boards and cards are copied.
   create table triggerd.tenants (
     id text primary key,
-    first_note bigint not null default 0);      -- of the first import. Earlier notes create no card and add no comment
-
-  -- What transactions have touched, and collect has yet to look at.
-  create table triggerd.notes (
-    id bigint generated always as identity primary key,
-    tx xid8 not null default pg_current_xact_id(),
-    at timestamptz not null default clock_timestamp(),
-    -- card, board, tenant, all, page (some cards of the board in key), or watch (a broken watch has missed a write)
-    kind text not null,
-    key text not null,
-    -- Whose turn collects the note. It is '' until sort_notes has seen the note, and '?' if the query failed then.
-    tenant text not null default '',
-    -- The order within a tenant: 0 tenants and boards, 1 single cards, 2 bulk work, 3 pages.
-    -- A note without a lane gets no turn. It is a patch, is stuck, or has the kind all or watch.
-    lane smallint,
-    origin bigint,                              -- the id of the first note, if this note was made from another one
-    actor text,
-    cause text,
-    bulk text,
-    comment text,
-    patch jsonb,                                -- what tx did to the card
-    result jsonb,                               -- the patch that receive asked tx to write
-    page text[],                                -- the keys of a page
-    holder text,                                -- a tenant that has the key in triggerd, perhaps wrongly
-    request bigint,                             -- the id of the note of the import that this note was made from
-    is_new boolean not null default false,      -- tx inserted the card's own row
-    is_import boolean not null default false,
-    with_cards boolean not null default false,  -- also compare the board's or tenant's cards
-    is_first boolean not null default false     -- this note arms at_commit
-  ) with (
-    vacuum_truncate = false,                    -- truncation would lock out the application's inserts
-    autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
-  create index on triggerd.notes (key, kind);
-  create index on triggerd.notes (tenant, lane, id) where lane is not null;
+    first_note bigint not null default 0);      -- of the first import. Earlier notes fire nothing
 
   -- The last state of each card and board on which both sides agreed. A deleted one keeps its tenant and version.
   create table triggerd.copies (
@@ -50,7 +26,7 @@ if to_regclass('triggerd.notes') is null then
     version bigint not null default 0,
     rev bigint not null default 0,
     state jsonb not null default '{}',
-    whole_at bigint not null default 0,         -- the mark when the card was last sent as a whole
+    whole_at bigint not null default 0,         -- the position at which the card was last sent as a whole
     active_at timestamptz,                      -- a person's last change, which an import may have to replace
     primary key (kind, key));
   create index on triggerd.copies (tenant, kind);
@@ -58,8 +34,8 @@ if to_regclass('triggerd.notes') is null then
 
   -- Card changes and board changes, as the API takes them, until triggerd has applied them.
   create table triggerd.outbox (
-    id bigint generated always as identity primary key,
-    origin bigint not null,                     -- the id of the note that led to the change
+    id bigint primary key,
+    origin bigint not null,                     -- the position of the note that led to the change
     at timestamptz not null,
     tenant text not null,
     kind text not null,
@@ -67,7 +43,8 @@ if to_regclass('triggerd.notes') is null then
     version bigint not null,
     is_whole boolean not null,                  -- the change needs none of the earlier ones
     bytes integer not null,
-    change jsonb not null
+    change jsonb not null,
+    before jsonb                                -- the card before the change, without its body, for repair
   ) with (vacuum_truncate = false, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
   create index on triggerd.outbox (key, kind);
 
@@ -97,7 +74,100 @@ if to_regclass('triggerd.notes') is null then
   create table triggerd.reader (
     id boolean primary key default true check (id),
     last_tenant text not null default '',       -- the next turn begins after this tenant
-    with_actor_at timestamptz,                  -- when triggerd last applied a person's change
-    without_actor_at timestamptz);
+    watches bigint);                            -- the latest result of watches_hash
+
+end if;
+
+if to_regclass('triggerd.journal') is null then
+
+  -- A tenant's notes are collected in this order.
+  create type triggerd.lane as enum ('boards', 'single cards', 'bulk cards', 'pages');
+
+  -- The notes: what transactions have touched, and collect has yet to look at.
+  create table triggerd.journal (
+    -- Every note has these columns.
+    id bigint not null default triggerd.clock(), -- the position, which notes may share
+    at timestamptz not null default clock_timestamp(),
+    kind text not null,                         -- card, board, tenant, all, or page (some cards of the board in key)
+    key text not null,
+    tenant text not null default triggerd.unsorted(), -- whose turn collects the note
+    lane triggerd.lane,                         -- null for a note that gets no turn: a patch, a stuck one, or the kind all
+    origin bigint,                              -- the position of the first note, if this note was made from another one
+    bulk text,
+
+    -- These describe a write of a card.
+    tx xid8 not null default pg_current_xact_id(),
+    began timestamptz not null default now(),   -- after a restore, only this tells two transactions apart
+    backend integer not null default pg_backend_pid(),
+    actor text,
+    cause text,
+    author text,                                -- the value of the watch's actor column
+    comment text,                               -- empty for the comment of a rule
+    moved jsonb,                                -- the written column and board, if the query returns them as they are
+    moved_from jsonb,
+    is_only_move boolean not null default false, -- moved is all that the write did
+    is_new boolean not null default false,      -- the write inserted the card's own row
+    is_first boolean not null default false,    -- this note arms patch_at_commit
+    patch jsonb,                                -- what tx did to the card, beyond moved
+    result jsonb,                               -- what receive asked tx to write
+
+    -- These ask for a comparison with the queries.
+    is_comparison boolean not null default false, -- the card's note stands for no write
+    with_cards boolean not null default false,  -- also compare the board's or tenant's cards
+    page text[],                                -- the keys of a page
+    holder text,                                -- a tenant that has the key in triggerd, perhaps wrongly
+    is_import boolean not null default false,
+    request bigint,                             -- the position of the import that this note was made from
+    is_probe boolean not null default false     -- send a change even if the card has none
+  ) with (
+    vacuum_truncate = false,                    -- truncation would lock out the application's inserts
+    autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
+  create index on triggerd.journal (key, kind);
+  create index on triggerd.journal (tenant, lane, id) where lane is not null;
+
+  -- What one transaction did to one card.
+  create type triggerd.step as (
+    origin bigint,
+    at timestamptz,
+    bulk text,
+    who jsonb,                                  -- the change's actor and cause. Empty for a person without a name
+    is_exact boolean,                           -- moved and patch are all that the transaction did
+    is_new boolean,
+    moved jsonb,
+    moved_from jsonb,
+    patch jsonb,
+    result jsonb,
+    comments jsonb,
+    backend integer);
+
+  -- The transactions without an actor that have touched more than 100 cards.
+  create table triggerd.migrations (tx xid8 not null, began timestamptz not null, relation text not null);
+  create index on triggerd.migrations (began);
+
+  -- The tenants that a card has left. The card returns to those, and is created in any other.
+  create table triggerd.departures (key text, tenant text, primary key (tenant, key));
+
+  -- The cards and boards with a value that triggerd can't take.
+  create table triggerd.left_out (
+    kind text,
+    key text,
+    tenant text not null,
+    message text not null,
+    since timestamptz not null default now(),
+    primary key (kind, key));
+  create index on triggerd.left_out (tenant);
+
+  -- Each card's latest result of which the handler's transaction stored only a part.
+  create table triggerd.unfinished (
+    key text primary key,
+    tenant text not null,
+    at timestamptz not null,
+    backend integer not null,
+    missing jsonb not null,
+    is_continued boolean not null default false); -- the handler wrote more after its commit
+  create index on triggerd.unfinished (at);
+
+  -- The server on which each tenant's copies were last known to agree with triggerd's.
+  create table triggerd.verified (tenant text primary key, server text not null);
 
 end if;

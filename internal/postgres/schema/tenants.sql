@@ -1,7 +1,8 @@
 -- TENANTS. Only the boards and cards of imported tenants are copied.
 
 -- import begins to copy a tenant, and sends all its boards and cards. With card, it sends only that card again.
-create or replace function triggerd.import(tenant text default null, card text default null) returns void
+-- It reports whether the tenant is new to the schema.
+create or replace function triggerd.import(tenant text default null, card text default null) returns boolean
 language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   _note bigint;
@@ -11,11 +12,16 @@ begin
   end if;
   if card is not null then
     perform triggerd.note_import('card', card, tenant, triggerd.mark());
-    return;
+    return false;
   end if;
-  insert into triggerd.notes (kind, key, tenant, lane, is_import, with_cards) values ('tenant', import.tenant, import.tenant, 0, true, true)
+  insert into triggerd.journal (kind, key, tenant, lane, is_import, with_cards) values ('tenant', import.tenant, import.tenant, 'boards', true, true)
     returning id into _note;
   insert into triggerd.tenants (id, first_note) values (tenant, _note) on conflict do nothing;
+  if not found then
+    return false;
+  end if;
+  insert into triggerd.verified values (import.tenant, triggerd.server()) on conflict do nothing;
+  return true;
 end $$;
 
 -- prune takes keys of cards or boards that a tenant has in triggerd, and returns how many of them the schema hasn't sent.
@@ -36,7 +42,8 @@ begin
 end $$;
 
 -- forget ends the copying of a tenant, and deletes the schema's rows of that tenant. It sends nothing to triggerd.
-create or replace function triggerd.forget(tenant text) returns void
+-- It reports whether the schema had the tenant.
+create or replace function triggerd.forget(tenant text) returns boolean
 language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   _tenant text := forget.tenant;
@@ -46,20 +53,25 @@ begin
   -- This waits for the collect and the handlers that work on the tenant. Later ones leave the tenant alone.
   delete from triggerd.tenants where id = _tenant;
   if not found then
-    return;
+    return false;
   end if;
   with copies as (delete from triggerd.copies c where c.tenant = _tenant returning kind, key),
   stuck as (delete from triggerd.stuck s where s.tenant = _tenant returning kind, key),
-  keys as (table copies union table stuck union select kind, key from triggerd.notes n where n.tenant = _tenant),
-  notes as (delete from triggerd.notes n using keys k where n.kind = k.kind and n.key = k.key returning n.kind, n.key)
+  keys as (table copies union table stuck union select kind, key from triggerd.journal n where n.tenant = _tenant),
+  notes as (delete from triggerd.journal n using keys k where n.kind = k.kind and n.key = k.key returning n.kind, n.key)
   select array_agg(kind), array_agg(key) into _kinds, _keys from (select distinct kind, key from notes where kind in ('card', 'board')) noted;
   -- A card or board may have moved to another tenant since its last change.
-  insert into triggerd.notes (kind, key, lane, with_cards)
-  select kind, key, case kind when 'board' then 0 else 2 end, kind = 'board'
+  insert into triggerd.journal (kind, key, lane, with_cards, is_comparison)
+  select kind, key, case kind when 'board' then 'boards'::triggerd.lane else 'bulk cards' end, kind = 'board', true
   from unnest(_kinds, _keys) noted (kind, key)
   where triggerd.tenant_of(kind, key) is not null;
   delete from triggerd.outbox o where o.tenant = _tenant;
   delete from triggerd.comments c where c.tenant = _tenant;
+  delete from triggerd.departures d where d.tenant = _tenant;
+  delete from triggerd.left_out l where l.tenant = _tenant;
+  delete from triggerd.unfinished u where u.tenant = _tenant;
+  delete from triggerd.verified v where v.tenant = _tenant;
+  return true;
 end $$;
 
 -- imported_tenants returns a page of the imported tenants, in the order of their bytes.

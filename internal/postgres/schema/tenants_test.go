@@ -30,7 +30,7 @@ func TestImport_OnlyImportedTenantsAreCopied(t *testing.T) {
 	stranger := testpg.NewTeam(r.app, 2)
 	r.move(stranger.Cards[0], stranger.Doing, "ann")
 	r.app.Do("insert into comment (task_id, body) values ($1, 'Private')", stranger.Cards[0])
-	require.Zero(t, testpg.Value[int](r.owner, "select count(patch) from triggerd.notes"), "no card's content is copied")
+	require.Zero(t, testpg.Value[int](r.owner, "select count(patch) from triggerd.journal"), "no card's content is copied")
 	r.owner.Do("truncate task_label")
 	r.reader.Do("select triggerd.import($1, $2)", stranger.ID, stranger.Cards[1])
 	require.Empty(t, r.drain())

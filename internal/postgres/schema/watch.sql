@@ -15,28 +15,39 @@ end $$;
 -- missing_columns lists those of the columns that a table lacks, or returns null.
 create or replace function triggerd.missing_columns(_relation regclass, _columns text[]) returns text language sql stable as $$
   select string_agg(name, ', ') from unnest(_columns) name
-  where not exists (select from pg_attribute where attrelid = _relation and attname = name and attnum > 0)
+  where not exists (select from pg_attribute where attrelid = _relation and attname = name::name and attnum > 0)
+$$;
+
+-- virtual_columns lists those of the columns in which a trigger sees no value, or returns null.
+create or replace function triggerd.virtual_columns(_relation regclass, _columns text[]) returns text language sql stable as $$
+  select string_agg(attname, ', ') from pg_attribute where attrelid = _relation and attname = any (_columns) and attgenerated = 'v'
+$$;
+
+-- note_all makes triggerd compare all boards and cards again.
+create or replace function triggerd.note_all() returns void language sql as $$
+  insert into triggerd.journal (kind, key, with_cards) values ('all', '', true)
 $$;
 
 -- watch makes each write to a table leave a note. Name the column with the id of the card, the board or the tenant.
---   with_cards  the table also affects the cards of that board or tenant, as a time zone does
---   ignore      columns whose updates don't matter
---   actor       the column with the person, if the setting triggerd.actor is empty
---   comment     the column whose text an insert adds as a comment
---   matching    only rows with these values count
+--   all_tenants  the rows name none of those, and affect all tenants
+--   with_cards   the table also affects the cards of that board or tenant, as a time zone does
+--   ignore       columns whose updates don't matter
+--   actor        the column with the person, if the setting triggerd.actor is empty
+--   comment      the column whose text an insert adds as a comment
+--   matching     only rows with these values count
 create or replace function triggerd.watch(relation regclass, card text default null, board text default null, tenant text default null,
   with_cards boolean default false, ignore text[] default '{}', actor text default null, comment text default null,
-  matching jsonb default '{}') returns void language plpgsql as $$
+  matching jsonb default '{}', all_tenants boolean default false) returns void language plpgsql as $$
 declare
-  _kind text := case when card is not null then 'card' when board is not null then 'board' else 'tenant' end;
+  _kind text := case when card is not null then 'card' when board is not null then 'board' when tenant is not null then 'tenant' else 'all' end;
   _column text := coalesce(card, board, tenant);
   _ignore text[] := array_remove(coalesce(ignore, '{}'), null);
   _matching jsonb := coalesce(matching, '{}');
   _needed text[];
-  _missing text;
+  _names text;
 begin
-  if num_nonnulls(card, board, tenant) <> 1 then
-    raise 'triggerd: the watch of % needs exactly one of card, board and tenant, as in card => ''id''', relation using errcode = 'TD002';
+  if num_nonnulls(card, board, tenant, nullif(all_tenants, false)) <> 1 then
+    raise 'triggerd: the watch of % needs exactly one of card, board, tenant and all_tenants, as in card => ''id''', relation using errcode = 'TD002';
   end if;
   if (select relkind not in ('r', 'p') from pg_class where oid = relation) then
     raise 'triggerd: % is no table. Watch the tables that it reads', relation using errcode = 'TD002';
@@ -48,32 +59,52 @@ begin
     raise 'triggerd: in the watch of %, matching must be a JSON object of columns and values', relation using errcode = 'TD002';
   end if;
   _needed := array_remove(array[_column, actor, comment], null) || array(select jsonb_object_keys(_matching));
-  _missing := triggerd.missing_columns(relation, _needed || _ignore);
-  if _missing is not null then
-    raise 'triggerd: the table % lacks these columns: %. Correct the call of triggerd.watch', relation, _missing using errcode = 'TD002';
+  _names := triggerd.missing_columns(relation, _needed || _ignore);
+  if _names is not null then
+    raise 'triggerd: the table % lacks these columns: %. Correct the call of triggerd.watch', relation, _names using errcode = 'TD002';
+  end if;
+  _names := triggerd.virtual_columns(relation, _needed);
+  if _names is not null then
+    raise 'triggerd: a trigger can''t read these virtual columns of %: %. Generate them as STORED', relation, _names using errcode = 'TD002';
   end if;
   if _column = any (_ignore) then
     raise 'triggerd: the watch of % can''t ignore %, which has its id', relation, _column using errcode = 'TD002';
   end if;
+  perform triggerd.lock_watches();
   -- The triggers are not deferred, and have no list of columns. Either would make some migrations fail.
+  -- The declarations of note name the arguments.
   execute format('create or replace trigger %I after insert or update or delete on %s for each row
                   execute function triggerd.note(%L, %L, %L, %L, %L, %L, %L, %L, %L)', 'triggerd_' || _kind, relation,
-                 _kind, _column, _ignore, _matching, coalesce(actor, ''), coalesce(comment, ''),
+                 _kind, coalesce(_column, ''), _ignore, _matching, coalesce(actor, ''), coalesce(comment, ''),
                  coalesce(with_cards, false), triggerd.is_own_table(relation, card), _needed);
   execute format('create or replace trigger triggerd_truncate after truncate on %s execute function triggerd.note()', relation);
-  insert into triggerd.notes (kind, key, with_cards) values ('all', '', true);
+  perform triggerd.remember_watches(array[relation]);
+  perform triggerd.note_all();
 end $$;
 
--- watches returns each watched table, and the columns that its watch needs but a migration has removed.
-create or replace function triggerd.watches() returns table (relation regclass, missing text) language sql stable as $$
-  select tgrelid::regclass,
-         triggerd.missing_columns(tgrelid, convert_from(decode(needed, 'escape'), current_setting('server_encoding'))::text[])
-  from pg_trigger, split_part(encode(tgargs, 'escape'), E'\\000', 9) needed
-  where tgfoid = to_regprocedure('triggerd.note()') and tgnargs > 0 and tgparentid = 0 and tgenabled in ('O', 'A')
-$$;
-
--- broken_watches describes the watches that name a missing column.
-create or replace function triggerd.broken_watches() returns table (relation regclass, message text) language sql stable as $$
-  select relation, format('The watch of %s names columns that the table no longer has: %s. Call triggerd.watch again.', relation, missing)
-  from triggerd.watches() where missing is not null
-$$;
+-- unwatch removes and forgets the watches of a table, which may have been dropped.
+create or replace function triggerd.unwatch(relation text) returns void language plpgsql as $$
+declare
+  _parts text[] := parse_ident(relation);
+  _schemas text[] := case when cardinality(_parts) = 1 then current_schemas(false)::text[] else array[_parts[1]] end;
+  _name text := triggerd.qualified_name(to_regclass(relation));
+  _trigger text;
+begin
+  perform triggerd.lock_watches();
+  perform triggerd.remember_watches('{}');
+  select coalesce(_name, min(r.name)) into _name from triggerd.remembered_watches() r
+  where r.name = any (array(select format('%I.%I', schema, _parts[cardinality(_parts)]) from unnest(_schemas) schema));
+  if not exists (select from triggerd.remembered_watches() r where r.name = _name)
+    and not exists (select from triggerd.watches() w where w.name = _name)
+  then
+    raise 'triggerd: the table % has no watch', relation using errcode = 'TD002';
+  end if;
+  for _trigger in select tgname from triggerd.note_triggers() where tgrelid = to_regclass(relation) and tgparentid = 0 loop
+    begin
+      execute format('drop trigger %I on %s', _trigger, _name);
+    exception when insufficient_privilege then -- only the table's owner may drop a trigger, but TRIGGER allows replacing it
+      execute format('create or replace trigger %I after update on %s for each row when (false) execute function triggerd.note()', _trigger, _name);
+    end;
+  end loop;
+  perform triggerd.store_watches((select jsonb_agg(r) from triggerd.remembered_watches() r where r.name <> _name));
+end $$;

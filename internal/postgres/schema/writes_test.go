@@ -38,7 +38,7 @@ func TestWrites_UnderSerializableReadNothing(t *testing.T) {
 	const predicateLocks = "select distinct relation::regclass::text from pg_locks where pid = pg_backend_pid() and mode = 'SIReadLock' order by 1"
 	own := testpg.Values[string](r.app, predicateLocks)
 	require.NotEmpty(t, own)
-	require.NotContains(t, own, "triggerd.notes")
+	require.NotContains(t, own, "triggerd.journal")
 	r.app.Do("set constraints all immediate")
 	require.Equal(t, own, testpg.Values[string](r.app, predicateLocks))
 	r.app.Do("commit")
@@ -177,15 +177,14 @@ func TestWrites_ContinueWhileAWatchIsBroken(t *testing.T) {
 		r.app.Do("insert into comment (card_id, body) values ($1, 'Lost')", r.card)
 	}
 	require.Empty(t, r.changes())
-	require.Equal(t, 1, testpg.Value[int](r.owner, "select count(*) from triggerd.notes"))
 	missed := r.version(r.card)
-	require.True(t, missed.waitsFor(missed.Mark), "the missed write may have been activity")
-	require.Equal(t, new(message), missed.Error)
+	require.Equal(t, new(message), missed.Error, "the missed write may have been activity")
 
 	r.owner.Do("select triggerd.watch('comment', card => 'card_id', comment => 'body')")
 	r.app.Do("insert into comment (card_id, body) values ($1, 'Hi')", r.card)
 	require.Equal(t, []content{{Comment: "Hi"}}, r.changes())
 	require.Nil(t, r.version(r.card).PendingFrom)
+	require.Nil(t, r.version(r.card).Error)
 	require.Empty(t, r.findings("problems"))
 }
 
@@ -198,7 +197,7 @@ func TestWrites_ScanNoTableOfTheSchemaAfterALongOutage(t *testing.T) {
 	const rowsRead = "select sum(seq_tup_read + idx_tup_fetch)::bigint from pg_stat_xact_user_tables where schemaname = 'triggerd'"
 	r.app.As("ann", func() {
 		before := testpg.Value[int](r.app, rowsRead)
-		r.app.Do("update task set list_id = $1 where id = $2", r.team.Done, r.card)
+		r.app.Do("update task set list_id = $1, title = 'Moved' where id = $2", r.team.Done, r.card)
 		r.app.Do("set constraints all immediate")
 		require.InDelta(t, 5, testpg.Value[int](r.app, rowsRead)-before, 4)
 	})

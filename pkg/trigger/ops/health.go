@@ -70,7 +70,7 @@ func (k TroubleKind) row() problemkind.Kind { return problemkind.Of(string(k)) }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_majority,shard_down,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,postgres_unavailable,postgres_unset,postgres_late,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,postgres_broken,postgres_not_imported,postgres_tenant_unknown,postgres_stuck,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,run_limit,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_majority,shard_down,no_replica,secret_sealed,log_not_read,events_not_logged,overdue,postgres_unavailable,postgres_unset,postgres_late,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_index_missing,outbox_rejected,board_changes_stuck,card_changes_stuck,postgres_broken,postgres_not_imported,postgres_tenant_unknown,postgres_stuck,postgres_left_out,reference_broken,label_vanished,repository_unfollowed,token_read_only,subscription_failing,subscription_paused,run_limit,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,unconnected,answered,held,always_busy,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// ByMember follows the owner of what is broken: see troubleowner.go.
 	ByMember bool `json:"by_member,omitempty" doc:"a members' trigger or bot is broken, so the members can fix it"`
@@ -116,7 +116,7 @@ type Trouble struct {
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
 	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy, and most kinds that begin with postgres: what to do"`
 	Document string `json:"document,omitempty" doc:"outbox_rejected, board_changes_stuck, card_changes_stuck: the _id of one of the documents"`
-	Board    string `json:"board,omitempty" doc:"board_changes_stuck, postgres_stuck: the board that the change names"`
+	Board    string `json:"board,omitempty" doc:"board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names"`
 }
 
 // HealthReport says what is not all right.

@@ -23,6 +23,7 @@ const (
 	troublePostgresNotImported TroubleKind = "postgres_not_imported"
 	troublePostgresUnknown     TroubleKind = "postgres_tenant_unknown"
 	troublePostgresStuck       TroubleKind = "postgres_stuck"
+	troublePostgresLeftOut     TroubleKind = "postgres_left_out"
 )
 
 // postgresNamesMax is how many tenants or replicas one trouble names.
@@ -133,7 +134,7 @@ func postgresTroubles(r *pgoutbox.Report, unset []string) (out []Trouble) {
 			Next: "Create each tenant in triggerd, or end its copying in PostgreSQL with `select triggerd.forget('ID')`.",
 		})
 	}
-	return slices.Concat(out, notImportedTroubles(r.NotImported), stuckInPostgres(r))
+	return slices.Concat(out, notImportedTroubles(r.NotImported), stuckInPostgres(r), leftOutTroubles(r.LeftOut))
 }
 
 // notImportedTroubles returns a trouble for each tenant, or one for many.
@@ -174,6 +175,24 @@ func stuckInPostgres(r *pgoutbox.Report) (out []Trouble) {
 	}
 	if others := int(r.StuckCount) - len(out); others > 0 && len(out) > 0 {
 		out[len(out)-1].Count += others
+	}
+	return out
+}
+
+// leftOutTroubles returns a trouble for each tenant, which names the first of its cards and boards.
+func leftOutTroubles(entries []pgoutbox.LeftOut) (out []Trouble) {
+	for _, first := range entries {
+		t := Trouble{
+			Kind: troublePostgresLeftOut, Tenant: first.TenantID, Count: int(first.Count), Since: &first.Since,
+			Cause: fmt.Sprintf("in the %s %s, %s", first.Kind, first.Key, first.Cause),
+			Next:  "Correct the value in the application or in its query. The other values arrive meanwhile.",
+		}
+		if first.Kind == pgoutbox.KindBoard {
+			t.Board = first.Key
+		} else {
+			t.Card = tracker.KeyPrefix + first.Key
+		}
+		out = append(out, t)
 	}
 	return out
 }

@@ -51,6 +51,9 @@ type Arrival struct {
 	// Provisional says that the caller retries after a gap. A missing card then counts as a gap, without a query for
 	// its deletion, so that a flood of such changes costs few commands.
 	Provisional bool
+	// Forks says that the sender may lose changes that triggerd has applied, and then use their versions again. A change
+	// is a repeat only if the log has it with the same time, and create applies to a missing card at any higher version.
+	Forks bool
 	// Returns says that an import brings its card back, as from an archive. If triggerd lacks the card or has deleted it,
 	// the change's actor then moves the card into its column. The import of an existing card ignores Returns.
 	Returns bool
@@ -93,6 +96,9 @@ func (a *Applier) Apply(ctx context.Context, change tracker.CardChange, arrival 
 	digest := sha256.New()
 	if changejson.Write(digest, x.change) != nil { // nothing else can fail
 		return changed, tracker.Fieldf("import.active_at", "must have a year from 0 to 9999")
+	}
+	if arrival.Forks {
+		_, _ = fmt.Fprint(digest, x.madeAt.UnixMicro()) // a hash doesn't fail
 	}
 	x.digest = hex.EncodeToString(digest.Sum(nil)[:12])
 

@@ -44,8 +44,11 @@ func (x *application) checkVersion(ctx context.Context, card *tracker.Card) (app
 		if err == nil && earlier.Version == c.Version && earlier.Digest != x.digest {
 			return false, unexpected
 		}
+		if err == nil && earlier.Version != c.Version && x.arrival.Forks {
+			return false, ErrVersionSkipped
+		}
 		return false, err
-	case c.Supersedes():
+	case c.Supersedes(), x.arrival.Forks && c.Create != nil && card == nil:
 		return true, nil
 	case c.Version > unexpected.Expected:
 		return false, unexpected
@@ -94,10 +97,16 @@ func (x *application) mayHaveEvents(ctx context.Context) (bool, error) {
 
 // latestUpTo returns the card's latest applied change with at most this version; zero if the log has none.
 func (x *application) latestUpTo(ctx context.Context, pending []tracker.BoardEvent, version int64) (tracker.AppliedChange, error) {
+	event, err := x.latestEventUpTo(ctx, pending, version)
+	return event.Change, err
+}
+
+// latestEventUpTo returns the event of that change.
+func (x *application) latestEventUpTo(ctx context.Context, pending []tracker.BoardEvent, version int64) (tracker.BoardEvent, error) {
 	wanted := func(c tracker.AppliedChange) bool { return c.Version > 0 && c.Version <= version }
 	for i := range slices.Backward(pending) {
 		if wanted(pending[i].Change) {
-			return pending[i].Change, nil
+			return pending[i], nil
 		}
 	}
 	before := int64(math.MaxInt64)
@@ -105,12 +114,12 @@ func (x *application) latestUpTo(ctx context.Context, pending []tracker.BoardEve
 		events, err := x.board.Log.EventListByCard(bytelimit.Bare(ctx), x.tenantID, x.cardID, before, limit)
 		for i := range events {
 			if wanted(events[i].Change) {
-				return events[i].Change, nil
+				return events[i].BoardEvent, nil
 			}
 			before = events[i].Seq
 		}
 		if err != nil || len(events) < limit {
-			return tracker.AppliedChange{}, err
+			return tracker.BoardEvent{}, err
 		}
 	}
 }

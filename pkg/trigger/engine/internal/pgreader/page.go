@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
@@ -19,6 +20,9 @@ import (
 
 // cardsAtOnce is how many cards of a page are changed concurrently. Their writes share commands.
 const cardsAtOnce = 25
+
+// returnsField marks the import of a card that a person has brought back. The API has no such field.
+const returnsField = "returns"
 
 var (
 	// errOtherHistory says that a valid change doesn't follow from triggerd's card, as after a restore of either side.
@@ -33,6 +37,7 @@ type page struct {
 	*Reader
 	tenantID string
 	rows     []pgoutbox.Row
+	applier  *keyed.Applier
 	// ended is closed once the other fields are final.
 	ended chan struct{}
 
@@ -46,8 +51,15 @@ type page struct {
 type results struct {
 	done []int64
 	// outOfStep has a row of each card whose versions differ between the two sides. The rows lack their changes.
-	outOfStep []pgoutbox.Row
+	outOfStep []strayRow
 	rejected  []rejection
+}
+
+// strayRow is a row that doesn't follow from triggerd's copy.
+type strayRow struct {
+	pgoutbox.Row
+	// appliedUntil is the time of the card's latest change that triggerd has applied.
+	appliedUntil time.Time
 }
 
 type rejection struct {
@@ -66,14 +78,11 @@ func (p *page) apply(ctx context.Context) error {
 	if err := p.markFed(ctx, p.tenantID); err != nil {
 		return err
 	}
+	p.applier = keyed.NewApplier(p.Store, p.Board, p.tenantID) // it reads no board before the first card
 	for _, line := range p.lines(pgoutbox.KindBoard) {
 		if err := p.applyLine(ctx, line, p.applyBoard); err != nil {
 			return err // the cards may need the board
 		}
-	}
-	applier := keyed.NewApplier(p.Store, p.Board, p.tenantID)
-	applyCard := func(ctx context.Context, row pgoutbox.Row, isLast bool) error {
-		return p.applyCard(ctx, applier, row, isLast)
 	}
 	cards := p.lines(pgoutbox.KindCard)
 	lines := make(chan []pgoutbox.Row, len(cards))
@@ -83,7 +92,7 @@ func (p *page) apply(ctx context.Context) error {
 	close(lines)
 	batch.Fork(ctx, min(len(cards), cardsAtOnce), func(ctx context.Context) {
 		for line := range lines {
-			p.fail(task.Run(&p.Logger, func() error { return p.applyLine(ctx, line, applyCard) }))
+			p.fail(task.Run(&p.Logger, func() error { return p.applyLine(ctx, line, p.applyCard) }))
 		}
 	})
 	return nil
@@ -108,23 +117,26 @@ func (p *page) lines(kind pgoutbox.Kind) (lines [][]pgoutbox.Row) {
 }
 
 // applyLine applies the rows of one card or board, up to the first that can't be applied. It returns the store's errors.
-func (p *page) applyLine(ctx context.Context, line []pgoutbox.Row, apply func(ctx context.Context, row pgoutbox.Row, isLast bool) error) error {
+func (p *page) applyLine(ctx context.Context, line []pgoutbox.Row, apply func(ctx context.Context, row pgoutbox.Row) error) error {
 	var r results
 	defer func() {
 		p.resultsMu.Lock()
 		defer p.resultsMu.Unlock()
 		p.add(r)
 	}()
-	for i, row := range line {
-		err := apply(ctx, row, i == len(line)-1)
+	for _, row := range line {
+		err := apply(ctx, row)
 		invalid, isInvalid := errors.AsType[*tracker.FieldError](err)
 		switch {
 		case err == nil:
 			r.done = append(r.done, row.ID)
 			continue
 		case isOutOfStep(err):
-			row.Change = nil
-			r.outOfStep = append(r.outOfStep, row)
+			stray, err := p.strayRow(ctx, row)
+			if err != nil {
+				return fmt.Errorf("read the latest change of the card %s: %w", row.Key, err)
+			}
+			r.outOfStep = append(r.outOfStep, stray)
 		case isInvalid:
 			r.rejected = append(r.rejected, rejection{row.ID, invalid.Error()})
 		default:
@@ -133,6 +145,15 @@ func (p *page) applyLine(ctx context.Context, line []pgoutbox.Row, apply func(ct
 		break
 	}
 	return nil
+}
+
+func (p *page) strayRow(ctx context.Context, row pgoutbox.Row) (stray strayRow, err error) {
+	stray.Row = row
+	stray.Change = nil
+	if row.Kind == pgoutbox.KindCard {
+		stray.appliedUntil, err = p.applier.AppliedUntil(ctx, row.Key)
+	}
+	return stray, err
 }
 
 // isOutOfStep reports whether a valid change doesn't follow from triggerd's copy, so that an import repairs it.
@@ -152,7 +173,7 @@ func decode(row pgoutbox.Row) (fields changejson.Object, _ error) {
 	return fields, nil
 }
 
-func (p *page) applyBoard(ctx context.Context, row pgoutbox.Row, _ bool) error {
+func (p *page) applyBoard(ctx context.Context, row pgoutbox.Row) error {
 	fields, err := decode(row)
 	if err != nil {
 		return err
@@ -165,39 +186,26 @@ func (p *page) applyBoard(ctx context.Context, row pgoutbox.Row, _ bool) error {
 	return err
 }
 
-func (p *page) applyCard(ctx context.Context, applier *keyed.Applier, row pgoutbox.Row, isLast bool) error {
+func (p *page) applyCard(ctx context.Context, row pgoutbox.Row) error {
 	fields, err := decode(row)
 	if err != nil {
 		return err
 	}
+	arrival := keyed.Arrival{Forks: true}
+	_, arrival.Returns = fields[returnsField]
+	delete(fields, returnsField)
 	change, err := changejson.Read(fields)
 	if err != nil {
 		return err
 	}
 	changejson.ReplaceControls(&change)
-	changed, err := applier.Apply(ctx, change, keyed.Arrival{})
+	_, err = p.applier.Apply(ctx, change, arrival)
 	if field, ok := errors.AsType[*tracker.FieldError](err); ok && (field.Field == "key" || field.Field == "create") {
 		return errOtherHistory // the change is valid, so only one side takes the card for existing
 	}
-	if err != nil || changed.Written || !isLast {
-		return err
-	}
-	return p.checkRepeat(ctx, &change, changed.Card)
-}
-
-// checkRepeat returns an error if a change that triggerd took for a repeat is new. That happens after a restore of
-// PostgreSQL, which then issues versions that an import has skipped. card is triggerd's, and may be nil.
-func (p *page) checkRepeat(ctx context.Context, change *tracker.CardChange, card *tracker.Card) error {
-	isGone := card == nil || card.Deleted
-	if (isGone && change.Delete) || (!isGone && card.Version == change.Version) {
-		return nil
-	}
-	byKey, err := p.Database.Cards(ctx, p.tenantID, []string{change.Key})
 	switch {
-	case err != nil:
+	case !errors.Is(err, keyed.ErrVersionSkipped):
 		return err
-	case byKey[change.Key].Version != change.Version: // the card's higher version may be PostgreSQL's own
-		return nil
 	case change.Supersedes():
 		return errAboveImport
 	}

@@ -149,7 +149,7 @@ func (r *Reader) settle(ctx context.Context) error {
 		r.noteEnd(p)
 	}
 	for _, row := range all.outOfStep {
-		if err := r.Database.Repair(ctx, row.ID); err != nil {
+		if err := r.Database.Repair(ctx, row.ID, row.appliedUntil); err != nil {
 			return err
 		}
 		r.repaired.Add(1)

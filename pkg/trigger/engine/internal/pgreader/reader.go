@@ -38,7 +38,7 @@ type Reader struct {
 	// Timers is the same replica's, if that runs an engine.
 	Timers *Timers
 
-	leasing, reading, surveying *loop.Loop
+	leasing, reading, surveying, verifying *loop.Loop
 
 	pages  pages
 	waits  tenantWaits
@@ -61,6 +61,7 @@ func New(p Params) *Reader {
 	r.leasing = loop.New(loop.Config{Logger: p.Logger, Interval: renewEvery, Failed: failed, Last: r.releaseLease}, r.keepLease)
 	r.reading = loop.New(loop.Config{Logger: p.Logger, Interval: pollEvery, Failed: failed, Last: r.finishPages}, r.poll)
 	r.surveying = loop.New(loop.Config{Logger: p.Logger, Interval: surveyGapMin, Failed: failed, Rests: true}, r.surveyIfDue)
+	r.verifying = loop.New(loop.Config{Logger: p.Logger, Interval: verifyEvery, Failed: failed, Rests: true}, r.verify)
 	return r
 }
 
@@ -69,11 +70,12 @@ func (r *Reader) Start(ctx context.Context) error {
 	if r.Database == nil {
 		return nil
 	}
-	return errors.Join(r.reading.Start(ctx), r.surveying.Start(ctx), r.leasing.Start(ctx))
+	return errors.Join(r.reading.Start(ctx), r.surveying.Start(ctx), r.verifying.Start(ctx), r.leasing.Start(ctx))
 }
 
 // Stop ends the work in progress, and releases the lease.
 func (r *Reader) Stop() {
+	r.verifying.Stop()
 	r.surveying.Stop()
 	r.reading.Stop()
 	r.leasing.Stop()
@@ -84,8 +86,8 @@ func (r *Reader) poll(ctx context.Context) error {
 	for more := true; more && r.holdsLease(); {
 		var err error
 		more, err = r.step(ctx)
-		failure, isOfDatabase := errors.AsType[*pgoutbox.Error](err)
-		if err != nil && !isOfDatabase {
+		failure, _ := errors.AsType[*pgoutbox.Error](err)
+		if err != nil && failure == nil {
 			return err
 		}
 		r.noteFailure(failure)

@@ -81,8 +81,7 @@ func (r *Reader) nextReport(ctx context.Context, before *pgoutbox.Report, fed []
 	failure, from := r.failure()
 	if failure == nil {
 		report, err := r.inspect(ctx, before, fed)
-		var isOfDatabase bool
-		if failure, isOfDatabase = errors.AsType[*pgoutbox.Error](err); !isOfDatabase {
+		if failure, _ = errors.AsType[*pgoutbox.Error](err); failure == nil {
 			return report, err
 		}
 		from = r.Store.Now()
@@ -105,6 +104,7 @@ func (r *Reader) inspect(ctx context.Context, before *pgoutbox.Report, fed []str
 	// An empty list is nil in a stored report.
 	report.Broken = append(report.Broken, survey.Broken...)
 	report.Stuck = append(report.Stuck, survey.Stuck...)
+	report.LeftOut = append(report.LeftOut, survey.LeftOut...)
 	var lag time.Duration
 	for _, backlog := range survey.Backlogs {
 		report.StuckCount += backlog.Stuck

@@ -2,7 +2,6 @@ package pgreader
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -52,7 +51,7 @@ func (t *Timers) PendingVersions(ctx context.Context, tenantID string, keys []st
 		return allUnknown(keys), nil
 	}
 	byKey, err := t.ask(ctx, tenantID, keys)
-	if _, isOfDatabase := errors.AsType[*pgoutbox.Error](err); isOfDatabase { // the reader logs and reports it
+	if isOfDatabase(err) { // the reader logs and reports it
 		return allUnknown(keys), nil
 	}
 	return byKey, err

@@ -1,0 +1,104 @@
+-- MOVES. If the query of the cards returns a table's column as column_id, each note has the written value. A move then
+-- needs no query, lock or limit, and the application's own row lock orders the notes.
+
+-- wanted stands for a value in a plan, where its label can be found again.
+create or replace function triggerd.wanted(_label text, _value anyelement) returns anyelement language plpgsql stable as $$
+begin
+  return _value;
+end $$;
+
+-- plan_nodes returns the objects in a plan.
+create or replace function triggerd.plan_nodes(_plan jsonb) returns setof jsonb language sql immutable as $$
+  select node from jsonb_path_query(_plan, 'strict $.**') node where jsonb_typeof(node) = 'object'
+$$;
+
+-- scanned_table returns the table that a plan's node reads, or null.
+create or replace function triggerd.scanned_table(_node jsonb) returns regclass language sql stable as $$
+  select c.oid::regclass from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where n.nspname = (_node ->> 'Schema')::name and c.relname = (_node ->> 'Relation Name')::name
+$$;
+
+-- compared_column returns the column that a scan compares with a wanted value. A cast may change its type, but not its text.
+create or replace function triggerd.compared_column(_scan jsonb, _label text) returns text language sql stable as $$
+  select min(attname::text)
+  from pg_attribute, format('%I.%I', _scan ->> 'Alias', attname) name,
+       unnest(array[name] || array(select format('(%s)::%s', name, type) from unnest('{text,bigint,integer,uuid}'::text[]) type)) operand
+  where attrelid = triggerd.scanned_table(_scan) and attnum > 0
+    and strpos(concat(_scan ->> 'Filter', _scan ->> 'Index Cond', _scan ->> 'Recheck Cond'),
+               format('(%s = triggerd.wanted(%L', operand, _label)) > 0
+$$;
+
+-- plan_of_place returns the plan that looks up a card by its id, column and board. The planner passes each value through
+-- the joins, so the scan of the card's own table has the value even if the query returns the id of a joined list.
+create or replace function triggerd.plan_of_place() returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set enable_partition_pruning = off set jit = off as $$
+declare
+  _source jsonb := triggerd.app_card_source();
+  _types jsonb;
+  _plan json;
+begin
+  perform set_config('search_path', _source ->> 'search_path', true);
+  _types := triggerd.column_types('cards', _source ->> 'query');
+  execute format('explain (verbose, format json) select from %s where %s', triggerd.subquery(_source ->> 'query'), (
+    select string_agg(format('q.%1$I = triggerd.wanted(%1$L, null::%2$s)', name,
+                             replace(_types ->> name, 'character varying', 'text')), ' and ')
+    from unnest('{id,column_id,board}'::text[]) name)) into _plan;
+  return _plan;
+exception when others then
+  return null; -- problems reports a missing or broken query
+end $$;
+
+-- generate_moved_columns creates two functions:
+--   moved_columns(table, id)  the names of the table's columns with the card's column and board, or null
+--   notes_moves()             whether any table has such a column
+create or replace function triggerd.generate_moved_columns() returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $generate$
+declare
+  _cases text;
+begin
+  select string_agg(distinct format('when $2 = %L and coalesce(pg_partition_root($1), $1) = to_regclass(%L) then %L::text[]',
+                                    id, root, array[column_id, board]), ' ')
+    into _cases
+    from triggerd.plan_nodes(triggerd.plan_of_place()) scan, triggerd.scanned_table(scan) scanned,
+         coalesce(pg_partition_root(scanned), scanned) root, triggerd.compared_column(scan, 'id') id,
+         triggerd.compared_column(scan, 'column_id') column_id, triggerd.compared_column(scan, 'board') board
+    where column_id is not null and triggerd.is_own_table(root, id);
+  execute format('create or replace function triggerd.moved_columns(regclass, text) returns text[] language sql as %L',
+                 coalesce('select case ' || _cases || ' end', 'select null::text[]'));
+  execute format('create or replace function triggerd.notes_moves() returns boolean language sql stable as %L', 'select ' || (_cases is not null));
+end $generate$;
+
+perform triggerd.generate_moved_columns();
+
+-- place_of returns the tenant, board and column to which a noted value leads a card. It returns null if neither the
+-- copy's tenant nor that of the present card has the column. The comparison with the query then decides.
+create or replace function triggerd.place_of(_copy triggerd.copies, _moved jsonb, _live jsonb, _origin bigint) returns jsonb language plpgsql as $$
+declare
+  _column text := _moved ->> 'column';
+  _board text := coalesce(_moved ->> 'board', _copy.state ->> 'board', _live ->> 'board');
+  _present jsonb := jsonb_build_object('tenant', _live ->> 'tenant', 'board', _live ->> 'board', 'column', _column);
+  _is_present boolean := _column = _live ->> 'column_id' and coalesce(_moved ->> 'board' = _live ->> 'board', true);
+  _entry jsonb := jsonb_build_array(jsonb_build_object('id', _column));
+  _tenants text[] := array[_copy.state ->> 'tenant', _live ->> 'tenant'];
+  _place jsonb;
+begin
+  if triggerd.is_place_id(_column) is not true then
+    return null;
+  elsif _is_present and _board = _live ->> 'board' then
+    return _present;
+  end if;
+  perform triggerd.send_board_first(tenant, board, _origin)
+  from (values (_copy.state ->> 'tenant', _board), (_live ->> 'tenant', _live ->> 'board')) boards (tenant, board) where tenant is not null;
+
+  select jsonb_build_object('tenant', tenant, 'board', key, 'column', _column) into _place from triggerd.copies
+  where kind = 'board' and key = _board and tenant = any (_tenants) and state <> '{}'
+    and coalesce(state -> 'columns' @> _entry, key = _live ->> 'board'); -- a board need not list its columns
+  if _place is null and _is_present then
+    _place := _present;
+  elsif _place is null and _moved -> 'board' is null then
+    select jsonb_build_object('tenant', tenant, 'board', key, 'column', _column) into _place from triggerd.copies
+    where kind = 'board' and tenant = any (_tenants) and state -> 'columns' @> _entry
+    order by key = _live ->> 'board' desc, key limit 1;
+  end if;
+  return _place;
+end $$;
