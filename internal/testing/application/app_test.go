@@ -234,7 +234,7 @@ func pick(r *rand.Rand, choices ...string) string { return choices[r.IntN(len(ch
 
 // work commits something that a person or a job does to a card.
 func (a *app) work(r *rand.Rand, key string) change {
-	c := change{Key: key, Actor: pick(r, "u1", "u2", "u2", "")}
+	c := change{Key: key, Actor: pick(r, "u1", "u2", "", "bot:sync")}
 	have := a.card(key)
 	column := pick(r, "todo", "ready", "review", "done")
 	switch n := r.IntN(20); {

@@ -261,7 +261,9 @@ var arrivals = map[string]arrival{
 		resume:  func(c *timedCard) { c.forEachTrigger("resume") },
 	},
 	"wait": {
-		delay:   func(c *timedCard) { c.enqueue(committed{change: c.app.commit(change{Key: timedKey})}) }, // no activity
+		delay: func(c *timedCard) {
+			c.enqueue(committed{change: c.app.commit(change{Key: timedKey, Actor: "bot:sync"})})
+		}, // no activity
 		delayed: func(row *trigger.Effect) bool { return row.Postponed != nil && row.Postponed.Cause == "card_changes" },
 		resume:  func(c *timedCard) { c.deliver(1) },
 	},

@@ -2,6 +2,7 @@ package application
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -63,7 +64,7 @@ func (h *history) forOracle(events []trigger.Event) *oracle.History {
 	judged.Recoveries = h.recoveries
 	for _, c := range h.commits {
 		e := applied[version{tracker.KeyedCardID(c.Key), c.Version}]
-		commit := oracle.Commit{At: c.at, To: c.destination(), IsActivity: c.Actor != "" && !c.passesGaps(), IsUnapplied: e == nil || c.unsent}
+		commit := oracle.Commit{At: c.at, To: c.destination(), IsActivity: !strings.HasPrefix(c.Actor, tracker.BotPrefix) && !c.passesGaps(), IsUnapplied: e == nil || c.unsent}
 		if c.Import != nil {
 			commit.IsImport = true
 			commit.ActiveAt = c.Import.ActiveAt

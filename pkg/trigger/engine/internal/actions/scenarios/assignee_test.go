@@ -44,7 +44,7 @@ func TestA3_TheOnlyAssigneeIsOneValue(t *testing.T) {
 		"the former one is replaced": crossedBy(tracker.CardChange{Actor: "mona", Comment: "hi"}, "u2"),
 		"a person has chosen":        crossedBy(assigns("u3"), "u3"),
 		"a person has cleared":       crossedBy(tracker.CardChange{Actor: "mona", Unassign: []string{"U1"}}),
-		"no person has chosen":       crossedBy(tracker.CardChange{Assign: []string{"u3"}}, "u2"),
+		"no person has chosen":       crossedBy(tracker.CardChange{Actor: "bot:sync", Assign: []string{"u3"}}, "u2"),
 		"a person chooses while the result is on its way": func(t *testing.T, w *appWorld) {
 			w.reassigning()
 			w.settle()

@@ -123,7 +123,7 @@ func TestA3_AMoveToAnotherBoardWins(t *testing.T) {
 		"the same columns":      held(entering, "mona", byMona("side"), "side"),
 		"the column is missing": held(entering, "mona", byMona("inbox"), "inbox"),
 		"there and back":        held("{board: work, to: doing, kinds: [card.created]}", "mona", byMona("side"), "side", "work"),
-		"no person moved it":    held(entering, "", byApplication, "side"),
+		"no person moved it":    held(entering, "bot:application", byApplication, "side"),
 		"a promotion": func(t *testing.T, w *appWorld) {
 			w.rules("name: promote, on: " + entering + ", bot: bot, mode: promote, to_column: review")
 			w.create("T-1")

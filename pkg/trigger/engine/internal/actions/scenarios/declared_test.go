@@ -144,7 +144,7 @@ func TestA3_AnActionSkipsARetiredColumn(t *testing.T) {
 			w.rules(onTodo + "on_leave: keep, do: {move: review}")
 			w.create("T-1")
 			w.moveToTodo("T-1")
-			w.send("T-1", tracker.CardChange{Move: "done"})
+			w.send("T-1", tracker.CardChange{Actor: "bot:sync", Move: "done"})
 			w.declare(withoutColumn("done"))
 			require.NotNil(t, w.settle()[0].Skipped)
 			assert.Equal(t, "work/done", w.place("T-1"))
@@ -248,7 +248,7 @@ func TestA3_ALabelGroupIsOneValue(t *testing.T) {
 		"the others are removed": raised(low, tracker.CardChange{Actor: "mona", AddLabels: []string{"Seen"}}, "high", "bug", "Seen"),
 		"a person has chosen":    raised(nil, tracker.CardChange{Actor: "mona", AddLabels: medium}, "medium", "bug"),
 		"a person has cleared":   raised(low, tracker.CardChange{Actor: "mona", RemoveLabels: low}, "bug"),
-		"no person has chosen":   raised(nil, tracker.CardChange{AddLabels: medium}, "high", "bug"),
+		"no person has chosen":   raised(nil, tracker.CardChange{Actor: "bot:sync", AddLabels: medium}, "high", "bug"),
 		"the preview": func(t *testing.T, w *appWorld) {
 			w.declare()
 			w.rules(onTodo + "do: {add_labels: [high]}")

@@ -91,7 +91,7 @@ func TestA3_MissingHistoryIsNoPermission(t *testing.T) {
 		"a bot's known change doesn't win": func(_ *testing.T, w *appWorld) {
 			begin(w, onEvent+setsDue)
 			w.expire("T-1")
-			w.send("T-1", tracker.CardChange{Due: otherDate.Due})
+			w.send("T-1", tracker.CardChange{Actor: "bot:sync", Due: otherDate.Due})
 			resumeToDate(w, "2027-05-05")
 		},
 		"a rerun acts": func(t *testing.T, w *appWorld) {
@@ -136,7 +136,7 @@ func TestA3_AChangeWinsBehindManyEvents(t *testing.T) {
 	w := newAppWorld(t, boardmem.New())
 	w.rules("name: rule, on: {board: work, to: doing}, do: {due: 2027-05-05, remove_labels: [bot]}")
 	w.create("T-1")
-	w.send("T-1", tracker.CardChange{AddLabels: []string{"bot"}})
+	w.send("T-1", tracker.CardChange{Actor: "bot:sync", AddLabels: []string{"bot"}})
 	w.send("T-1", tracker.CardChange{Actor: "mona", Due: new("2030-01-01")})
 	for n := range 210 {
 		w.Change(t, tenant, w.card("T-1").ID, enginetest.EditBy(enginetest.Mona, tracker.Edit{Comment: &tracker.Comment{ID: strconv.Itoa(n), Body: "Hello"}}))
