@@ -16,7 +16,7 @@ const (
 	KindRunFailed       tracker.Kind = "run.failed"
 	KindRunLost         tracker.Kind = "run.lost"
 	KindRunNeedsInput   tracker.Kind = "run.needs_input"
-	// KindBotPaused events report that a bot was paused, because it accepted nothing for days.
+	// KindBotPaused events report that a bot was paused, because it accepted nothing for days, or its endpoint is gone.
 	// They have no card.
 	KindBotPaused tracker.Kind = "bot.paused"
 )

@@ -27,6 +27,8 @@ type botPause struct {
 	cause botpace.PauseCause
 	// probesFrom is trigger.Pause.ProbesFrom.
 	probesFrom time.Time
+	// forGood is set for a pause that only a person ends.
+	forGood bool
 }
 
 // automaticPause returns the automatic pause of a lane's bot as it was last read, or nil.
@@ -37,8 +39,8 @@ func (g *Gate) automaticPause(lane rows.Lane) *trigger.Pause {
 	return nil
 }
 
-// pauseBot pauses a bot for a while, or for good if it has accepted nothing for unavailableMax. A pause by
-// a person stays.
+// pauseBot pauses a bot for a while, or for good if its endpoint is gone or it has accepted nothing for
+// unavailableMax. A pause by a person stays.
 func (g *Gate) pauseBot(lane rows.Lane, pause botPause, log *zerolog.Logger) {
 	ctx, cancel := g.p.WriteContext()
 	defer cancel()
@@ -74,7 +76,7 @@ func (g *Gate) savePause(ctx context.Context, lane rows.Lane, pause botPause, lo
 	backsOff := p.Cause == botpace.Busy && !p.Ended(now)
 	extends := pause.cause == botpace.Busy && pause.until.Sub(p.Until) > sameBackOffWithin
 	stopsProbes := pause.cause == botpace.Busy && pause.probesFrom.IsZero() && !p.ProbesFrom.IsZero()
-	if backsOff && !extends && !stopsProbes {
+	if backsOff && !extends && !stopsProbes && !pause.forGood {
 		return nil
 	}
 	if uncalledSince := now.Sub(p.Until) > 24*time.Hour; uncalledSince || p.Cause == botpace.Recovered {
@@ -86,9 +88,12 @@ func (g *Gate) savePause(ctx context.Context, lane rows.Lane, pause botPause, lo
 		p.Cause = pause.cause
 		p.ProbesFrom = pause.probesFrom
 	}
-	if now.Sub(p.At) >= unavailableMax {
+	if pause.forGood || now.Sub(p.At) >= unavailableMax {
 		p.Until = time.Time{}
 		p.Note = "the bot has accepted nothing since " + p.At.Format(time.DateOnly) + ": " + p.Note
+		if pause.forGood {
+			p.Note = tracker.Clip(pause.why, 500)
+		}
 		// First the event: if this replica dies in between, the next one appends the same (E2, once
 		// in the log).
 		if err := g.announcePause(ctx, p); err != nil {

@@ -3,6 +3,8 @@ package gate
 import (
 	"context"
 	"errors"
+	"net/http"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -44,7 +46,7 @@ type Response struct {
 }
 
 // Record updates the lane's circuit breaker, its pace and its automatic pause with a response (W9, fair shares).
-// Permanent errors don't count as failures: they are due to one row.
+// Permanent errors don't count as failures: they are due to one row, unless the endpoint is gone.
 func (g *Gate) Record(r Response) {
 	failure, failed := errors.AsType[*trigger.LaunchError](r.Err)
 	errorResponse := failed && failure.Status != 0 && !failure.Busy
@@ -57,6 +59,9 @@ func (g *Gate) Record(r Response) {
 	case r.Launched && g.RecordRun(r.Lane, r.RunStart): // acceptance proves nothing while the runs fail
 	case r.Launched, r.Written:
 		g.recordSuccess(r.Lane, r.Token.probe)
+	case failed && isGone(r.Bot, failure):
+		pause := botPause{why: "its endpoint is gone: " + failure.Message, forGood: true}
+		g.p.Background(func() { g.pauseBot(r.Lane, pause, r.Logger) })
 	case !failed || failure.Permanent:
 	case failure.Busy:
 		g.recordBusy(r, failure)
@@ -66,6 +71,17 @@ func (g *Gate) Record(r Response) {
 		repeatable := r.Bot != nil && (failure.Definite || !r.Bot.Unsafe())
 		g.recordFailure(r, failure, errorResponse && repeatable && g.paceOf(r.Lane) != nil)
 	}
+}
+
+// isGone reports whether a webhook has asked for no more launches, as Standard Webhooks specifies. bot may be nil. For
+// a feed, an offered action, and another service's API, 410 may be about one card.
+func isGone(bot *trigger.Bot, failure *trigger.LaunchError) bool {
+	if bot == nil || failure.Status != http.StatusGone || !failure.Permanent {
+		return false
+	}
+	callsAPI := bot.Body != "" || strings.Contains(bot.URL, "${") || bot.Answer.Counts(http.StatusGone)
+	isOffered := bot.ForMembers && !bot.OfMembers()
+	return bot.KindOf() == trigger.BotHTTP && !callsAPI && !isOffered
 }
 
 // recordSuccess begins to close the lane's breaker, for all replicas.
