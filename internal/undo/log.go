@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -81,7 +82,7 @@ func (u *Undo) revertPage(ctx context.Context, out *Summary) error {
 		return err
 	}
 	if !settled {
-		return sleep(ctx, pageEvery)
+		return retry.Sleep(ctx, pageEvery)
 	}
 	for i := range events {
 		if !u.isOwn(&events[i]) {

@@ -161,7 +161,7 @@ func (u *Undo) awaitCursor(ctx context.Context, seq int64) (bool, error) {
 	if waits, err := u.waitsForTail(ctx, head.Cursor >= seq); !waits || err != nil {
 		return false, err
 	}
-	return true, sleep(ctx, claimedEvery)
+	return true, retry.Sleep(ctx, claimedEvery)
 }
 
 // nextRows returns the next page of the trigger's rows in a state.
@@ -195,21 +195,12 @@ func (u *Undo) awaitClaimed(ctx context.Context) error {
 		u.Phase++
 		return nil
 	}
-	return sleep(ctx, claimedEvery)
+	return retry.Sleep(ctx, claimedEvery)
 }
 
 // inFlight reports whether a worker has the row, and its lease has not ended.
 func (u *Undo) inFlight(row *trigger.Effect) bool {
 	return row.State == trigger.StateClaimed && row.NotBefore.After(u.Store.Now())
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // relayPending logs the tenant's events that a crash has left on their cards.

@@ -34,7 +34,7 @@ func TestAReportWaitsForRetryAfter(t *testing.T) {
 			r := &Run{client: &http.Client{Transport: &overloadedOnce{retryAfter: header}}}
 			r.ReportURL = "http://localhost/report"
 			began := time.Now()
-			require.NoError(t, retry(t.Context(), time.Minute, func(ctx context.Context) error {
+			require.NoError(t, retrySend(t.Context(), time.Minute, func(ctx context.Context) error {
 				_, err := r.request(ctx, http.MethodPost, "application/json", nil, 0)
 				return err
 			}))

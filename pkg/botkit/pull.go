@@ -200,7 +200,7 @@ func (p *Puller) execute(ctx context.Context, run *Run, slots *slots, work Work)
 		return run.declineOtherPull(ctx)
 	}
 	if why, left := slots.paused(); left > 0 {
-		err := retry(ctx, beginWithin, func(ctx context.Context) error {
+		err := retrySend(ctx, beginWithin, func(ctx context.Context) error {
 			_, err := run.report(ctx, trigger.Report{State: trigger.RunDeferred, Until: time.Now().Add(handBackFor), Text: why})
 			return err
 		})
@@ -239,7 +239,7 @@ func (p *Puller) reportURL(public string) string {
 
 // declineOtherPull ends a launch before it begins. An older replica stores a stopped run with the text.
 func (r *Run) declineOtherPull(ctx context.Context) error {
-	return retry(ctx, beginWithin, func(ctx context.Context) error {
+	return retrySend(ctx, beginWithin, func(ctx context.Context) error {
 		_, err := r.report(ctx, trigger.Report{State: trigger.RunStopped, OtherPull: true, Text: trigger.OtherPullText})
 		return err
 	})
@@ -252,7 +252,7 @@ func (r *Run) begin(ctx context.Context, work Work) error {
 		return errors.New("the launch has no report_url: the server needs a seal key")
 	}
 	var stop bool
-	err := retry(ctx, beginWithin, func(ctx context.Context) (err error) {
+	err := retrySend(ctx, beginWithin, func(ctx context.Context) (err error) {
 		stop, err = r.report(ctx, trigger.Report{State: trigger.RunGoing})
 		return err
 	})

@@ -161,7 +161,7 @@ func (r *Run) receive(ctx context.Context, in *inbox, report trigger.Report) (re
 
 // acknowledge sends a cursor. If that fails, an answer may start a new run, but is not lost.
 func (r *Run) acknowledge(ctx context.Context, cursor *int) {
-	_ = retry(ctx, reportTimeout, func(ctx context.Context) error {
+	_ = retrySend(ctx, reportTimeout, func(ctx context.Context) error {
 		_, err := r.post(ctx, trigger.Report{After: cursor})
 		return err
 	})

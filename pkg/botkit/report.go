@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -152,8 +152,8 @@ func (r *Run) request(ctx context.Context, method, contentType string, body []by
 	case resp.StatusCode/100 == 4:
 		return nil, fmt.Errorf("%w: %s", errBlocked, resp.Status)
 	}
-	seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
-	return nil, &unavailableError{resp.Status, time.Duration(seconds) * time.Second}
+	after, _ := rest.RetryAfter(resp.Header, time.Now())
+	return nil, &unavailableError{resp.Status, after}
 }
 
 // unavailableError is a response that asks to repeat a report.
@@ -181,8 +181,8 @@ func retryAfter(err error) time.Duration {
 	return min(max(after, 0), retryAfterMax)
 }
 
-// retry calls send until it succeeds or triggerd rejects it, for at most the given time.
-func retry(ctx context.Context, most time.Duration, send func(context.Context) error) error {
+// retrySend calls send until it succeeds or triggerd rejects it, for at most the given time.
+func retrySend(ctx context.Context, most time.Duration, send func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	for wait := 100 * time.Millisecond; ; wait = min(2*wait, BeatDefault) {

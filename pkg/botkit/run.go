@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -186,7 +187,7 @@ func (r *Run) finish(ctx context.Context, end trigger.Report, mayBeStopped bool)
 	})()
 	r.output.close()
 	var outputErr error
-	err := retry(patient, max(r.silent, endPatience), func(ctx context.Context) error {
+	err := retrySend(patient, max(r.silent, endPatience), func(ctx context.Context) error {
 		r.sending.Lock()
 		defer r.sending.Unlock()
 		if _, err := r.sendNews(ctx, r.news.take()); err != nil {
@@ -209,7 +210,7 @@ func (r *Run) finish(ctx context.Context, end trigger.Report, mayBeStopped bool)
 		return fmt.Errorf("report the end of the run: %w", err)
 	}
 	if outputErr != nil { // only briefly: a proxy may never let it pass
-		_ = retry(patient, reportTimeout, r.sendOutput)
+		_ = retrySend(patient, reportTimeout, r.sendOutput)
 	}
 	return nil
 }
@@ -257,14 +258,7 @@ func (r *Run) beat(ctx context.Context, stop context.CancelCauseFunc) {
 }
 
 // sleep waits, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
+func sleep(ctx context.Context, d time.Duration) bool { return retry.Sleep(ctx, d) == nil }
 
 func safely(f func() error) (err error) {
 	defer func() {

@@ -79,7 +79,7 @@ func (r *Run) insist(ctx context.Context, report trigger.Report) (response repor
 	if r.ReportURL == "" {
 		return response, nil
 	}
-	err = retry(ctx, r.silent, func(ctx context.Context) error {
+	err = retrySend(ctx, r.silent, func(ctx context.Context) error {
 		if err := r.flushNews(ctx); err != nil && !errors.Is(err, errRefused) {
 			return err
 		}

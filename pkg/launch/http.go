@@ -22,6 +22,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -400,29 +401,8 @@ func (h *HTTP) answerError(receiver string, resp *http.Response, counts bool, un
 	return le
 }
 
-// retryAfter returns the time in the Retry-After header (RFC 9110, section 10.2.3), or
-// 0 if it is missing, malformed or in the past. A date is compared with the answer's
-// own Date header, so that a wrong clock of the bot does not matter.
+// retryAfter returns the time in the Retry-After header, or 0 if it is missing, malformed or in the past.
 func (h *HTTP) retryAfter(header http.Header) time.Duration {
-	value := strings.TrimSpace(header.Get("Retry-After"))
-	if value == "" {
-		return 0
-	}
-	if strings.Trim(value, "0123456789") == "" {
-		const longest = int64(1<<63-1) / int64(time.Second)
-		seconds, err := strconv.ParseInt(value, 10, 64)
-		if err != nil || seconds > longest { // also if ParseInt says "out of range"
-			seconds = longest
-		}
-		return time.Duration(seconds) * time.Second
-	}
-	at, err := http.ParseTime(value)
-	if err != nil {
-		return 0
-	}
-	from, err := http.ParseTime(header.Get("Date"))
-	if err != nil {
-		from = h.now()
-	}
-	return max(0, at.Sub(from))
+	wait, _ := rest.RetryAfter(header, h.now())
+	return wait
 }

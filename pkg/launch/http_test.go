@@ -347,7 +347,7 @@ func TestConnectionIsReused(t *testing.T) {
 		"accepted":               {200, 100, 1},
 		"refused with a reason":  {503, 60_000, 1},
 		"refused without one":    {400, 0, 1},
-		"refused with very much": {503, 2 * answerMaxBytes, 3},
+		"refused with very much": {503, answerMaxBytes + 1<<20, 3}, // net/http drains a further 256 KiB
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

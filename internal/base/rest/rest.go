@@ -9,6 +9,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -92,21 +93,37 @@ func isExhausted(header http.Header) bool { return header.Get("X-RateLimit-Remai
 // Wait returns how long the headers of any response ask for no more requests; 0 if they don't. It compares times
 // with the server's own clock.
 func Wait(header http.Header) time.Duration {
-	sent, err := http.ParseTime(header.Get("Date"))
-	if err != nil {
-		sent = time.Now()
-	}
+	now := time.Now()
 	bounded := func(wait time.Duration) time.Duration { return min(max(wait, time.Second), waitMax) }
-	if seconds, err := strconv.ParseUint(header.Get("Retry-After"), 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
-		return bounded(time.Duration(seconds) * time.Second)
-	}
-	if at, err := http.ParseTime(header.Get("Retry-After")); err == nil {
-		return bounded(at.Sub(sent))
+	if wait, ok := RetryAfter(header, now); ok {
+		return bounded(wait)
 	}
 	if reset, err := strconv.ParseInt(header.Get("X-RateLimit-Reset"), 10, 64); err == nil && isExhausted(header) {
-		return bounded(time.Unix(reset, 0).Sub(sent))
+		return bounded(time.Unix(reset, 0).Sub(sentAt(header, now)))
 	}
 	return 0
+}
+
+// RetryAfter returns the wait in the header Retry-After (RFC 9110, section 10.2.3), which is 0 for a past date. ok is
+// false if the header is missing or malformed.
+func RetryAfter(header http.Header, now time.Time) (wait time.Duration, ok bool) {
+	value := strings.TrimSpace(header.Get("Retry-After"))
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(seconds) * time.Second, true
+	}
+	at, err := http.ParseTime(value)
+	if err != nil {
+		return 0, false
+	}
+	return max(0, at.Sub(sentAt(header, now))), true
+}
+
+// sentAt returns the time of a response by the server's own clock, which may be wrong; now if the response has no Date.
+func sentAt(header http.Header, now time.Time) time.Time {
+	if sent, err := http.ParseTime(header.Get("Date")); err == nil {
+		return sent
+	}
+	return now
 }
 
 // Error is the error of a request, with its kind.

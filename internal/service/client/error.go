@@ -9,9 +9,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/rest"
 )
 
 // Error is an answer that refuses, or that is no answer of the API.
@@ -83,8 +84,8 @@ func (e *Error) again() bool {
 
 func newError(resp *http.Response, text []byte) *Error {
 	e := &Error{Status: resp.StatusCode, RetryAfter: -1, Host: resp.Request.URL.Host}
-	if s, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && s >= 0 {
-		e.RetryAfter = time.Duration(s) * time.Second
+	if wait, ok := rest.RetryAfter(resp.Header, time.Now()); ok {
+		e.RetryAfter = wait
 	}
 	if u, err := url.Parse(resp.Header.Get("Location")); err == nil && u.Host != "" {
 		e.Location = u.Scheme + "://" + u.Host
