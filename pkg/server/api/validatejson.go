@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -296,7 +297,7 @@ func resolve(schemas huma.Registry, schema *huma.Schema) *huma.Schema {
 // textFault returns what is wrong with a text, or "". raw is its JSON text; nil if it came
 // from a parameter. lines allows line breaks and tabs.
 func textFault(text string, raw []byte, lines bool) string {
-	if !utf8.ValidString(text) || !utf8.Valid(raw) || loneSurrogate(raw) {
+	if !utf8.ValidString(text) || (raw != nil && !isValidString(raw)) {
 		return "must be valid Unicode"
 	}
 	for _, r := range text {
@@ -310,36 +311,8 @@ func textFault(text string, raw []byte, lines bool) string {
 	return ""
 }
 
-// loneSurrogate reports whether JSON text has half of a surrogate pair, such as \ud800.
-// encoding/json would silently replace it by U+FFFD.
-func loneSurrogate(raw []byte) bool {
-	for i := 0; i+1 < len(raw); i++ {
-		if raw[i] != '\\' {
-			continue
-		}
-		i++
-		switch u := hex4(raw[i:]); {
-		case u >= 0xdc00 && u < 0xe000:
-			return true
-		case u >= 0xd800 && u < 0xdc00:
-			i += 5 // the backslash of the second half
-			if i >= len(raw) || raw[i] != '\\' {
-				return true
-			}
-			if low := hex4(raw[i+1:]); low < 0xdc00 || low >= 0xe000 {
-				return true
-			}
-			i++
-		}
-	}
-	return false
-}
-
-// hex4 returns the number in "uXXXX", or 0 if b does not begin with that.
-func hex4(b []byte) uint64 {
-	if len(b) < 5 || b[0] != 'u' {
-		return 0
-	}
-	u, _ := strconv.ParseUint(string(b[1:5]), 16, 32)
-	return u
+// isValidString reports whether a string token, which may follow a separator, has neither invalid UTF-8 nor half of a
+// surrogate pair, such as \ud800. encoding/json would silently replace those by U+FFFD.
+func isValidString(raw []byte) bool {
+	return jsontext.Value(bytes.TrimLeft(raw, ",: \t\r\n")).IsValid()
 }
