@@ -3,7 +3,6 @@ package tracing
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"math"
 	"net/url"
 	"strconv"
 	"strings"
@@ -22,8 +21,6 @@ const (
 	tracesPrefix   = exporterPrefix + "TRACES_"
 	envExporter    = "OTEL_TRACES_EXPORTER"
 	envDisabled    = "OTEL_SDK_DISABLED"
-	envSampler     = "OTEL_TRACES_SAMPLER"
-	envSamplerArg  = "OTEL_TRACES_SAMPLER_ARG"
 	envResource    = "OTEL_RESOURCE_ATTRIBUTES"
 )
 
@@ -50,9 +47,8 @@ func (env environment) otlp(name string) (variable, value string) {
 	return "", ""
 }
 
-// check reports whether anything is to be traced. It refuses what the library
-// would ignore, or do otherwise, with an error that names the variable and does
-// not repeat its value.
+// check reports whether anything is to be traced. It rejects what would leak a secret, weaken TLS or crash the
+// library. Its error names the variable, and does not repeat its value.
 func (env environment) check() (on bool, err error) {
 	if _, endpoint := env.otlp("ENDPOINT"); endpoint == "" || strings.EqualFold(env.get(envDisabled), "true") {
 		return false, nil
@@ -64,7 +60,7 @@ func (env environment) check() (on bool, err error) {
 	default:
 		return false, tracker.Fieldf(envExporter, "must be otlp or none")
 	}
-	for _, check := range []func() error{env.checkEndpoint, env.checkExport, env.checkHeaders, env.checkFiles, env.checkNumbers, env.checkSampler} {
+	for _, check := range []func() error{env.checkEndpoint, env.checkProtocol, env.checkHeaders, env.checkFiles, env.checkBatches} {
 		if err := check(); err != nil {
 			return false, err
 		}
@@ -88,17 +84,9 @@ func (env environment) checkEndpoint() error {
 	return nil
 }
 
-func (env environment) checkExport() error {
+func (env environment) checkProtocol() error {
 	if name, protocol := env.otlp("PROTOCOL"); protocol != "" && protocol != "http/protobuf" {
 		return tracker.Fieldf(name, "must be http/protobuf, the only supported protocol (port 4318 of most collectors)")
-	}
-	if name, timeout := env.otlp("TIMEOUT"); timeout != "" {
-		if ms, err := strconv.Atoi(timeout); err != nil || ms <= 0 || ms > msMax {
-			return tracker.Fieldf(name, "must be a number of milliseconds, at most %d", msMax)
-		}
-	}
-	if name, compression := env.otlp("COMPRESSION"); compression != "" && compression != "gzip" && compression != "none" {
-		return tracker.Fieldf(name, "must be gzip or none")
 	}
 	return nil
 }
@@ -124,47 +112,63 @@ func (env environment) checkHeaders() error {
 // checkFiles finds out what is wrong with a file before a connection fails, or
 // comes about, without it.
 func (env environment) checkFiles() error {
+	_, err := env.tlsConfig()
+	return err
+}
+
+// tlsConfig returns the configuration with the files that the variables name; nil if they name none. The library would
+// silently ignore a file that it can't parse, such as one with a byte order mark.
+func (env environment) tlsConfig() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if name, path := env.otlp("CERTIFICATE"); path != "" {
 		text, err := readFile(name, path)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if !x509.NewCertPool().AppendCertsFromPEM(text) {
-			return tracker.Fieldf(name, "names a file that contains no PEM certificate")
-		}
-	}
-	for _, prefix := range []string{tracesPrefix, exporterPrefix} {
-		if err := env.checkPair(prefix+"CLIENT_CERTIFICATE", prefix+"CLIENT_KEY"); err != nil {
-			return err
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, tracker.Fieldf(name, "names a file that contains no PEM certificate")
 		}
 	}
-	return nil
+	for _, prefix := range []string{exporterPrefix, tracesPrefix} { // the later one wins
+		pair, err := env.keyPair(prefix+"CLIENT_CERTIFICATE", prefix+"CLIENT_KEY")
+		if err != nil {
+			return nil, err
+		}
+		if pair != nil {
+			config.Certificates = []tls.Certificate{*pair}
+		}
+	}
+	if config.RootCAs == nil && config.Certificates == nil {
+		return nil, nil
+	}
+	return config, nil
 }
 
-// checkPair looks at a client's certificate and its key. One is nothing without
-// the other.
-func (env environment) checkPair(certName, keyName string) error {
+// keyPair reads a client's certificate and its key; nil if neither is set.
+func (env environment) keyPair(certName, keyName string) (*tls.Certificate, error) {
 	certPath, keyPath := env.get(certName), env.get(keyName)
 	switch {
 	case certPath == "" && keyPath == "":
-		return nil
+		return nil, nil
 	case certPath == "":
-		return tracker.Fieldf(certName, "is missing; %s needs it", keyName)
+		return nil, tracker.Fieldf(certName, "is missing; %s needs it", keyName)
 	case keyPath == "":
-		return tracker.Fieldf(keyName, "is missing; %s needs it", certName)
+		return nil, tracker.Fieldf(keyName, "is missing; %s needs it", certName)
 	}
 	cert, err := readFile(certName, certPath)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	key, err := readFile(keyName, keyPath)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if _, err := tls.X509KeyPair(cert, key); err != nil {
-		return tracker.Fieldf(keyName, "contains no PEM key that matches the certificate in %s", certName)
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, tracker.Fieldf(keyName, "contains no PEM key that matches the certificate in %s", certName)
 	}
-	return nil
+	return &pair, nil
 }
 
 // readFile reads the file that a variable names; its error doesn't.
@@ -176,9 +180,8 @@ func readFile(name, path string) ([]byte, error) {
 	return text, nil
 }
 
-// checkNumbers refuses numbers that the library would ignore, or panic at, or
-// that would have it send without a pause.
-func (env environment) checkNumbers() error {
+// checkBatches rejects numbers at which the library would panic, or send without a pause.
+func (env environment) checkBatches() error {
 	for _, n := range []struct {
 		name        string
 		least, most int
@@ -187,14 +190,6 @@ func (env environment) checkNumbers() error {
 		{"OTEL_BSP_EXPORT_TIMEOUT", 0, msMax},
 		{"OTEL_BSP_MAX_QUEUE_SIZE", 1, spansMax},
 		{"OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 1, spansMax},
-		{"OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT", -1, math.MaxInt32},
-		{"OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT", -1, math.MaxInt32},
-		{"OTEL_SPAN_EVENT_COUNT_LIMIT", -1, math.MaxInt32},
-		{"OTEL_SPAN_LINK_COUNT_LIMIT", -1, math.MaxInt32},
-		{"OTEL_EVENT_ATTRIBUTE_COUNT_LIMIT", -1, math.MaxInt32},
-		{"OTEL_LINK_ATTRIBUTE_COUNT_LIMIT", -1, math.MaxInt32},
-		{"OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT", -1, math.MaxInt32},
-		{"OTEL_ATTRIBUTE_COUNT_LIMIT", -1, math.MaxInt32},
 	} {
 		value := env(n.name) // not trimmed: the library does not trim these
 		if value == "" {
@@ -203,23 +198,6 @@ func (env environment) checkNumbers() error {
 		if got, err := strconv.Atoi(value); err != nil || got < n.least || got > n.most {
 			return tracker.Fieldf(n.name, "must be a number from %d to %d", n.least, n.most)
 		}
-	}
-	return nil
-}
-
-func (env environment) checkSampler() error {
-	switch strings.ToLower(env.get(envSampler)) {
-	case "", "always_on", "always_off", "parentbased_always_on", "parentbased_always_off":
-	case "traceidratio", "parentbased_traceidratio":
-		arg := env.get(envSamplerArg)
-		if arg == "" {
-			return nil
-		}
-		if ratio, err := strconv.ParseFloat(arg, 64); err != nil || !(ratio >= 0 && ratio <= 1) {
-			return tracker.Fieldf(envSamplerArg, "must be a number from 0 to 1")
-		}
-	default:
-		return tracker.Fieldf(envSampler, "must be always_on, always_off, traceidratio, or one of these with the prefix parentbased_")
 	}
 	return nil
 }

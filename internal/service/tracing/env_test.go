@@ -15,8 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What the library would ignore, do otherwise, or panic at is refused before it
-// sees it.
+// What would weaken TLS or crash the library is rejected before the library sees it.
 func TestCheckBeforeTheLibrary(t *testing.T) {
 	t.Parallel()
 	cert, key, noPEM := certFiles(t)
@@ -24,8 +23,6 @@ func TestCheckBeforeTheLibrary(t *testing.T) {
 		{"", ""},
 		{"OTEL_EXPORTER_OTLP_COMPRESSION=gzip", ""},
 		{"OTEL_EXPORTER_OTLP_TRACES_COMPRESSION=none", ""},
-		{"OTEL_EXPORTER_OTLP_COMPRESSION=s3cret", "OTEL_EXPORTER_OTLP_COMPRESSION"},
-		{"OTEL_EXPORTER_OTLP_TIMEOUT=99999999999999999", "OTEL_EXPORTER_OTLP_TIMEOUT"},
 		{"OTEL_EXPORTER_OTLP_INSECURE=true", ""},
 		{"OTEL_EXPORTER_OTLP_INSECURE=false", "OTEL_EXPORTER_OTLP_INSECURE"},
 		{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=https://c/v1/traces\nOTEL_EXPORTER_OTLP_INSECURE=true", "OTEL_EXPORTER_OTLP_INSECURE"},
@@ -45,8 +42,6 @@ func TestCheckBeforeTheLibrary(t *testing.T) {
 		{"OTEL_BSP_MAX_QUEUE_SIZE=1000000000000000", "OTEL_BSP_MAX_QUEUE_SIZE"},
 		{"OTEL_BSP_MAX_EXPORT_BATCH_SIZE=0", "OTEL_BSP_MAX_EXPORT_BATCH_SIZE"},
 		{"OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT=-1\nOTEL_SPAN_LINK_COUNT_LIMIT=4", ""},
-		{"OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT=s3cret", "OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT"},
-		{"OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT=1k", "OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT"},
 	} {
 		on, err := environment(func(name string) string {
 			for line := range strings.SplitSeq(c.env+"\nOTEL_EXPORTER_OTLP_ENDPOINT=http://c", "\n") {

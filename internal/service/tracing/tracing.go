@@ -66,8 +66,8 @@ func start(ctx context.Context, p Params) (*Tracing, error) {
 	if on, err := environment(os.Getenv).check(); err != nil || !on {
 		return nil, err
 	}
-	// The library's own log would repeat values; what it could complain about
-	// is refused above, or reported below.
+	// The library's own log would repeat values. It uses the default in place
+	// of a malformed one.
 	otel.SetLogger(logr.Discard())
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(error) {}))
 	res, err := resource.New(
@@ -78,7 +78,11 @@ func start(ctx context.Context, p Params) (*Tracing, error) {
 	if err != nil {
 		return nil, tracker.Fieldf(envResource, "must be comma-separated key=value pairs")
 	}
-	exporter, err := otlptracehttp.New(ctx)
+	tlsConfig, err := environment(os.Getenv).tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	exporter, err := otlptracehttp.New(ctx, otlptracehttp.WithTLSClientConfig(tlsConfig))
 	if err != nil {
 		return nil, fmt.Errorf("tracing: %w", err)
 	}

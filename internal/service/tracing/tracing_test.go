@@ -47,7 +47,6 @@ func TestCheck(t *testing.T) {
 		{endpoint + "\nOTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/json", false, "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"},
 		{endpoint + "\nOTEL_EXPORTER_OTLP_PROTOCOL=grpc\nOTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/protobuf", true, ""},
 		{endpoint + "\nOTEL_EXPORTER_OTLP_TIMEOUT=500", true, ""},
-		{endpoint + "\nOTEL_EXPORTER_OTLP_TIMEOUT=5s", false, "OTEL_EXPORTER_OTLP_TIMEOUT"},
 		{endpoint + "\nOTEL_EXPORTER_OTLP_HEADERS=authorization=Bearer%20s3cret, x-team = a", true, ""},
 		{endpoint + "\nOTEL_EXPORTER_OTLP_HEADERS=s3cret", false, "OTEL_EXPORTER_OTLP_HEADERS"},
 		{endpoint + "\nOTEL_EXPORTER_OTLP_TRACES_HEADERS=a b=s3cret", false, "OTEL_EXPORTER_OTLP_TRACES_HEADERS"},
@@ -56,9 +55,6 @@ func TestCheck(t *testing.T) {
 		{endpoint + "\nOTEL_EXPORTER_OTLP_CERTIFICATE=/s3cret/ca.pem", false, "OTEL_EXPORTER_OTLP_CERTIFICATE"},
 		{endpoint + "\nOTEL_TRACES_SAMPLER=parentbased_always_off", true, ""},
 		{endpoint + "\nOTEL_TRACES_SAMPLER=traceidratio\nOTEL_TRACES_SAMPLER_ARG=0.25", true, ""},
-		{endpoint + "\nOTEL_TRACES_SAMPLER=traceidratio\nOTEL_TRACES_SAMPLER_ARG=NaN", false, "OTEL_TRACES_SAMPLER_ARG"},
-		{endpoint + "\nOTEL_TRACES_SAMPLER=parentbased_traceidratio\nOTEL_TRACES_SAMPLER_ARG=s3cret", false, "OTEL_TRACES_SAMPLER_ARG"},
-		{endpoint + "\nOTEL_TRACES_SAMPLER=s3cret", false, "OTEL_TRACES_SAMPLER"},
 	} {
 		on, err := environment(func(name string) string {
 			for line := range strings.SplitSeq(c.env, "\n") {
