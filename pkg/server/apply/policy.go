@@ -91,7 +91,8 @@ func (t *tenantPlan) findLeftovers(stored []trigger.Subscription) {
 	for i := range stored {
 		s := &stored[i]
 		ofPlainFile := s.ManagedByFile && s.Policy == ""
-		if ofPlainFile && !s.Disabled && !t.policy.listed[s.Name()] {
+		isRule := !s.Disabled && !s.Feed // an application provisions its feed with a file of its own
+		if ofPlainFile && isRule && !t.policy.listed[s.Name()] {
 			t.leftovers = append(t.leftovers, Leftover{Tenant: t.spec.ID, Name: s.Name()})
 		}
 	}

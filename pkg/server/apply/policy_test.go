@@ -135,6 +135,8 @@ func TestLeftoversAreNoChange(t *testing.T) {
 	b.mustApply(t, rulesFile("", "kept", "left"))
 	b.mustApply(t, strings.Replace(rulesFile("", "off"), "name: off", `name: "off", disabled: true`, 1))
 	require.Empty(t, b.mustApply(t, rulesFile("tidy", "owned")).Leftovers)
+	b.params.Getenv = func(string) (string, bool) { return hookSecret, true }
+	b.mustApply(t, `tenants: [{id: acme, bots: [{name: app, url: "http://app/", secret: {env: SECRET}}], triggers: [{name: sync, feed: true, bot: app}]}]`)
 	b.params.Unmanaged = true
 	b.mustApply(t, rulesFile("", "by-hand"))
 	b.params.Unmanaged = false
