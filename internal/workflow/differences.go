@@ -9,7 +9,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -60,7 +59,7 @@ func (p *Plan) Differences(text []byte) (lines []string, valid bool) {
 func (p *Plan) resourcesOf(text []byte) (_ map[string]settings, valid bool) {
 	var top section
 	_, err := apply.Parse("", text)
-	if err != nil || yaml.Unmarshal(yamlinput.UTF8(text), &top) != nil {
+	if err != nil || yaml.Unmarshal(text, &top) != nil {
 		return nil, false
 	}
 	if at := slices.IndexFunc(top.Tenants, func(s section) bool { return s.ID == p.tenant }); at >= 0 {

@@ -17,9 +17,9 @@ func TestALargeInputIsNotReadWhole(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
 
-	_, err = read(r, 4)
+	_, err = ReadOpen(r, 4)
 	require.ErrorContains(t, err, "too large: at most 4 bytes")
-	rest, err := read(r, 5)
+	rest, err := ReadOpen(r, 5)
 	require.NoError(t, err)
 	require.Equal(t, "56789", string(rest))
 }

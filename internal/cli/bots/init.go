@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
@@ -247,7 +248,7 @@ func workflowText(path string) string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > triggersfile.MaxBytes {
 		return ""
 	}
-	text, _ := os.ReadFile(path)
+	text, _ := smallfile.Read(path, triggersfile.MaxBytes)
 	// The schema's address depends on who wrote the file, and with which version.
 	return projecturl.WithoutSchemaLine(strings.ReplaceAll(string(text), "\r\n", "\n"))
 }

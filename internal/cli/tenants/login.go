@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
@@ -122,7 +123,7 @@ func readToken(ctx context.Context, std output.Streams) (string, error) {
 		if notTerminal == nil {
 			line, _ = term.ReadPassword(fd)
 		} else {
-			line, _ = bufio.NewReader(io.LimitReader(os.Stdin, input.BodyMaxBytes)).ReadBytes('\n')
+			line, _ = bufio.NewReader(smallfile.NewReader(io.LimitReader(os.Stdin, input.BodyMaxBytes))).ReadBytes('\n')
 		}
 		read <- line
 	}()

@@ -66,8 +66,9 @@ func listsTriggers(root *yaml.Node) bool {
 
 // parseEntries parses a list of triggers. Its errors have the lines of the text.
 func parseEntries(path string, text []byte) (*apply.File, error) {
-	entries := "\n" + strings.TrimPrefix(strings.TrimPrefix(string(text), "\ufeff"), "---")
-	file, err := apply.Parse(path, []byte("triggers:"+strings.ReplaceAll(entries, "\n", "\n ")))
+	entries := "\n" + strings.TrimPrefix(string(text), "---")
+	indented := strings.NewReplacer("\r\n", "\n ", "\r", "\n ", "\n", "\n ").Replace(entries)
+	file, err := apply.Parse(path, []byte("triggers:"+indented))
 	errs, _ := errors.AsType[apply.Errors](err)
 	for i := range errs {
 		errs[i].Line = max(errs[i].Line-1, 1)

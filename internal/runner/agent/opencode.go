@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/tailscale/hujson"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/nesting"
@@ -156,10 +156,11 @@ func readSettings(path string) []byte {
 
 // standardJSON removes a byte order mark, comments and trailing commas.
 func standardJSON(text []byte) ([]byte, error) {
+	text, _ = smallfile.Text(text) // OpenCode tolerates invalid bytes
 	if err := nesting.CheckJSON(text); err != nil {
 		return nil, err
 	}
-	return hujson.Standardize(fmt.Appendf(nil, "%s\n", bytes.TrimPrefix(text, []byte("\ufeff"))))
+	return hujson.Standardize(fmt.Appendf(nil, "%s\n", text))
 }
 
 // mergeJSON returns an object with the members of another added at each depth. Untouched values keep the order of

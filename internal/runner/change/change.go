@@ -12,10 +12,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -83,8 +81,7 @@ func (c Change) WithFile(path string) (Change, error) {
 }
 
 func parse(content []byte) (c Change, err error) {
-	content, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content)
-	if err != nil || !utf8.Valid(content) {
+	if content, err = smallfile.Text(content); err != nil {
 		return c, errors.New("it must be in UTF-8")
 	}
 	decoder := json.NewDecoder(bytes.NewReader(content))

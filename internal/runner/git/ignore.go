@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 )
 
 // IgnoreRules returns the rules that are not in the repository's files: the user's global ones, and then the clone's,
@@ -12,8 +14,9 @@ import (
 func (r *Repo) IgnoreRules() string {
 	var rules strings.Builder
 	for _, path := range []string{r.globalIgnoreFile(), r.CommonPath("info/exclude")} {
-		if text, err := os.ReadFile(path); err == nil {
-			rules.WriteString(strings.TrimPrefix(string(text), "\ufeff") + "\n")
+		if data, err := os.ReadFile(path); err == nil {
+			text, _ := smallfile.Text(data) // git's patterns may have any bytes
+			rules.WriteString(string(text) + "\n")
 		}
 	}
 	return rules.String()

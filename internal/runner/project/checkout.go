@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
@@ -93,6 +94,6 @@ func readText(path string) string {
 		return ""
 	}
 	defer func() { _ = f.Close() }()
-	data, _ := io.ReadAll(io.LimitReader(f, fileMaxBytes))
-	return strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
+	data, _ := io.ReadAll(smallfile.NewReader(io.LimitReader(f, fileMaxBytes)))
+	return strings.ReplaceAll(string(data), "\r\n", "\n")
 }

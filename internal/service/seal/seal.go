@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -267,11 +268,8 @@ func readKeyFile(path string) (string, error) {
 	if info.Mode().Perm()&0o007 != 0 && runtime.GOOS != "windows" {
 		return "", fmt.Errorf("%s has mode %04o, which gives all users access: run chmod 600 %s", path, info.Mode().Perm(), path)
 	}
-	text, err := io.ReadAll(io.LimitReader(f, keyFileMaxBytes))
-	if err != nil {
-		return "", err
-	}
-	return string(text), nil
+	text, err := smallfile.ReadOpen(f, keyFileMaxBytes)
+	return string(text), err
 }
 
 // Missing is the sealer of a process without a key. Its methods return ErrNoKey.

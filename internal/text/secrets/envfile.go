@@ -6,6 +6,7 @@ import (
 
 	"github.com/joho/godotenv"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
@@ -17,8 +18,8 @@ var commentAsValue = lazyregexp.MustCompile(`(?m)^([\w.# \t-]+[=:])([ \t]+#|#[ \
 // Programs disagree on what $, # and \ mean in such a file, so a value counts both as parsed and as written. Each
 // assignment is also parsed by itself, so a malformed line hides no other.
 func (s *Set) AddEnvFile(text string) {
-	text = strings.TrimPrefix(text, "\uFEFF")
-	text = commentAsValue.ReplaceAllString(text, "$1\n$2") // godotenv would take the comment for the value
+	decoded, _ := smallfile.Text([]byte(text))                        // an invalid byte must hide no secret
+	text = commentAsValue.ReplaceAllString(string(decoded), "$1\n$2") // godotenv would take the comment for the value
 	lines := strings.FieldsFunc(text, isLineBreak)
 	isValid := s.addParsed(strings.Join(lines, "\n"))
 	for i, line := range lines {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -45,7 +46,8 @@ func inLoginFile(path string) []string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > loginMaxBytes { //nolint:gosec // the user names the file
 		return nil
 	}
-	text, _ := os.ReadFile(path) //nolint:gosec // the user names the file
+	text, _ := os.ReadFile(path)   //nolint:gosec // the user names the file
+	text, _ = smallfile.Text(text) // an invalid byte must hide no secret
 	var document any
 	_ = json.Unmarshal(text, &document) // no program can log in with a malformed file
 	return inJSON("", document)

@@ -10,7 +10,11 @@ import (
 
 // Documents returns the first two documents of another program's file, which has no schema here and may use aliases.
 func Documents(data []byte) ([]yaml.Node, *Error) {
-	return parse(fromJSON(UTF8(data)), "not YAML: an alias (*name) has no anchor; quote a string that begins with an asterisk")
+	data, fault := sourceOf(data)
+	if fault != nil {
+		return nil, fault
+	}
+	return parse(data, "not YAML: an alias (*name) has no anchor; quote a string that begins with an asterisk")
 }
 
 // parse is decode with an error that has the line of the fault. unknownAlias is the message for an alias without an anchor.

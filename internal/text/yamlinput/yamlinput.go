@@ -16,9 +16,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"go.yaml.in/yaml/v3"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/nesting"
@@ -36,7 +35,10 @@ type Error struct {
 // Read returns the top node of a file, adapted to the schema. It is nil if the file is empty, nests
 // too deep or has a syntax error. The caller still has to validate the values.
 func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, []Error) {
-	data = fromJSON(UTF8(data))
+	data, fault := sourceOf(data)
+	if fault != nil {
+		return nil, []Error{*fault}
+	}
 	docs, fault := parse(data, AliasMessage)
 	if fault != nil {
 		return nil, []Error{*fault}
@@ -58,13 +60,13 @@ func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, 
 	return docs[0].Content[0], r.errs
 }
 
-// UTF8 removes a byte order mark, and converts the UTF-16 that Windows PowerShell writes.
-func UTF8(data []byte) []byte {
-	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
-	if err != nil {
-		return data // YAML reports what is wrong with it
+// sourceOf returns a file's content as UTF-8 that YAML reads as JSON would.
+func sourceOf(data []byte) ([]byte, *Error) {
+	data, err := smallfile.Text(data)
+	if invalid, ok := errors.AsType[*smallfile.EncodingError](err); ok {
+		return nil, &Error{Line: invalid.Line, Message: "not UTF-8: save the file as UTF-8"}
 	}
-	return out
+	return fromJSON(data), nil
 }
 
 var (

@@ -118,7 +118,7 @@ func TestParseErrors(t *testing.T) {
 		{"bad indent", "        rank: 10", "       rank: 10", []fault{{27, "", "not YAML"}}},
 		{"tab", "        rank: 10", "\trank: 10", []fault{{27, "", "not YAML"}}},
 		{"control character", "rank: 10", "rank: \x01", []fault{{27, "", "not YAML: control characters"}}},
-		{"not UTF-8", "rank: 10", "rank: \xff", []fault{{27, "", "not YAML"}}},
+		{"not UTF-8", "rank: 10", "rank: \xff", []fault{{27, "", "not UTF-8"}}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -48,7 +49,10 @@ func (p *Params) read(ref SecretRef) (text, why string) {
 		if err != nil {
 			return "", "the file can't be read" + fileReason(err)
 		}
-		text = string(v)
+		if v, err = smallfile.Text(v); err != nil {
+			return "", "the file can't be read: " + err.Error()
+		}
+		text = strings.TrimSpace(string(v))
 	}
 	text = strings.TrimRight(text, "\r\n")
 	switch {

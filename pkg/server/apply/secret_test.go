@@ -200,3 +200,19 @@ func TestSecretsAreNeverPrinted(t *testing.T) {
 		}
 	}
 }
+
+func TestASecretFileIsReadAsText(t *testing.T) {
+	t.Parallel()
+	file, err := Parse("f", []byte(`bots: [{name: bot, url: "http://bot/", secret: {file: s}}]`))
+	require.NoError(t, err)
+	read := func(content string) (map[SecretRef]string, error) {
+		return file.Secrets(nil, func(string) ([]byte, error) { return []byte(content), nil })
+	}
+	for _, content := range []string{"ab \r\n", "\ufeff ab", "\xff\xfea\x00b\x00\r\x00\n\x00"} {
+		secrets, err := read(content)
+		require.NoError(t, err)
+		require.Equal(t, "ab", secrets[SecretRef{File: "s"}], "%q", content)
+	}
+	_, err = read("Gr\xfc\xdfe")
+	require.ErrorContains(t, err, "line 1 is not UTF-8")
+}

@@ -15,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -405,10 +404,7 @@ func SecretFrom(path string, body output.Item, field string) error {
 	if err != nil {
 		return err
 	}
-	secret := strings.TrimRight(string(text), "\r\n")
-	if field == "token" { // unlike a signing secret, it is text without spaces around it
-		secret = strings.TrimSpace(string(yamlinput.UTF8(text)))
-	}
+	secret := strings.TrimSpace(string(text))
 	if secret == "" {
 		return fmt.Errorf("%s is empty: it must contain the %s", path, field)
 	}

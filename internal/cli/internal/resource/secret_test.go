@@ -21,7 +21,7 @@ func TestAnEmptySecretFileIsRefused(t *testing.T) {
 	require.Equal(t, "ghp_1", body["token"])
 }
 
-func TestATokenFileMayHaveSpacesAndAByteOrderMark(t *testing.T) {
+func TestASecretFileMayHaveSpacesAndAByteOrderMark(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "token")
 	for _, text := range []string{"xapp-1 \r\n", " xapp-1\n \n", "\ufeffxapp-1\r\n", "\xff\xfex\x00a\x00p\x00p\x00-\x001\x00\r\x00\n\x00"} {
@@ -30,6 +30,6 @@ func TestATokenFileMayHaveSpacesAndAByteOrderMark(t *testing.T) {
 		require.NoError(t, SecretFrom(file, body, "token"))
 		require.Equal(t, "xapp-1", body["token"])
 		require.NoError(t, SecretFrom(file, body, "secret"))
-		require.NotEqual(t, "xapp-1", body["secret"], "a signing secret may have any bytes")
+		require.Equal(t, "xapp-1", body["secret"])
 	}
 }

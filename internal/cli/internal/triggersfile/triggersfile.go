@@ -14,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -86,7 +85,7 @@ func Read(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &File{path, file, string(yamlinput.UTF8(data))}, nil
+	return &File{path, file, string(data)}, nil
 }
 
 // Apply applies the file to a store and shows what that changes.
