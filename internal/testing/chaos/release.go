@@ -10,7 +10,7 @@ import (
 )
 
 // PreviousRelease is the commit of the latest release.
-const PreviousRelease = "eeafbd33"
+const PreviousRelease = "990f7d38f"
 
 // BuildRelease builds a commit from the repository's history, and returns the binary's path.
 // TRIGGERD_TEST_RELEASED may name the binary of PreviousRelease.

@@ -24,7 +24,7 @@ import (
 )
 
 // applicationReleases are those that have keyed cards, feeds, members and rates.
-var applicationReleases = []release{release0100, release0110}
+var applicationReleases = []release{release0100, release0110, release0120}
 
 // createFirst is the first change of the card T-1, which a repeat must equal.
 const createFirst = `{"key":"T-1","version":1,"actor":"u1","create":{"board":"work","column":"ready","title":"First","labels":["watched"]}}`

@@ -23,7 +23,7 @@ const (
 )
 
 // backlogReleases are those that have sweeps and alerts.
-var backlogReleases = []release{release060, release070, release080, release090, release0100, release0110}
+var backlogReleases = []release{release060, release070, release080, release090, release0100, release0110, release0120}
 
 // backlog is an installation of testdata/backlog.yaml with waiting timers, a half-finished sweep and two open alerts.
 type backlog struct{ *installation }

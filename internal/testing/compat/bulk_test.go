@@ -33,7 +33,7 @@ const (
 )
 
 // bulkReleases are those that pace their sweeps, and have undo.
-var bulkReleases = []release{release070, release080, release090, release0100, release0110}
+var bulkReleases = []release{release070, release080, release090, release0100, release0110, release0120}
 
 // pullResults are the results of mergePull.
 var pullResults = []string{"card.labeled Fix", "card.moved Fix"}

@@ -18,7 +18,7 @@ import (
 )
 
 // closingReleases are those whose closings wait for their warning, and that lock pull requests.
-var closingReleases = []release{release080, release090, release0100, release0110}
+var closingReleases = []release{release080, release090, release0100, release0110, release0120}
 
 // closing is an installation of testdata/closing.yaml with a waiting closing and a locked pull request.
 type closing struct {

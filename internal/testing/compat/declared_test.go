@@ -19,7 +19,7 @@ import (
 )
 
 // declaredReleases are those that have declared boards, compact feeds and members' usage.
-var declaredReleases = []release{release0110}
+var declaredReleases = []release{release0110, release0120}
 
 // secondSnapshot retires the column "old", and omits the person u2. A repeat must equal it.
 const secondSnapshot = `{"board":"work","version":2,"title":"Website","card_url":"https://app.example/${card.key}",

@@ -18,7 +18,7 @@ import (
 )
 
 // policyReleases are those that have policies and dormant cards.
-var policyReleases = []release{release090, release0100, release0110}
+var policyReleases = []release{release090, release0100, release0110, release0120}
 
 // policy is an installation of testdata/policy.yaml with a paused policy and a dormant card.
 type policy struct {

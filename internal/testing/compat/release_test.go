@@ -27,10 +27,11 @@ const (
 	release090  release = "a062bd36"
 	release0100 release = "c73e7325"
 	release0110 release = "eeafbd33"
+	release0120 release = "990f7d38f"
 )
 
 // supportedReleases have recorded stores, which must open whole. The oldest is first.
-var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080, release090, release0100, release0110}
+var supportedReleases = []release{release020, release030, release040, release050, release060, release070, release080, release090, release0100, release0110, release0120}
 
 // since reports whether a supported release is the given one, or a later one.
 func (r release) since(first release) bool {

@@ -37,7 +37,7 @@ const (
 )
 
 // runnerReleases are those whose runner keeps state.
-var runnerReleases = []release{release040, release050, release060, release070, release080, release090, release0100, release0110}
+var runnerReleases = []release{release040, release050, release060, release070, release080, release090, release0100, release0110, release0120}
 
 // A runner continues the cards of a released one, from the files that it has left.
 func TestCompat_Runner(t *testing.T) {

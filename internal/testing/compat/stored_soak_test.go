@@ -40,6 +40,10 @@ func TestRecordStores(t *testing.T) {
 			f.UnreadCard = card.ID
 			in.saveStore(to)
 			writeGzip(t, to.baseline(to.name(".dump.json.gz")), inspect(in, dump))
+			if store == "file" {
+				in.run(binary, "backup", to.baseline("backup.gz"))
+				require.NoError(t, os.WriteFile(to.baseline("export.yaml"), []byte(in.run(binary, "export", "--tenant", tenant)), 0o644))
+			}
 			require.NoError(t, os.WriteFile(secrets, indented(t, f), 0o644))
 		})
 	}
