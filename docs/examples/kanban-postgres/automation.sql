@@ -4,7 +4,7 @@
 -- A rule that removes all labels spares those with a group.
 select triggerd.define('boards', format($$
   select b.id, b.team_id as tenant, b.title, team.time_zone,
-    %L || '/?team=' || team.id || '&card=${card.key}' as card_url,
+    %L || '/?team=' || team.id || '&card={key}' as card_url,
     array(select jsonb_build_object('id', id, 'name', name, 'terminal', is_done)
           from list where board_id = b.id order by position, id) as columns,
     array(select jsonb_build_object('id', id, 'name', name)
@@ -13,7 +13,7 @@ select triggerd.define('boards', format($$
           from label where board_id = b.id order by name, id)
       || array(select jsonb_build_object('id', priority, 'name', priority, 'group', 'Priority')
                from unnest(array['low', 'medium', 'high']) priority)
-      || jsonb_build_object('id', 'completed', 'name', 'Completed', 'group', 'Completion') as labels
+      || jsonb_build_object('id', 'completed', 'name', 'Completed', 'group', 'Completion', 'terminal', true) as labels
   from board b join team on team.id = b.team_id $$, :'app_url'));
 
 select triggerd.define('cards', $$
@@ -22,7 +22,7 @@ select triggerd.define('cards', $$
     array(select label_id::text from card_label where card_id = c.id)
       || array[c.priority, case when c.completed then 'completed' end] as labels,
     array(select member_id from card_assignee where card_id = c.id) as assignees,
-    (c.due_at at time zone team.time_zone)::date as due, c.locked,
+    (c.due_at::timestamptz at time zone team.time_zone)::date as due, c.locked,
     c.created_by as author, c.created_at, c.updated_at as active_at
   from card c join list l on l.id = c.list_id join board b on b.id = l.board_id
     join team on team.id = b.team_id
@@ -31,7 +31,7 @@ select triggerd.define('cards', $$
 select triggerd.watch('card', card => 'id', ignore => '{updated_at}');
 select triggerd.watch('card_label', card => 'card_id');
 select triggerd.watch('card_assignee', card => 'card_id');
-select triggerd.watch('comment', card => 'card_id', comment => 'body', actor => 'author_id');
+select triggerd.watch('comment', card => 'card_id', comment => 'body');
 select triggerd.watch('label', board => 'board_id');
 select triggerd.watch('member', tenant => 'team_id');
 select triggerd.watch('list', board => 'board_id', with_cards => true);

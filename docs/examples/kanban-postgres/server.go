@@ -51,7 +51,7 @@ func (a *app) userOf(r *http.Request) (user, error) {
 	return u, ifNoRows(err, http.StatusForbidden, "you are not a member of this team")
 }
 
-// asUser runs a user's write in one transaction, whose actor is the user. Without an actor, ordinary rules ignore a change.
+// asUser runs a user's write in one transaction, whose actor is the user.
 func (a *app) asUser(write func(r *http.Request, tx pgx.Tx, u user) error) handler {
 	return func(_ http.ResponseWriter, r *http.Request) error {
 		u, err := a.userOf(r)

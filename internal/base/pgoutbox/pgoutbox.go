@@ -81,8 +81,8 @@ type Unverified struct {
 
 // Copy is the state of a card or a board that the schema has last sent or received.
 type Copy struct {
-	Key     string
-	Version int64
+	Key          string
+	Version, Rev int64
 	// State is nil for a board.
 	State *tracker.CardState
 }

@@ -16,7 +16,7 @@ func (db *DB) Unverified(ctx context.Context, limit int) ([]pgoutbox.Unverified,
 // Copies implements pgoutbox.Verifier.
 func (db *DB) Copies(ctx context.Context, tenantID string, kind pgoutbox.Kind, after string, limit int) ([]pgoutbox.Copy, error) {
 	return call(ctx, db, pgx.RowToStructByPos[pgoutbox.Copy],
-		"select key, version, state from triggerd.copied($1::text, $2::text, $3::text, $4::int)", tenantID, string(kind), after, limit)
+		"select key, version, rev, state from triggerd.copied($1::text, $2::text, $3::text, $4::int)", tenantID, string(kind), after, limit)
 }
 
 // Probe implements pgoutbox.Verifier.

@@ -3,6 +3,8 @@ package schema_test
 import (
 	"context"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -54,7 +56,15 @@ func TestTheGuidesSQL(t *testing.T) {
 	const edit = "update task set title = title || '!' where id = 1; commit"
 	r.app.Do("begin;" + block("actor") + edit)
 	r.app.Do("begin;" + block("cause") + edit)
-	require.Equal(t, []content{{Actor: "u7", Title: "Card!"}, {Cause: "THE HEADER", Title: "Card!!"}}, r.changes())
+	r.app.Do("begin;" + block("bot") + edit)
+	require.Equal(t, []content{{Actor: "u7", Title: "Card!"}, {Cause: "THE HEADER", Title: "Card!!"}, {Actor: "bot:importer", Title: "Card!!!"}}, r.changes())
+
+	r.owner.Do("alter table comment add is_private boolean;" + block("matching"))
+	r.app.Do("insert into comment (task_id, body, is_private) values (1, 'Secret', true), (1, 'Public', false)")
+	require.Equal(t, []content{{Comment: "Public"}}, r.changes())
+	r.owner.Do(block("unwatch") + "drop table task_label cascade; create table task_label (task_id bigint, label_id bigint)")
+	require.Empty(t, r.findings("problems"))
+	block("isolation") // has a test of its own
 
 	r.app.Do(block("forget"))
 	r.requireNoRowsOf(r.team)
@@ -65,6 +75,52 @@ func TestTheGuidesSQL(t *testing.T) {
 	r.app.Do("begin;" + edit)
 	require.Zero(t, testpg.Value[int](r.owner, "select count(*) from pg_trigger where not tgisinternal"))
 	require.Empty(t, unused, "blocks that this test doesn't run")
+}
+
+// guideSQL returns the guide's block with a title.
+func guideSQL(t *testing.T, title string) string {
+	t.Helper()
+	blocks := manual.Read(t, guide).Blocks
+	i := slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Language == "sql" && b.Title == title })
+	require.GreaterOrEqual(t, i, 0, title)
+	return blocks[i].Text
+}
+
+func TestTheGuidesDueDayIsRightForBothTypes(t *testing.T) {
+	t.Parallel()
+	for _, columnType := range []string{"timestamptz", "timestamp"} {
+		r := connectRig(t, testpg.New(t))
+		r.owner.Do(strings.ReplaceAll(testpg.TablesSQL, "timestamptz", columnType))
+		r.owner.Do(schema.SQL() + guideSQL(t, "define") + guideSQL(t, "watch") + guideSQL(t, "grant"))
+		r.team = r.importTeam(1) // in Tokyo
+		r.app.Do("set timezone = 'America/Los_Angeles'")
+		r.app.Do("update task set due_at = '2030-03-14 15:00Z'")
+		r.app.Do("update task set due_at = '2030-03-14 14:59Z'")
+		require.Equal(t, []content{{Due: new("2030-03-15")}, {Due: new("2030-03-14")}}, r.changes(), columnType)
+	}
+}
+
+func TestTheGuidesRoleKeepsForcedRowLevelSecurity(t *testing.T) {
+	t.Parallel()
+	r := connectRig(t, testpg.New(t))
+	r.owner.Do(testpg.TablesSQL)
+	r.team = testpg.NewTeam(r.app, 1)
+	testpg.NewTeam(r.app, 1)
+	r.owner.Do("alter table board enable row level security, force row level security; create policy own on board using (team_id = " + r.team.ID + ")")
+	admin := r.db.Connect(t, testpg.Admin)
+	admin.Do(strings.ReplaceAll(guideSQL(t, "isolation"), "triggerd_owner", "owner_of_"+r.db.Name))
+	admin.Do(schema.SQL() + guideSQL(t, "define") + guideSQL(t, "watch") + strings.ReplaceAll(guideSQL(t, "grant"), testpg.App, testpg.Owner))
+	r.app = r.owner
+	r.app.Do("select triggerd.import($1)", r.team.ID)
+	r.drain()
+	r.move(r.team.Cards[0], r.team.Doing, "ann")
+	require.Equal(t, []content{{Actor: "ann", Move: r.team.Doing}}, r.changes())
+	require.Equal(t, 1, testpg.Value[int](r.app, "select count(*) from board"))
+
+	admin.Do("select triggerd.unwatch('comment')")
+	r.app.Do("insert into comment (task_id, body) values ($1, 'Hi')", r.team.Cards[0])
+	require.Empty(t, r.changes())
+	require.Empty(t, r.findings("problems"))
 }
 
 func TestTheGuidesActorInGo(t *testing.T) {

@@ -21,9 +21,10 @@ language sql security definer set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- copied returns the copies of a tenant's cards or boards after a key. A card's state is as in its changes.
-create or replace function triggerd.copied(tenant text, kind text, after text, max_rows integer) returns table (key text, version bigint, state jsonb)
+create or replace function triggerd.copied(tenant text, kind text, after text, max_rows integer)
+returns table (key text, version bigint, rev bigint, state jsonb)
 language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
-  select key, version, case when $2 = 'card' then jsonb_strip_nulls(triggerd.summary(state)) end
+  select key, version, rev, case when $2 = 'card' then jsonb_strip_nulls(triggerd.summary(state)) end
   from (select * from triggerd.copies c where c.tenant = $1 and c.kind = $2 and c.key > $3 and c.state <> '{}' order by c.key limit $4) page
   order by key
 $$;

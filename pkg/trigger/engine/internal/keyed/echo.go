@@ -7,9 +7,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// equalsState reports whether a launch of the feed would tell the application nothing (W39, the feed). state may be nil.
+// EqualsState reports whether a launch of the feed would tell the application nothing (W39, the feed). state may be nil.
 // It compares names exactly, because the application does.
-func equalsState(card *tracker.Card, state *tracker.CardState) bool {
+func EqualsState(card *tracker.Card, state *tracker.CardState) bool {
 	if state == nil {
 		return false
 	}

@@ -25,6 +25,3 @@ func (a *Applier) AppliedUntil(ctx context.Context, key string) (time.Time, erro
 	latest, err := x.latestEventUpTo(ctx, pending, math.MaxInt64)
 	return latest.OccurredAt, err
 }
-
-// HasState reports whether a card equals its application's, as far as the feed returns its values.
-func HasState(card *tracker.Card, state *tracker.CardState) bool { return equalsState(card, state) }

@@ -135,7 +135,11 @@ func (r *Reader) differingCards(ctx context.Context, tenantID string, copies []p
 	}
 	for _, theirs := range copies {
 		card := byKey[theirs.Key]
-		if card == nil || card.Version != theirs.Version || !keyed.HasState(card, theirs.State) {
+		switch {
+		case card == nil, card.Version != theirs.Version:
+			keys = append(keys, theirs.Key)
+		case theirs.Rev > card.Rev: // triggerd was restored, and a probe would revert the application's result
+		case !keyed.EqualsState(card, theirs.State):
 			keys = append(keys, theirs.Key)
 		}
 	}
