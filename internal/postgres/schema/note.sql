@@ -9,8 +9,10 @@ $$;
 create or replace function triggerd.bot() returns text language sql immutable as $$ select 'bot:application' $$;
 
 -- is_loading_dump reports whether this session loads the output of pg_dump, which begins with these two settings.
+-- An application's own connection may have kept them from a migration.
 create or replace function triggerd.is_loading_dump() returns boolean language sql stable as $$
   select current_setting('check_function_bodies') = 'off' and current_setting('row_security') = 'off'
+    and current_setting('application_name') in ('psql', 'pg_restore')
 $$;
 
 -- ask_for_patch adds a card to the setting triggerd.unpatched, and reports whether the card is the first.

@@ -28,10 +28,12 @@ exception
 end $$;
 
 -- card_progress is versions without its writes. is_missed says that the card has changed without a note.
+-- It is null for the cards that a slow query has left no time for, which then wait for a later call.
 create or replace function triggerd.card_progress(_tenant text, _keys text[])
 returns table (key text, version bigint, rev bigint, is_deleted boolean, pending_from bigint, error text, is_missed boolean)
 language plpgsql stable as $$
 declare
+  _deadline timestamptz := clock_timestamp() + interval '1 second';
   _of_tenant record := triggerd.wide_work('tenant', _tenant);
   _shared bigint := least(_of_tenant.origin, (triggerd.wide_work('all', '')).origin);
   _error text := coalesce(_of_tenant.error, (select min(message) from triggerd.broken_watches()));
@@ -53,7 +55,8 @@ begin
       left join boards b on b.board = c.board
       left join lateral (select s.error, s.is_rejected from triggerd.stuck s where s.kind = 'card' and s.key = c.key limit 1) s on true)
     select w.key, coalesce(w.version, 0), coalesce(w.rev, 0), coalesce(w.state = '{}', true), least(w.wide_origin, w.own_origin), w.error,
-           case when w.state <> '{}' and w.error is null and w.own_origin is null then triggerd.differs(w.key, w.state) else false end
+           case when coalesce(w.state, '{}') = '{}' or w.error is not null or w.own_origin is not null then false
+                when clock_timestamp() < _deadline then triggerd.differs(w.key, w.state) end
     from waits w;
 end $$;
 
@@ -73,7 +76,7 @@ begin
     noted as (
       insert into triggerd.journal (kind, key, tenant, lane, origin, is_comparison)
       select 'card', c.key, _tenant, 'single cards', 0, true from cards c where c.is_missed)
-    select c.key, c.version, c.rev, c.is_deleted, case when c.is_missed then 0 else c.pending_from end, (select triggerd.mark()), c.error, _is_imported
+    select c.key, c.version, c.rev, c.is_deleted, case when not c.is_missed then c.pending_from else 0 end, (select triggerd.mark()), c.error, _is_imported
     from cards c;
 exception when lock_not_available then
   return query select k, 0::bigint, 0::bigint, false, 0::bigint, triggerd.mark(), 'a migration has locked a table of the query', _is_imported from unnest(keys) k;

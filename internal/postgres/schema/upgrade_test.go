@@ -169,6 +169,7 @@ func TestInstall_SurvivesADumpOfOnlyData(t *testing.T) {
 	restored.db.Load(t, r.db.Dump(t, "--data-only"))
 	restored.cards = r.cards
 	restored.versions = r.versions
+	restored.app.Do("set check_function_bodies = off; set row_security = off") // as after a migration that is a dump
 	restored.move(r.card, r.team.Done, "bo")
 	require.Equal(t, []content{{Actor: "ann", Move: r.team.Doing}, {Actor: "bo", Move: r.team.Done}}, restored.changes())
 }
