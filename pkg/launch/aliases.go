@@ -7,12 +7,8 @@ import (
 	"github.com/triggerd/triggerd/internal/service/signature"
 )
 
-// Headers of Standard Webhooks (https://www.standardwebhooks.com).
-const (
-	HeaderWebhookID        = signature.HeaderWebhookID
-	HeaderWebhookTimestamp = signature.HeaderWebhookTimestamp
-	HeaderWebhookSignature = signature.HeaderWebhookSignature
-)
+// HeaderWebhookSignature has the signatures of Standard Webhooks (https://www.standardwebhooks.com).
+const HeaderWebhookSignature = signature.HeaderWebhookSignature
 
 // VerifyToleranceDefault is a good tolerance for Verify.
 const VerifyToleranceDefault = signature.VerifyToleranceDefault

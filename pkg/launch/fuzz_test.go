@@ -28,7 +28,7 @@ func FuzzVerifyHeaders(f *testing.F) {
 		right := signature.Sign(testSecret, id, timestamp, []byte(body))
 		header := http.Header{}
 		for name, value := range map[string]string{
-			HeaderWebhookID: id, HeaderWebhookTimestamp: timestamp, HeaderWebhookSignature: strings.ReplaceAll(signatures, "$", right), HeaderIdempotencyKey: key,
+			signature.HeaderWebhookID: id, signature.HeaderWebhookTimestamp: timestamp, HeaderWebhookSignature: strings.ReplaceAll(signatures, "$", right), HeaderIdempotencyKey: key,
 		} {
 			header.Set(name, value)
 		}

@@ -59,8 +59,8 @@ const (
 	HeaderGeneration     = "Triggerd-Generation"
 	// HeaderTest is "true" in a test launch, and absent in others.
 	HeaderTest = "Triggerd-Test"
-	// HeaderTraceParent is sent if the launch is part of a trace.
-	HeaderTraceParent = "Traceparent"
+	// headerTraceParent is sent if the launch is part of a trace.
+	headerTraceParent = "Traceparent"
 )
 
 // HTTPParams configures an HTTP launcher. The zero value works.
@@ -246,12 +246,6 @@ func explainRedirect(refused *trigger.LaunchError, resp *http.Response, r *trigg
 // nothing.
 const TypeTest = signature.TypeTest
 
-// A request to a bot's stop_url has the type TypeStop, and the launch's key with StopKeySuffix.
-const (
-	TypeStop      = signature.TypeStop
-	StopKeySuffix = signature.StopKeySuffix
-)
-
 type stopBody struct {
 	Type     string `json:"type"`
 	EffectID string `json:"effect_id"`
@@ -261,12 +255,12 @@ type stopBody struct {
 // Stop implements trigger.Stopper: it sends one request to the bot's stop_url, with the headers and
 // the signature of launches.
 func (h *HTTP) Stop(ctx context.Context, r trigger.LaunchRequest) error {
-	body, err := json.Marshal(stopBody{TypeStop, r.EffectID, r.RunID})
+	body, err := json.Marshal(stopBody{signature.TypeStop, r.EffectID, r.RunID})
 	if err != nil {
 		return err
 	}
 	ofMembers := r.Bot.OfMembers()
-	r.Key, r.Body, r.Bot = r.Key+StopKeySuffix, string(body), trigger.BotSpec{URL: r.Bot.StopURL, Headers: r.Bot.Headers}
+	r.Key, r.Body, r.Bot = r.Key+signature.StopKeySuffix, string(body), trigger.BotSpec{URL: r.Bot.StopURL, Headers: r.Bot.Headers}
 	r.Bot.SetOfMembers(ofMembers)
 	if len(r.Secret) == 0 {
 		r.Bot.Body = trigger.Template(body) // a bot whose secret is optional gets its stops unsigned too
@@ -310,7 +304,7 @@ func (h *HTTP) request(r trigger.LaunchRequest) (*http.Request, error) {
 	header.Set(HeaderAttempt, strconv.Itoa(r.Attempt))
 	header.Set(HeaderGeneration, strconv.Itoa(r.Generation))
 	if parent := tracker.ParseTraceParent(r.TraceParent); parent != "" {
-		header.Set(HeaderTraceParent, parent)
+		header.Set(headerTraceParent, parent)
 	}
 	for name, value := range r.Bot.Headers {
 		header.Set(name, botcheck.WithSecret(value, r.Secret))
@@ -340,8 +334,8 @@ func (h *HTTP) sign(header http.Header, r *trigger.LaunchRequest) error {
 		}
 		signatures = append(signatures, signature.Sign(key, r.Key, timestamp, []byte(r.Body)))
 	}
-	header.Set(HeaderWebhookID, r.Key)
-	header.Set(HeaderWebhookTimestamp, timestamp)
+	header.Set(signature.HeaderWebhookID, r.Key)
+	header.Set(signature.HeaderWebhookTimestamp, timestamp)
 	header.Set(HeaderWebhookSignature, strings.Join(signatures, " "))
 	return nil
 }

@@ -135,8 +135,8 @@ func FuzzVerify(f *testing.F) {
 		header := http.Header{}
 		header.Set(HeaderWebhookSignature, signature.Sign(testSecret, id, timestamp, []byte(body)))
 		valid := func(id, timestamp, body string) bool {
-			header.Set(HeaderWebhookID, id)
-			header.Set(HeaderWebhookTimestamp, timestamp)
+			header.Set(signature.HeaderWebhookID, id)
+			header.Set(signature.HeaderWebhookTimestamp, timestamp)
 			seconds, _ := strconv.ParseInt(timestamp, 10, 64)
 			return Verify(testSecret, header, []byte(body), time.Unix(seconds, 0), time.Second) == nil
 		}

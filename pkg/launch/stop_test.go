@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -26,6 +27,6 @@ func TestABotWithoutASecretGetsItsStop(t *testing.T) {
 		spec.Reports = true
 		require.Equal(t, SecretOptional, SecretOf(&spec))
 		require.NoError(t, h.Stop(t.Context(), trigger.LaunchRequest{Key: testKey, Bot: spec, EffectID: "e1", RunID: "r1"}))
-		require.Equal(t, []string{"POST", "/stop", "application/json", testKey + StopKeySuffix, `{"type":"` + TypeStop + `","effect_id":"e1","run_id":"r1"}`}, <-got)
+		require.Equal(t, []string{"POST", "/stop", "application/json", testKey + signature.StopKeySuffix, `{"type":"` + signature.TypeStop + `","effect_id":"e1","run_id":"r1"}`}, <-got)
 	}
 }

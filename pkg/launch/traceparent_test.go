@@ -19,6 +19,6 @@ func TestTraceParentHeader(t *testing.T) {
 		r.TraceParent = in
 		_, err := newHTTP(t, HTTPParams{}).Launch(t.Context(), r)
 		require.NoError(t, err)
-		require.Equal(t, want, got[HeaderTraceParent], "%.60q", in)
+		require.Equal(t, want, got[headerTraceParent], "%.60q", in)
 	}
 }

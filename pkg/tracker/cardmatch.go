@@ -12,9 +12,9 @@ import (
 // suggestionsMax is how many names SuggestCards lists.
 const suggestionsMax = 5
 
-// BoardHistory is an optional interface of a CardFinder, for moves that Card.FormerBoards lacks because an
+// boardHistory is an optional interface of a CardFinder, for moves that Card.FormerBoards lacks because an
 // earlier release made them.
-type BoardHistory interface {
+type boardHistory interface {
 	// WasOnBoard reports whether a card is known to have been on the board with a name.
 	WasOnBoard(ctx context.Context, tenantID, cardID, board string) (bool, error)
 }
@@ -42,7 +42,7 @@ func numberedCard(ctx context.Context, store CardFinder, tenantID string, cards 
 	if strings.EqualFold(NameOf(card.BoardID), board) || ContainsFold(card.FormerBoards, board) {
 		return card.ID, nil
 	}
-	history, ok := store.(BoardHistory)
+	history, ok := store.(boardHistory)
 	if !ok {
 		return "", nil
 	}

@@ -69,8 +69,8 @@ var (
 )
 
 const (
-	// CardNameHelp describes the texts that ParseCard accepts.
-	CardNameHelp = "an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id"
+	// cardNameHelp describes the texts that ParseCard accepts.
+	cardNameHelp = "an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id"
 	// CardTextMaxBytes is the length of the longest text that ParseCard accepts.
 	CardTextMaxBytes = 255
 
@@ -136,7 +136,7 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 	for i, text := range texts {
 		id, name, ok := ParseCard(text)
 		if !ok {
-			return nil, Fieldf(field, "must be %s", CardNameHelp)
+			return nil, Fieldf(field, "must be %s", cardNameHelp)
 		}
 		ids[i] = cmp.Or(id, text)
 		if id == "" {
@@ -202,8 +202,8 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 	return ids, resolveKeys(ctx, store, tenantID, texts, ids, unsure)
 }
 
-// KeyFinder is an optional interface of a CardFinder.
-type KeyFinder interface {
+// keyFinder is an optional interface of a CardFinder.
+type keyFinder interface {
 	// IsKeyPrefix reports whether the names of a tenant's issues may begin with a prefix, such as ENG.
 	IsKeyPrefix(ctx context.Context, tenantID, prefix string) (bool, error)
 }
@@ -231,7 +231,7 @@ func resolveKeys(ctx context.Context, store CardFinder, tenantID string, texts, 
 			continue
 		}
 		isKey := !sameBoard && text != strings.ToLower(text)
-		if keys, ok := store.(KeyFinder); ok && !isKey && ids[i] != text {
+		if keys, ok := store.(keyFinder); ok && !isKey && ids[i] != text {
 			if isKey, err = keys.IsKeyPrefix(ctx, tenantID, text[:strings.LastIndex(text, "-")]); err != nil {
 				return err
 			}

@@ -68,7 +68,7 @@ func (f *PullFeedback) mergeMergeability(old *PullFeedback) {
 	}
 }
 
-// mergeReviews keeps the newest reviews. Texts beyond ReviewsMaxBytes are shortened, oldest first, so that
+// mergeReviews keeps the newest reviews. Texts beyond reviewsMaxBytes are shortened, oldest first, so that
 // their reviews still have an event and a link.
 func (f *PullFeedback) mergeReviews(old *PullFeedback) {
 	all := slices.Clone(f.Reviews)
@@ -79,12 +79,12 @@ func (f *PullFeedback) mergeReviews(old *PullFeedback) {
 	}
 	slices.SortStableFunc(all, func(a, b Review) int { return a.At.Compare(b.At) })
 	f.Reviews = all[max(0, len(all)-ReviewsMax):]
-	room := ReviewsMaxBytes
+	room := reviewsMaxBytes
 	fit := func(r *Remark) {
-		r.Text = ClipWithin(r.Text, max(excerptBytes, min(room, ReviewTextMaxBytes)))
+		r.Text = ClipWithin(r.Text, max(excerptBytes, min(room, reviewTextMaxBytes)))
 		room -= len(r.Text)
 	}
-	comments := ReviewCommentsMax
+	comments := reviewCommentsMax
 	for i := len(f.Reviews) - 1; i >= 0; i-- {
 		r := &f.Reviews[i]
 		fit(&r.Remark)
@@ -96,7 +96,7 @@ func (f *PullFeedback) mergeReviews(old *PullFeedback) {
 	}
 }
 
-// excerptBytes is how much of a text stays beyond ReviewsMaxBytes.
+// excerptBytes is how much of a text stays beyond reviewsMaxBytes.
 const excerptBytes = 200
 
 // ReviewCommands returns, as comments, the new remarks with a command in the reviews of a linked pull request.

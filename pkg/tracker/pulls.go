@@ -32,9 +32,9 @@ func PullKinds() []Kind {
 // Limits of a stored PullFeedback. Only trusted people's reviews count towards them, and the newest stay.
 const (
 	ReviewsMax         = 50
-	ReviewCommentsMax  = 200       // inline comments of all reviews together
-	ReviewTextMaxBytes = 8 << 10   // of a review's text, and of each inline comment
-	ReviewsMaxBytes    = 128 << 10 // of all those texts together; further ones are short excerpts
+	reviewCommentsMax  = 200       // inline comments of all reviews together
+	reviewTextMaxBytes = 8 << 10   // of a review's text, and of each inline comment
+	reviewsMaxBytes    = 128 << 10 // of all those texts together; further ones are short excerpts
 	FailedChecksMax    = 20
 	CheckLogsMax       = 3       // how many failed checks have a log of CheckLogMaxBytes
 	CheckLogMaxBytes   = 8 << 10 // the end of one log

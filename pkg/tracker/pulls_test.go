@@ -117,7 +117,7 @@ func TestADoubtfulMergeIsAConflictIfItLasts(t *testing.T) {
 func TestStoredFeedbackIsLimited(t *testing.T) {
 	t.Parallel()
 	f := PullFeedback{Head: "a", ChecksKnown: true}
-	long := Remark{Text: strings.Repeat("é", ReviewTextMaxBytes)}
+	long := Remark{Text: strings.Repeat("é", reviewTextMaxBytes)}
 	for n := range 2 * ReviewsMax {
 		long.ID = strconv.Itoa(n)
 		long.At = connected.Add(time.Duration(n) * time.Second)
@@ -130,8 +130,8 @@ func TestStoredFeedbackIsLimited(t *testing.T) {
 		size += len(r.Text) + len(r.Comments[0].Text) + len(r.Comments[1].Text)
 	}
 	require.Len(t, kept.Reviews, ReviewsMax)
-	require.Less(t, size, ReviewsMaxBytes+3*ReviewsMax*excerptBytes)
-	require.Equal(t, ClipWithin(long.Text, ReviewTextMaxBytes), kept.Reviews[ReviewsMax-1].Text)
+	require.Less(t, size, reviewsMaxBytes+3*ReviewsMax*excerptBytes)
+	require.Equal(t, ClipWithin(long.Text, reviewTextMaxBytes), kept.Reviews[ReviewsMax-1].Text)
 	require.Len(t, kept.FailedChecks(), FailedChecksMax)
 	require.Equal(t, f.Checks[0].Log, kept.Checks[CheckLogsMax-1].Log)
 	require.Equal(t, "end", kept.Checks[CheckLogsMax].Log)

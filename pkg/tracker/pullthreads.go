@@ -43,7 +43,7 @@ type allowance struct{ count, bytes int }
 
 // take shortens a remark to fit, and reports whether there is room for it.
 func (a *allowance) take(r *Remark) bool {
-	r.Text = ClipWithin(r.Text, max(excerptBytes, min(a.bytes, ReviewTextMaxBytes)))
+	r.Text = ClipWithin(r.Text, max(excerptBytes, min(a.bytes, reviewTextMaxBytes)))
 	a.bytes -= len(r.Text)
 	a.count--
 	return a.count >= 0
@@ -60,7 +60,7 @@ func (f *PullFeedback) mergeThreads(old *PullFeedback) {
 		})
 		f.BotReviews = slices.Concat(old.BotReviews, added)
 	}
-	people := allowance{ReviewCommentsMax, ReviewsMaxBytes}
+	people := allowance{reviewCommentsMax, reviewsMaxBytes}
 	bots := allowance{botCommentsMax, botsMaxBytes}
 	threads := slices.Clone(f.Threads)
 	// A person's reply needs what it answers, so those threads come first.

@@ -9,9 +9,9 @@ import (
 	"fmt"
 )
 
-// PendingPayloadsMaxBytes limits the payloads of a card's pending events, so that the card fits in a document.
+// pendingPayloadsMaxBytes limits the payloads of a card's pending events, so that the card fits in a document.
 // The next change relays them first.
-const PendingPayloadsMaxBytes = 1 << 20
+const pendingPayloadsMaxBytes = 1 << 20
 
 // Omission is the reason why an event lacks the payload of its webhook.
 type Omission string
@@ -98,5 +98,5 @@ func (c *Card) PendingFull() bool {
 		}
 		size += c.Pending[i].Files.size()
 	}
-	return len(c.Pending) >= PendingMax || size >= PendingPayloadsMaxBytes
+	return len(c.Pending) >= PendingMax || size >= pendingPayloadsMaxBytes
 }

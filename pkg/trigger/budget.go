@@ -50,7 +50,7 @@ func (b Budget) CountedCost(used *RunUsage) (cost float64, known bool) {
 			sum = sum.Add(&RunUsage{Cost: &c.Cost})
 		}
 	}
-	return sum.CostIn("")
+	return sum.costIn("")
 }
 
 // ReachedBy reports whether a day's usage, which may be nil, has reached one of the limits.

@@ -132,7 +132,7 @@ func (u *RunUsage) minus(earlier *RunUsage) *RunUsage {
 	}
 	added := &RunUsage{InputTokens: tokens(u.InputTokens, earlier.InputTokens), OutputTokens: tokens(u.OutputTokens, earlier.OutputTokens)}
 	for _, c := range u.costs() {
-		was, _ := earlier.CostIn(c.Currency)
+		was, _ := earlier.costIn(c.Currency)
 		added = added.Add(&RunUsage{Cost: new(max(0, math.Round((c.Cost-was)*1e9)/1e9)), Currency: c.Currency})
 	}
 	return added
@@ -146,8 +146,8 @@ func (u *RunUsage) Costs() []Cost {
 	return slices.SortedFunc(slices.Values(u.costs()), func(a, b Cost) int { return cmp.Compare(a.Currency, b.Currency) })
 }
 
-// CostIn returns the cost in one currency. u may be nil.
-func (u *RunUsage) CostIn(currency string) (cost float64, known bool) {
+// costIn returns the cost in one currency. u may be nil.
+func (u *RunUsage) costIn(currency string) (cost float64, known bool) {
 	for _, c := range u.Costs() {
 		if c.Currency == currency {
 			return c.Cost, true

@@ -222,8 +222,8 @@ func named(id, summary string) func(*huma.Operation) {
 	return func(o *huma.Operation) { o.OperationID, o.Summary = id, summary }
 }
 
-// NoBody is the body of an operation that accepts only an empty one.
-type NoBody struct{}
+// noBody is the body of an operation that accepts only an empty one.
+type noBody struct{}
 
 // none is an empty response.
 type none struct{}

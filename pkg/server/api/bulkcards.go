@@ -22,27 +22,27 @@ type BulkCards struct {
 	Cards []CardText `json:"cards" minItems:"1" maxItems:"500" nullable:"false" doc:"without duplicates"`
 }
 
-// BulkMoveBody describes a move of several cards to one column.
-type BulkMoveBody struct {
+// bulkMoveBody describes a move of several cards to one column.
+type bulkMoveBody struct {
 	BulkCards
 	Board  string `json:"board" maxLength:"64" pattern:"^[A-Za-z0-9_-]+$" doc:"the board that all of the cards are on"`
 	Column string `json:"column" minLength:"1" maxLength:"64" doc:"the column's id or name"`
 	At     string `json:"at,omitempty" enum:"top,bottom" doc:"which end of the column the cards go to, in request order. By default cards that are already in the column keep their positions, and the others go to the bottom"`
 }
 
-// BulkLabelBody lists labels to add to several cards, and to remove from them.
-type BulkLabelBody struct {
+// bulkLabelBody lists labels to add to several cards, and to remove from them.
+type bulkLabelBody struct {
 	BulkCards
 	NamesBody
 }
 
-// BulkChanged has the result for each card of a bulk change.
-type BulkChanged struct {
-	Items []CardResult `json:"items" doc:"in the order of the cards"`
+// bulkChanged has the result for each card of a bulk change.
+type bulkChanged struct {
+	Items []cardResult `json:"items" doc:"in the order of the cards"`
 }
 
-// CardResult is the result for one card.
-type CardResult struct {
+// cardResult is the result for one card.
+type cardResult struct {
 	ID     string `json:"id" doc:"the card's id, or its name in the request if it was not found by that name"`
 	Name   string `json:"name,omitempty"`
 	Result string `json:"result" enum:"changed,unchanged,not_found,refused,unknown" doc:"unknown: the database did not respond, and the card may have changed"`
@@ -54,9 +54,9 @@ func (a *API) registerBulkCards(api *routeTable) {
 	few := newCallLimit(4, false)
 	onPost(api, "/v1/tenants/{tenant}/bulk/cards/move", func(ctx context.Context, in *struct {
 		TenantInput
-		Body BulkMoveBody
+		Body bulkMoveBody
 	},
-	) (*one[BulkChanged], error) {
+	) (*one[bulkChanged], error) {
 		wctx, cancel := context.WithTimeout(ctx, bulkWait)
 		defer cancel()
 		b := &in.Body
@@ -86,9 +86,9 @@ func (a *API) registerBulkCards(api *routeTable) {
 
 	onPost(api, "/v1/tenants/{tenant}/bulk/cards/label", func(ctx context.Context, in *struct {
 		TenantInput
-		Body BulkLabelBody
+		Body bulkLabelBody
 	},
-	) (*one[BulkChanged], error) {
+	) (*one[bulkChanged], error) {
 		if err := in.Body.check(); err != nil {
 			return nil, a.fail(inBody(err))
 		}
@@ -128,7 +128,7 @@ func (p bulkPosition) chosen(now string) string {
 
 // positions returns the new position of each card, at the column's top or bottom. on is a
 // card of the board.
-func (a *API) positions(ctx context.Context, on *tracker.Card, b *BulkMoveBody, ids []string) (map[string]bulkPosition, error) {
+func (a *API) positions(ctx context.Context, on *tracker.Card, b *bulkMoveBody, ids []string) (map[string]bulkPosition, error) {
 	at, err := a.Board.Position(ctx, on, b.Column, board.Place{Top: b.At == "top"}, a.Store.Now())
 	if err != nil {
 		return nil, err
@@ -167,11 +167,11 @@ func (a *API) positions(ctx context.Context, on *tracker.Card, b *BulkMoveBody, 
 const cardsAtOnce = 50
 
 // changeCards applies the same edit to several cards.
-func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []string, f edit) (*one[BulkChanged], error) {
+func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []string, f edit) (*one[bulkChanged], error) {
 	if len(slices.Compact(slices.Sorted(slices.Values(ids)))) < len(ids) {
 		return nil, a.fail(tracker.Fieldf("body.cards", "must not list a card twice"))
 	}
-	bulk, out := uuid.NewString(), BulkChanged{Items: make([]CardResult, 0, len(ids))}
+	bulk, out := uuid.NewString(), bulkChanged{Items: make([]cardResult, 0, len(ids))}
 	for some := range slices.Chunk(ids, cardsAtOnce) {
 		before := make(map[string]*tracker.Card, len(some))
 		results, err := a.Board.ChangeMany(wctx, tenantID, some, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
@@ -205,11 +205,11 @@ func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []stri
 		}
 	}
 	a.suggestNames(wctx, tenantID, out.Items)
-	return &one[BulkChanged]{out}, nil
+	return &one[bulkChanged]{out}, nil
 }
 
 // suggestNames says what the first names that were not found may have meant. Each costs a search.
-func (a *API) suggestNames(ctx context.Context, tenantID string, results []CardResult) {
+func (a *API) suggestNames(ctx context.Context, tenantID string, results []cardResult) {
 	searches := 10
 	for i := range results {
 		if r := &results[i]; r.Result == "not_found" && searches > 0 {
@@ -219,8 +219,8 @@ func (a *API) suggestNames(ctx context.Context, tenantID string, results []CardR
 	}
 }
 
-func (a *API) cardResult(r *board.CardChanged) CardResult {
-	out := CardResult{ID: r.CardID, Result: "unchanged"}
+func (a *API) cardResult(r *board.CardChanged) cardResult {
+	out := cardResult{ID: r.CardID, Result: "unchanged"}
 	var field *tracker.FieldError
 	switch {
 	case errors.Is(r.Err, tracker.ErrNotFound):

@@ -25,7 +25,7 @@ func TestBulkCards(t *testing.T) {
 	b.newCard(t, "elsewhere", func(c *tracker.Card) { c.BoardID = "b2" })
 	move := func(body string) (out []string) {
 		t.Helper()
-		for _, r := range as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", body)).Items {
+		for _, r := range as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", body)).Items {
 			out = append(out, r.ID+" "+r.Result)
 		}
 		return out
@@ -46,11 +46,11 @@ func TestBulkCards(t *testing.T) {
 	require.Equal(t, []string{"b", "there", "d", "c", "a"}, b.order(t, e, "done"))
 	require.Equal(t, "todo", b.card2(t, "elsewhere").ColumnID)
 
-	label := as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["a","b","nobody"],"add":["x","y"],"remove":["z"]}`))
+	label := as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["a","b","nobody"],"add":["x","y"],"remove":["z"]}`))
 	require.Equal(t, "changed", label.Items[0].Result)
 	require.Equal(t, b.card2(t, "a").Rev, label.Items[0].Rev)
 	require.Equal(t, "not_found", label.Items[2].Result)
-	require.Equal(t, "unchanged", as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["a"],"add":["X"]}`)).Items[0].Result)
+	require.Equal(t, "unchanged", as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["a"],"add":["X"]}`)).Items[0].Result)
 	require.Equal(t, []string{"x", "y"}, b.card2(t, "b").Labels)
 
 	ids := make([]string, 501)
@@ -68,7 +68,7 @@ func TestBulkCards(t *testing.T) {
 	}
 	refusedField(t, b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["a"]}`), "body.add")
 	last := strings.Join(ids[:500], ",")
-	require.Len(t, as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":[`+last+`],"board":"issues","column":"done"}`)).Items, 500)
+	require.Len(t, as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":[`+last+`],"board":"issues","column":"done"}`)).Items, 500)
 }
 
 // A moved card gets its place even if its old column had the same position for it.
@@ -88,7 +88,7 @@ func TestBulkMoveToItsOwnPosition(t *testing.T) {
 			b.newCard(t, id, func(c *tracker.Card) { c.Position = near[i] })
 			require.Equal(t, near[i], b.card2(t, id).Position)
 		}
-		as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":["x","y","z"],"board":"issues","column":"done","at":"`+at+`"}`))
+		as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":["x","y","z"],"board":"issues","column":"done","at":"`+at+`"}`))
 		want := []string{"x", "y", "z", "there"}
 		if at == "bottom" {
 			want = []string{"there", "x", "y", "z"}
@@ -108,9 +108,9 @@ func TestBulkChangeInParts(t *testing.T) {
 		ids[i] = fmt.Sprintf("c%02d", i)
 		b.newCard(t, ids[i])
 	}
-	label := func(name string) []CardResult {
+	label := func(name string) []cardResult {
 		body := fmt.Sprintf(`{"cards":["%s"],"add":[%q]}`, strings.Join(ids, `","`), name)
-		return as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", body)).Items
+		return as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/label", "", body)).Items
 	}
 	writes := 0
 	b.Store.On("CardsWrite", func(context.Context) error { writes++; return nil })

@@ -55,7 +55,7 @@ func TestCardsByName(t *testing.T) {
 	require.Less(t, b.card2(t, other.ID).Position, b.card2(t, made.ID).Position)
 	require.Equal(t, 200, b.send(t, e, "POST", acme+"/cards/"+other.Name+"/reorder", "", `{"after":"`+made.Name+`"}`).Status)
 	require.Greater(t, b.card2(t, other.ID).Position, b.card2(t, made.ID).Position)
-	bulk := as[BulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":["`+issueName+`","`+made.Name+`","issues-999"],"board":"issues","column":"done"}`))
+	bulk := as[bulkChanged](t, 200, b.send(t, e, "POST", acme+"/bulk/cards/move", "", `{"cards":["`+issueName+`","`+made.Name+`","issues-999"],"board":"issues","column":"done"}`))
 	require.Equal(t, []string{servertest.IssueCard(), made.ID, "issues-999"}, []string{bulk.Items[0].ID, bulk.Items[1].ID, bulk.Items[2].ID})
 	require.Equal(t, []string{issueName, made.Name, ""}, []string{bulk.Items[0].Name, bulk.Items[1].Name, bulk.Items[2].Name})
 	require.Equal(t, "not_found", bulk.Items[2].Result)

@@ -260,7 +260,7 @@ func TestFullCardIsRefused(t *testing.T) {
 	require.Contains(t, a.problem(t).Detail, "64 events")
 	require.NotEmpty(t, a.Header.Get("Retry-After"))
 	a = b.send(t, e, "POST", acme+"/bulk/cards/label", "", `{"cards":["c1"],"add":["x"]}`)
-	require.Equal(t, "refused", as[BulkChanged](t, 200, a).Items[0].Result)
+	require.Equal(t, "refused", as[bulkChanged](t, 200, a).Items[0].Result)
 	b.Store.Heal()
 	require.Equal(t, 200, b.send(t, e, "PATCH", acme+"/cards/c1", "", `{"title":"one more"}`).Status)
 }
@@ -357,7 +357,7 @@ func TestGetCardAndEvents(t *testing.T) {
 		require.NotContains(t, card, internal)
 	}
 
-	read := func(query string) (p EventPage) {
+	read := func(query string) (p eventPage) {
 		a := b.get(t, token, "/v1/tenants/acme/events"+query)
 		require.Equal(t, http.StatusOK, a.Status, a.Body)
 		require.NoError(t, json.Unmarshal([]byte(a.Body), &p))

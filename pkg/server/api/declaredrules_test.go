@@ -336,7 +336,7 @@ func TestOnlyTheApplicationChangesADeclaredBoard(t *testing.T) {
 	t.Parallel()
 	s := newRuleScene(t)
 	s.apply("boards: [{name: plain, columns: [{id: todo}]}]")
-	for _, name := range []string{PracticeBoard, "example", "gone"} {
+	for _, name := range []string{practiceBoard, "example", "gone"} {
 		s.declare(&tracker.BoardChange{Board: name})
 	}
 	s.retire("gone")
@@ -356,7 +356,7 @@ func TestOnlyTheApplicationChangesADeclaredBoard(t *testing.T) {
 	for _, spec := range []string{`"on":{"board":"web","to":"c2"},"do":{"create":{"title":"T"}}`, `"on":{"schedule":"0 9 * * 1"},"do":{"create":{"board":"web","title":"T"}}`} {
 		require.Contains(t, s.rejected("POST subscriptions", `{"name":"a",`+spec+`}`)["do.create.board"], "a bot with for_members")
 	}
-	_, err := s.api.boardWith(t.Context(), "app", PracticeBoard, nil)
+	_, err := s.api.boardWith(t.Context(), "app", practiceBoard, nil)
 	require.Error(t, err, "connecting would use the first of no columns")
 
 	s.save(s.editor, `{"name":"a","on":{"board":"practice","kinds":["card.created"]},"wait_for_blockers":true,"do":{"comment":"Hello"}}`)

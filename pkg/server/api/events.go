@@ -52,7 +52,7 @@ func (a *API) registerEvents(api *routeTable) {
 		After int64  `query:"after" minimum:"0" maximum:"999999999999" default:"0" doc:"only events after this number (seq); with order=desc only those before it"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 	},
-	) (*one[EventPage], error) {
+	) (*one[eventPage], error) {
 		list := a.eventsUp
 		if in.Order == "desc" {
 			list = a.eventsDown
@@ -61,7 +61,7 @@ func (a *API) registerEvents(api *routeTable) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return &one[EventPage]{EventPage{listedEvents(events...), next}}, nil
+		return &one[eventPage]{eventPage{listedEvents(events...), next}}, nil
 	}, named("list-events", "List the events in the tenant's log, oldest first by default."))
 
 	onGet(api, "/v1/tenants/{tenant}/events/{seq}", func(ctx context.Context, in *struct {
@@ -181,8 +181,8 @@ func (a *API) nextSeq(ctx context.Context, tenantID string) (int64, error) {
 	return head.Seq + 1, nil
 }
 
-// EventPage is a page of the log.
-type EventPage struct {
+// eventPage is a page of the log.
+type eventPage struct {
 	Items []trigger.Event `json:"items"`
 	// Next is the value of after for the next page; absent on the last page.
 	Next int64 `json:"next,omitempty"`

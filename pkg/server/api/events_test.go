@@ -27,7 +27,7 @@ func TestEventsInBothOrders(t *testing.T) {
 	} {
 		var pages [][]int64
 		for after := int64(0); len(pages) == 0 || after != 0; {
-			page := as[EventPage](t, 200, b.get(t, e, fmt.Sprintf("%s/events?limit=2&order=%s&after=%d", acme, order, after)))
+			page := as[eventPage](t, 200, b.get(t, e, fmt.Sprintf("%s/events?limit=2&order=%s&after=%d", acme, order, after)))
 			seqs := []int64{}
 			for i := range page.Items {
 				seqs = append(seqs, page.Items[i].Seq)
@@ -36,7 +36,7 @@ func TestEventsInBothOrders(t *testing.T) {
 		}
 		require.Equal(t, want, pages, order)
 	}
-	require.Empty(t, as[EventPage](t, 200, b.get(t, e, "/v1/tenants/acme/events?order=desc&after=1")).Items)
+	require.Empty(t, as[eventPage](t, 200, b.get(t, e, "/v1/tenants/acme/events?order=desc&after=1")).Items)
 	require.Equal(t, 422, b.get(t, e, acme+"/events?order=new").Status)
 }
 

@@ -15,7 +15,7 @@ import (
 func (a *API) registerExample(api *routeTable) {
 	onPost(api, "/v1/tenants/{tenant}/example", func(ctx context.Context, in *struct {
 		TenantInput
-		Body *NoBody
+		Body *noBody
 	},
 	) (*one[Board], error) {
 		return a.addExample(ctx, in.Tenant)

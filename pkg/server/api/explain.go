@@ -120,7 +120,7 @@ func (a *API) registerExplain(api *routeTable) {
 	onPost(api, "/v1/tenants/{tenant}/subscriptions/{name}/dry-run", func(ctx context.Context, in *struct {
 		ResourceInput
 		DryRunInput
-		Body *NoBody
+		Body *noBody
 	},
 	) (*one[ops.DryRun], error) {
 		sub, err := a.Store.Subscriptions().Get(ctx, in.Tenant, in.Name)

@@ -43,18 +43,18 @@ type FetchBody struct {
 	Resume []trigger.BaseWait     `json:"resume,omitempty" maxItems:"100" doc:"the launches that are deferred for one of these red bases become due"`
 }
 
-// FetchedLaunch is a launch for the instance that fetched it. Work begins when the first report to
+// fetchedLaunch is a launch for the instance that fetched it. Work begins when the first report to
 // its report_url was accepted.
-type FetchedLaunch struct {
+type fetchedLaunch struct {
 	Key        string          `json:"key" doc:"the same in every attempt"`
 	Attempt    int             `json:"attempt"`
 	Generation int             `json:"generation"`
 	Body       json.RawMessage `json:"body" doc:"what a bot of the kind http receives"`
 }
 
-// FetchedPage has the launches of one fetch.
-type FetchedPage struct {
-	Launches []FetchedLaunch `json:"launches"`
+// fetchedPage has the launches of one fetch.
+type fetchedPage struct {
+	Launches []fetchedLaunch `json:"launches"`
 	// SilentAfter is the bot's silent_after, in seconds.
 	SilentAfter int      `json:"silent_after_seconds" doc:"a run that does not report for this long is lost, and the instance must stop it"`
 	Finished    []string `json:"finished,omitempty" doc:"with list_finished: the cards of keeps that are in a terminal column or do not exist"`
@@ -63,7 +63,7 @@ type FetchedPage struct {
 
 // marshalResponse writes a response as JSON. Fetched launches keep their bytes, as they do for an HTTP bot.
 func marshalResponse(w io.Writer, response any) error {
-	page, ok := response.(FetchedPage)
+	page, ok := response.(fetchedPage)
 	if !ok {
 		return huma.DefaultJSONFormat.Marshal(w, response)
 	}
@@ -95,7 +95,7 @@ func (a *API) registerFetch(api *routeTable) {
 		ResourceInput
 		Body FetchBody
 	},
-	) (*one[FetchedPage], error) {
+	) (*one[fetchedPage], error) {
 		bot, err := a.Store.Bots().Get(ctx, in.Tenant, in.Name)
 		switch {
 		case err != nil:
@@ -124,9 +124,9 @@ func (a *API) registerFetch(api *routeTable) {
 				return nil, err
 			}
 		}
-		out := FetchedPage{Launches: []FetchedLaunch{}, SilentAfter: int(bot.SilentFor().Seconds())}
+		out := fetchedPage{Launches: []fetchedLaunch{}, SilentAfter: int(bot.SilentFor().Seconds())}
 		for _, l := range got {
-			out.Launches = append(out.Launches, FetchedLaunch{l.Key, l.Attempt, l.Generation, json.RawMessage(l.Body)})
+			out.Launches = append(out.Launches, fetchedLaunch{l.Key, l.Attempt, l.Generation, json.RawMessage(l.Body)})
 		}
 		if len(got) > 0 {
 			out.Features = []string{trigger.FeatureRedBase}
@@ -136,7 +136,7 @@ func (a *API) registerFetch(api *routeTable) {
 				return nil, a.fail(err) // the repeated fetch returns the same launches
 			}
 		}
-		return &one[FetchedPage]{out}, nil
+		return &one[fetchedPage]{out}, nil
 	}, named("fetch-launches", "Fetch launches for a bot of the kind pull, with long polling. Each is leased to the instance for two minutes; its first report starts the run."),
 		botReads(botInPath), func(o *huma.Operation) { o.MaxBodyBytes = fetchMaxBytes }, longLived, newCallLimit(fetchesMax, false).apply, func(o *huma.Operation) { mark(o, "not_audited", true) }) // the effects tell who has what
 

@@ -38,10 +38,10 @@ func forInvited(o *huma.Operation) {
 
 func (a *API) registerInvitations(api *routeTable) {
 	onGet(api, "/v1/invitation", func(ctx context.Context, _ *struct{}) (*one[Token], error) {
-		return &one[Token]{NewToken(caller(ctx), a.Store.Now())}, nil
+		return &one[Token]{newToken(caller(ctx), a.Store.Now())}, nil
 	}, named("get-invitation", "Get the invitation whose code is sent in place of a token. It stays valid."), forInvited)
 
-	onPost(api, "/v1/invitation/accept", func(ctx context.Context, _ *struct{ Body *NoBody }) (*one[MadeToken], error) {
+	onPost(api, "/v1/invitation/accept", func(ctx context.Context, _ *struct{ Body *noBody }) (*one[MadeToken], error) {
 		return a.invitationAccept(ctx)
 	}, named("accept-invitation", "Accept the invitation whose code is sent in place of a token. This works once, and only this response shows the new token."), smallBody, forInvited)
 }
@@ -64,7 +64,7 @@ func (a *API) invitationAccept(ctx context.Context) (*one[MadeToken], error) {
 	case err != nil:
 		return nil, a.fail(err)
 	}
-	out := NewToken(&token, a.Store.Now())
-	noteChange(ctx, "token", token.ID, NewToken(caller(ctx), a.Store.Now()), out)
+	out := newToken(&token, a.Store.Now())
+	noteChange(ctx, "token", token.ID, newToken(caller(ctx), a.Store.Now()), out)
 	return &one[MadeToken]{MadeToken{Token: out, Text: text}}, nil
 }

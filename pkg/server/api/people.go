@@ -76,7 +76,7 @@ func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person
 			people = append(people, Person{Name: t.Name})
 		}
 		person := &people[len(people)-1]
-		person.Tokens = append(person.Tokens, NewToken(t, now))
+		person.Tokens = append(person.Tokens, newToken(t, now))
 	}
 	people, next := firstOf(people, in.Limit, func(p *Person) string { return tracker.Fold(p.Name) })
 	page := Page[Person]{Items: people}

@@ -14,13 +14,13 @@ import (
 
 // The practice board and its trigger.
 const (
-	PracticeBoard   = "practice"
+	practiceBoard   = "practice"
 	practiceTrigger = "say-hello"
 )
 
 // practiceFile describes what the practice board needs.
 const practiceFile = `boards:
-  - name: ` + PracticeBoard + `
+  - name: ` + practiceBoard + `
     columns:
       - {id: backlog, name: Backlog}
       - {id: ready, name: Ready}
@@ -30,7 +30,7 @@ const practiceFile = `boards:
 bots: [{name: echo, kind: echo}]
 subscriptions:
   - name: ` + practiceTrigger + `
-    on: {board: ` + PracticeBoard + `, to: ready}
+    on: {board: ` + practiceBoard + `, to: ready}
     bot: echo
     args: {question: "Who should I say hello to?"}
     on_leave: stop
@@ -49,7 +49,7 @@ type Practice struct {
 func (a *API) registerPractice(api *routeTable) {
 	onPost(api, "/v1/tenants/{tenant}/practice", func(ctx context.Context, in *struct {
 		TenantInput
-		Body *NoBody
+		Body *noBody
 	},
 	) (*one[Practice], error) {
 		return a.practice(ctx, in.Tenant)
@@ -63,18 +63,18 @@ func (a *API) practice(ctx context.Context, tenantID string) (*one[Practice], er
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return nil, a.fail(err)
 	}
-	board, err := a.Store.Boards().Get(ctx, tenantID, PracticeBoard)
+	board, err := a.Store.Boards().Get(ctx, tenantID, practiceBoard)
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return nil, a.fail(err)
 	}
 	if board.IsDeclared() {
-		return nil, huma.Error409Conflict("the practice board needs the name " + PracticeBoard + ", which an application's board has")
+		return nil, huma.Error409Conflict("the practice board needs the name " + practiceBoard + ", which an application's board has")
 	}
 	if sub == nil || board == nil || sub.On.BoardID != board.ID {
 		if err := a.applyAdditions(ctx, tenantID, "the practice board", practiceFile); err != nil {
 			return nil, err
 		}
-		if board, err = a.Store.Boards().Get(ctx, tenantID, PracticeBoard); err != nil {
+		if board, err = a.Store.Boards().Get(ctx, tenantID, practiceBoard); err != nil {
 			return nil, a.fail(err)
 		}
 	}
@@ -85,7 +85,7 @@ func (a *API) practice(ctx context.Context, tenantID string) (*one[Practice], er
 	if err != nil {
 		return nil, err
 	}
-	return &one[Practice]{Practice{PracticeBoard, card.Body.Name}}, nil
+	return &one[Practice]{Practice{practiceBoard, card.Body.Name}}, nil
 }
 
 // applyAdditions applies a built-in file, unless that would change an existing resource. what names the file in the error.

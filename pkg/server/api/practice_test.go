@@ -22,7 +22,7 @@ func TestPractice(t *testing.T) {
 	require.NoError(t, b.Mem.Tenants().Save(t.Context(), acme))
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	first := body[Practice](t, b.post(t, editor, "/v1/tenants/acme/practice", ""), http.StatusOK)
-	require.Equal(t, PracticeBoard, first.Board)
+	require.Equal(t, practiceBoard, first.Board)
 	dry := b.post(t, editor, "/v1/tenants/acme/subscriptions/"+practiceTrigger+"/dry-run", "")
 	require.Equal(t, http.StatusOK, dry.Status)
 	require.NotContains(t, dry.Body, `"warnings"`)
@@ -30,15 +30,15 @@ func TestPractice(t *testing.T) {
 	launched := servertest.Recv(t, b.Launched)
 	require.Equal(t, trigger.BotEcho, launched.Bot.Kind)
 
-	board, err := b.Mem.Boards().Get(t.Context(), "acme", PracticeBoard)
+	board, err := b.Mem.Boards().Get(t.Context(), "acme", practiceBoard)
 	require.NoError(t, err)
 	board.Columns, board.Revision = append(board.Columns, tracker.Column{ID: "mine"}), board.Revision+1
 	require.NoError(t, b.Mem.Boards().Save(t.Context(), board))
 	require.Equal(t, first, body[Practice](t, b.post(t, editor, "/v1/tenants/acme/practice", ""), http.StatusOK))
-	cards := body[Page[ListedCard]](t, b.get(t, editor, "/v1/tenants/acme/cards?board="+PracticeBoard), http.StatusOK)
+	cards := body[Page[ListedCard]](t, b.get(t, editor, "/v1/tenants/acme/cards?board="+practiceBoard), http.StatusOK)
 	require.Len(t, cards.Items, 1)
 	require.NotEqual(t, "backlog", cards.Items[0].Column)
-	board, err = b.Mem.Boards().Get(t.Context(), "acme", PracticeBoard)
+	board, err = b.Mem.Boards().Get(t.Context(), "acme", practiceBoard)
 	require.NoError(t, err)
 	require.Len(t, board.Columns, 6, "an edit of the board stays")
 }
@@ -51,6 +51,6 @@ func TestPracticeTakesNothingAway(t *testing.T) {
 	got := b.post(t, editor, "/v1/tenants/acme/practice", "")
 	requireRefused(t, got, http.StatusConflict)
 	require.Contains(t, got.Body, "bot echo")
-	_, err := b.Mem.Boards().Get(t.Context(), "acme", PracticeBoard)
+	_, err := b.Mem.Boards().Get(t.Context(), "acme", practiceBoard)
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 }

@@ -110,7 +110,7 @@ func (k *resource[T, V]) beforeSave(ctx context.Context, tenantID string, edits 
 func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles func(*huma.Operation)) {
 	onPost(api, path+"/enable", func(ctx context.Context, in *struct {
 		ResourceEdit
-		Body *NoBody
+		Body *noBody
 	},
 	) (*tagged[V], error) {
 		ctx, err := k.beforeSave(ctx, in.Tenant, false)
@@ -133,7 +133,7 @@ func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles f
 	}, named("enable-"+k.kind.Name, "Enable the "+noun(k.kind.Name)+" for events from now on."), smallBody, compiles)
 	onPost(api, path+"/disable", func(ctx context.Context, in *struct {
 		ResourceEdit
-		Body *NoBody
+		Body *noBody
 	},
 	) (*tagged[V], error) {
 		return k.edit(ctx, &in.ResourceInput, &in.MatchInput, false, func(_ *config.References, next *T) (bool, error) {

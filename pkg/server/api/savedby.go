@@ -11,7 +11,7 @@ import (
 // The kinds of a SavedResource.
 const (
 	SavedBot     = "bot"
-	SavedTrigger = "trigger"
+	savedTrigger = "trigger"
 )
 
 // SavedResource is a members' bot or trigger that a person last saved.
@@ -61,7 +61,7 @@ func (a *API) savedBy(ctx context.Context, name string, tenants []string) (saved
 		}
 		for i := range subs {
 			s := &subs[i]
-			saved = append(saved, SavedResource{Tenant: id, Kind: SavedTrigger, Name: s.Name(), Title: s.Title, Pause: "POST " + path + "/subscriptions/" + s.Name() + "/pause"})
+			saved = append(saved, SavedResource{Tenant: id, Kind: savedTrigger, Name: s.Name(), Title: s.Title, Pause: "POST " + path + "/subscriptions/" + s.Name() + "/pause"})
 		}
 	}
 	return saved, nil

@@ -43,8 +43,8 @@ type Token struct {
 	OtherTenants *trigger.Grants `json:"other_tenants,omitempty" doc:"the further tenants of a session by single sign-on"`
 }
 
-// NewToken returns a token as the API shows it.
-func NewToken(t *trigger.Token, now time.Time) Token {
+// newToken returns a token as the API shows it.
+func newToken(t *trigger.Token, now time.Time) Token {
 	out := Token{
 		ID: t.ID, Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), Status: "active", CreatedAt: t.CreatedAt,
 		Session: t.Session, Invitation: t.Invitation, OtherTenants: t.OtherTenants,
@@ -81,29 +81,29 @@ type MadeToken struct {
 	Link string `json:"link,omitempty" doc:"an invitation's link; only its path if the server was started without --public-url"`
 }
 
-// TokenInput is the token in a path.
-type TokenInput struct {
+// tokenInput is the token in a path.
+type tokenInput struct {
 	Token string `path:"token" maxLength:"64" pattern:"^[A-Za-z0-9-]+$" patternDescription:"the token's id, not its secret value" doc:"the token's id"`
 }
 
 func (a *API) registerTokens(api *routeTable) {
 	onGet(api, "/v1/tokens", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[Token]], error) {
-		return pageOf(ctx, a, "tokens", a.Store.Tokens(), "", in.After, in.Limit, func(t *trigger.Token) Token { return NewToken(t, a.Store.Now()) })
+		return pageOf(ctx, a, "tokens", a.Store.Tokens(), "", in.After, in.Limit, func(t *trigger.Token) Token { return newToken(t, a.Store.Now()) })
 	}, named("list-tokens", "List the tokens, without their secret values. For admins."), forAdmins)
 
-	onGet(api, "/v1/tokens/{token}", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
+	onGet(api, "/v1/tokens/{token}", func(ctx context.Context, in *tokenInput) (*one[Token], error) {
 		token, err := a.managedToken(ctx, in.Token)
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return &one[Token]{NewToken(token, a.Store.Now())}, nil
+		return &one[Token]{newToken(token, a.Store.Now())}, nil
 	}, named("get-token", "Get a token, without its secret value. For admins, and for editors with their tenant's members."), managesTokens)
 
 	onPost(api, "/v1/tokens", func(ctx context.Context, in *struct{ Body NewTokenBody }) (*made[MadeToken], error) {
 		return a.tokenCreate(ctx, &in.Body)
 	}, named("create-token", "Create a token or an invitation. Only this response shows it. For admins, and for editors with their tenant's members."), smallBody, creates, managesTokens)
 
-	onPost(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
+	onPost(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *tokenInput) (*one[Token], error) {
 		return a.tokenRevoke(ctx, in.Token)
 	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins, and for editors with their tenant's members."), managesTokens)
 }
@@ -115,14 +115,14 @@ func (a *API) tokenRevoke(ctx context.Context, id string) (*one[Token], error) {
 		if err != nil {
 			return err
 		}
-		before := NewToken(token, a.Store.Now())
+		before := newToken(token, a.Store.Now())
 		if token.RevokedAt.IsZero() {
 			token.RevokedAt, token.Revision = a.Store.Now(), token.Revision+1
 			if err := a.Store.Tokens().Save(ctx, token); err != nil {
 				return err
 			}
 		}
-		out = NewToken(token, a.Store.Now())
+		out = newToken(token, a.Store.Now())
 		noteChange(ctx, "token", id, before, out)
 		return nil
 	})
@@ -170,7 +170,7 @@ func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeTo
 	case err != nil:
 		return nil, a.fail(inBody(err))
 	}
-	out := NewToken(token, a.Store.Now())
+	out := newToken(token, a.Store.Now())
 	noteChange(ctx, "token", token.ID, nil, out)
 	shown := MadeToken{Token: out, Text: text}
 	if token.Invitation {
@@ -294,7 +294,7 @@ func (a *API) SessionStart(ctx context.Context, p TokenParams, address string) (
 		TenantID: token.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now, Retention: a.AuditRetention,
 		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(address),
 		Operation: "sign-in", Method: http.MethodGet, Path: "/sign-in",
-		AuditEnd: auditEnd(http.StatusCreated, []change{{Kind: "token", ID: token.ID, After: NewToken(token, now)}}),
+		AuditEnd: auditEnd(http.StatusCreated, []change{{Kind: "token", ID: token.ID, After: newToken(token, now)}}),
 	}
 	e.EndedAt = now
 	return text, a.Store.Audit().Save(ctx, &e)

@@ -52,13 +52,13 @@ type Params struct {
 	Outboxes *outboxwait.Waiter
 }
 
-// Tries limits how often one Apply starts again after concurrent writes.
-const Tries = 5
+// tries limits how often one Apply starts again after concurrent writes.
+const tries = 5
 
 // Apply makes the store agree with the file. It first resolves and checks
 // everything, and returns an Errors when something is wrong with the file:
 // nothing is written then. Every write is conditional on what was read; after
-// a conflict all is read and checked again, at most Tries times, after which
+// a conflict all is read and checked again, at most `tries` times, after which
 // the error is a tracker.ErrConflict. Other errors are the store's.
 //
 // Before it saves a tenant's triggers, it waits for that tenant's changes that are
@@ -72,7 +72,7 @@ func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 	c := newChecked()
 	var conflict error
 	pl, behind, err := planAfterOutboxes(ctx, f, p, c)
-	for try := range Tries {
+	for try := range tries {
 		if try > 0 {
 			pl, err = newPlan(ctx, f, p, c)
 		}
@@ -89,7 +89,7 @@ func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 			return pl.result(done).warnOfOutboxes(behind), nil
 		}
 	}
-	return written(done), fmt.Errorf("apply %s: failed after %d attempts: %w", f.name, Tries, conflict)
+	return written(done), fmt.Errorf("apply %s: failed after %d attempts: %w", f.name, tries, conflict)
 }
 
 // run makes the plan's writes, in order, and notes in done what each changed.

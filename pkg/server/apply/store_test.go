@@ -237,7 +237,7 @@ func TestConflictsOfEveryKindAreRetried(t *testing.T) {
 			b := setup(t)
 			w := &watchedStore{Store: b.Store}
 			b.params.Store = w
-			failures := Tries - 1
+			failures := tries - 1
 			w.before = func(call string) error {
 				if strings.HasPrefix(call, kind) && failures > 0 {
 					failures--
@@ -266,7 +266,7 @@ func TestConflictsForEverGiveUp(t *testing.T) {
 	r, err := b.apply(t, fullFile)
 	require.ErrorIs(t, err, tracker.ErrConflict)
 	require.ErrorContains(t, err, "apply triggers.yaml: failed after 5 attempts: save hook acme/github")
-	require.Len(t, w.calls("HookSave"), Tries)
+	require.Len(t, w.calls("HookSave"), tries)
 	require.Equal(t, "3 created, 0 updated, 0 unchanged", lastLine(r), "what was written until then")
 }
 

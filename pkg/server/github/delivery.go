@@ -24,8 +24,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// NewHash returns a hash to which the body of a delivery is written, for Signed.
-func NewHash(secret []byte) hash.Hash { return hmac.New(sha256.New, secret) }
+// newHash returns a hash to which the body of a delivery is written, for Signed.
+func newHash(secret []byte) hash.Hash { return hmac.New(sha256.New, secret) }
 
 // Signed reports whether the X-Hub-Signature-256 header matches the hash.
 func Signed(h hash.Hash, signature string) bool {
@@ -34,7 +34,7 @@ func Signed(h hash.Hash, signature string) bool {
 
 // Sign returns the X-Hub-Signature-256 header for a body.
 func Sign(secret, body []byte) string {
-	h := NewHash(secret)
+	h := newHash(secret)
 	h.Write(body)
 	return "sha256=" + hex.EncodeToString(h.Sum(nil))
 }

@@ -86,7 +86,7 @@ func FuzzSigned(f *testing.F) {
 	f.Add([]byte{}, []byte{}, "sha1=0000000000000000000000000000000000000000")
 	f.Fuzz(func(t *testing.T, secret, body []byte, signature string) {
 		signed := func(secret, body []byte, signature string) bool {
-			h := NewHash(secret)
+			h := newHash(secret)
 			h.Write(body)
 			return Signed(h, signature)
 		}

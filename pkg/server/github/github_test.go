@@ -242,7 +242,7 @@ func TestSigned(t *testing.T) {
 	secret, body := []byte("It's a Secret to Everybody"), []byte("Hello, World!")
 	good := "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"
 	signed := func(secret, body []byte, signature string) bool {
-		h := NewHash(secret)
+		h := newHash(secret)
 		h.Write(body)
 		return Signed(h, signature)
 	}

@@ -15,7 +15,7 @@ import (
 
 // auditLog is a page of an audit log.
 type auditLog struct {
-	Filter  Form
+	Filter  form
 	Changes []changeRow
 	// Older is the address of the next page.
 	Older string
@@ -24,7 +24,7 @@ type auditLog struct {
 // auditLog reads the page that the request's query selects.
 func (c *call) auditLog() (auditLog, error) {
 	asked := c.URL.Query()
-	log := auditLog{Filter: Form{Values: asked, Errors: map[string]string{}}}
+	log := auditLog{Filter: form{Values: asked, Errors: map[string]string{}}}
 	// The form for invitations has an input named person.
 	query := url.Values{"limit": {"50"}, "steps": {"false"}, "person": {asked.Get("who")}}
 	for _, name := range []string{"object", "since", "until", "after"} {

@@ -206,7 +206,7 @@ func (p *Pages) botSave(c *call) (string, error) {
 			return "", err
 		}
 		c.said = said{Text: testTranscript(&out), Bad: !out.Accepted}
-		c.form = Form{Values: c.PostForm}
+		c.form = form{Values: c.PostForm}
 		data := &botForm{botRow: botRow{Bot: b}, New: isNew, Tested: c.said.Text, HeaderText: c.PostForm.Get("headers"), ETag: c.PostForm.Get("etag")}
 		data.BodyText = c.PostForm.Get("body")
 		c.answer = p.botFormPage(c, data)

@@ -36,7 +36,7 @@ type call struct {
 	// readOnly is set if the visitor is a member, and may not change what the page is about.
 	readOnly bool
 	// form is what the visitor sent, if it was refused.
-	form Form
+	form form
 	said said
 	kept keptFields
 	// answer, if set, is shown in place of a redirect. It has a secret that is shown once.
@@ -308,8 +308,8 @@ func isPage(address string) bool {
 	return err == nil && path.Clean(beforeQuery) == beforeQuery && path.Clean(u.Path) == u.Path
 }
 
-// Form is a form that was sent and refused.
-type Form struct {
+// form is a form that was sent and refused.
+type form struct {
 	Values url.Values
 	// Errors has the error of each field that is wrong, by the name of its input.
 	Errors map[string]string
@@ -319,8 +319,8 @@ type Form struct {
 	fields []client.Field
 }
 
-func refusedForm(c *call, err *client.Error) Form {
-	f := Form{Values: c.PostForm, Errors: make(map[string]string), fields: err.Fields}
+func refusedForm(c *call, err *client.Error) form {
+	f := form{Values: c.PostForm, Errors: make(map[string]string), fields: err.Fields}
 	others := *err
 	others.Fields = nil
 	for _, field := range err.Fields {

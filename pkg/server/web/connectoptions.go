@@ -179,7 +179,7 @@ func (p *Pages) connectOptions(c *call) (*page, error) {
 }
 
 // reject gives the option its value and its error in a rejected form.
-func (o *hookOption) reject(form Form) {
+func (o *hookOption) reject(form form) {
 	if o.Kind != "password" {
 		o.Value = form.Values.Get(o.Name)
 	}

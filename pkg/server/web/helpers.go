@@ -202,7 +202,7 @@ type input struct {
 
 // field describes an input of a form. The name is that of the API's field. options are pairs:
 // "value", the value before the visitor changed it, "type", "placeholder", "hint", "list", "required".
-func field(form Form, name, label string, options ...string) input {
+func field(form form, name, label string, options ...string) input {
 	f := input{Name: name, Label: label, Error: form.Errors[name], Type: "text"}
 	for i := 0; i+1 < len(options); i += 2 {
 		switch text := options[i+1]; options[i] {

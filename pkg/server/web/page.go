@@ -52,7 +52,7 @@ type view struct {
 	// Here is the address of the page.
 	Here string
 	Said said
-	Form Form
+	Form form
 	// Attention is how many things wait for a person.
 	Attention badge
 

@@ -89,7 +89,7 @@ func (v *Evaluator) storeAddress(ctx context.Context, row *trigger.Effect, value
 func (v *Evaluator) sentURLValues(row *trigger.Effect, bot *trigger.Bot) trigger.URLValues {
 	values := slices.Clone(row.URLValues)
 	for i := range values {
-		values[i].Value = v.Reports.Fill(row, bot, values[i].Value)
+		values[i].Value = v.reports.Fill(row, bot, values[i].Value)
 	}
 	return values
 }

@@ -35,7 +35,7 @@ func (w *EffectWorker) cleanUp(run *workerRun, try func(ctx context.Context) (do
 		defer w.cleanups.Add(-1)
 		for began := time.Now(); time.Since(began) < cleanupFor; {
 			last := run.loop.Err() != nil
-			ctx, cancel := context.WithTimeout(run.attempts, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
+			ctx, cancel := context.WithTimeout(run.attempts, cmp.Or(w.storeTimeout, trigger.StoreTimeoutDefault))
 			done := false
 			task.Guard(&w.Logger, func() { done = try(ctx) })()
 			cancel()

@@ -138,7 +138,7 @@ func New(p Params) *Engine {
 	}
 	*evaluator = Evaluator{
 		Board: cards, Store: s, Config: s, Tail: tail, Logger: log, senders: senders,
-		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, pages: p.PagesURL,
+		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, reports: p.Reports, pages: p.PagesURL,
 	}
 	settled := func(row trigger.Effect, settle trigger.Settle) {
 		streams.WakeRow(row.TenantID, row.ID)
@@ -149,7 +149,7 @@ func New(p Params) *Engine {
 	*worker = EffectWorker{
 		Outbox: s, Lanes: s, Pauses: s.Pauses(), Clock: s, Epochs: s, Logger: log, Name: p.Name, Evaluator: evaluator, Runs: botRuns,
 		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
-		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
+		Poll: t.Poll, Grace: t.Grace, storeTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
 	worker.restPoller = extras.RestPoller
 	*e = Engine{

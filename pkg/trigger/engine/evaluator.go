@@ -97,8 +97,8 @@ type Evaluator struct {
 	// Trust asks trackers about people's access. Without it, tracker.Account.Presumed applies.
 	Trust  trigger.TrustChecker
 	Sealer trigger.Sealer
-	// Reports, if set, makes the URLs to which bots report.
-	Reports *trigger.ReportLinks
+	// reports, if set, makes the URLs to which bots report.
+	reports *trigger.ReportLinks
 	Logger  zerolog.Logger
 
 	// pages is Params.PagesURL.
@@ -168,7 +168,7 @@ type EvaluatorConfig interface {
 func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 	view := newClaimView(v.Config, v.Board, rows)
 	return &Evaluator{
-		Board: v.Board, Store: v.Store, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, Reports: v.Reports,
+		Board: v.Board, Store: v.Store, Config: view, Tail: v.Tail, Launcher: v.Launcher, Outward: v.Outward, Sealer: v.Sealer, reports: v.reports,
 		Logger: v.Logger, parent: v, view: view, changes: waiting.NewClaimChanges(rows),
 	}
 }

@@ -289,7 +289,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 // would notice it later without that. unrivaled says that no other row of the event wants a label.
 // rival is Evaluation.rival.
 func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effect, s trigger.Settle, unrivaled bool, log zerolog.Logger) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(w.storeTimeout, trigger.StoreTimeoutDefault))
 	defer cancel()
 	message := ""
 	if s.Error != nil {

@@ -25,7 +25,7 @@ func (w *EffectWorker) newGate(attempts context.Context) *gate.Gate {
 			return err
 		},
 		WriteContext: func() (context.Context, context.CancelFunc) {
-			return context.WithTimeout(attempts, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
+			return context.WithTimeout(attempts, cmp.Or(w.storeTimeout, trigger.StoreTimeoutDefault))
 		},
 	})
 }

@@ -35,7 +35,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		rendered = "" // the plan has it
 	}
 	request := rows.Request(row, bot)
-	request.Body = v.Reports.Fill(row, bot, body)
+	request.Body = v.reports.Fill(row, bot, body)
 	request.URLValues = v.sentURLValues(row, bot)
 	if bot.Kind == trigger.BotPull && v.handOut == nil { // the instance that fetched it never reported: let others fetch it
 		return Evaluation{Wait: time.Millisecond, Bot: bot}
@@ -135,7 +135,7 @@ func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tra
 
 // newLaunch returns what a bot's templates read of a row: its event, its card, which may be nil, its digest and its args.
 func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (*match.Launch, error) {
-	l := &match.Launch{Event: v.eventFor(row, s, card), Card: card, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row)}
+	l := &match.Launch{Event: v.eventFor(row, s, card), Card: card, Key: row.IdempotencyKey(), ReportURL: v.reports.Mark(row)}
 	digest, err := v.digest(ctx, row, s, b)
 	if err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ type EffectWorker struct {
 	RetryCap        time.Duration
 	Poll            time.Duration
 	Grace           time.Duration // how long Stop waits for what is in flight
-	StoreTimeout    time.Duration // of one settle
+	storeTimeout    time.Duration // of one settle
 	Meters          WorkerMeters
 	// Settled, if set, is called with each applied settle.
 	Settled func(row trigger.Effect, s trigger.Settle)
@@ -164,7 +164,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	base, limit := w.retries()
 	w.pool = admission.NewPool(size, base/3, limit/10)
 	w.pool.Store = storeports.Timed(w.Outbox)
-	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
+	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.storeTimeout, trigger.StoreTimeoutDefault), w.Logger)
 	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
 	w.epoch = -1
 	w.reclaimFrom = time.Time{}

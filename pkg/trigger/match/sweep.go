@@ -171,7 +171,7 @@ func (f *faults) checkDigest(s *trigger.Subscription) {
 		f.add("digest", "needs a Slack or HTTP bot, and can't be combined with do")
 	case len(s.Consume) > 0:
 		f.add("consume", cardless)
-	case ExpressionBytes(s) <= ExpressionsMaxBytes:
+	case ExpressionBytes(s) <= expressionsMaxBytes:
 		if field := Stored(s).textReading(func(x *expression) bool { return x.card }); field != "" {
 			f.add(field, "reads card, which "+cardless)
 		}

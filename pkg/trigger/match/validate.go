@@ -19,9 +19,9 @@ const (
 	subscriptionListMax = 100
 	argsMax             = 50
 	argMaxBytes         = 4096
-	// ExpressionsMaxBytes is the maximum of ExpressionBytes in one request. To compile
+	// expressionsMaxBytes is the maximum of ExpressionBytes in one request. To compile
 	// so much takes well under a second.
-	ExpressionsMaxBytes = 100_000
+	expressionsMaxBytes = 100_000
 	// ExpressionsOfTenantMax is the maximum of ExpressionBytes in all subscriptions of a
 	// tenant, and in all its bots. Replicas keep them compiled, which can take a hundred
 	// times as much memory.
@@ -205,8 +205,8 @@ func (f *faults) checkExpressions(s *trigger.Subscription) {
 			*f = append(*f, *fault)
 		}
 	}
-	if n := ExpressionBytes(s); n > ExpressionsMaxBytes {
-		f.add("args", "the strings with expressions total %d bytes, at most %d are allowed", n, ExpressionsMaxBytes)
+	if n := ExpressionBytes(s); n > expressionsMaxBytes {
+		f.add("args", "the strings with expressions total %d bytes, at most %d are allowed", n, expressionsMaxBytes)
 		return
 	}
 	_, found := compileActions(s)

@@ -11,14 +11,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
-// NameBlockers sets Blockers in those of a tenant's rows that wait for blockers, and Behind in those that
+// addBlockerNames sets Blockers in those of a tenant's rows that wait for blockers, and Behind in those that
 // await their turn. It gives idle timers the time at which they will fire. It reads nothing if there are none.
-func NameBlockers(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
+func addBlockerNames(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
 	_, _, err := nameBlockers(ctx, store, tenantID, 1, rows...)
 	return err
 }
 
-// nameBlockers is NameBlockers. It also returns the blocked cards, and their blockers to a depth.
+// nameBlockers is addBlockerNames. It also returns the blocked cards, and their blockers to a depth.
 func nameBlockers(ctx context.Context, store trigger.Store, tenantID string, depth int, rows ...*trigger.Effect) ([]*tracker.Card, *board.Blockers, error) {
 	if err := nameFirstInLine(ctx, store, tenantID, rows...); err != nil {
 		return nil, nil, err

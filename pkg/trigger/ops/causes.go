@@ -158,7 +158,7 @@ func CountCauses(ctx context.Context, store trigger.Store, tenantID string) (out
 	if err != nil {
 		return out, fmt.Errorf("count causes of %s: %w", tenantID, err)
 	}
-	stranded, err := StrandedWork(ctx, store, tenantID)
+	stranded, err := strandedWork(ctx, store, tenantID)
 	if err != nil {
 		return out, fmt.Errorf("count causes of %s: %w", tenantID, err)
 	}

@@ -368,7 +368,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	stranded, err := StrandedWork(ctx, h.Store, id)
+	stranded, err := strandedWork(ctx, h.Store, id)
 	if err != nil {
 		return err
 	}

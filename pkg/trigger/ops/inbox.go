@@ -306,7 +306,7 @@ func reviewItem(card *tracker.Card, pull *PullStatus, rows []*trigger.Effect) In
 }
 
 func (r *inboxReader) addStranded(ctx context.Context) error {
-	stranded, err := StrandedWork(ctx, r.store, r.tenantID)
+	stranded, err := strandedWork(ctx, r.store, r.tenantID)
 	for _, t := range stranded {
 		r.Items = append(r.Items, InboxItem{ID: "stranded " + t.Instance + " " + t.Dir, Kind: InboxStranded, Bot: t.Bot, Card: t.Card, Summary: t.Cause})
 	}

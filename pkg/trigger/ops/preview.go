@@ -272,7 +272,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		if row.AwaitsTurn() {
 			r.Wait = string(wording.WaitOrder)
 		}
-		err := NameBlockers(ctx, f.store, row.TenantID, row)
+		err := addBlockerNames(ctx, f.store, row.TenantID, row)
 		r.delay(wording.Of(row))
 		return err
 	}

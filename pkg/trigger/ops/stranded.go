@@ -12,8 +12,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
-// StrandedWork returns a trouble for each worktree of a finished card that a running instance reports as stranded.
-func StrandedWork(ctx context.Context, store trigger.Store, tenantID string) (out []Trouble, err error) {
+// strandedWork returns a trouble for each worktree of a finished card that a running instance reports as stranded.
+func strandedWork(ctx context.Context, store trigger.Store, tenantID string) (out []Trouble, err error) {
 	instances, err := store.Instances().List(ctx, tenantID)
 	if err != nil {
 		return nil, fmt.Errorf("list the instances of %s: %w", tenantID, err)
