@@ -95,7 +95,7 @@ begin
     and coalesce(state -> 'columns' @> _entry, key = _live ->> 'board'); -- a board need not list its columns
   if _place is null and _is_present then
     _place := _present;
-  elsif _place is null and _moved -> 'board' is null then
+  elsif _place is null and _moved ->> 'board' is null then
     select jsonb_build_object('tenant', tenant, 'board', key, 'column', _column) into _place from triggerd.copies
     where kind = 'board' and tenant = any (_tenants) and state -> 'columns' @> _entry
     order by key = _live ->> 'board' desc, key limit 1;

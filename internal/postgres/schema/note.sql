@@ -78,7 +78,7 @@ end $$;
 
 -- place_in returns the card's column and board in a row. _columns is from moved_columns.
 create or replace function triggerd.place_in(_row jsonb, _columns text[]) returns jsonb language sql stable as $$
-  select jsonb_strip_nulls(jsonb_build_object('column', _row ->> _columns[1], 'board', _row ->> _columns[2]))
+  select jsonb_build_object('column', _row ->> _columns[1], 'board', _row ->> _columns[2])
 $$;
 
 -- readable_columns returns some columns of a row that jsonb refuses as a whole, such as one with an escaped NUL in a json column.
@@ -103,7 +103,7 @@ end $$;
 -- note is the trigger on the application's tables. It reads rows as JSON, so no migration makes it fail.
 create or replace function triggerd.note() returns trigger language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
-  _ignore constant text := tg_argv[2];
+  _ignore constant text[] := tg_argv[2];
   _old jsonb;
   _new jsonb;
   _is_readable boolean := true;
@@ -115,7 +115,7 @@ begin
   begin -- this block writes nothing, so it uses up no transaction id
     _old := to_jsonb(old);
     _new := to_jsonb(new);
-    if _old - _ignore::text[] = _new - _ignore::text[] then
+    if _old - _ignore = _new - _ignore then
       return null;
     end if;
   exception when others then
@@ -130,7 +130,6 @@ begin
     _comment_column constant text := tg_argv[5];
     _with_cards constant boolean := tg_argv[6];
     _is_own_table constant boolean := tg_argv[7];
-    _needed constant text := tg_argv[8];
     _places text[] := case when _kind = 'card' then triggerd.moved_columns(tg_relid, _id_column) end;
     _old_key text;
     _new_key text;
@@ -141,8 +140,12 @@ begin
     _unused text;
   begin
     if not _is_readable then
-      _old := case when tg_op <> 'INSERT' then triggerd.readable_columns(old, _needed::text[] || array_remove(_places, null)) end;
-      _new := case when tg_op <> 'DELETE' then triggerd.readable_columns(new, _needed::text[] || array_remove(_places, null)) end;
+      declare
+        _needed constant text[] := tg_argv[8]::text[] || array_remove(_places, null);
+      begin
+        _old := case when tg_op <> 'INSERT' then triggerd.readable_columns(old, _needed) end;
+        _new := case when tg_op <> 'DELETE' then triggerd.readable_columns(new, _needed) end;
+      end;
     end if;
     _old_key := case when _old @> _matching then case when _kind = 'all' then '' else _old ->> _id_column end end;
     _new_key := case when _new @> _matching then case when _kind = 'all' then '' else _new ->> _id_column end end;
@@ -158,12 +161,12 @@ begin
         continue;
       end if;
       if _places is not null and _key = _new_key then
-        _moved_from := case when _key = _old_key then triggerd.place_in(_old, _places) end;
-        _moved := nullif(triggerd.place_in(_new, _places), _moved_from);
-        if _moved is null then
-          _moved_from := null;
-        elsif _is_readable and _moved_from is not null then
-          _is_only_move := _old - _ignore::text[] - _places = _new - _ignore::text[] - _places;
+        if _key is distinct from _old_key then
+          _moved := triggerd.place_in(_new, _places);
+        elsif _old -> _places[1] <> _new -> _places[1] or _old -> _places[2] <> _new -> _places[2] then
+          _moved := triggerd.place_in(_new, _places);
+          _moved_from := triggerd.place_in(_old, _places);
+          _is_only_move := _is_readable and _old - (_ignore || _places) = _new - (_ignore || _places);
         end if;
       end if;
       _unused := triggerd.note_write(tg_relid, _key, nullif(_new ->> _actor_column, ''),

@@ -11,7 +11,7 @@ begin
     where j.kind = 'card' and j.key = _key and not j.is_comparison limit 200)
   select case when count(*) < 200 and not exists (
            select from notes n where not n.is_own group by n.tx having count(n.patch) = 0 and not bool_and(n.is_only_move))
-         then coalesce(triggerd.merged(coalesce(notes.patch, moved) order by id), '{}') end,
+         then coalesce(triggerd.merged(coalesce(notes.patch, jsonb_strip_nulls(moved)) order by id), '{}') end,
          bool_or(is_own and moved is not null), bool_or(not is_own and is_only_move)
     into patch, has_own_move, has_bare_move from notes;
 end $$;
