@@ -252,7 +252,7 @@ func (u *update) noteAbsence(p *trigger.AnnouncedProblem) {
 
 func (u *update) emit(kind tracker.Kind, problem trigger.ProblemReport) {
 	u.Pending = append(u.Pending, trigger.Event{
-		TenantID: u.tenantID, Source: trigger.SourceCustom, Problem: &problem, Requires: trigger.InfoOf(kind).Requires(),
+		TenantID: u.tenantID, Source: trigger.SourceCustom, Problem: &problem,
 		BoardEvent: tracker.BoardEvent{
 			EID: fmt.Sprintf("%s%s:%d", trigger.ReportPrefix(kind), problem.ID, u.now.UnixMilli()), Kind: kind, At: u.now,
 			Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: trigger.ProblemActor},

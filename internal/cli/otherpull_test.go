@@ -43,7 +43,9 @@ func colleaguesPull(t *testing.T, olderFile string) {
 	sh.pushAll(t, repo.Page()+".git")
 	declined := 1
 	if olderFile != "" {
+		sh.call(t, exit.Done, "triggerd init --board hello && rm .git/triggerd.yaml")
 		sh.write(t, "triggers.yaml", olderFile)
+		sh.call(t, exit.Done, "triggerd apply -f triggers.yaml")
 		declined = 3
 	}
 	out := sh.call(t, exit.Done, "triggerd init --board hello && triggerd apply -f triggers.yaml --check && rm .git/triggerd.yaml")

@@ -74,15 +74,6 @@ func (m *monthDays) namesWeekday(day time.Time) bool {
 	return has(weeks, (day.Day()+6)/7)
 }
 
-// HasMonthDays reports whether a schedule uses # or L, which earlier releases can't parse.
-func HasMonthDays(text string) bool {
-	var found monthDays
-	for i, list := range strings.Fields(text) {
-		found.cut(i, list)
-	}
-	return found != monthDays{}
-}
-
 // DaysWarning explains a schedule that sets both the day of the month and the weekday; "" for any other.
 func DaysWarning(text string) string {
 	parts := strings.Fields(text)

@@ -28,7 +28,6 @@ func TestMonthDays(t *testing.T) {
 	} {
 		s, err := Parse("0 9 "+days, berlin)
 		require.NoError(t, err, days)
-		require.True(t, HasMonthDays("0 9 "+days), days)
 		at := time.Date(2028, 1, 1, 0, 0, 0, 0, berlin)
 		for date := range strings.FieldsSeq(want) {
 			at = s.Next(at)
@@ -39,7 +38,6 @@ func TestMonthDays(t *testing.T) {
 		_, err := Parse("0 9 "+days, berlin)
 		require.Error(t, err, days)
 	}
-	require.False(t, HasMonthDays("0 9 1 jul mon"))
 }
 
 func TestDaysWarning(t *testing.T) {

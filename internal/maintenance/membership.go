@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"hash/fnv"
-	"slices"
 	"sync"
 	"time"
 
@@ -68,7 +67,7 @@ func (m *Membership) beat(ctx context.Context, now time.Time) (live []string, er
 	if m.since.IsZero() {
 		m.since = now
 	}
-	me := &trigger.Replica{Name: m.Name, Revision: m.revision + 1, At: now, StartedAt: m.since}
+	me := &trigger.Replica{Name: m.Name, Revision: m.revision + 1, At: now, StartedAt: m.since, Release: trigger.ReleaseCurrent, SendsKeys: true}
 	if m.Describe != nil {
 		m.Describe(me)
 	}
@@ -142,34 +141,4 @@ func weight(name, key string) uint64 {
 	x ^= x >> 33
 	x *= 0xc4ceb9fe1a85ec53
 	return x ^ x>>33
-}
-
-// KeySupport knows whether new rows may get a key. An older replica would ignore it, and retry a
-// launch under the row's id. It does not use Membership's list, which is empty before the first
-// heartbeat and after a failed one.
-type KeySupport struct {
-	Replicas trigger.Table[trigger.Replica]
-	Clock    trigger.Clock
-
-	mu     sync.Mutex
-	readAt time.Time
-	all    bool
-}
-
-// All reports whether all live replicas send keys. It reads their heartbeats at most once in a
-// heartbeat's interval.
-func (k *KeySupport) All(ctx context.Context) (bool, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	now := k.Clock.Now()
-	if now.Sub(k.readAt).Abs() < BeatEveryDefault {
-		return k.all, nil
-	}
-	replicas, err := k.Replicas.List(ctx, "")
-	if err != nil {
-		return false, err
-	}
-	k.readAt = now
-	k.all = !slices.ContainsFunc(replicas, func(r trigger.Replica) bool { return r.IgnoresKeys(now) })
-	return k.all, nil
 }

@@ -111,7 +111,7 @@ func (s *sandbox) CardsWrite(_ context.Context, writes ...tracker.CardWrite) []e
 
 // emit gives an event its seq, and queues it for the tail.
 func (s *sandbox) emit(e trigger.Event) *trigger.Event {
-	e.RequireUndo() // as the relay does
+	e.ResetUndoDepth() // as the relay does
 	s.seq++
 	e.Seq = s.seq
 	e.LoggedAt = s.now

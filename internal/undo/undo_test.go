@@ -197,7 +197,8 @@ func TestA5_FiresOnlyTheTimersOfActions(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, events, 2)
 		for i := range events {
-			require.Equal(t, []string{"undo"}, events[i].Requires)
+			require.True(t, events[i].IsUndo())
+			require.Zero(t, events[i].Cause.Depth)
 			require.Regexp(t, "^undo:", events[i].Bulk)
 		}
 	})

@@ -17,7 +17,7 @@ func TestDifferences(t *testing.T) {
 		return lines
 	}
 	require.Empty(t, differences("# Ours\r\n"+strings.ReplaceAll(plan.complete, "[read, comment]", "['comment', read]")))
-	require.Contains(t, differences(plan.Former.File), "bot agent: max_duration: not set → 1h")
+	require.Contains(t, differences(strings.Replace(plan.complete, "max_duration: 1h", "", 1)), "bot agent: max_duration: not set → 1h")
 
 	edited := strings.NewReplacer("rounds: 3", "args: {key: private}\n    rounds: 5", "name: back", "name: other").Replace(plan.complete)
 	want := []string{"trigger back is not in the file", "trigger revise: rounds: 5 → 3"}

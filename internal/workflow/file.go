@@ -29,10 +29,6 @@ type file struct {
 	Board, Bot, Label string
 	// HasBot is set if the file defines the bot.
 	HasBot bool
-	// Former selects the text of version 0.4.0.
-	Former bool
-	// AnyPull selects the trigger revise of versions up to 0.5.0, which also fires for people's own pull requests.
-	AnyPull bool
 	// Names has the name of each step that the file defines.
 	Names map[string]string
 }

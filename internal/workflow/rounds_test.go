@@ -39,21 +39,19 @@ func TestW6_TakingACardBackStopsAnyRound(t *testing.T) {
 	} {
 		h := newTenant(t, "boards:\n"+board("app", c.titles))
 		plan := h.add("app")
-		for _, file := range []string{plan.File, plan.Former.File} {
-			h.apply(file, false)
-			move := &tracker.BoardEvent{
-				Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, At: time.Now(), CardRev: 9,
-				Before: &tracker.Snapshot{BoardID: "app", ColumnID: c.from}, After: &tracker.Snapshot{BoardID: "app", ColumnID: c.to},
-			}
-			var stopped []string
-			for _, name := range []string{"start", "fix", "revise"} {
-				m := match.Stored(&trigger.Subscription{SubscriptionSpec: h.trigger(name).SubscriptionSpec})
-				row := &trigger.Effect{State: trigger.StateRunning, Run: &trigger.Run{StartedAt: move.At.Add(-time.Minute)}}
-				if left := m.Departure(row, move, &tracker.Board{BoardSpec: plan.board.BoardSpec}); left != nil && left.Stops {
-					stopped = append(stopped, name)
-				}
-			}
-			require.Equal(t, c.stopped, stopped, "%+v", c)
+		h.apply(plan.File, false)
+		move := &tracker.BoardEvent{
+			Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, At: time.Now(), CardRev: 9,
+			Before: &tracker.Snapshot{BoardID: "app", ColumnID: c.from}, After: &tracker.Snapshot{BoardID: "app", ColumnID: c.to},
 		}
+		var stopped []string
+		for _, name := range []string{"start", "fix", "revise"} {
+			m := match.Stored(&trigger.Subscription{SubscriptionSpec: h.trigger(name).SubscriptionSpec})
+			row := &trigger.Effect{State: trigger.StateRunning, Run: &trigger.Run{StartedAt: move.At.Add(-time.Minute)}}
+			if left := m.Departure(row, move, &tracker.Board{BoardSpec: plan.board.BoardSpec}); left != nil && left.Stops {
+				stopped = append(stopped, name)
+			}
+		}
+		require.Equal(t, c.stopped, stopped, "%+v", c)
 	}
 }

@@ -26,12 +26,8 @@ const startLabel = "agent"
 // steps are the triggers of the template, in order.
 var steps = []string{"start", "fix", "revise", "finish", "back"}
 
-var (
-	// usualBot is the bot of the template.
-	usualBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2, MaxDuration: "1h", May: []trigger.Right{trigger.RightRead, trigger.RightComment}}
-	// formerBot is that of version 0.4.0.
-	formerBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2}
-)
+// usualBot is the bot of the template.
+var usualBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2, MaxDuration: "1h", May: []trigger.Right{trigger.RightRead, trigger.RightComment}}
 
 // Plan is the workflow of one board, and what the tenant has of it.
 type Plan struct {
@@ -45,10 +41,6 @@ type Plan struct {
 	FollowsPulls bool
 	// Unlimited is set if the bot will have no max_duration.
 	Unlimited bool
-	// Former is the plan of version 0.4.0, for a repository that has committed its File.
-	Former *Plan
-	// Previous is the same for version 0.5.0.
-	Previous *Plan
 
 	api      *client.Client
 	tenant   string
@@ -114,25 +106,12 @@ func NewPlanFor(ctx context.Context, c *client.Client, tenant, board string, clo
 	if p.complete, err = whole.text(); err != nil {
 		return nil, err
 	}
-	former := *p
-	previous := *p
-	p.Previous = &previous
-	p.Former = &former
-	if err := p.render(whole, missing, stored, &usualBot); err != nil {
-		return nil, err
-	}
-	whole.AnyPull = true
-	missing.AnyPull = true
-	if err := previous.render(whole, missing, stored, &usualBot); err != nil {
-		return nil, err
-	}
-	whole.Former = true
-	missing.Former = true
-	return p, former.render(whole, missing, stored, &formerBot)
+	return p, p.render(whole, missing, stored)
 }
 
-// render sets the plan's texts. bot is the one that they define, and stored the tenant's, or nil.
-func (p *Plan) render(whole, missing file, stored *api.Bot, bot *trigger.BotSpec) (err error) {
+// render sets the plan's texts. stored is the tenant's bot, or nil.
+func (p *Plan) render(whole, missing file, stored *api.Bot) (err error) {
+	bot := &usualBot
 	unedited := stored == nil || reflect.DeepEqual(&stored.BotSpec, bot) // or else applying the file would reset it
 	whole.HasBot = unedited && p.botOwner == ""
 	missing.HasBot = stored == nil

@@ -7,12 +7,9 @@ import (
 	"slices"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
-
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// shardedColls are the collections that Shard shards. trigger_effects is first: once it is sharded, version
-// 0.2.0 can't create its index on slots, and so does not start.
+// shardedColls are the collections that Shard shards.
 var shardedColls = []string{collEffects, collCards, collEvents}
 
 // byTenant is the shard key. Each tenant has one value, so no chunk boundary divides a tenant.
@@ -91,18 +88,8 @@ func (s *Store) applyShardedSchema(ctx context.Context, tell func(string)) error
 	return s.schemaApply(ctx, sc, tell)
 }
 
-// checkShardable fails while there is a replica or data whose writes do not name the shard key.
+// checkShardable fails while there is data whose writes do not name the shard key.
 func (s *Store) checkShardable(ctx context.Context) error {
-	replicas, err := findAll[trigger.Replica](ctx, s, collReplicas, bson.D{})
-	if err != nil {
-		return err
-	}
-	for _, r := range replicas {
-		if r.IgnoresKeys(s.Now()) {
-			return fmt.Errorf("the replica %s runs version 0.2.0, which can't use sharded collections: upgrade or stop it first. "+
-				"One that was killed counts as running for 30 seconds", r.Name)
-		}
-	}
 	unmigrated, err := s.contains(ctx, s.db, collSchema, bson.D{{Key: "_id", Value: format1Key}})
 	if unmigrated {
 		return errors.New("it has data of format 1: run `triggerd migrate` first")

@@ -24,16 +24,9 @@ func TestShardRejectsWhatItWouldBreak(t *testing.T) {
 		_, err := s.Database().Collection(coll).InsertOne(ctx, doc)
 		require.NoError(t, err)
 	}
-	insert("replicas", bson.M{"_id": "/new", "name": "new", "at": s.Now().Add(time.Hour), "sends_keys": true})
-	insert("replicas", bson.M{"_id": "/dead", "name": "dead", "at": s.Now().Add(-time.Minute)})
 	require.NoError(t, s.CheckShardable(ctx))
 	insert("schema", bson.M{"_id": "indexes"})
 	require.ErrorContains(t, s.CheckShardable(ctx), "triggerd migrate")
-	_, err := s.Database().Collection("schema").DeleteOne(ctx, bson.M{"_id": "indexes"})
-	require.NoError(t, err)
-	insert("replicas", bson.M{"_id": "/old", "name": "old", "at": s.Now().Add(time.Hour)})
-	s.BehindRouter()
-	require.ErrorContains(t, s.Shard(ctx, func(string) {}), "the replica old runs version 0.2.0")
 }
 
 // A running store keeps its slots while the index is replaced, and a later start keeps the new layout.

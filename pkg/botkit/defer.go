@@ -7,9 +7,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// CanAwaitBase reports whether the server supports DeferredError.RedBase. It is false unless a Puller has fetched the run.
-func (r *Run) CanAwaitBase() bool { return r.canAwaitBase }
-
 // Defer ends a run from Attach as a DeferredError does. The process that works on it is told to stop with
 // its next report.
 func (r *Run) Defer(ctx context.Context, until time.Time, text string) error {

@@ -3,10 +3,6 @@ package botkit
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"net/http"
-	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -19,7 +15,6 @@ type fetched struct {
 	Launches    []fetchedLaunch `json:"launches"`
 	SilentAfter int             `json:"silent_after_seconds"`
 	Finished    []string        `json:"finished"`
-	Features    []string        `json:"features"`
 }
 
 type fetchedLaunch struct {
@@ -29,20 +24,17 @@ type fetchedLaunch struct {
 
 // fetchRequest is the body of a fetch.
 type fetchRequest struct {
-	Fetch        string   `json:"fetch"`
-	Instance     string   `json:"instance"`
-	Wait         int      `json:"wait"`
-	Keeps        []string `json:"keeps,omitempty"`
-	For          []string `json:"for,omitempty"`
-	ListFinished bool     `json:"list_finished,omitempty"`
-	Busy         bool     `json:"busy,omitempty"`
-	// A server before 0.4.0 rejects these.
-	Repositories []string           `json:"repositories,omitempty"`
-	Stranded     []trigger.Stranded `json:"stranded,omitempty"`
-	// A server before 0.5.0 rejects this.
-	Ended []trigger.EndedProcess `json:"ended,omitempty"`
-	// A server up to 0.5.0 rejects this.
-	Resume []trigger.BaseWait `json:"resume,omitempty"`
+	Fetch        string                 `json:"fetch"`
+	Instance     string                 `json:"instance"`
+	Wait         int                    `json:"wait"`
+	Keeps        []string               `json:"keeps,omitempty"`
+	For          []string               `json:"for,omitempty"`
+	ListFinished bool                   `json:"list_finished,omitempty"`
+	Busy         bool                   `json:"busy,omitempty"`
+	Repositories []string               `json:"repositories,omitempty"`
+	Stranded     []trigger.Stranded     `json:"stranded,omitempty"`
+	Ended        []trigger.EndedProcess `json:"ended,omitempty"`
+	Resume       []trigger.BaseWait     `json:"resume,omitempty"`
 }
 
 // The limits of what a fetch reports as stranded.
@@ -51,9 +43,6 @@ const (
 	strandedDirBytes    = 1024
 	strandedReasonBytes = 500
 )
-
-// errNoRouting is the error of a fetch with repositories at a server that would ignore them.
-var errNoRouting = errors.New("the server is older than 0.4.0, and can't route launches by repository: upgrade all of its replicas")
 
 // fetch sends one fetch. A busy one gets no launches, and only renews the kept cards.
 func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, id string, busy bool) (got fetched, err error) {
@@ -82,25 +71,8 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, i
 		request.Wait = int(keepWait.Seconds())
 	}
 	err = api.Post(ctx, path, request, &got)
-	if client.Rejects(err, "resume") { // those launches resume at their time
-		request.Resume = nil
-		err = api.Post(ctx, path, request, &got)
-	}
-	if client.Rejects(err, "ended") { // their runs time out, unless a newer replica gets a fetch
-		request.Ended = nil
-		err = api.Post(ctx, path, request, &got)
-	}
-	if refused, ok := errors.AsType[*client.Error](err); ok && len(request.Stranded) > 0 &&
-		(refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusRequestEntityTooLarge) {
-		request.Stranded = nil // an older server still has launches to give
-		err = api.Post(ctx, path, request, &got)
-	}
-	if client.Rejects(err, "repositories") {
-		return got, fmt.Errorf("%w (%w)", errNoRouting, err)
-	}
 	if err == nil {
 		self.fetched()
-		p.dropMisrouted(&got)
 	}
 	return got, err
 }
@@ -117,21 +89,4 @@ func (p *Puller) stranded() (list []trigger.Stranded) {
 		list = append(list, s)
 	}
 	return list
-}
-
-// dropMisrouted removes the launches of other repositories, in case a server has ignored Repositories.
-// They return to the server when their lease ends.
-func (p *Puller) dropMisrouted(got *fetched) {
-	got.Launches = slices.DeleteFunc(got.Launches, func(l fetchedLaunch) bool {
-		var body trigger.LaunchBody
-		if len(p.Repositories) == 0 || json.Unmarshal(l.Body, &body) != nil {
-			return false
-		}
-		repository := body.Repository()
-		if repository == "" || slices.ContainsFunc(p.Repositories, func(own string) bool { return trigger.ParseRepository(own) == repository }) {
-			return false
-		}
-		p.failed(nil, fmt.Errorf("the server sent the launch %s of another repository, %s, which was not started", l.Key, repository))
-		return true
-	})
 }

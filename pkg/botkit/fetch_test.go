@@ -40,21 +40,6 @@ func serverRejecting(t *testing.T, unknown ...string) *client.Client {
 	return api
 }
 
-func TestFetchFromAnOlderServer(t *testing.T) {
-	t.Parallel()
-	api := serverRejecting(t, "resume", "ended", "stranded", "repositories")
-	p := &Puller{Tenant: "acme", Bot: "me", Stranded: func() []trigger.Stranded { return []trigger.Stranded{{CardID: "c1"}} }}
-	p.Resume = func() []trigger.BaseWait { return []trigger.BaseWait{{CardID: "c1", RedBase: "abc123"}} }
-	got, err := p.fetch(t.Context(), api, &process{ended: []trigger.EndedProcess{{ID: "earlier"}}}, "id", false)
-	require.NoError(t, err)
-	require.Len(t, got.Launches, 1)
-
-	p.Repositories = []string{"octo/app"}
-	got, err = p.fetch(t.Context(), api, &process{}, "id", false)
-	require.ErrorIs(t, err, errNoRouting)
-	require.Empty(t, got.Launches)
-}
-
 func TestW19_AMisroutedLaunchIsNotStarted(t *testing.T) {
 	t.Parallel()
 	api := serverRejecting(t)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -160,7 +159,6 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 				p.failed(nil, err)
 				continue
 			}
-			run.canAwaitBase = slices.Contains(got.Features, trigger.FeatureRedBase)
 			release := slots.take(run)
 			runs.Go(func() {
 				defer release()
@@ -237,7 +235,7 @@ func (p *Puller) reportURL(public string) string {
 	return strings.TrimRight(p.Server, "/") + trigger.ReportPath + run
 }
 
-// declineOtherPull ends a launch before it begins. An older replica stores a stopped run with the text.
+// declineOtherPull ends a launch before it begins.
 func (r *Run) declineOtherPull(ctx context.Context) error {
 	return retrySend(ctx, beginWithin, func(ctx context.Context) error {
 		_, err := r.report(ctx, trigger.Report{State: trigger.RunStopped, OtherPull: true, Text: trigger.OtherPullText})

@@ -19,7 +19,7 @@ type DeferredError struct {
 	// Text says why.
 	Text string
 	// RedBase, if set, is a commit of the base branch on which the check fails too. Only this launch then waits, for
-	// 30 minutes if Until is zero, and Puller.Resume can end that. It requires Run.CanAwaitBase.
+	// 30 minutes if Until is zero, and Puller.Resume can end that. It is only for a run that a Puller has fetched.
 	RedBase string
 }
 

@@ -75,8 +75,6 @@ type Run struct {
 	every   time.Duration // between reports without news
 	secrets []string
 
-	canAwaitBase bool
-
 	moreSecrets atomic.Pointer[func() []string] // see MaskAlso
 
 	news     *news

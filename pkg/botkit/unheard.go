@@ -93,8 +93,7 @@ func (r *Run) insist(ctx context.Context, report trigger.Report) (response repor
 type Status struct {
 	// Stopping is set if the run has to stop.
 	Stopping bool
-	// Waiting is set if a question is open, or its answer is unread, whichever process asked. A server older
-	// than 0.4.0 does not report an open question.
+	// Waiting is set if a question is open, or its answer is unread, whichever process asked.
 	Waiting bool
 }
 
@@ -111,8 +110,6 @@ func (r *Run) Status(ctx context.Context) (Status, error) {
 //
 // With Puller.Unattended, it asks for a permission: people are told what trigger.Reply.Allows says. A shutdown
 // then leaves the question open, and the next run gets its answer by asking the same.
-//
-// A server older than 0.4.0 treats it as any question. It is an error if such a server has cut it.
 func (r *Run) Confirm(ctx context.Context, question string) (trigger.Reply, error) {
 	ask, err := r.question(question)
 	if err != nil {
@@ -139,9 +136,6 @@ func (r *Run) Confirm(ctx context.Context, question string) (trigger.Reply, erro
 		_, _ = r.insist(after, trigger.Report{State: trigger.RunNeedsInput, Text: before.Question})
 	case err != nil:
 		_, _ = r.insist(after, trigger.Report{State: trigger.RunGoing})
-	}
-	if err == nil && answer.Question != ask.FullText() && answer.Question != r.mask(ask.FullText()) {
-		return trigger.Reply{}, errors.New("the server has shown only the beginning of the question: upgrade it")
 	}
 	return answer, err
 }

@@ -136,7 +136,6 @@ func TestCommands(t *testing.T) {
 	sub, err := b.Mem.Subscriptions().Get(t.Context(), "acme", "fix")
 	require.NoError(t, err)
 	require.Equal(t, "fix", sub.On.Command)
-	require.Contains(t, sub.Requires, "comments")
 
 	for _, text := range []string{"/fixed it", "please /fix", "/fix later"} {
 		b.comment(t, text)

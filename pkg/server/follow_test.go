@@ -45,7 +45,6 @@ func TestALostWebhookStartsABot(t *testing.T) {
 	require.Eventually(t, func() bool { s := status(); return s.Import != nil && !s.Import.EndedAt.IsZero() }, servertest.Wait, servertest.Tick)
 	require.Equal(t, 1, status().Import.Done)
 	require.Equal(t, []tracker.Kind{tracker.KindImported}, b.Kinds(t))
-	require.Equal(t, []string{trigger.FeatureGitHub}, b.Events(t)[0].Requires, "older replicas would launch bots for it")
 
 	issue.Label("mona", "urgent") // GitHub has no webhook
 	require.Contains(t, servertest.Recv(t, b.Launched).Key, "|greet")

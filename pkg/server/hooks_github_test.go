@@ -283,7 +283,6 @@ func TestWhatHappensAroundAPullRequest(t *testing.T) {
 
 	events := b.Events(t)
 	require.Equal(t, []tracker.Kind{tracker.KindCreated, tracker.KindCheckRun, tracker.KindReview, tracker.KindPlanningChanged, tracker.KindReview}, b.Kinds(t))
-	require.Equal(t, []string{trigger.FeatureGitHub}, events[1].Requires, "older replicas would not know what it is")
 	require.Equal(t, "Octocoders-linter", events[1].Notice.Name)
 	require.Contains(t, []string{"failure", "success"}, events[1].Notice.Result)
 	require.Equal(t, "approved", events[2].Notice.Result)

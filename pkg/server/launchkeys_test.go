@@ -95,13 +95,3 @@ func TestCallsAcceptKeys(t *testing.T) {
 	require.Equal(t, again, shown(again).Key)
 	shown(launch.EffectID + "#1")
 }
-
-func TestNoKeysBesideAnOlderReplica(t *testing.T) {
-	t.Parallel()
-	b := start(t, func(b *bundle, _ *Params) {
-		require.NoError(t, b.Mem.Replicas().Save(t.Context(), &trigger.Replica{Name: "old", Revision: 1, At: b.Mem.Now().Add(10 * servertest.Wait)}))
-	})
-	launch, reportURL := b.firstLaunch(t)
-	require.Equal(t, launch.EffectID, launch.Key)
-	require.NotContains(t, reportURL, "?")
-}

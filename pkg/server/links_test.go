@@ -104,7 +104,6 @@ func TestLinkFollowsThePullRequest(t *testing.T) {
 	pull.Merge("github-merge-queue[bot]")
 	b.finished(t, issue.URL())
 	require.Equal(t, []string{pull.URL()}, b.card(t, issue.URL()).LinkValues())
-	require.Equal(t, []string{trigger.FeatureGitHub}, b.merges(t)[0].Requires, "the released version knows it")
 	cards, err := b.Mem.CardCount(t.Context(), "acme", b.card(t, issue.URL()).BoardID, "")
 	require.NoError(t, err)
 	require.Equal(t, 1, cards, "the pull request has no card")

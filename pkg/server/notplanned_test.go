@@ -83,7 +83,6 @@ func TestW17_ALaunchWhoseBlockerIsNotPlannedIsHeld(t *testing.T) {
 		issue.BlockBy("mona", blocker)
 		c.tick()
 		issue.Label(author, "agent")
-		require.Contains(t, c.is("blocked").Event.Requires, trigger.FeatureNotPlanned)
 		blocker.CloseAs("mona", "not_planned")
 		c.await(func(row *trigger.Effect) bool { return row.Reason != trigger.ReasonBlocked })
 		c.release(c.is("not_planned"), "")

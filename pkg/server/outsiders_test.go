@@ -358,9 +358,6 @@ func TestW15_Policies(t *testing.T) {
 			c := newCommunity(t, communityParams{spec: tc.spec, bot: tc.bot, noToken: true})
 			c.open("eve", "agent")
 			c.is(tc.want)
-			sub, err := c.Mem.Subscriptions().Get(t.Context(), "acme", "ship")
-			require.NoError(t, err)
-			require.Equal(t, tc.spec.Outsiders != "", slices.Contains(sub.Requires, "outsiders"))
 		})
 	}
 }

@@ -128,21 +128,16 @@ func startOnGitea(t *testing.T) (*talk, *giteatest.Issue, trigger.LaunchBody) {
 func TestW22_TheIssueSaysWhatAnAnswerDecided(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	for runner, decision := range map[string]string{`"unattended":true`: "allowed", `"work":{"branch":"of-0.4.0"}`: "denied"} {
-		t.Run(decision, func(t *testing.T) {
-			t.Parallel()
-			b, issue, run := startOnGitea(t)
-			b.report(t, run, `{"state":"needs_input","text":"Run make?","confirm":true,`+runner+`}`)
-			awaitComment(t, issue, `Run make\?`)
-			issue.Comment(t, giteatest.Writer, "/triggerd approve")
-			awaitComment(t, issue, "has an open question.*answer `yes`")
-			issue.Comment(t, giteatest.Writer, "ok")
-			b.awaitQuestion(t, run, "")
-			b.report(t, run, `{"state":"needs_input","text":"Run lint?","confirm":true}`)
-			awaitComment(t, issue, `Run make\?.*The request was `+decision)
-			awaitComment(t, issue, `Run lint\?`)
-		})
-	}
+	b, issue, run := startOnGitea(t)
+	b.report(t, run, `{"state":"needs_input","text":"Run make?","confirm":true,"unattended":true}`)
+	awaitComment(t, issue, `Run make\?`)
+	issue.Comment(t, giteatest.Writer, "/triggerd approve")
+	awaitComment(t, issue, "has an open question.*answer `yes`")
+	issue.Comment(t, giteatest.Writer, "ok")
+	b.awaitQuestion(t, run, "")
+	b.report(t, run, `{"state":"needs_input","text":"Run lint?","confirm":true}`)
+	awaitComment(t, issue, `Run make\?.*The request was allowed`)
+	awaitComment(t, issue, `Run lint\?`)
 }
 
 func TestAnIssueOnGiteaAndItsUnattendedRun(t *testing.T) {

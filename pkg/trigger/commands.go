@@ -2,9 +2,6 @@ package trigger
 
 import "github.com/triggerd/triggerd/pkg/tracker"
 
-// featureCommands is required by the events of commands to triggerd.
-const featureCommands = "commands"
-
 // ReadsComments reports whether the hook needs its tracker's comments.
 func (s *HookSpec) ReadsComments() bool { return s.Comments || s.Commands }
 

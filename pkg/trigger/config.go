@@ -347,10 +347,6 @@ const (
 // Tells reports whether launches are told.
 func (w HookWrites) Tells() bool { return w.Comments != Off || w.Checks == On }
 
-// FeatureWriteComments is required by rows that write a comment or assignees to GitHub. Older versions
-// would settle them without doing so.
-const FeatureWriteComments = featureComments
-
 // PostsComment reports whether the event has a comment to write. People's comments stay on the card.
 func (w HookWrites) PostsComment(e *Event) bool {
 	return w.Comments != Off && e.Comment != nil && (e.Action != nil || e.ByRun != "")

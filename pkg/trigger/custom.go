@@ -15,10 +15,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// FeatureEvents is required by triggers that name a custom kind or read its fields. The events
-// themselves don't require it: they fire no other trigger.
-const FeatureEvents = "events"
-
 // Limits of a custom event.
 const (
 	// EventDataMaxBytes limits the data, without its insignificant whitespace.

@@ -2,10 +2,6 @@ package trigger
 
 import "slices"
 
-// featureDormant is required by the events of dormant cards (tracker.Card.IsDormant). Older versions would let every
-// trigger and projection see them.
-const featureDormant = "dormant"
-
 // SeesDormant reports whether the subscription is a sweep that locks.
 func (s *SubscriptionSpec) SeesDormant() bool {
 	locks := s.Do != nil && s.Do.Lock != nil && *s.Do.Lock
@@ -14,13 +10,6 @@ func (s *SubscriptionSpec) SeesDormant() bool {
 
 // OfDormant reports whether the event leaves its card dormant.
 func (e *Event) OfDormant() bool { return e.After != nil && e.After.Dormant }
-
-// RequireDormant leaves the event to replicas that know dormant cards, if its card is or was one.
-func (e *Event) RequireDormant() {
-	if e.OfDormant() || (e.Before != nil && e.Before.Dormant) {
-		e.Requires = append(slices.Clip(e.Requires), featureDormant)
-	}
-}
 
 // HookClosedImport is how far the closed items of a hook with import_closed are imported.
 type HookClosedImport struct {

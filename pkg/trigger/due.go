@@ -8,24 +8,17 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-const (
-	// featureDue is an action's due, and card.due in expressions.
-	featureDue = "due"
-	// featureMonthDays is # and L in a schedule.
-	featureMonthDays = "month_days"
-)
-
 // DueField returns the first field of the subscription that reads a card's due date; "" if there is none.
 func (s *Subscription) DueField() string { return s.fieldReading("card.due", "event.before.due") }
 
 // SetsDue reports whether one of the subscription's actions sets a due date.
 func (s *SubscriptionSpec) SetsDue() bool {
 	for _, a := range s.Actions() {
-		if a.Due != "" {
+		if a.Due != "" || (a.Create != nil && a.Create.Due != "") {
 			return true
 		}
 	}
-	return s.createsWithDue()
+	return false
 }
 
 // ResolveDue replaces each Due of a row's action, whose expressions are evaluated, by a date or "none". A time

@@ -33,19 +33,3 @@ func TestResolveDue(t *testing.T) {
 		require.Equal(t, c.want, action.Due, name)
 	}
 }
-
-func TestDatesRequireFeatures(t *testing.T) {
-	t.Parallel()
-	for feature, specs := range map[string][]SubscriptionSpec{
-		featureDue:       {{Do: &CardAction{Due: "3d"}}, {Then: Then{Started: &CardAction{Due: "none"}}}, {When: "has(card.due)"}, {Args: map[string]string{"a": "${event.before.due}"}}},
-		featureMonthDays: {{On: EventFilter{Schedule: "0 9 L * *"}}, {On: EventFilter{Schedule: "0 9 * * mon#1"}}},
-	} {
-		for _, spec := range specs {
-			required := (&Subscription{SubscriptionSpec: spec}).features()
-			require.Contains(t, required, feature)
-			require.NoError(t, CheckFeatures("trigger", required))
-		}
-	}
-	plain := SubscriptionSpec{On: EventFilter{Schedule: "0 9 * jul *"}, Args: map[string]string{"a": "card.due", "b": "${event.data.due}"}}
-	require.Equal(t, []string{featureSchedule, featureExpressions, FeatureEvents, featurePayloads}, (&Subscription{SubscriptionSpec: plain}).features())
-}

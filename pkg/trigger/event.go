@@ -3,7 +3,6 @@ package trigger
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -67,11 +66,9 @@ type Event struct {
 // ID returns the event's id, "<tenant>/<seq, 12 digits>".
 func (e *Event) ID() string { return EventID(e.TenantID, e.Seq) }
 
-// RequireUndo leaves the event of an undo to replicas that know undo, and so needs no cause that ends all chains
-// (tracker.BoardEvent.MarkUndo). Other events stay as they are.
-func (e *Event) RequireUndo() {
-	if e.IsUndo() && !slices.Contains(e.Requires, featureUndo) {
-		e.Requires = append(slices.Clip(e.Requires), featureUndo)
+// ResetUndoDepth removes the depth that tracker.BoardEvent.MarkUndo gives to a pending event. Other events stay as they are.
+func (e *Event) ResetUndoDepth() {
+	if e.IsUndo() {
 		e.Cause.Depth = 0
 	}
 }

@@ -4,112 +4,28 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// Features of subscriptions that older versions don't know. Without this list an
-// older replica would ignore `when`, or send an expression's text to the bot.
-const (
-	featureWhen        = "when"
-	featureExpressions = "expressions"
-	featureEffects     = "effects"
-	featureLimits      = "limits" // approve and max_per_card
-	featureSchedule    = "schedule"
-	featureCardInArgs  = "card_in_args" // card.name, card.body and card.url
-	featureOutsiders   = "outsiders"
-	featureActions     = "actions" // do and then
-	featureVars        = "vars"
-)
+// This file keeps a replica from the events and subscriptions that need a later release (ADR 12).
 
-// featureComments is on.command, and its paths in pathFeatures.
-const featureComments = "comments"
+// writtenFeatures are the features that this version writes to `requires`. Add one for whatever the previous release would
+// misread. It knows these four, which are written because code reads them instead of scanning expressions.
+var writtenFeatures = []string{featureColumnName, FeatureLocks, FeatureProblems, featureWaits}
 
-// featureRunDetail is run.detail in the texts of actions.
-const featureRunDetail = "run_detail"
+// storedFeatures are those that only earlier releases wrote. Stored triggers, events and rows still have them.
+var storedFeatures = []string{
+	"action_lists", "actions", "activity", "actor_trusted", "attribution", "author_name", "card_in_args", "commands", "comments",
+	"compact_feed", "create_due", "declared_boards", "digest_total", "display_names", "dormant", "due", "effects", "events", "expressions",
+	"feed", "finished", "from_run", "github", "glob", "idle", "keyed_cards", "limits", "links", "member_problems", "members", "mentions",
+	"month_days", "new_issue", "not_planned", "on_leave", "order", "outsiders", "own_pulls", "payloads", "planning", "pull_linked",
+	"pull_requests", "reviewed", "rich_expressions", "rounds", "run_detail", "schedule", "sweeps", "trackers", "undo", "ungrouped_labels",
+	"vars", "when",
+}
 
-// FeatureGitHub is required by events and rows that older versions would take for something else:
-// imported cards, notices, and what is written to GitHub.
-const FeatureGitHub = "github"
-
-// FeatureNotPlanned is required by the events and rows that HookColumns.NotPlanned affects. Older versions would
-// reopen an issue whose card moves there, and take a blocker there for finished.
-const FeatureNotPlanned = "not_planned"
-
-// FeatureAttribution is required by the rows that post a comment without the line that names its trigger.
-const FeatureAttribution = "attribution"
-
-// featurePlanning is exprtext.PlanningPaths.
-const featurePlanning = "planning"
-
-// featureDigestTotal is total in the args of a digest.
-const featureDigestTotal = "digest_total"
-
-// featureFinished is card.finished.
-const featureFinished = "finished"
-
-// featureUndo is required by the events of an undo. Older versions would fire triggers for them.
-const featureUndo = "undo"
-
-// knownFeatures are the event and subscription features of this version.
-var knownFeatures = map[string]bool{
-	featureActionLists:     true,
-	featureActions:         true,
-	featureActivity:        true,
-	FeatureAttribution:     true,
-	featureAuthorName:      true,
-	featureCardInArgs:      true,
-	featureColumnName:      true,
-	featureCommands:        true,
-	featureComments:        true,
-	featureCompact:         true,
-	featureCreateDue:       true,
-	featureDeclaredBoards:  true,
-	featureDigestTotal:     true,
-	featureDisplayNames:    true,
-	featureDormant:         true,
-	featureDue:             true,
-	featureEffects:         true,
-	FeatureEvents:          true,
-	featureExpressions:     true,
-	featureFeed:            true,
-	featureFinished:        true,
-	featureFromRun:         true,
-	FeatureGitHub:          true,
-	featureGlob:            true,
-	featureIdle:            true,
-	featureKeyedCards:      true,
-	featureLeave:           true,
-	featureLimits:          true,
-	featureLinks:           true,
-	FeatureLocks:           true,
-	featureMemberProblems:  true,
-	featureMembers:         true,
-	featureMentions:        true,
-	featureMonthDays:       true,
-	featureNewIssue:        true,
-	FeatureNotPlanned:      true,
-	featureOrder:           true,
-	featureOutsiders:       true,
-	FeatureOwnPulls:        true,
-	featurePayloads:        true,
-	featurePlanning:        true,
-	FeatureProblems:        true,
-	featurePullLinked:      true,
-	featurePulls:           true,
-	featureReviewed:        true,
-	featureRichExpressions: true,
-	featureRounds:          true,
-	featureRunDetail:       true,
-	featureSchedule:        true,
-	featureSweeps:          true,
-	FeatureTrackers:        true,
-	featureTrusted:         true,
-	featureUndo:            true,
-	featureUngroupedLabels: true,
-	featureVars:            true,
-	featureWaits:           true,
-	featureWhen:            true,
+func isKnownFeature(name string) bool {
+	return slices.Contains(writtenFeatures, name) || slices.Contains(storedFeatures, name)
 }
 
 // UnknownFeatureError says that an event or a subscription needs a newer version.
@@ -124,7 +40,7 @@ func (e *UnknownFeatureError) Error() string {
 // features. what names the thing that requires them.
 func CheckFeatures(what string, requires []string) error {
 	for _, f := range requires {
-		if !knownFeatures[f] {
+		if !isKnownFeature(f) {
 			return &UnknownFeatureError{What: what, Feature: f}
 		}
 	}
@@ -135,70 +51,33 @@ func CheckFeatures(what string, requires []string) error {
 // stay, since a save keeps their fields.
 func (s *Subscription) features() (list []string) {
 	for _, f := range s.Requires {
-		if !knownFeatures[f] {
+		if !isKnownFeature(f) {
 			list = append(list, f)
 		}
 	}
-	ofExpressions := s.expressionFeatures()
-	// The order is part of the stored form.
-	for _, f := range []struct {
-		name    string
-		byField bool
-	}{
-		{featureMembers, s.ByMember},
-		{featureWhen, s.When != ""},
-		{featureLimits, s.Approve || s.MaxPerCard != nil},
-		{featureRounds, s.Rounds > 0},
-		{featureSchedule, s.Type().Scheduled()},
-		{featureIdle, s.Idle != ""},
-		{featureSweeps, s.Sweeps() || s.Schedule.Sweep.Active()},
-		{featureDue, s.SetsDue() || s.DueField() != ""},
-		{featureMonthDays, cron.HasMonthDays(s.On.Schedule)},
-		{featureWaits, s.Waits()},
-		{featureOrder, s.Order != ""},
-		{featureLeave, s.LeavePolicy() != LeaveKeep},
-		{featureOutsiders, s.Outsiders != ""},
-		{featureActions, s.Do != nil || !s.Then.IsZero()},
-		{featureNewIssue, s.opensIssue()},
-		{featureCreateDue, s.createsWithDue()},
-		{featureMentions, s.mentionsAssignees()},
-		{name: featureTrusted},
-		{name: featureRunDetail},
-		{featureVars, len(s.Vars) > 0},
-		{featureExpressions, s.hasTemplateArgs()},
-		{featureComments, s.Type() == ruletype.Command},
-		{name: featureCardInArgs},
-		{name: featureEffects},
-		{name: featurePulls},
-		{name: FeatureEvents},
-		{name: FeatureProblems},
-		{name: featureMemberProblems},
-		{name: featureFromRun},
-		{featurePayloads, s.PayloadField() != ""},
-		{name: featurePlanning},
-		{name: featureRichExpressions},
-		{featureActionLists, s.hasActionLists()},
-		{name: featureColumnName},
-		{name: featureDisplayNames},
-		{name: featureDigestTotal},
-		{name: featureFinished},
-		{FeatureOwnPulls, s.On.Cards != ""},
-		{FeatureLocks, s.setsLock()},
-		{name: featureGlob},
-		{name: featureKeyedCards},
-		{featureFeed, s.Feed},
-		{featureCompact, s.Compact},
-		{name: featureAuthorName},
-		{name: featureUngroupedLabels},
-	} {
-		if f.byField || slices.Contains(ofExpressions, f.name) {
-			list = append(list, f.name)
-		}
+	if s.Waits() {
+		list = append(list, featureWaits)
 	}
-	for _, k := range s.On.Kinds {
-		if f := InfoOf(k).TriggerFeature; f != "" && !slices.Contains(list, f) {
-			list = append(list, f)
-		}
+	if s.readsIn(anywhere, "event.problem") || slices.ContainsFunc(s.On.Kinds, isProblemKind) {
+		list = append(list, FeatureProblems)
+	}
+	if s.readsIn(inArgs|inActions, "card.column_name") {
+		list = append(list, featureColumnName)
+	}
+	if s.setsLock() || s.readsIn(anywhere, exprtext.LockPaths...) {
+		list = append(list, FeatureLocks)
 	}
 	return list
+}
+
+func isProblemKind(kind tracker.Kind) bool { return slices.Contains(ProblemKinds(), kind) }
+
+// readsIn reports whether an expression in some sections of the subscription reads one of the paths.
+func (s *SubscriptionSpec) readsIn(in section, paths ...exprtext.Path) bool {
+	for field, source := range s.Expressions() {
+		if in&sectionOf(field) != 0 && exprtext.ReadsAny(source, paths...) {
+			return true
+		}
+	}
+	return false
 }

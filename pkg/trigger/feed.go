@@ -1,11 +1,5 @@
 package trigger
 
-// featureFeed is required by a feed. Older versions would take it for a trigger that fires for each new card.
-const featureFeed = "feed"
-
-// featureCompact is required by a compact feed. Older versions would send the whole launch.
-const featureCompact = "compact_feed"
-
 // LaunchState is a keyed card in a feed's launch, from one read (W39, the feed). It omits no field, so that an
 // application can store it as it is.
 type LaunchState struct {

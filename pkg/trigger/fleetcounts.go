@@ -139,12 +139,6 @@ func (r *Replica) Alive(now time.Time, interval time.Duration) bool {
 	return now.Sub(r.At) <= missedHeartbeats*interval
 }
 
-// IgnoresKeys reports whether the replica is running, and is of a version before Effect.Key. It assumes a
-// long interval of heartbeats, so that the replica still counts after a failover.
-func (r *Replica) IgnoresKeys(now time.Time) bool {
-	return !r.SendsKeys && r.Alive(now, 10*time.Second)
-}
-
 // Cap adds what to Capped if n has reached the limit.
 func (f *FleetNumbers) Cap(what string, n int64, most int) {
 	if n >= int64(most) {

@@ -7,9 +7,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// featureIdle is required by subscriptions with idle.
-const featureIdle = "idle"
-
 // IdleAt returns when a card will have had no activity for the duration idle; zero if that is empty.
 func IdleAt(card *tracker.Card, idle string) time.Time {
 	if idle == "" {

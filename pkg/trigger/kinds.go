@@ -41,8 +41,6 @@ type KindInfo struct {
 	OptIn bool
 	// Report is set if the event's payload is an EffectReport.
 	Report bool
-	// EventFeature is required by the events, and TriggerFeature by triggers that name the kind.
-	EventFeature, TriggerFeature string
 }
 
 // eventKinds is the table of event kinds, in the order in which users see them.
@@ -51,41 +49,30 @@ var eventKinds = []struct {
 	info  KindInfo
 }{
 	{tracker.Kinds(), KindInfo{Source: SourceBoard, HasCard: true, Selectable: true}},
-	{[]tracker.Kind{tracker.KindActivity}, KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, TriggerFeature: featureActivity}},
+	{[]tracker.Kind{tracker.KindActivity}, KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true}},
 	{[]tracker.Kind{tracker.KindProjected, tracker.KindBlockersChanged, tracker.KindPlanningChanged}, KindInfo{Source: SourceBoard, HasCard: true}},
-	{[]tracker.Kind{tracker.KindImported}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: FeatureGitHub}},
-	{tracker.NoticeKinds(), KindInfo{Source: SourceCustom, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub}},
-	{
-		[]tracker.Kind{tracker.KindMerged},
-		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureLinks},
-	},
+	{[]tracker.Kind{tracker.KindImported}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
+	{tracker.NoticeKinds(), KindInfo{Source: SourceCustom, HasCard: true, Selectable: true, OptIn: true}},
+	{[]tracker.Kind{tracker.KindMerged}, KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true}},
 	{
 		slices.DeleteFunc(tracker.PullKinds(), func(k tracker.Kind) bool { return k == tracker.KindReviewed || k == tracker.KindPullLinked }),
-		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePulls},
+		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true},
 	},
 	{
-		[]tracker.Kind{tracker.KindReviewed},
-		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureReviewed},
+		[]tracker.Kind{tracker.KindReviewed, tracker.KindPullLinked, tracker.KindPushed},
+		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true},
 	},
-	{
-		[]tracker.Kind{tracker.KindPullLinked},
-		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePullLinked},
-	},
-	{
-		[]tracker.Kind{tracker.KindPushed},
-		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureOwnPulls, TriggerFeature: FeatureOwnPulls},
-	},
-	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
+	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
 	{[]tracker.Kind{tracker.KindLinksChanged, tracker.KindTouched}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
 	{
 		[]tracker.Kind{KindEffectFailed, KindEffectReconcile, KindEffectHeld, KindRunSucceeded, KindRunFailed, KindRunLost, KindRunNeedsInput, KindBotPaused},
-		KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, Report: true, TriggerFeature: featureEffects},
+		KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, Report: true},
 	},
-	{ProblemKinds(), KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, EventFeature: FeatureProblems, TriggerFeature: FeatureProblems}},
-	{[]tracker.Kind{KindTimerStarted}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true, EventFeature: featureWaits}},
+	{ProblemKinds(), KindInfo{Source: SourceCustom, Selectable: true, OptIn: true}},
+	{[]tracker.Kind{KindTimerStarted}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true}},
 	{[]tracker.Kind{KindScheduleDue, KindSubscriptionRun}, KindInfo{Source: SourceCustom, OptIn: true}},
-	{[]tracker.Kind{KindRunAll}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true, EventFeature: featureSweeps}},
-	{[]tracker.Kind{KindDelivery}, KindInfo{Source: SourceCustom, OptIn: true, EventFeature: FeatureTrackers}},
+	{[]tracker.Kind{KindRunAll}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true}},
+	{[]tracker.Kind{KindDelivery}, KindInfo{Source: SourceCustom, OptIn: true}},
 }
 
 // InfoOf describes a kind of event. A kind that is neither triggerd's nor a custom one has only a source.
@@ -96,7 +83,7 @@ func InfoOf(k tracker.Kind) KindInfo {
 		}
 	}
 	if IsCustomKind(k) {
-		return KindInfo{Source: SourceExternal, Selectable: true, TriggerFeature: FeatureEvents}
+		return KindInfo{Source: SourceExternal, Selectable: true}
 	}
 	return KindInfo{Source: SourceCustom}
 }
@@ -109,14 +96,6 @@ func KindsWhere(meets func(KindInfo) bool) (kinds []tracker.Kind) {
 		}
 	}
 	return kinds
-}
-
-// Requires returns the value of Event.Requires for events of the kind.
-func (i KindInfo) Requires() []string {
-	if i.EventFeature == "" {
-		return nil
-	}
-	return []string{i.EventFeature}
 }
 
 // EffectKinds lists the kinds of events that report a row, its run or its bot.

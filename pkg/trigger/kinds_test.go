@@ -39,19 +39,6 @@ func TestEveryEventKindIsInTheTableOnce(t *testing.T) {
 	require.ElementsMatch(t, declared, KindsWhere(func(KindInfo) bool { return true }))
 	for _, k := range declared {
 		info := InfoOf(k)
-		require.NoError(t, CheckFeatures(string(k), info.Requires()))
-		require.True(t, info.TriggerFeature == "" || knownFeatures[info.TriggerFeature], k)
 		require.True(t, info.Source == SourceBoard || info.OptIn, "%s changes no card, so only triggers that name it may fire", k)
 	}
-}
-
-func TestTriggerRequiresTheFeaturesOfItsKinds(t *testing.T) {
-	t.Parallel()
-	s := &Subscription{}
-	s.On.Kinds = []tracker.Kind{tracker.KindMoved, tracker.KindReview}
-	require.Empty(t, s.features())
-	s.On.Kinds = []tracker.Kind{KindRunFailed, KindRunLost}
-	require.Equal(t, []string{featureEffects}, s.features())
-	s.When = `event.effect.bot == "coder"`
-	require.Equal(t, []string{featureWhen, featureEffects}, s.features())
 }

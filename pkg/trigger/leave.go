@@ -19,9 +19,6 @@ const (
 	LeaveStop OnLeave = "stop"
 )
 
-// featureLeave is required by subscriptions that cancel or stop.
-const featureLeave = "on_leave"
-
 // OutcomeCardLeft ends a launch that on_leave cancelled. Effect.Left has the details.
 const OutcomeCardLeft Outcome = "card_left"
 

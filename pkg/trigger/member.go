@@ -2,9 +2,6 @@ package trigger
 
 import "strings"
 
-// featureMembers is required by members' triggers. Older versions would not check for_members.
-const featureMembers = "members"
-
 // memberKindPrefix precedes the stored kind of a members' bot. A replica of 0.9.0 would let such a bot reach
 // --bot-networks, but sends nothing to a kind that it doesn't know.
 const memberKindPrefix = "member "

@@ -9,9 +9,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// featureNewIssue is create.issue. An older replica would create a local card.
-const featureNewIssue = "new_issue"
-
 // NewIssue is the issue that an action with create.issue opens, and how far its row has come.
 type NewIssue struct {
 	// Key is a UUID by which the issue is recognized. A rerun has another one.
@@ -33,15 +30,6 @@ type NewIssue struct {
 	// Opened is set once the issue is known to exist, and CardID once its card was requested.
 	Opened *tracker.External `json:"opened,omitempty"`
 	CardID string            `json:"card_id,omitempty"`
-}
-
-func (s *SubscriptionSpec) opensIssue() bool {
-	for _, a := range s.Actions() {
-		if a.Create != nil && a.Create.Issue {
-			return true
-		}
-	}
-	return false
 }
 
 // IssueTarget returns the connection and the repository in which the card's issue is opened, given the tenant's

@@ -20,9 +20,6 @@ const (
 	OrderTrigger Order = "trigger"
 )
 
-// featureOrder is required by subscriptions with an Order.
-const featureOrder = "order"
-
 // QueueIndex finds the rows of a line of ordered launches.
 type QueueIndex interface {
 	// EffectsInLine returns the first limit rows, by id, that have the order key and are InLine. They

@@ -11,9 +11,6 @@ const OutcomeOtherPull Outcome = "other_pull_request"
 // OtherPullText is the reason of OutcomeOtherPull.
 const OtherPullText = "somebody else opened the pull request, and the bot changes only its own"
 
-// featureFromRun is required by subscriptions that read event.notice.from_run.
-const featureFromRun = "from_run"
-
 // AboutOtherPull reports whether the launch is for an event or a comment of a pull request that no run has reported,
 // and that is not the card itself. It is false if the server does not say so.
 func (b *LaunchBody) AboutOtherPull() bool {

@@ -6,13 +6,8 @@ import (
 )
 
 const (
-	// FeatureOwnPulls is required by triggers with on.cards, card.pull_request or pull_request.pushed, by the events that
-	// have OwnPull, and by the rows that close or reopen a pull request.
-	FeatureOwnPulls = "own_pulls"
 	// FeatureLocks is required by triggers with lock or card.locked, and by the rows that write a lock.
 	FeatureLocks = "locks"
-	// featureGlob is the function glob.
-	featureGlob = "glob"
 )
 
 // Cards says which cards a subscription sees. The zero value sees all.

@@ -11,9 +11,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// featurePayloads is required by events with a tracker's payload, and by triggers that read one.
-const featurePayloads = "payloads"
-
 const (
 	// payloadMaxBytes limits a payload with its whitespace.
 	payloadMaxBytes = 4 * EventDataMaxBytes
@@ -63,7 +60,6 @@ func (e *Event) MovePayload() {
 	e.Data = w.Payload
 	w.Payload = nil
 	e.Webhook = &w
-	e.Requires = append(e.Requires, featurePayloads)
 }
 
 // WhyNoData says why the event has no data; "" if it has.

@@ -21,18 +21,10 @@ func (r Reply) Allows() bool {
 
 // decide returns what the run's bot makes of a reply; "" if it decides no permission, or the bot's rule is unknown.
 func (r *Run) decide(reply *Reply) Permission {
-	var scope consent.Scope
-	switch {
-	case !reply.Confirms:
-		return ""
-	case r.Unattended():
-		scope = consent.Of(reply.Text)
-	case r.Work != nil: // a runner of 0.4.0, whose agent always has a worktree
-		scope = consent.Literal(reply.Text)
-	default:
+	if !reply.Confirms || !r.Unattended() {
 		return ""
 	}
-	if scope == consent.None {
+	if consent.Of(reply.Text) == consent.None {
 		return PermissionDenied
 	}
 	return PermissionAllowed

@@ -413,9 +413,6 @@ type Outward interface {
 	Write(ctx context.Context, row, launch *Effect) (outcome Outcome, again time.Duration, err error)
 }
 
-// featureLinks is required by subscriptions that name tracker.KindMerged.
-const featureLinks = "links"
-
 // LinkIndex finds cards by their links.
 type LinkIndex interface {
 	// CardsLinked returns the ids of the cards that have a link with the key (tracker.LinkKey), in any

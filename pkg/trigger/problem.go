@@ -20,9 +20,6 @@ const ProblemActor = "triggerd"
 // FeatureProblems is required by those events, and by subscriptions that name their kinds or read event.problem.
 const FeatureProblems = "problems"
 
-// featureMemberProblems is event.problem.by_member.
-const featureMemberProblems = "member_problems"
-
 // ProblemKinds lists the kinds of events that report a problem.
 func ProblemKinds() []tracker.Kind { return []tracker.Kind{KindProblemOpened, KindProblemCleared} }
 

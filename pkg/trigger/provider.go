@@ -8,10 +8,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// FeatureTrackers is required by the events of cards from other trackers than GitHub, and by rows that
-// apply a webhook.
-const FeatureTrackers = "trackers"
-
 // KindDelivery is the kind of the event in a row that applies a webhook after a look-up. That event is not
 // in the log: its seq is 0, and its payload is the webhook.
 const KindDelivery tracker.Kind = "hook.delivery"

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// FeatureRedBase is in the response to a fetch if the server supports Report.RedBase.
+// FeatureRedBase is in the response to a fetch if the server supports Report.RedBase. A runner of 0.12.0 needs it.
 const FeatureRedBase = "red_base"
 
 // redBasePause is the length of a deferral for a red base that names no future time.

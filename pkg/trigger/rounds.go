@@ -10,9 +10,6 @@ import (
 // RoundsMax is the maximum of SubscriptionSpec.Rounds.
 const RoundsMax = 100
 
-// featureRounds is required by subscriptions with Rounds.
-const featureRounds = "rounds"
-
 // ReasonRounds rows follow as many launches as their subscription's Rounds, without a person's comment, review or
 // release in between (W23, rounds).
 const ReasonRounds Reason = "rounds"

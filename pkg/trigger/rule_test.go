@@ -1,7 +1,6 @@
 package trigger
 
 import (
-	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -26,28 +25,6 @@ func TestType(t *testing.T) {
 	} {
 		for i := range specs {
 			assert.Equal(t, want, specs[i].Type(), i)
-		}
-	}
-}
-
-func TestOnlyAReadOfAPathRequiresItsFeature(t *testing.T) {
-	t.Parallel()
-	for _, row := range pathFeatures {
-		required := func(source string) []string {
-			var s Subscription
-			switch {
-			case row.in&inWhen != 0:
-				s.When = source
-			case row.in&inArgs != 0:
-				s.Args = map[string]string{"a": "${" + source + "}"}
-			default:
-				s.Do = &CardAction{Comment: "${" + source + "}"}
-			}
-			return s.features()
-		}
-		for _, path := range row.paths {
-			assert.Contains(t, required(string(path)), row.feature, path)
-			assert.NotContains(t, required(strconv.Quote(string(path))), row.feature, path)
 		}
 	}
 }

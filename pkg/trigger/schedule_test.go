@@ -106,7 +106,6 @@ func TestT10_Edits(t *testing.T) {
 		require.Equal(t, []time.Time{next, due}, []time.Time{s.Schedule.NextAt, s.Schedule.DueAt}, what)
 	}
 	is(nine, nine, "9:00 in Berlin")
-	require.Equal(t, []string{"schedule"}, s.Requires)
 
 	s.On.Schedule = "30 8 * * *"
 	s.Edited(clock(t, "2 07:10:00"))

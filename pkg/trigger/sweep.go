@@ -12,9 +12,6 @@ import (
 // KindRunAll events say that a person applies a subscription to all matching cards. Each card has its own event.
 const KindRunAll tracker.Kind = "subscription.run_all"
 
-// featureSweeps is required by schedules over cards, by subscriptions during a sweep, and by the events of sweeps.
-const featureSweeps = "sweeps"
-
 // Sweep is one pass of a subscription over all matching cards: an occurrence of a schedule with a board, or a
 // person's request. The scheduler appends an event for each card, whose id contains the sweep's (T11, sweeps).
 type Sweep struct {
@@ -101,7 +98,7 @@ func (s *Subscription) resumeSweep(sweep Sweep, now time.Time) {
 // sweep as one.
 func (w *Sweep) Event(s *Subscription, card *tracker.Card) Event {
 	e := Event{
-		TenantID: s.TenantID, Source: SourceCustom, Fires: s.ID, Requires: []string{featureSweeps},
+		TenantID: s.TenantID, Source: SourceCustom, Fires: s.ID,
 		BoardEvent: tracker.BoardEvent{EID: w.ID, Kind: KindRunAll, At: w.At, Actor: w.Actor, Bulk: w.ID},
 	}
 	if s.Sweeps() {
@@ -114,7 +111,6 @@ func (w *Sweep) Event(s *Subscription, card *tracker.Card) Event {
 		e.Card = card.Name()
 		e.CardRev = card.Rev
 		e.After = card.Snapshot()
-		e.RequireDormant()
 	}
 	if card != nil && s.Sweeps() {
 		e.Cause = card.OriginCause()

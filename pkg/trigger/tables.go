@@ -262,7 +262,9 @@ type Replica struct {
 	Name     string    `json:"name"`
 	Revision int64     `json:"revision"`
 	At       time.Time `json:"at"`
-	// SendsKeys is set by versions that send Effect.Key. Older ones send the row's id.
+	// Release is the replica's release of triggerd, as in ReleaseCurrent. It is 0 up to 0.12.0.
+	Release int `json:"release,omitempty"`
+	// SendsKeys is always set. Beside a replica without it, one of 0.12.0 gives its rows no Effect.Key.
 	SendsKeys bool `json:"sends_keys,omitempty"`
 	// SealKeyIDs has the ids of the replica's seal keys, separated by spaces. They are no secret.
 	SealKeyIDs string `json:"seal_key_ids,omitempty"`
@@ -277,6 +279,9 @@ type Replica struct {
 	// Postgres says whether the replica can read an application's PostgreSQL, for the health check.
 	Postgres pgoutbox.Setting `json:"postgres,omitempty"`
 }
+
+// ReleaseCurrent is the minor version of this release: 13 for 0.13.0.
+const ReleaseCurrent = 13
 
 // replicaKept is how long the heartbeat of a killed replica is kept.
 const replicaKept = 24 * time.Hour

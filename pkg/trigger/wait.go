@@ -169,7 +169,7 @@ func (s ScheduleStatus) RefreshAt(at time.Time) ScheduleStatus {
 func TimerEvent(s *Subscription, card *tracker.Card) Event {
 	timer := fmt.Sprintf("%s:%s:%s:%s", SourceCustom, KindTimerStarted, s.ID, s.Timer.ID)
 	return Event{
-		TenantID: s.TenantID, Source: SourceCustom, Fires: s.ID, Requires: InfoOf(KindTimerStarted).Requires(),
+		TenantID: s.TenantID, Source: SourceCustom, Fires: s.ID,
 		BoardEvent: tracker.BoardEvent{
 			EID: timer + ":" + card.Incarnation + ":" + card.ID, Kind: KindTimerStarted, At: s.Timer.Since, Bulk: timer,
 			Actor:   tracker.Actor{Kind: tracker.ActorSystem, ID: "timer"},

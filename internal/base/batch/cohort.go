@@ -82,11 +82,6 @@ func CohortOf(ctx context.Context) *Cohort {
 	return nil
 }
 
-// Unheld returns a context whose calls no cohort holds. Use it under a lock that other members may wait for.
-func Unheld(ctx context.Context) context.Context {
-	return context.WithValue(ctx, memberKey{}, (*member)(nil))
-}
-
 // Fork runs f n times concurrently, and waits for all. They are members in the caller's place, or form a new cohort.
 func Fork(ctx context.Context, n int, f func(context.Context)) {
 	if n == 0 {

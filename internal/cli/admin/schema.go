@@ -74,7 +74,7 @@ type schemaShardCmd struct{ storage.RequiredMongo }
 
 // Help implements kong.HelpProvider.
 func (schemaShardCmd) Help() string {
-	return `The URI must name a mongos, and a user with the roles readWrite on the database and clusterManager on admin. Replicas may keep running, except those of version 0.2.0, which can't use the database afterwards. The command can be repeated.`
+	return `The URI must name a mongos, and a user with the roles readWrite on the database and clusterManager on admin. Replicas may keep running. The command can be repeated.`
 }
 
 // Run shards the collections.

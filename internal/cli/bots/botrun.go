@@ -130,11 +130,6 @@ func (c *botRunCmd) Run(ctx context.Context, std output.Streams) error {
 		}
 	}
 	err = c.With(ctx, std, func(a *call.APIClient) error {
-		if flag := c.deliveringFlag(); flag != "" {
-			if err := c.requireCurrentServer(ctx, a, flag); err != nil {
-				return err
-			}
-		}
 		return c.make(ctx, a)
 	})
 	if err != nil {

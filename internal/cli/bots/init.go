@@ -160,11 +160,6 @@ func (c *InitCmd) writeWorkflow(ctx context.Context, plan *workflow.Plan) ([]str
 		}, err
 	}
 	differences := c.differences(plan)
-	for _, released := range []*workflow.Plan{plan.Former, plan.Previous} {
-		if fileHas(c.File, released.File) {
-			plan = released
-		}
-	}
 	schemaLine := projecturl.SchemaLine(projecturl.SchemaURL(build.Version, c.Server))
 	written, err := createFile(c.File, schemaLine+plan.File, 0o666) // it belongs in the repository, and has no secret
 	if err != nil {

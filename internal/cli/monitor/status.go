@@ -34,7 +34,7 @@ type StatusCmd struct {
 
 	// notImplied is set if a command without --tenant would not concern Tenant.
 	notImplied bool
-	// failures are those of the report. An older server sends none.
+	// failures are those of the report.
 	failures ops.Failures
 }
 

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -60,7 +59,7 @@ func (c *StatusCmd) sayInboxes(ctx context.Context, a *call.APIClient, troubles 
 	for _, tenant := range tenants {
 		var inbox ops.Inbox
 		_, err := a.Get(ctx, call.TenantPath(tenant, "inbox"), url.Values{"texts": {"true"}}, &inbox)
-		if err != nil && !call.IsStatus(err, http.StatusNotFound) { // an older server has none
+		if err != nil {
 			a.Note("The inbox of %s can't be read: %v", tenant, err)
 		}
 		troubles = slices.DeleteFunc(slices.Clone(troubles), func(t ops.Trouble) bool {

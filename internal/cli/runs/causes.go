@@ -62,7 +62,7 @@ func (s tenantScope) explain(ctx context.Context, a *call.APIClient, f *filterFl
 		return f.unknown(ctx, a, s.tenant, err)
 	}
 	if call.IsStatus(err, http.StatusForbidden) || call.IsStatus(err, http.StatusNotFound) {
-		return tracker.Fieldf("--all-tenants", "needs an admin token, and a server of version 0.10.0 or later")
+		return tracker.Fieldf("--all-tenants", "needs an admin token")
 	}
 	return err
 }

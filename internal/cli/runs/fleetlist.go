@@ -36,7 +36,7 @@ func (c *effectsLsCmd) listFleet(ctx context.Context, std output.Streams) error 
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		err := c.List(ctx, a, client.Path("effects"), c.query(), columns)
 		if call.IsStatus(err, http.StatusForbidden) || call.IsStatus(err, http.StatusNotFound) {
-			return tracker.Fieldf("--all-tenants", "needs an admin token, and a server of version 0.9.0 or later")
+			return tracker.Fieldf("--all-tenants", "needs an admin token")
 		}
 		return err
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
 	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/seal"
@@ -135,6 +136,9 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 		return err
 	}
 	defer closeFn()
+	if err := maintenance.CheckReleases(ctx, store); err != nil {
+		return err
+	}
 	if file != nil {
 		// A secret that the file adds would make a wrong key look right.
 		if err := (&seal.KeyCheck{Store: store, Sealer: sealer}).Run(ctx); errors.Is(err, seal.ErrOtherKey) {

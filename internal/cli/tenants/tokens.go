@@ -205,7 +205,7 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 		path = call.TenantPath(c.Tenant, "audit")
 	}
 	query := url.Values{"person": {c.Person}, "object": {c.Object}, "since": {c.Since}, "until": {c.Until}}
-	maps.DeleteFunc(query, func(_ string, v []string) bool { return v[0] == "" }) // older servers know no filters
+	maps.DeleteFunc(query, func(_ string, v []string) bool { return v[0] == "" })
 	if len(query) > 0 && c.Tenant != "" && !c.Fleet {
 		std.Note("(in the log of %s; an admin's apply may be in that of --fleet)", c.Tenant)
 	}
@@ -220,7 +220,7 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 			}
 			a.Note("(in the log of tokens, tenants and the fleet; for a tenant's edits, retries, undos and deletions, pass --tenant %s)", cmp.Or(only, "ID"))
 		}
-		if !c.Steps && c.ForPeople() && groupsAudit(ctx, a, path) {
+		if !c.Steps && c.ForPeople() {
 			query.Set("steps", "false")
 		}
 		err := c.List(ctx, a, path, query, []output.Column{
@@ -257,10 +257,4 @@ func changedThings(i output.Item) string {
 		out += c.Str("kind") + " " + cmp.Or(c.Str("after.name"), c.Str("before.name"), trigger.ShortID(c.Str("id")))
 	}
 	return out
-}
-
-// groupsAudit reports whether the server can list a bulk action as one entry. Version 0.5.0 rejects the parameter.
-func groupsAudit(ctx context.Context, a *call.APIClient, path string) bool {
-	_, err := a.Get(ctx, path, url.Values{"steps": {"false"}, "limit": {"1"}}, nil)
-	return err == nil
 }

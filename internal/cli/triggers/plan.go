@@ -68,7 +68,7 @@ func (c *PlanCmd) Run(ctx context.Context, std output.Streams) (err error) {
 func (c *PlanCmd) show(a *call.APIClient, p *plan.Plan) error {
 	if c.Diff {
 		if p.Difference == nil {
-			return errors.New("--diff needs a server of version 0.10.0 or later")
+			return errors.New("the server sent no comparison for --diff")
 		}
 		p.Cards = p.Differing()
 		p.Difference.Spared = nil

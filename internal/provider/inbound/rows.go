@@ -59,7 +59,7 @@ func lookUpRow(ctx context.Context, d *Request, now time.Time) trigger.Effect {
 		TenantID: hook.TenantID, Kind: trigger.KindProjection, HookID: hook.ID, Lane: trigger.LaneHook(hook.ID),
 		State: trigger.StatePending, NotBefore: now, Replay: trigger.ReplaySafe, CreatedAt: now, UpdatedAt: now,
 		Event: trigger.Event{
-			TenantID: hook.TenantID, Source: trigger.SourceCustom, Payload: string(d.Body), Requires: []string{trigger.FeatureTrackers},
+			TenantID: hook.TenantID, Source: trigger.SourceCustom, Payload: string(d.Body),
 			BoardEvent: tracker.BoardEvent{
 				EID: d.ID, Kind: trigger.KindDelivery, At: now, Notice: &tracker.Notice{Name: d.Event},
 				Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: hook.Provider}, TraceParent: tracker.TraceParentOf(ctx),

@@ -41,8 +41,7 @@ func TestW20_WhatEndsTheWaitForARedBase(t *testing.T) {
 	w.trigger("start", onLabel+`,"bot":"remote"`)
 	w.trigger("fix", `"on":{"board":"work","command":"fix"},"bot":"remote"`)
 	var runs atomic.Int64
-	stop := w.runner(botkit.Puller{Bot: "remote"}, func(_ context.Context, run *botkit.Run) error {
-		assert.True(t, run.CanAwaitBase())
+	stop := w.runner(botkit.Puller{Bot: "remote"}, func(context.Context, *botkit.Run) error {
 		runs.Add(1)
 		return &botkit.DeferredError{RedBase: "abc123", Text: "the check fails on main too"}
 	})

@@ -121,7 +121,7 @@ func (r *Round) blameBaseForSetup(ctx context.Context, failure error, output str
 }
 
 // canWait reports whether the launch can wait for its base. Without a card, its worktree ends with the run.
-func (r *Round) canWait() bool { return r.job.Run.Card != nil && r.job.Run.CanAwaitBase() }
+func (r *Round) canWait() bool { return r.job.Run.Card != nil }
 
 // interruptsWait reports whether a person's retry or command has started the round while the card was waiting for
 // a commit. A wait from before a restart ends without a person.

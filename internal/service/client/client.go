@@ -158,10 +158,6 @@ func (c *Client) Do(ctx context.Context, r Request, out any) (http.Header, error
 	}
 	for try := 1; ; try++ {
 		header, err := c.once(ctx, r, key, body, out)
-		if refused, ok := errors.AsType[*Error](err); ok && refused.needsSlashes {
-			r.Path = urlpath.Slashes(r.Path)
-			header, err = c.once(ctx, r, key, body, out)
-		}
 		after, again := r.again(err)
 		if !again || try == c.tries {
 			return header, err
@@ -252,10 +248,7 @@ func (c *Client) once(ctx context.Context, r Request, key string, body []byte, o
 	case len(text) > answerMaxBytes:
 		return nil, fmt.Errorf("%s: the response is longer than %d bytes", c.base.Host, answerMaxBytes)
 	case resp.StatusCode >= 300:
-		refused := newError(resp, text)
-		unknown := refused.Status == http.StatusNotFound || refused.Status == http.StatusUnprocessableEntity
-		refused.needsSlashes = refused.Problem && unknown && strings.Contains(r.Path, ",") && resp.Header.Get(urlpath.CommaHeader) == ""
-		return nil, refused
+		return nil, newError(resp, text)
 	case out == nil || len(text) == 0:
 		return resp.Header, nil
 	}

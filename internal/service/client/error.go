@@ -34,8 +34,6 @@ type Error struct {
 	Host string
 	// code is that of the problem document.
 	code string
-	// needsSlashes is set if an older server rejected a path with a comma for a slash (urlpath.Segment).
-	needsSlashes bool
 }
 
 // Field is one field that is wrong.
@@ -60,12 +58,6 @@ func (e *Error) Error() string {
 		return cmp.Or(e.Detail, http.StatusText(e.Status))
 	}
 	return strings.Join(parts, "; ")
-}
-
-// Rejects reports whether the API has rejected a field of the body as a whole, as it does one that it does not know.
-func Rejects(err error, field string) bool {
-	e, ok := errors.AsType[*Error](err)
-	return ok && e.Status == http.StatusUnprocessableEntity && slices.ContainsFunc(e.Fields, func(f Field) bool { return f.Field == "body."+field })
 }
 
 // HasCode reports whether the API's error, or one of its fields, has a code.

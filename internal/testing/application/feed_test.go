@@ -247,8 +247,5 @@ func TestAFeedThatCouldMissAChangeIsRejected(t *testing.T) {
 		w.call("POST bots", `{"name": "runner", "kind": "pull"}`)
 		rejected("PUT subscriptions/sync", `{"name": "sync", "feed": true, "bot": "runner"}`, "bot")
 
-		stored, err := w.store.Subscriptions().Get(t.Context(), tenant, "sync")
-		require.NoError(t, err)
-		assert.Contains(t, stored.Requires, "feed")
 	})
 }

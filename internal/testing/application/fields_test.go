@@ -141,9 +141,6 @@ func TestCompactNeedsAFeedWithoutArgs(t *testing.T) {
 	virtual(t, compactFeed, func(t *testing.T, w *world) {
 		w.rejects("PUT subscriptions/sync", `{"name": "sync", "feed": true, "compact": true, "bot": "app", "args": {"a": "b"}}`, "args")
 		w.rejects("POST subscriptions", `{"name": "other", "on": {"kinds": ["card.created"]}, "compact": true, "bot": "app"}`, "compact")
-		stored, err := w.store.Subscriptions().Get(t.Context(), tenant, "sync")
-		require.NoError(t, err)
-		assert.Contains(t, stored.Requires, "compact_feed")
 	})
 }
 
@@ -204,13 +201,6 @@ func TestOnADeclaredBoardAMoveMatchesOnlyIDs(t *testing.T) {
 		assert.Equal(t, "review", w.sendFields(3, `"move": "review"`).Column)
 		w.rejects("POST card-changes", `{"key": "T-1", "version": 4, "move": "In review"}`, "move")
 		w.sendFields(4, `"board": "side", "move": "Ready"`)
-		w.sendFields(5, `"comment": "On an ordinary board"`)
-		time.Sleep(moment)
-		var required []bool
-		for _, e := range w.changesOfCards() {
-			required = append(required, slices.Contains(e.Requires, "declared_boards"))
-		}
-		assert.Equal(t, []bool{false, true, true, true, false}, required)
 	})
 }
 

@@ -21,30 +21,25 @@ import (
 func TestSoakApplicationBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range applicationReleases {
-		t.Run(string(r), func(t *testing.T) {
-			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			t.Run("a new replica joins", func(t *testing.T) {
-				t.Parallel()
-				a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, previous)
-				left := readApplication(t, a.mongo)
-				a.serve(previous, "old")
-				a.serve(chaos.Binary, "new")
-				a.finish(left)
-				a.checkBurst()
-				a.run(previous, "fsck")
-			})
-			t.Run("a rollback", func(t *testing.T) {
-				t.Parallel()
-				a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
-				left := readApplication(t, a.mongo)
-				a.serve(previous, "old")
-				a.finish(left)
-				a.run(previous, "fsck")
-			})
-		})
-	}
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	t.Run("a new replica joins", func(t *testing.T) {
+		t.Parallel()
+		a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, previous)
+		left := readApplication(t, a.mongo)
+		a.serve(previous, "old")
+		a.serve(chaos.Binary, "new")
+		a.finish(left)
+		a.checkBurst()
+		a.run(previous, "fsck")
+	})
+	t.Run("a rollback", func(t *testing.T) {
+		t.Parallel()
+		a := beginApplication(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
+		left := readApplication(t, a.mongo)
+		a.serve(previous, "old")
+		a.finish(left)
+		a.run(previous, "fsck")
+	})
 }
 
 // TestRecordApplication writes the baselines of TestCompat_StoredApplication for a new release.

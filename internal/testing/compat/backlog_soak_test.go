@@ -23,27 +23,22 @@ import (
 func TestSoakBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range backlogReleases {
-		t.Run(string(r), func(t *testing.T) {
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	for name, oldStops := range map[string]bool{"the old replica stops": true, "both continue": false} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			for name, oldStops := range map[string]bool{"the old replica stops": true, "both continue": false} {
-				t.Run(name, func(t *testing.T) {
-					t.Parallel()
-					store := testdb.Store(t)
-					b := &backlog{&installation{t: t, mongo: store}}
-					lastCardID := b.begin(previous, "1m")
-					b.sweepUpTo(previous, store, lastCardID)
-					old := b.replica
-					left := readUnfinished(t, store)
-					b.serve(chaos.Binary, "new")
-					if oldStops {
-						old.Stop(t)
-					}
-					b.admit("board_events", bson.M{})
-					b.finish(left)
-				})
+			store := testdb.Store(t)
+			b := &backlog{&installation{t: t, mongo: store}}
+			lastCardID := b.begin(previous, "1m")
+			b.sweepUpTo(previous, store, lastCardID)
+			old := b.replica
+			left := readUnfinished(t, store)
+			b.serve(chaos.Binary, "new")
+			if oldStops {
+				old.Stop(t)
 			}
+			b.admit("board_events", bson.M{})
+			b.finish(left)
 		})
 	}
 }

@@ -22,26 +22,21 @@ import (
 func TestSoakBulkWorkBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range bulkReleases {
-		t.Run(string(r), func(t *testing.T) {
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	for name, oldStops := range map[string]bool{"the old replica stops": true, "both continue": false} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			for name, oldStops := range map[string]bool{"the old replica stops": true, "both continue": false} {
-				t.Run(name, func(t *testing.T) {
-					t.Parallel()
-					b := beginBulk(&installation{t: t, mongo: testdb.Store(t)}, previous)
-					left := readBulkWork(t, b.mongo)
-					b.serve(previous, "old")
-					old := b.replica
-					b.serve(chaos.Binary, "new")
-					if oldStops {
-						wait.Until(t, "the first labels beside the new replica", func() bool { return b.labeled() > 3 })
-						old.Stop(t)
-					}
-					b.finish(left)
-					b.run(previous, "fsck")
-				})
+			b := beginBulk(&installation{t: t, mongo: testdb.Store(t)}, previous)
+			left := readBulkWork(t, b.mongo)
+			b.serve(previous, "old")
+			old := b.replica
+			b.serve(chaos.Binary, "new")
+			if oldStops {
+				wait.Until(t, "the first labels beside the new replica", func() bool { return b.labeled() > 3 })
+				old.Stop(t)
 			}
+			b.finish(left)
+			b.run(previous, "fsck")
 		})
 	}
 }

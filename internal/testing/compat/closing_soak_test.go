@@ -18,18 +18,13 @@ import (
 func TestSoakClosingBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range closingReleases {
-		t.Run(string(r), func(t *testing.T) {
-			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			c := beginClosing(&installation{t: t, mongo: testdb.Store(t)}, previous)
-			left := readClosing(t, c.mongo)
-			c.serve(previous, "old")
-			c.serve(chaos.Binary, "new")
-			c.finish(left)
-			c.run(previous, "fsck")
-		})
-	}
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	c := beginClosing(&installation{t: t, mongo: testdb.Store(t)}, previous)
+	left := readClosing(t, c.mongo)
+	c.serve(previous, "old")
+	c.serve(chaos.Binary, "new")
+	c.finish(left)
+	c.run(previous, "fsck")
 }
 
 // TestRecordClosing writes the baselines of TestCompat_StoredClosing for a new release.

@@ -18,27 +18,22 @@ import (
 func TestSoakDeclaredBoardsBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range declaredReleases {
-		t.Run(string(r), func(t *testing.T) {
-			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			t.Run("a new replica joins", func(t *testing.T) {
-				t.Parallel()
-				a := beginDeclared(&installation{t: t, mongo: testdb.Store(t)}, previous)
-				a.serve(previous, "old")
-				a.serve(chaos.Binary, "new")
-				a.finishDeclared()
-				a.run(previous, "fsck")
-			})
-			t.Run("a rollback", func(t *testing.T) {
-				t.Parallel()
-				a := beginDeclared(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
-				a.serve(previous, "old")
-				a.finishDeclared()
-				a.run(previous, "fsck")
-			})
-		})
-	}
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	t.Run("a new replica joins", func(t *testing.T) {
+		t.Parallel()
+		a := beginDeclared(&installation{t: t, mongo: testdb.Store(t)}, previous)
+		a.serve(previous, "old")
+		a.serve(chaos.Binary, "new")
+		a.finishDeclared()
+		a.run(previous, "fsck")
+	})
+	t.Run("a rollback", func(t *testing.T) {
+		t.Parallel()
+		a := beginDeclared(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
+		a.serve(previous, "old")
+		a.finishDeclared()
+		a.run(previous, "fsck")
+	})
 }
 
 // TestRecordDeclaredBoards writes the baselines of TestCompat_StoredDeclaredBoards for a new release.

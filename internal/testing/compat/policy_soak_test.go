@@ -16,29 +16,24 @@ import (
 func TestSoakPolicyBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range policyReleases {
-		t.Run(string(r), func(t *testing.T) {
-			t.Parallel()
-			previous := chaos.BuildRelease(t, string(r))
-			t.Run("a new replica joins", func(t *testing.T) {
-				t.Parallel()
-				p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, previous)
-				left := readPolicy(t, p.mongo)
-				p.serve(previous, "old")
-				p.serve(chaos.Binary, "new")
-				p.finish(left)
-				p.run(previous, "fsck")
-			})
-			t.Run("a rollback", func(t *testing.T) {
-				t.Parallel()
-				p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
-				left := readPolicy(t, p.mongo)
-				p.serve(previous, "old")
-				p.finish(left)
-				p.run(previous, "fsck")
-			})
-		})
-	}
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	t.Run("a new replica joins", func(t *testing.T) {
+		t.Parallel()
+		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, previous)
+		left := readPolicy(t, p.mongo)
+		p.serve(previous, "old")
+		p.serve(chaos.Binary, "new")
+		p.finish(left)
+		p.run(previous, "fsck")
+	})
+	t.Run("a rollback", func(t *testing.T) {
+		t.Parallel()
+		p := beginPolicy(&installation{t: t, mongo: testdb.Store(t)}, chaos.Binary)
+		left := readPolicy(t, p.mongo)
+		p.serve(previous, "old")
+		p.finish(left)
+		p.run(previous, "fsck")
+	})
 }
 
 // TestRecordPolicy writes the baselines of TestCompat_StoredPolicy for a new release.

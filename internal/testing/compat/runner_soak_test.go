@@ -22,12 +22,7 @@ import (
 func TestSoakRunnerBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
-	for _, r := range runnerReleases {
-		t.Run(string(r), func(t *testing.T) {
-			t.Parallel()
-			upgradeInBothOrders(t, r)
-		})
-	}
+	upgradeInBothOrders(t, release(chaos.PreviousRelease))
 }
 
 func upgradeInBothOrders(t *testing.T, r release) {

@@ -93,7 +93,6 @@ func TestKeysAndNamesAreNotRewritten(t *testing.T) {
 		launch := decode[trigger.LaunchBody](r, wait.Receive(t, "a launch", r.launched).Body)
 		assert.Equal(t, key, launch.Card.Key)
 		assert.Equal(t, key, launch.Args["key"])
-		assert.Contains(t, launch.Event.Requires, "keyed_cards")
 	}
 	long := strings.Repeat("ü", tracker.BodyMaxBytes)
 	r.change(http.StatusOK, "T-17", 2, `"actor":"@token:U42","move":"doing","add_labels":[" Bug",7],"assign":["https://github.com/mona"]`,
@@ -164,19 +163,6 @@ func TestE9_OthersChangeOnlyWhatAnActionCan(t *testing.T) {
 	assert.Contains(t, r.call(http.StatusUnprocessableEntity, "POST "+home+"/hooks", hook), "keyed cards")
 	connected := fmt.Sprintf(`{"file":%q,"secrets":[{"env":"SECRET","text":%q}]}`, strings.Replace(application, "board: issues", "board: work", 1), secret)
 	assert.Contains(t, r.call(http.StatusUnprocessableEntity, "POST /v1/apply", connected), "keyed cards")
-}
-
-func TestOlderReplicasAreKeptFromWhatReadsTheKey(t *testing.T) {
-	t.Parallel()
-	sub := trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{When: `card.key == "a"`}}
-	sub.Edited(boardmem.New().Now())
-	assert.Contains(t, sub.Requires, "keyed_cards")
-	for body, kind := range map[trigger.Template]trigger.BotKind{`"${card.key}"`: "http+key POST", `"${size(card.key)}"`: "http+key POST", `"${event.data.card.key}"`: ""} {
-		bot := trigger.BotSpec{URL: "https://agent.example", Body: body}
-		bot.ToStored()
-		assert.Equal(t, kind, bot.Kind, body)
-		assert.Equal(t, trigger.BotHTTP, bot.KindOf())
-	}
 }
 
 func TestE8_AnEventMayNameTheCardThatItCreates(t *testing.T) {

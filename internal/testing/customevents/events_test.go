@@ -193,16 +193,3 @@ func TestLoopsOfEventsEnd(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, trigger.StormGuard, flood.PausedBy)
 }
-
-func TestOnlyTriggersRequireTheFeature(t *testing.T) {
-	t.Parallel()
-	r := start(t, boardmem.New(), file, "SECRET")
-	r.call(http.StatusAccepted, send, `{"id":"1","kind":"ci.noted"}`)
-	require.Empty(t, list[trigger.Event](r, "/events")[0].Requires)
-	r.call(http.StatusCreated, "POST "+home+"/subscriptions", `{"name":"reads","bot":"fixer","on":{"kinds":["card.moved"]},"when":"!has(event.data)"}`)
-	for name, want := range map[string]bool{"fix": true, "reads": true, "state": false} {
-		s, err := r.store.Subscriptions().Get(t.Context(), tenant, name)
-		require.NoError(t, err)
-		require.Equal(t, want, strings.Contains(strings.Join(s.Requires, " "), trigger.FeatureEvents), name)
-	}
-}

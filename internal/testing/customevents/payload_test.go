@@ -302,7 +302,6 @@ func TestAnEventWithoutAPayloadDoesNotMatch(t *testing.T) {
 	saved := r.call(http.StatusCreated, "POST "+home+"/subscriptions", fmt.Sprintf(draft, "one", tracker.KindMoved))
 	require.Contains(t, saved, "no connection of the board work has payload: true")
 	require.Contains(t, saved, "An event that polling found")
-	require.Contains(t, decode[api.Subscription](r, saved).Requires, "payloads")
 	custom := r.call(http.StatusCreated, "POST "+home+"/subscriptions", fmt.Sprintf(draft, "two", "ci.failed"))
 	require.NotContains(t, custom, "payload")
 

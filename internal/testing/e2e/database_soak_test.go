@@ -117,6 +117,9 @@ func succeed(t *testing.T, binary string, env []string, args ...string) string {
 	return stdout
 }
 
+// releases are the commits of the releases with data format 2, the previous one first.
+var releases = []string{chaos.PreviousRelease, "eeafbd33", "c73e7325", "a062bd36", "9661c3f9", "1b0bd069", "86d41fb7", "a9df64bb", "ca4acbf0", "9640295", "d13e297"}
+
 // Each version creates an installation in the database triggerd. Then this version gets a URI that names staging.
 func TestSoakTheDatabaseOfEachRelease(t *testing.T) {
 	const current, first = "current", "ced786f"

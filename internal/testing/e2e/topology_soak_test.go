@@ -81,18 +81,9 @@ func TestSoakOldestMongoDB(t *testing.T) {
 	w.run(chaos.Binary, "status")
 }
 
-// releases are the commits of the releases that can run beside this version, the previous one first.
-var releases = []string{"eeafbd33", "c73e7325", "a062bd36", "9661c3f9", "1b0bd069", "86d41fb7", "a9df64bb", "ca4acbf0", "9640295", "d13e297"}
-
 // A rolling upgrade under load. The bot rejects some first attempts, so each version retries launches of the other.
 func TestSoakBesideThePreviousRelease(t *testing.T) {
-	for _, commit := range releases {
-		t.Run(commit, func(t *testing.T) { upgradeUnderLoad(t, chaos.BuildRelease(t, commit)) })
-	}
-}
-
-func upgradeUnderLoad(t *testing.T, previous string) {
-	t.Helper()
+	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
 	rs := testdb.StartReplicaSet(t, testdb.ReplicaSetParams{Members: 1})
 	w := newWorkload(t, previous, rs.User("triggerd"))
 	w.rejectsFirst = true

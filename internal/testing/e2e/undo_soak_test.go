@@ -13,18 +13,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/story"
-	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 func rulesFile(t *testing.T, rules string) string {
@@ -204,59 +200,4 @@ func (g *giteaStory) awaitWrites(t *testing.T) {
 		head := g.head(t)
 		return head.Cursor == head.Seq && !slices.ContainsFunc([]trigger.State{trigger.StateWaiting, trigger.StatePending, trigger.StateClaimed, trigger.StatePending}, some)
 	})
-}
-
-// TestSoakUndoBesideRelease06 gives a replica of 0.6.0 an undo's event that a crash has left on its card, and then one in the log.
-func TestSoakUndoBesideRelease06(t *testing.T) {
-	t.Parallel()
-	previous := chaos.BuildRelease(t, "86d41fb7")
-	store := testdb.Store(t)
-	env := []string{"TRIGGERD_SEAL_KEY=" + seal.NewKey()}
-	flags := []string{"--mongo-uri", testdb.URI(t), "--database", store.Database().Name()}
-	run := func(args ...string) {
-		_, errOut, code := chaos.RunBinary(t, previous, env, slices.Concat(args, flags)...)
-		require.Zero(t, code, errOut)
-	}
-	run("apply", "-f", rulesFile(t, `
-tenants:
-  - id: home
-    boards: [{name: work, columns: [{id: todo}, {id: ready}]}]
-    bots: [{name: agent, kind: pull}]
-    triggers:
-      - {name: ship, on: {board: work, to: ready}, on_leave: stop, bot: agent}
-      - {name: moved, on: {board: work, to: todo}, bot: agent}
-      - {name: timer, on: {board: work}, if: {labels_all: [bug]}, for: 1d, bot: agent}`))
-	run("cards", "create", "--board", "work", "--column", "ready", "--title", "Card")
-	old := chaos.ServeBinary(t, previous, env, "old", flags...)
-	g := &giteaStory{store: store}
-	wait.Until(t, "the timer's backfill", func() bool {
-		timer, err := store.Subscriptions().Get(t.Context(), story.Tenant, "timer")
-		return err == nil && timer.Schedule.Backfill.Done
-	})
-	created, err := store.EventList(t.Context(), story.Tenant, 0, 1)
-	require.NoError(t, err)
-	undo := func(edit tracker.Edit) tracker.Changer {
-		return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			event, err := edit.Apply(card)
-			event.Actor = tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}
-			event.MarkUndo(tracker.ActionRef{Effect: "undo:1", Undoes: "sweep"})
-			return card, event, err
-		}
-	}
-	cards := board.New(store, zerolog.Nop())
-	_, err = cards.Change(t.Context(), story.Tenant, created[0].CardID, undo(tracker.Edit{Column: "todo", AddLabels: []string{"bug"}}))
-	require.NoError(t, err)
-	wait.Until(t, "the old relay and tail", func() bool { return g.head(t).Cursor == 2 })
-	_, err = cards.Edit(t.Context(), story.Tenant, created[0].CardID, undo(tracker.Edit{Column: "ready"}))
-	require.NoError(t, err)
-	wait.Until(t, "the old replica to leave the tenant", func() bool { return strings.Contains(old.Logged(), "undo") })
-	require.EqualValues(t, 2, g.head(t).Cursor)
-
-	rows, err := store.EffectList(t.Context(), trigger.EffectQuery{TenantID: story.Tenant, Limit: 10})
-	require.NoError(t, err)
-	var got []string
-	for i := range rows {
-		got = append(got, fmt.Sprint(tracker.NameOf(rows[i].SubscriptionID), " ", rows[i].State, " ", rows[i].Outcome))
-	}
-	require.Equal(t, []string{"ship pending ", "moved done loop_cut", "timer done loop_cut"}, got)
 }

@@ -24,7 +24,6 @@ func (r *Replica) writes(t *testing.T) (ids []string) {
 	t.Helper()
 	for _, row := range r.Rows(t, Tenant) {
 		if row.Kind == trigger.KindProjection {
-			require.Contains(t, row.Event.Requires, trigger.FeatureGitHub, "older replicas would take it for a mirror's row")
 			ids = append(ids, trigger.ShortID(row.ID))
 		}
 	}

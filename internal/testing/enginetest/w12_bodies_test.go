@@ -122,7 +122,7 @@ func TestW12_OwnBodyStaysTheSame(t *testing.T) {
 	row := b.take(t, id)
 	ev := b.evaluator().Evaluate(t.Context(), &row)
 	require.Error(t, ev.Err)
-	want := `{"n":1,"text":"Fix: Card c1, ` + id + `"}`
+	want := `{"n":1,"text":"Fix: Card c1, ` + row.Key + `"}`
 	require.Equal(t, want, ev.Rendered)
 	require.True(t, b.Settle(t, trigger.Settle{
 		Fence: row.Fence(), At: b.Now(), To: trigger.StatePending, NotBefore: row.CreatedAt, Rendered: ev.Rendered,

@@ -17,21 +17,31 @@ func TestW12_ALaunchThatVersion020MaySendHasItsBody(t *testing.T) {
 		bodies[l.Key] = l.Body
 		return trigger.Launched{}, nil
 	}, func(t *testing.T, r *Replica) {
-		require.NoError(t, r.Store.Replicas().Save(t.Context(), &trigger.Replica{Name: "old", At: r.Store.Now(), Revision: 1}))
 		r.Bot(t, Tenant, "bot")
 		r.Subscribe(t, Tenant, "s", "bot", "go")
-		r.Subscribe(t, Tenant, "migrated~0b6f3c1e-6f0a-4d55-9c53-1a2b3c4d5e6f~0", "bot", "first-release")
-		r.StartCore(t)
+		const migrated = "migrated~0b6f3c1e-6f0a-4d55-9c53-1a2b3c4d5e6f~0"
+		r.Subscribe(t, Tenant, migrated, "bot", "first-release")
 		r.CreateCard(t, Tenant, "c1", "go")
-		Pass(time.Second)
 		r.CreateCard(t, Tenant, "c2", "first-release")
-		Pass(time.Hour)
+		events, err := r.Store.EventList(t.Context(), Tenant, 0, 2)
+		require.NoError(t, err)
+		require.Len(t, events, 2)
+		for i, id := range []string{"s", migrated} { // the rows as those versions have stored them, without a key
+			e := &events[i]
+			_, err := r.Store.EffectMaterialize(t.Context(), Tenant, []trigger.Effect{{
+				ID: trigger.EffectID(e.ID(), id), TenantID: Tenant, Kind: trigger.KindLaunch, Lane: trigger.LaneBot("bot"), State: trigger.StatePending,
+				SubscriptionID: id, SubscriptionRevision: 1, BotID: "bot", EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
+				NotBefore: r.Store.Now(), CreatedAt: r.Store.Now(), UpdatedAt: r.Store.Now(),
+			}})
+			require.NoError(t, err)
+		}
+		r.StartCore(t)
 		r.CreateCard(t, Tenant, "c3", "go")
-		Pass(time.Second)
+		Pass(time.Minute)
 
 		rows := r.Rows(t, Tenant)
 		require.Regexp(t, `"args":\{\}\}$`, bodies[rows[0].ID])
 		require.Contains(t, bodies[rows[1].ID], `"vars":{}`, "0.1.0 has sent it")
-		require.Contains(t, bodies[rows[2].Key], `"vars":{}`, "the old replica is gone")
+		require.Contains(t, bodies[rows[2].Key], `"vars":{}`, "a row of this version")
 	})
 }

@@ -247,7 +247,6 @@ func TestW18_Order(t *testing.T) {
 		Pass(time.Minute)
 		s, err := w.Store.Subscriptions().Get(t.Context(), Tenant, "s")
 		require.NoError(t, err)
-		require.Contains(t, s.Requires, "order")
 		s.Order = ""
 		s.Edited(w.Store.Now())
 		require.NoError(t, w.Store.Subscriptions().Save(t.Context(), s))

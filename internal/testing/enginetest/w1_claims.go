@@ -56,7 +56,7 @@ func (b *Bundle) TestWorker_RunsToRest(t *testing.T) {
 	for _, row := range b.Rows(t) {
 		require.Equal(t, trigger.StateDone, row.State)
 		require.Equal(t, trigger.OutcomeLaunched, row.Outcome)
-		require.Equal(t, "run-"+row.ID, row.RunID)
+		require.Equal(t, "run-"+row.Key, row.RunID)
 		card, err := tracker.CardGet(context.WithoutCancel(ctx), b.Real, Tenant, row.CardID)
 		require.NoError(t, err)
 		require.Empty(t, card.Labels)

@@ -76,7 +76,4 @@ func TestRoundsNeedALaunchForACard(t *testing.T) {
 		require.Equal(t, "rounds", fault.Field)
 		require.Contains(t, fault.Want, want)
 	}
-	s := &trigger.Subscription{ID: "revise", SubscriptionSpec: trigger.SubscriptionSpec{On: on, BotID: "bot", Rounds: 3}}
-	s.Edited(time.Now())
-	require.Contains(t, s.Requires, "rounds", "an older replica would ignore the limit")
 }

@@ -22,7 +22,7 @@ func (b *Bundle) TestW4_RowThatKillsItsWorkerParks(t *testing.T) {
 		b.Relayed(t, fmt.Sprint("c", i))
 	}
 	b.Drain(t)
-	killer := b.Rows(t)[2].ID
+	killer := b.Rows(t)[2].Key
 	kills := 0
 	for generation := range 20 {
 		p := b.spawn(t, time.Duration(generation)*TakenOver)
@@ -47,7 +47,7 @@ func (b *Bundle) TestW4_RowThatKillsItsWorkerParks(t *testing.T) {
 	}
 	require.Equal(t, trigger.LostMax, kills)
 	for _, row := range b.Rows(t) {
-		if row.ID == killer {
+		if row.Key == killer {
 			require.Equal(t, trigger.StateFailed, row.State)
 			require.Equal(t, trigger.ReasonLeaseExhausted, row.Reason)
 			require.Equal(t, trigger.LostMax, row.Attempts)

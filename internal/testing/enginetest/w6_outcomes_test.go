@@ -213,10 +213,10 @@ func TestW6_SpentRowWhoseWorldIsGone(t *testing.T) {
 		return nil
 	}
 	rows := make(map[string]trigger.Effect)
-	byID := make(map[string]string)
+	byKey := make(map[string]string)
 	for _, what := range []string{"sub", "bot", "card"} {
 		row, _ := b.owed(t, what, OneShot("l-"+what))
-		rows[what], byID[row.ID] = row, what
+		rows[what], byKey[row.Key] = row, what
 	}
 	// The first request of each meets a bot that is down, and what it takes
 	// for granted goes meanwhile.
@@ -227,8 +227,8 @@ func TestW6_SpentRowWhoseWorldIsGone(t *testing.T) {
 		if tries[r.Key]++; tries[r.Key] > 1 {
 			return nil
 		}
-		row := rows[byID[r.Key]]
-		switch byID[r.Key] {
+		row := rows[byKey[r.Key]]
+		switch byKey[r.Key] {
 		case "sub":
 			gone[row.SubscriptionID] = true
 		case "bot":

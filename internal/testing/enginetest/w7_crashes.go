@@ -210,8 +210,8 @@ func (c *crashing) check(t *testing.T, n int, row *trigger.Effect) {
 	require.LessOrEqual(t, row.Attempts, 2, at)
 	requests, bodies := c.launchesOf(row.ID)
 	for _, r := range c.Launches.All() {
-		if trigger.EffectEventID(r.Key) == trigger.EffectEventID(row.ID) {
-			require.Equal(t, row.ID, r.Key, "%s: one key", at)
+		if trigger.EffectEventID(r.Key) == trigger.EffectEventID(row.Key) {
+			require.Equal(t, row.Key, r.Key, "%s: one key", at)
 		}
 	}
 	spends := 0

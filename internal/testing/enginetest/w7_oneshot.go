@@ -1,8 +1,11 @@
 package enginetest
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -101,10 +104,21 @@ func (b *Bundle) spends(t *testing.T, card string) (n int) {
 	return n
 }
 
+// keyOf returns the idempotency key for a row's id, which may end with a generation such as "#1". A key stays as it is.
+func (b *Bundle) keyOf(id string) string {
+	rowID, _, _ := strings.Cut(id, "#")
+	row, err := b.Real.EffectGet(context.Background(), Tenant, rowID)
+	if err != nil {
+		return id
+	}
+	return cmp.Or(row.Key, row.ID) + strings.TrimPrefix(id, rowID)
+}
+
 // bodies returns the distinct bodies and keys launched for the row.
 func (b *Bundle) launchesOf(id string) (n int, bodies []string) {
+	key := b.keyOf(id)
 	for _, r := range b.Launches.All() {
-		if r.Key == id {
+		if r.Key == key {
 			n++
 			if !slices.Contains(bodies, r.Body) {
 				bodies = append(bodies, r.Body)

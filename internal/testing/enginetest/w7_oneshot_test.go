@@ -127,7 +127,7 @@ func (b *Bundle) takers(t *testing.T) *trigger.Effect {
 		}
 		return nil
 	}), Launching(func(r trigger.LaunchRequest) error {
-		if r.Key != first {
+		if r.Key != b.keyOf(first) {
 			return nil
 		}
 		_, err := b.Board.Change(context.Background(), Tenant, "c1", AddLabel("ship-it"))

@@ -22,6 +22,7 @@ const busyCards = 3
 type content struct {
 	Board    string    `bson:"board"               json:"board"`
 	Column   string    `bson:"column"              json:"column"`
+	URL      string    `bson:"url,omitempty"       json:"url,omitempty"`
 	ActiveAt time.Time `bson:"active_at,omitempty" json:"active_at,omitzero"`
 }
 
@@ -36,7 +37,7 @@ type change struct {
 	Import  *content      `bson:"import,omitempty"  json:"import,omitempty"`
 	Move    string        `bson:"move,omitempty"    json:"move,omitempty"`
 	Comment string        `bson:"comment,omitempty" json:"comment,omitempty"`
-	At      time.Time     `bson:"at,omitempty"      json:"at,omitzero"`
+	URL     string        `bson:"url,omitempty"     json:"url,omitempty"`
 }
 
 type card struct {
@@ -58,8 +59,8 @@ type app struct {
 	changes int
 	flushes int
 	resting bool
-	// datesChanges adds a field that chaos.PreviousRelease rejects.
-	datesChanges bool
+	// sendsURLs adds a field that chaos.PreviousRelease rejects.
+	sendsURLs bool
 	// comments has those of the feed, by id.
 	comments map[string]comment
 }
@@ -105,8 +106,12 @@ func (a *app) commit(key, column, text string) {
 		c.Move = ""
 		c.Create = &content{Board: "work", Column: column}
 	}
-	if a.datesChanges {
-		c.At = next.updatedAt
+	if a.sendsURLs {
+		if c.Create != nil {
+			c.Create.URL = "https://app.example/cards/" + key
+		} else {
+			c.URL = "https://app.example/cards/" + key
+		}
 	}
 	a.cards[key] = next
 	a.unsent = append(a.unsent, c)

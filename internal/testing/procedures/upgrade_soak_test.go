@@ -48,7 +48,7 @@ func (s *site) upgrade() {
 
 func (s *site) useNewFields(use bool) {
 	s.t.Helper()
-	s.app.edit(func() { s.app.datesChanges = use })
+	s.app.edit(func() { s.app.sendsURLs = use })
 	s.app.awaitWork(s.t)
 }
 

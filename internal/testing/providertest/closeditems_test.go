@@ -81,7 +81,6 @@ func locksOldItems(h *housekeeping) housekeepingStory {
 		time.Sleep(h.echoes)
 		require.Empty(t, slices.Concat(old.comments(), woken.comments(), merged.comments()))
 		for _, e := range h.Events(t) {
-			require.Contains(t, e.Requires, "dormant", "%s of %s", e.Kind, e.Card)
 			require.True(t, e.OfDormant(), "%s of %s", e.Kind, e.Card)
 		}
 

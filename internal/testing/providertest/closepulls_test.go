@@ -37,7 +37,6 @@ func closesQuietPull(t *testing.T, h *housekeeping) {
 	require.False(t, pull.closed())
 	time.Sleep(h.echoes)
 	require.Zero(t, h.reported(tracker.KindMoved))
-	require.Equal(t, 2, h.requiring(trigger.FeatureOwnPulls))
 
 	pull.finish()
 	h.untilIn("quiet", "dropped")

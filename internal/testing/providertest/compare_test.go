@@ -308,8 +308,6 @@ func completesPlanning(t *testing.T, b backlog) {
 	require.Equal(t, "1.0", w.card("one").Planning.Milestone)
 	require.Equal(t, append(kinds, tracker.KindImported), w.Kinds(t))
 	require.Equal(t, imported.LastActive(), w.card("one").LastActive())
-	events := w.Events(t)
-	require.Equal(t, events[0].Requires, events[len(events)-1].Requires, "older replicas can read it")
 }
 
 // rewrite changes a card without an event.

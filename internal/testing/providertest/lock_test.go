@@ -49,7 +49,6 @@ func locksClosedIssue(t *testing.T, h *housekeeping) {
 	require.False(t, h.card("one").Locked)
 	require.Zero(t, h.reported(tracker.KindPlanningChanged)+h.reported(tracker.KindCommented), "echoes")
 	require.Equal(t, 2, h.requiring(trigger.FeatureLocks))
-	require.Equal(t, 1, h.requiring(trigger.FeatureAttribution))
 }
 
 func TestALockIsWrittenLastAndAnUnlockFirst(t *testing.T) {

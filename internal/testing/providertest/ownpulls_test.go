@@ -52,11 +52,6 @@ func firesEachEventOnce(w *pullWorld) {
 	require.Equal(w.t, tracker.PullFields{Merged: true, Base: "release", Head: "fix", Additions: 2}, card.PullRequest)
 	require.Empty(w.t, card.Links)
 	require.Zero(w.t, w.fileReadings.Load(), "no trigger reads the files")
-	for _, e := range w.Events(w.t) {
-		if e.OwnPull {
-			require.Contains(w.t, e.Requires, trigger.FeatureOwnPulls)
-		}
-	}
 }
 
 func TestOwnPullNeedsNoToken(t *testing.T) {
@@ -207,9 +202,6 @@ func TestOwnPullLeavesAgentsAlone(t *testing.T) {
 		w.fires(func() { p.review(tracker.VerdictApproved) }, "pull-request-approved")
 		w.fires(p.merge, "pull-request-merged")
 		require.True(w.t, w.cardOf(p).PullRequest.Merged)
-		for _, e := range w.Events(w.t) {
-			require.NotContains(w.t, e.Requires, trigger.FeatureOwnPulls, "an older replica has to read %s", e.Kind)
-		}
 	})
 }
 

@@ -18,7 +18,6 @@ func (w *world) carriesPayloads() {
 	w.fired()
 	for _, e := range w.Events(w.t) {
 		require.Empty(w.t, e.Data, "the connection has no payload yet")
-		require.NotContains(w.t, e.Requires, "payloads")
 	}
 	hook, err := w.Mem.Hooks().Get(w.t.Context(), tenantID, hookID)
 	require.NoError(w.t, err)
@@ -42,7 +41,6 @@ func (w *world) carriesPayloads() {
 		events := slices.DeleteFunc(w.Events(w.t)[seen:], func(e trigger.Event) bool { return e.Kind != kind })
 		require.Len(w.t, events, 1, kind)
 		require.Contains(w.t, bodies, string(events[0].Data), kind)
-		require.Contains(w.t, events[0].Requires, "payloads")
 	}
 	carries(tracker.KindCreated, func() { issue = w.Open("sent") })
 	carries(tracker.KindLabeled, func() { issue.Label("agent") })

@@ -115,7 +115,6 @@ func (w *world) followsPlanning() {
 			require.True(w.t, w.Person == "" || w.Person == e.Actor.ID, "the actor is %q", e.Actor.ID)
 			require.True(w.t, e.IsActivity())
 			require.False(w.t, e.Decides())
-			require.Subset(w.t, []string{trigger.FeatureTrackers}, e.Requires, "0.6.0 can match it")
 		}
 	}
 	slices.Reverse(sent)
@@ -162,7 +161,6 @@ func (w *world) meetOlderCard(name string, spec trigger.SubscriptionSpec) trigge
 	w.changeHere("older", forgetPlanning)
 	s := &trigger.Subscription{TenantID: tenantID, ID: name, SubscriptionSpec: spec}
 	s.Edited(w.Mem.Now())
-	require.Contains(w.t, s.Requires, "planning")
 	if s.Sweeps() {
 		s.Schedule.NextAt = w.Mem.Now()
 		s.Schedule.DueAt = s.Schedule.NextAt

@@ -34,7 +34,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		EditedBy:    tracker.Actor{Kind: tracker.ActorHuman, ID: "mona", Name: "Mona", Via: "hook:h1"},
 		EditedAt:    at, Pulls: []tracker.PullMark{{Key: "pull", Author: tracker.Trusted, Fired: []string{"review/1"}, Reviewed: true}},
 		BotLabels: []tracker.BotLabel{{Label: "stale", Removed: true, At: at}},
-		AppKey:    "T-17", Version: 4, DisplayName: "NW-17", OnDeclaredBoard: true, Origin: []string{"weekly~m2x7ab"},
+		AppKey:    "T-17", AppURL: "https://app.example/17", Version: 4, DisplayName: "NW-17", OnDeclaredBoard: true, Origin: []string{"weekly~m2x7ab"},
 		CreatedAt: at, UpdatedAt: at, BulkAt: at, ImportedClosed: true, Locked: true, LockReason: "spam",
 		PullRequest: tracker.PullFields{Base: "main"}, Files: &tracker.PullFiles{Paths: []string{"main.go"}}, OwnPull: tracker.OwnPullMark{Head: "abc"},
 	}

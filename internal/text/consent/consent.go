@@ -64,12 +64,3 @@ func Of(answer string) Scope {
 	}
 	return Once
 }
-
-// Literal is Of for a runner of 0.4.0, which accepts only the two words that its question names.
-func Literal(answer string) Scope {
-	scope := Scope(strings.ToLower(strings.Trim(answer, " \t\r\n.!*_`'\"“”")))
-	if scope != Once && scope != Always {
-		return None
-	}
-	return scope
-}

@@ -3,8 +3,6 @@ package exprtext
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 )
 
 // Calls returns the arguments of each call of a function or method.
@@ -40,11 +38,3 @@ func ListsAssignees(source string) bool {
 	uses := tokens.Reads().Uses
 	return len(uses) > 0 && uses[0].Path == "card.assignees" && tokens.YieldsList()
 }
-
-// MentionsAssignees reports whether a text has such an expression after an @.
-func MentionsAssignees(text string) bool {
-	return slices.ContainsFunc(All(text), func(source string) bool { return strings.Contains(text, "@${"+source+"}") && ListsAssignees(source) })
-}
-
-// DisplayNamePaths are the variables that change when an application renames something. Only ${…} has them.
-var DisplayNamePaths = []Path{"card.display_name", "card.assignee_names", "card.author_name", "card.label_names", "card.board_title", "actor.display_name"}

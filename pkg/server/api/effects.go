@@ -148,9 +148,6 @@ func (e *Effect) Row() *trigger.Effect {
 	row.IgnoredBlockers = e.IgnoredBlockers
 	row.Behind = e.Behind
 	row.WaitsFor = e.WaitsFor
-	if e.OverBudget && e.WaitsFor == nil { // from a server of version 0.9.0 or earlier
-		row.WaitsFor = &trigger.Wait{Code: string(waitcause.Budget), Text: waitcause.Of(waitcause.Budget).Text}
-	}
 	row.Idle = e.Idle
 	row.ConsumeMarked = e.Consumed
 	row.Consume = e.Consume

@@ -55,7 +55,7 @@ func TestFieldsOfASubscription(t *testing.T) {
 			When: "card.title\n!= \"\"", BotID: servertest.BotID, Mode: trigger.ModePromote, ToColumn: "done", Consume: []string{"a"}, Rank: -3,
 			MaxPerMinute: &zero, Args: map[string]string{"k": "v\t${card.title}"},
 		},
-		Requires: []string{"when", "expressions"}, UpdatedAt: made.UpdatedAt, ChangedBy: "e", ChangedAt: made.UpdatedAt,
+		UpdatedAt: made.UpdatedAt, ChangedBy: "e", ChangedAt: made.UpdatedAt,
 	}, b.subscription(t, made.Name))
 	require.Equal(t, made, body[Subscription](t, b.ask(t, editor, "GET", subs+"/"+made.Name, "", ""), 200))
 	spec, err := json.Marshal(made.SubscriptionSpec)
@@ -68,7 +68,6 @@ func TestFieldsOfASubscription(t *testing.T) {
 		Mode: trigger.ModeDirect, MaxPerMinute: new(trigger.MaxPerMinuteDefault), Vars: map[string]string{},
 	}, got.SubscriptionSpec)
 	require.Nil(t, b.subscription(t, made.Name).MaxPerMinute)
-	require.Empty(t, b.subscription(t, made.Name).Requires)
 }
 
 func TestRefusedSubscriptions(t *testing.T) {

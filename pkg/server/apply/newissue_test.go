@@ -50,13 +50,7 @@ func TestCreateIssueInAFile(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.env["SECRET"] = "whsec_0123456789abcdef"
-	requires := func() []string {
-		s, err := b.Subscriptions().Get(t.Context(), "acme", "weekly")
-		require.NoError(t, err)
-		return s.Requires
-	}
 	require.NotContains(t, b.mustApply(t, weeklyIssue).String(), "stays local")
-	require.Contains(t, requires(), "new_issue")
 
 	b.mustApply(t, edit(t, weeklyIssue, "issue: true", "issue: true, repository: 'https://github.com/octo/hello'"))
 	exported := b.export(t).File
@@ -65,6 +59,5 @@ func TestCreateIssueInAFile(t *testing.T) {
 
 	local := b.mustApply(t, edit(t, weeklyIssue, "issue: true, ", "")).String()
 	require.Contains(t, local, "the card stays local, and does not appear on GitHub: to open an issue there, set create.issue: true")
-	require.NotContains(t, requires(), "new_issue")
 	require.NotContains(t, b.mustApply(t, edit(t, weeklyIssue, "work, issue: true", "local")).String(), "stays local")
 }

@@ -26,7 +26,6 @@ func TestEventsThatTellOfRows(t *testing.T) {
 	s := b.subscription(t, "tell")
 	require.Equal(t, []tracker.Kind{trigger.KindEffectFailed, tracker.KindCreated}, s.On.Kinds)
 	require.Equal(t, []trigger.Source{trigger.SourceBoard, trigger.SourceCustom}, s.On.Sources)
-	require.Contains(t, s.Requires, "effects")
 	require.False(t, b.mustApply(t, file).Changed())
 	for on, want := range map[string]string{
 		"{kinds: [effect.failed], sources: [board]}":               "come only from the source custom",

@@ -37,7 +37,6 @@ type policy struct {
 type savedRule struct {
 	Errors   []string `json:"errors,omitempty"`
 	Stored   string   `json:"stored,omitempty"`
-	Requires []string `json:"requires,omitempty"`
 	Timer    string   `json:"timer,omitempty"`
 	Sweep    string   `json:"sweep,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
@@ -108,7 +107,7 @@ func saveRule(t *testing.T, refs *References, rule *namedRule) (result savedRule
 	s.Edited(now)
 	stored, err := json.Marshal(s.SubscriptionSpec)
 	require.NoError(t, err)
-	result = savedRule{Stored: fmt.Sprintf("%.8x", sha256.Sum256(stored)), Requires: s.Requires, Timer: s.Timer.Digest, Sweep: s.ScheduledSweep(now).Conditions}
+	result = savedRule{Stored: fmt.Sprintf("%.8x", sha256.Sum256(stored)), Timer: s.Timer.Digest, Sweep: s.ScheduledSweep(now).Conditions}
 	for _, warning := range refs.Warnings(s) {
 		result.Warnings = append(result.Warnings, warning.String())
 	}

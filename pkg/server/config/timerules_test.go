@@ -29,22 +29,22 @@ func TestRulesAboutTimeAreCheckedOnSaving(t *testing.T) {
 		sweep = `"on":{"board":"work","schedule":"@daily"},`
 	)
 	for _, c := range []struct{ fields, want string }{
-		{board + `"idle":"2 weeks"`, `^requires \[.*idle`},
+		{board + `"idle":"2 weeks"`, `^valid$`},
 		{board + `"idle":"soon"`, `^idle: `},
 		{board + `"idle":"1d","for":"1d"`, `^idle: can't be combined with for`},
 		{board + `"idle":"1d","order":"trigger"`, `^order: .* with idle`},
-		{board + `"idle":"1d","order":"card"`, `^requires `},
+		{board + `"idle":"1d","order":"card"`, `^valid$`},
 		{board + `"idle":"1d","digest":true`, `^digest: requires on.schedule`},
 		{`"bot":"web","on":{"board":"work","command":"fix"},"idle":"1d"`, `^idle: can be combined only`},
 		{`"bot":"web","on":{"schedule":"@daily"},"idle":"1d"`, `^idle: .* without on.board`},
 		{`"bot":"web","on":{"board":"issues"},"idle":"1d"`, `^idle: the connection forge .* comments: true`},
 		{`"bot":"web","if":{"labels_all":["bug"]},"idle":"1d"`, `^idle: the connection forge`},
-		{sweep + `"do":{"move":"todo"}`, `^requires \[.*sweeps`},
+		{sweep + `"do":{"move":"todo"}`, `^valid$`},
 		{sweep + `"do":{"move":"nowhere"}`, `^do.move: `},
 		{sweep + `"bot":"web","for":"1d"`, `^for: `},
 		{sweep + `"bot":"web","idle":"7d","if":{"labels_all":["stale"]}`, `^warning .*the trigger mark adds`},
 		{sweep + `"bot":"web","idle":"7d","when":"'stale' in card.labels"`, `^warning .*the trigger mark adds`},
-		{sweep + `"digest":true,"bot":"web"`, `^requires \[.*sweeps`},
+		{sweep + `"digest":true,"bot":"web"`, `^valid$`},
 		{sweep + `"digest":true,"bot":"agent"`, `^digest: needs a Slack or HTTP bot`},
 		{sweep + `"digest":true,"bot":"web","args":{"text":"${card.title}"}`, `^args.text: reads card`},
 		{sweep + `"digest":true,"bot":"web","then":{"started":{"comment":"Sent"}}`, `^then.started.comment: needs a card`},
@@ -55,7 +55,7 @@ func TestRulesAboutTimeAreCheckedOnSaving(t *testing.T) {
 		found := Set(refs, &Subscriptions, s, &spec)
 		found = append(found, Subscriptions.Compile(s)...)
 		s.Edited(time.Now())
-		got := fmt.Sprint("requires ", s.Requires)
+		got := "valid"
 		if len(found) > 0 {
 			got = found[0].Field + ": " + found[0].Want
 		} else if warnings := refs.Warnings(s); len(warnings) > 0 {

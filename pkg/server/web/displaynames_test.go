@@ -184,9 +184,6 @@ func TestTextsHaveNamesAndProgramsGetIDs(t *testing.T) {
 			s.post(s.member, "/subscriptions", `{"name":"say",`+on+`,"do":{"comment":"`+text+`"}}`)
 			s.post(s.member, "/subscriptions", `{"name":"tell",`+on+`,"bot":"chat","args":{"text":"`+text+`"}}`)
 			s.post(s.member, "/subscriptions", `{"name":"call",`+on+`,"bot":"hook","args":{"who":"@${card.assignees} ${card.labels[0]} ${card.column}"}}`)
-			stored, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "say")
-			require.NoError(t, err)
-			assert.Contains(t, stored.Requires, "display_names")
 
 			// The triggers outlast a rename of all that they name.
 			s.website.Labels[0].Name = "Defect"

@@ -71,9 +71,6 @@ func (r *Relay) AppendAllNew(ctx context.Context, tenantID string, events []trig
 
 func (r *Relay) appendSome(ctx context.Context, tenantID string, events []trigger.Event, p *progress) error {
 	events = slices.Clone(events)
-	for i := range events {
-		events[i].RequireKeyed()
-	}
 	for range retry.Attempts(ctx) {
 		again, err := r.events(ctx, tenantID, events, nil, p)
 		if err != nil || !again {

@@ -218,17 +218,8 @@ func (r *Relay) canLogLatest(card *tracker.Card) bool {
 }
 
 func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
-	requires := trigger.InfoOf(e.Kind).Requires()
-	if e.OwnPull {
-		requires = []string{trigger.FeatureOwnPulls} // older replicas would take it for a linked pull request's
-	}
-	if a := e.After; a != nil && a.External != nil && !tracker.IsGitHub(a.External.Provider) {
-		requires = append(requires, trigger.FeatureTrackers) // older replicas would not write it back
-	}
-	event := trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e, Requires: requires}
+	event := trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e}
 	event.MovePayload()
-	event.RequireUndo()
-	event.RequireDormant()
-	event.RequireKeyed()
+	event.ResetUndoDepth()
 	return event
 }

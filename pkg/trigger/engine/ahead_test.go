@@ -35,7 +35,8 @@ func TestW3_RowsClaimedAheadBeginSoonOrAreHandedBack(t *testing.T) {
 					if !strings.Contains(r.Bot.URL, "fine") || launches.Add(1) <= 20 {
 						return trigger.Launched{}, nil
 					}
-					row, err := b.store.EffectGet(context.WithoutCancel(ctx), "loud", r.Key)
+					id, _ := trigger.ResolveEffectID(context.WithoutCancel(ctx), b.store, "loud", r.Key) // after an error, no row is found
+					row, err := b.store.EffectGet(context.WithoutCancel(ctx), "loud", id)
 					if err != nil || time.Since(row.ClaimedAt) > c.most || r.Attempt != 1 {
 						late.Add(1)
 					}

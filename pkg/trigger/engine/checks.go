@@ -200,7 +200,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error)
 		return nil, rows.Lookup(err)
 	}
 	matches, err := rows.EventMatches(c.Matcher.WithFiles(c.Card), row)
-	old := row.Timer != "" || age > recheckCardAfter || c.eventLacksDue()
+	old := row.Timer != "" || age > recheckCardAfter
 	exempt := c.Card == nil || rows.ByPerson(row) || row.Retries > 0
 	switch {
 	case err != nil, !matches:
@@ -247,12 +247,21 @@ func (c *candidate) holdsAfterBlockers(ctx context.Context) (bool, error) {
 }
 
 func (c *candidate) stillHolds(ctx context.Context) (bool, error) {
-	if actions.NeedsState(c.Row, c.Sub) && !c.eventLacksDue() {
+	if actions.NeedsState(c.Row, c.Sub) {
 		ended, err := c.v.actions().StateEnded(ctx, c.Row, c.Sub, c.Card)
 		return !ended, err
 	}
 	holds, _, err := c.Matcher.StillHolds(c.Row, c.Card)
 	return holds, err
+}
+
+// checkManualRun fails a run without cards whose trigger has since become a schedule over cards.
+func (c *candidate) checkManualRun(context.Context) (*rows.Obstacle, error) {
+	cardless := c.Row.Event.Kind == trigger.KindSubscriptionRun && c.Row.CardID == ""
+	if cardless && c.Sub != nil && c.Sub.Sweeps() {
+		return nil, rows.Permanent("this run has no cards, because it was requested before an edit: run the trigger again")
+	}
+	return nil, nil
 }
 
 func (c *candidate) checkBlockers(ctx context.Context) (*rows.Obstacle, error) {

@@ -111,7 +111,6 @@ func New(p Params) *Engine {
 		r.Version = p.Version
 		r.Slots = g.Busy + g.Free
 		r.Busy = g.Busy
-		r.SendsKeys = true
 		r.MemberLimits = p.MemberLimits
 		r.Postgres = postgresTimers.Setting()
 		if keys, ok := p.Sealer.(interface{ KeyIDs() string }); ok {
@@ -134,7 +133,7 @@ func New(p Params) *Engine {
 		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers, alone: members.Alone,
 		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits,
 		finder: links.Finder{Store: s, Board: cards},
-		shared: shared{runMeter: runMeter, keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All},
+		shared: shared{runMeter: runMeter},
 	}
 	*evaluator = Evaluator{
 		Board: cards, Store: s, Config: s, Tail: tail, Logger: log, senders: senders,

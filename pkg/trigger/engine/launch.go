@@ -208,7 +208,7 @@ func (v *Evaluator) renderBody(
 		return "", rows.Permanent("%v", err)
 	}
 	row.SetArgs(launch.Args, body.Vars)
-	if len(body.Vars) == 0 && v.sharedWithOldVersion(row) {
+	if len(body.Vars) == 0 && sharedWithOldVersion(row) {
 		body.Vars = nil
 	}
 	if b.KindOf() == trigger.BotSlack { // a notification is not worth a look-up of the author
@@ -312,7 +312,7 @@ func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trig
 
 // sharedWithOldVersion reports whether the row was created by or beside a replica of 0.2.0. That version
 // sends no empty vars, and may make another attempt of the launch (W12, same key, same bytes). Rows also
-// lack a key if their tail gives none, or if they are from 0.1.0, which does send empty vars.
-func (v *Evaluator) sharedWithOldVersion(row *trigger.Effect) bool {
-	return row.Key == "" && v.borrowed().keyed != nil && format1.UUID(row.SubscriptionID) == ""
+// lack a key if they are from 0.1.0, which does send empty vars.
+func sharedWithOldVersion(row *trigger.Effect) bool {
+	return row.Key == "" && format1.UUID(row.SubscriptionID) == ""
 }

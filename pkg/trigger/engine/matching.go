@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/editplan"
@@ -121,8 +120,6 @@ type matchTargets struct {
 	boards map[string]*tracker.Board
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
-	// keyed says that new rows get a key, because all replicas would send it.
-	keyed bool
 	// cardAwaited leaves out the subscriptions that depend on the event's card, and those whose evaluation
 	// fails. The event's own row matches it again later.
 	cardAwaited bool
@@ -134,11 +131,6 @@ type matchTargets struct {
 // the events: a subscription that was saved before an event was written then sees that
 // event (T7, new triggers).
 func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigger.Event) (targets matchTargets, err error) {
-	if t.keyed != nil {
-		if targets.keyed, err = t.keyed(batch.Unheld(ctx)); err != nil {
-			return targets, fmt.Errorf("replicas: %w", err)
-		}
-	}
 	targets.MatchConfig, err = t.readConfigAndTenant(ctx, trigger.MatchConfigQuery{
 		TenantID:    tenantID,
 		Projections: slices.ContainsFunc(events, func(e trigger.Event) bool { return projections.EntersColumn(&e) }),
@@ -178,7 +170,7 @@ func (t *Tail) matchEvent(out *matchedBatch, e *trigger.Event, targets matchTarg
 	default:
 		t.addRows(out, e, targets)
 	}
-	for i := before; targets.keyed && i < len(out.rows); i++ {
+	for i := before; i < len(out.rows); i++ {
 		out.rows[i].Key = out.rows[i].NewKey()
 	}
 }
@@ -195,7 +187,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	hook := writeback.HookFor(targets.Hooks, e)
 	if hook != nil && writeback.WritesChange(hook, e) {
 		write := rows.NewWriteBack(hook.ID, e, t.Clock)
-		writeback.RequireFeatures(&write, hook, targets.subs.usesLocks)
+		writeback.MarkLocks(&write, targets.subs.usesLocks)
 		out.add(write)
 	}
 	f := match.NewFacts(e)
@@ -234,9 +226,6 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			}
 		}
 		row := rows.New(s, seen, t.Clock)
-		if s.WaitForBlockers {
-			rows.RequireNotPlanned(&row, targets.Hooks...)
-		}
 		if row.Job().ForBot() {
 			row.Repository = m.Repository(e, nil)
 		}

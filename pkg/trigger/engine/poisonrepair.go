@@ -60,9 +60,7 @@ func (t *Tail) matchWithdrawn(ctx context.Context, out *matchedBatch, poison *tr
 		if row.State == trigger.StateHeld {
 			row.Reason = trigger.ReasonDisabled
 		}
-		if targets.keyed {
-			row.Key = row.NewKey()
-		}
+		row.Key = row.NewKey()
 		out.rows = append(out.rows, row)
 	}
 	if slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.ID == targets.retriedFor }) {

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"context"
-
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/meter"
 )
@@ -11,8 +9,6 @@ import (
 type shared struct {
 	cache    subscriptionCache
 	runMeter *meter.Meter
-	// keyed, if set, reports whether new rows get a key.
-	keyed func(ctx context.Context) (bool, error)
 }
 
 // borrowed is all that an evaluator and its worker use of a tail, apart from Tail.rematch.

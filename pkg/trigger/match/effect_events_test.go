@@ -2,7 +2,6 @@ package match_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -62,54 +61,4 @@ func TestEventsThatTellOfRows(t *testing.T) {
 	fires, err := m.Match(&broken)
 	require.NoError(t, err)
 	require.True(t, fires)
-}
-
-func TestSubscriptionToEventsThatTellOfRows(t *testing.T) {
-	t.Parallel()
-	sub := func(f func(*trigger.Subscription)) *trigger.Subscription {
-		s := &trigger.Subscription{ID: "s", SubscriptionSpec: trigger.SubscriptionSpec{BotID: "b"}}
-		f(s)
-		return s
-	}
-	kinds := func(k ...tracker.Kind) func(*trigger.Subscription) {
-		return func(s *trigger.Subscription) { s.On.Kinds = k }
-	}
-	require.NoError(t, match.Validate(sub(kinds(trigger.KindEffectFailed))))
-	require.NoError(t, match.Validate(sub(kinds(trigger.KindEffectFailed, trigger.KindEffectReconcile, tracker.KindMoved))))
-	for field, spoil := range map[string]func(*trigger.Subscription){
-		"on": func(s *trigger.Subscription) {
-			s.On.Kinds, s.On.Sources = []tracker.Kind{trigger.KindEffectFailed}, []trigger.Source{trigger.SourceBoard}
-		},
-		"on.kinds": func(s *trigger.Subscription) {
-			s.On.Kinds, s.On.To = []tracker.Kind{trigger.KindEffectFailed}, "done"
-		},
-	} {
-		var fe *tracker.FieldError
-		require.ErrorAs(t, match.Validate(sub(spoil)), &fe)
-		require.Equal(t, field, fe.Field)
-	}
-	// What a replica must know that serves it.
-	for name, c := range map[string]struct {
-		s    *trigger.Subscription
-		want bool
-	}{
-		"by its kind": {sub(kinds(trigger.KindEffectFailed)), true},
-		"by its when": {sub(func(s *trigger.Subscription) {
-			s.On.Kinds, s.When = []tracker.Kind{tracker.KindMoved}, `!has(event.effect)`
-		}), true},
-		"by its args": {sub(func(s *trigger.Subscription) {
-			s.On.Kinds, s.Args = []tracker.Kind{tracker.KindMoved}, map[string]string{"a": "${event.effect.id}"}
-		}), true},
-		"not by texts": {sub(func(s *trigger.Subscription) {
-			s.On.Kinds, s.Args = []tracker.Kind{tracker.KindMoved}, map[string]string{"a": "effect"}
-		}), false},
-	} {
-		c.s.Edited(time.Now())
-		if c.want {
-			require.Contains(t, c.s.Requires, "effects", name)
-		} else {
-			require.NotContains(t, c.s.Requires, "effects", name)
-		}
-		require.NoError(t, trigger.CheckFeatures(name, c.s.Requires))
-	}
 }

@@ -1,10 +1,8 @@
 package match_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,20 +30,6 @@ func TestArgsHaveTheCardFieldsOfABody(t *testing.T) {
 
 	s.Mode = trigger.ModePromote
 	require.ErrorContains(t, match.Validate(s), "args.a: can't use card.body in the mode promote")
-}
-
-// An older replica can't compile these fields, so it has to leave the subscription to others.
-func TestCardFieldsInArgsAreAFeature(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]bool{
-		"${card.body}": true, "a\n${ has(card . url) }": true, `${{"a": "b"}["a"] + (card).name}`: true,
-		"${card.title} ${card.external.url} ${actor.name}": false, "card.body": false, "$${card.body}": false,
-	} {
-		s := withArg(text)
-		s.Edited(time.Now())
-		require.Equal(t, want, slices.Contains(s.Requires, "card_in_args"), text)
-		require.NoError(t, trigger.CheckFeatures(text, s.Requires))
-	}
 }
 
 // Errors of evaluations are logged.

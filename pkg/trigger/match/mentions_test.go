@@ -23,7 +23,6 @@ func TestACommentMentionsEachAssignee(t *testing.T) {
 	t.Parallel()
 	s := commenting("@${card.assignees} Any news?")
 	require.NoError(t, match.Validate(s))
-	require.Contains(t, s.Requires, "mentions")
 	m := match.Stored(s)
 	for want, assignees := range map[string][]string{"Any news?": nil, "@ana @bo_li @c-d.e Any news?": {"ana", "bo_li", "c-d.e"}} {
 		card := &tracker.Card{Assignees: assignees, External: &tracker.External{}}
@@ -35,7 +34,6 @@ func TestACommentMentionsEachAssignee(t *testing.T) {
 	hostile := &tracker.Card{Assignees: []string{"ana @octo/everyone"}, External: &tracker.External{}}
 	require.NotContains(t, m.TrackerComment(s.Do, &trigger.Effect{}, hostile), "@octo/everyone")
 	require.ErrorContains(t, match.Validate(commenting(`@${card.title.split(" ")}`)), "must yield a string")
-	require.NotContains(t, commenting(`@${card.assignees[0]}`).Requires, "mentions")
 }
 
 func TestExpressionsSeeLineFeeds(t *testing.T) {

@@ -76,9 +76,6 @@ func TestFieldsAndFunctionsWorkEverywhere(t *testing.T) {
 		body, err := match.StoredBot(&trigger.BotSpec{Body: trigger.Template(fmt.Sprintf("%q", text))}).Body(&match.Launch{Event: e, Card: card})
 		require.NoError(t, err, source)
 		assert.Equal(t, want, body, "body: %s", source)
-
-		s.Edited(e.At)
-		assert.Contains(t, s.Requires, "rich_expressions", source)
 	}
 }
 
@@ -215,25 +212,12 @@ func TestListsInActions(t *testing.T) {
 		action, err := match.Stored(s).Action(s.Then.Started, e, card, nil)
 		require.NoError(t, err, entry)
 		assert.Equal(t, "first|"+want+"last", strings.Join(action.AddLabels, "|"), entry)
-		s.Edited(e.At)
-		assert.Contains(t, s.Requires, "action_lists", entry)
 	}
 	for _, a := range []trigger.CardAction{{Comment: "${card.labels}"}, {AddLabels: []string{"a-${card.labels}"}}, {Assign: []string{"${[card.labels]}"}}} {
 		s := onEdit("")
 		s.Then.Started = &a
 		require.ErrorContains(t, match.Validate(s), "must yield a string")
 	}
-}
-
-func TestReleasedExpressionsRequireNoNewFeature(t *testing.T) {
-	t.Parallel()
-	s := onEdit(`card.title == "card.body or date(s)" && card.external.number > 1 // not card.number`)
-	s.Args = map[string]string{"task": "${card.body} ${card.url}: replace(all) by $${event.at} ${event.data.card.number} ${card.body.contains('crash')}"}
-	s.Then.Started = &trigger.CardAction{Assign: []string{"${card.assignees[0]}", "${['a', 'b'][size(card.labels)]}", "${size(card.labels)}", "${event.data.who}"}}
-	require.NoError(t, match.Validate(s))
-	s.Edited(time.Time{})
-	require.NotContains(t, s.Requires, "rich_expressions")
-	require.NotContains(t, s.Requires, "action_lists")
 }
 
 func TestEachMentionIsOneAssignee(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -22,7 +23,7 @@ func (s stopped) Now() time.Time { return s.now }
 
 type counting struct {
 	stopped
-	trigger.LaunchCounter
+	storeports.LaunchCounter
 }
 
 // storeLaunches stores n rows at intervals, the last one now. They take turns at two bots and several

@@ -35,7 +35,7 @@ func TestExplain_Fired(t *testing.T) {
 	b := enginetest.Embedded(t)
 	owing(t, b)
 	b.Work(t, 1)
-	got := b.RequireExplained(t, "c1", "s1", ops.AnswerFired, "Event 1 (card.created by mona) fired the trigger", "run run-acme/000000000001|s1")
+	got := b.RequireExplained(t, "c1", "s1", ops.AnswerFired, "Event 1 (card.created by mona) fired the trigger", "run run-"+b.Rows(t)[0].Key)
 	require.EqualValues(t, 1, got.Event.Seq)
 	require.True(t, got.Verdict.Fires)
 	require.Nil(t, got.Failed)

@@ -103,7 +103,6 @@ func linksOf(card *api.CardDetail) string {
 func ShowEffect(w io.Writer, row output.Item, tenantHint string) error {
 	e := EffectOf(row)
 	id, state := trigger.ShortID(e.ID), e.State
-	older := trigger.Effect{ID: e.ID, Generation: e.Generation} // an older server returns no key
 	run := e.Row().LatestRun()
 	why := whyEffect(row)
 	if run.FullText() != run.Text && (e.Row().Question() != "" || hasResult(e.Effect)) {
@@ -118,7 +117,7 @@ func ShowEffect(w io.Writer, row output.Item, tenantHint string) error {
 		{"by", cmp.Or(e.Event.Actor.Name, e.Event.Actor.ID)},
 		{"bot", e.Bot},
 		{"follows", trigger.ShortID(e.Launch)},
-		{"key", cmp.Or(e.Key, older.IdempotencyKey())},
+		{"key", e.Key},
 	}
 	add := func(name, text string) { rows = append(rows, [2]string{name, text}) }
 	for _, a := range e.Errors {

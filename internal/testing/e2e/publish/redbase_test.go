@@ -3,10 +3,7 @@
 package publish_test
 
 import (
-	"bytes"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -123,36 +120,6 @@ func TestW26_ABaseThatBreaksTheSetupOrIsRepairedMeanwhile(t *testing.T) {
 	s.awaitRuns(1, succeeded, "")
 	require.Len(t, a.Prompts(), 1)
 	require.Equal(t, []string{"a"}, s.files(s.repo.Pulls()[0].Head))
-}
-
-// hideFeatures presents the server to later runners as one that announces no features.
-func (s *site) hideFeatures() {
-	address := strings.TrimPrefix(s.front, "http://")
-	proxy := proxyTo(func() string { return address })
-	proxy.ModifyResponse = func(r *http.Response) error {
-		body, err := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"features"`), []byte(`"whatever"`))))
-		return err
-	}
-	front := httptest.NewServer(proxy)
-	s.Cleanup(front.Close)
-	s.front = front.URL
-}
-
-func TestRedBase_AnOlderServerAsksAPerson(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, forgetest.Gitea)
-	s.hideFeatures()
-	s.breakBase("x")
-	a := s.agent(s.repo.Clone(t), "--check", unbroken, "--clean-check")
-	s.start("ship", "echo x > a")
-	require.Regexp(t, `(?s)and the base fails too.*publish it anyway`, s.question())
-	require.Len(t, a.Prompts(), 2)
-	s.repo.Push(t, "main", "rm broken")
-	s.write("repair", `ls > "$SITE/seen"`)
-	s.reply("Try again")
-	require.Equal(t, []string{"a"}, s.files(s.require(succeeded, s.ended(0)).Work.Branch))
-	require.ElementsMatch(t, []string{"README.md", "a"}, strings.Fields(s.read("seen")))
 }
 
 func TestW21_UnpushedWorkFollowsTheBase(t *testing.T) {

@@ -98,7 +98,7 @@ func (h *Handler) checkReviewer(ctx context.Context, d *delivery, n *github.Noti
 // noticeEvent returns the event for a card. Its id is the same whenever it is delivered.
 func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github.Notice, card noticed) (e trigger.Event, err error) {
 	now, is := h.Store.Now(), card.Snapshot()
-	e = trigger.Event{TenantID: hook.TenantID, Source: trigger.SourceCustom, Requires: trigger.InfoOf(n.Kind).Requires(), BoardEvent: tracker.BoardEvent{
+	e = trigger.Event{TenantID: hook.TenantID, Source: trigger.SourceCustom, BoardEvent: tracker.BoardEvent{
 		EID:  fmt.Sprintf("%s:%s:%s:%s", trigger.SourceCustom, n.Kind, card.ID, n.ID),
 		Kind: n.Kind, At: now, Actor: n.Actor(hook.ID), Account: n.Account(hook.ID, card.Card), Notice: new(n.Notice),
 		BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: card.Rev, Before: is, After: is,

@@ -85,7 +85,6 @@ func TestALostResponseRepeatsNoCommentOrAssignee(t *testing.T) {
 			w.edit(t, issue, byAction, edit)
 			w.gh.LoseAnswer(lost)
 			row := &w.claim(t)[0]
-			require.Contains(t, row.Event.Requires, trigger.FeatureWriteComments)
 			_, err := w.write(t, row)
 			require.Error(t, err)
 			require.Equal(t, []trigger.Outcome{trigger.OutcomeWritten}, w.writeAll(t))

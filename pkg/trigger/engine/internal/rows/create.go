@@ -25,7 +25,6 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
 	}
-	row.Event.RequireKeyed()
 	row.Event.Files = nil // an attempt tests the card's current paths
 	if s.ByMember {
 		row.Members = trigger.MemberOwn
@@ -119,15 +118,10 @@ func AwaitTime() *Obstacle { return Suspend(trigger.ReasonNotDue) }
 // NewWriteBack returns the row that writes what an event changed to the card's tracker.
 func NewWriteBack(hookID string, e *trigger.Event, clock trigger.Clock) trigger.Effect {
 	now := clock.Now()
-	event := *e
-	event.Requires = append(slices.Clone(e.Requires), trigger.FeatureGitHub) // older replicas take it for a projection
-	if all := (trigger.HookWrites{}); all.PostsComment(e) || all.PostsAssignees(e) {
-		event.Requires = append(event.Requires, trigger.FeatureWriteComments)
-	}
 	return trigger.Effect{
 		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: hookLane(bulkwork.Writes, hookID, WritesInBulk(e)),
 		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe, Bulk: WritesInBulk(e),
-		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: event,
+		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now,
 	}
 }
@@ -141,14 +135,6 @@ func NewProgress(launch *trigger.Effect, clock trigger.Clock) trigger.Effect {
 	row.Lane = hookLane(bulkwork.Progress, launch.HookID, row.Bulk)
 	row.NotBefore = row.CreatedAt.Add(progressDelay)
 	return row
-}
-
-// RequireNotPlanned keeps older replicas from a new row if one of the hooks has columns.not_planned.
-func RequireNotPlanned(row *trigger.Effect, hooks ...trigger.Hook) {
-	used := slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.Columns.NotPlanned != "" })
-	if used && !slices.Contains(row.Event.Requires, trigger.FeatureNotPlanned) {
-		row.Event.Requires = append(slices.Clone(row.Event.Requires), trigger.FeatureNotPlanned)
-	}
 }
 
 // ComesFromOutside reports whether the event's card mirrors an issue.

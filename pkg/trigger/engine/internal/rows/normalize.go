@@ -18,7 +18,7 @@ func Normalize(ctx context.Context, cards tracker.CardReader, tenantID string, e
 	need := make(map[string]bool)
 	for i := range events {
 		e := &events[i]
-		e.RequireUndo() // release 0.6.0 may have relayed it
+		e.ResetUndoDepth() // release 0.6.0 may have relayed it
 		if needsCard(e) && !need[e.CardID] {
 			need[e.CardID] = true
 			ids = append(ids, e.CardID)

@@ -302,6 +302,5 @@ func TestCreateSetsTheNewCardsDueDate(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "2000-01-07", created[0].After.Due)
 		require.Empty(t, w.card().Due)
-		require.Contains(t, w.Subscription(t, "next").Requires, "create_due")
 	}}.play(t)
 }

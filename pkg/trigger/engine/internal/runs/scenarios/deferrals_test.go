@@ -213,7 +213,6 @@ func TestThenReadsTheWholeText(t *testing.T) {
 			s.Revision = 0
 			s.Edited(w.Store.Now())
 		})
-		require.Contains(t, w.Subscription(t, "s").Requires, "run_detail")
 		options := strings.Repeat("- an option\n", 60)
 		for _, question := range []string{options + "Keep it?", options + "Keep it?", options + "Drop it?"} {
 			w.Report(t, w.First(), trigger.RunNeedsInput, question)

@@ -29,7 +29,6 @@ func TestCardFinished(t *testing.T) {
 					s.When = when
 					wait(s)
 				})
-				require.Contains(t, w.Subscription(t, "s").Requires, "finished")
 				require.Contains(t, w.forecast(w.Subscription(t, "s"))[0], "launches bot for 1")
 				w.after(time.Minute)
 				w.after(24*time.Hour + time.Second)

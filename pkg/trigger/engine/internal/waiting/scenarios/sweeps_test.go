@@ -195,7 +195,6 @@ func TestT11_RunAll(t *testing.T) {
 		"a repeated request runs once": func(t *testing.T, w *waitWorld) {
 			existing(w, func(*trigger.Subscription) {})
 			w.ranFor("first", 1)
-			require.Contains(t, w.Subscription(t, "s").Requires, "sweeps")
 			_, err := w.runAll("second")
 			require.ErrorContains(t, err, "still being applied")
 			w.after(0)
