@@ -232,6 +232,7 @@ func TestStopCutsAHangingRequestOff(t *testing.T) {
 		require.Less(t, time.Since(at), soon)
 		require.ErrorIs(t, servertest.Recv(t, cut), context.Canceled, "cancelled by Stop, not by its own timeout")
 		require.Error(t, servertest.Recv(t, failed), "GitHub lists the delivery as failed, and it can be redelivered")
+		time.Sleep(time.Second) // net/http lingers before it closes a connection with an unread body
 	})
 }
 
