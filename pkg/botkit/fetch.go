@@ -3,6 +3,8 @@ package botkit
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -73,6 +75,7 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, i
 	err = api.Post(ctx, path, request, &got)
 	if err == nil {
 		self.fetched()
+		p.dropMisrouted(&got)
 	}
 	return got, err
 }
@@ -89,4 +92,21 @@ func (p *Puller) stranded() (list []trigger.Stranded) {
 		list = append(list, s)
 	}
 	return list
+}
+
+// dropMisrouted removes the launches of other repositories, in case a server has ignored Repositories.
+// They return to the server when their lease ends.
+func (p *Puller) dropMisrouted(got *fetched) {
+	got.Launches = slices.DeleteFunc(got.Launches, func(l fetchedLaunch) bool {
+		var body trigger.LaunchBody
+		if len(p.Repositories) == 0 || json.Unmarshal(l.Body, &body) != nil {
+			return false
+		}
+		repository := body.Repository()
+		if repository == "" || slices.ContainsFunc(p.Repositories, func(own string) bool { return trigger.ParseRepository(own) == repository }) {
+			return false
+		}
+		p.failed(nil, fmt.Errorf("the server sent the launch %s of another repository, %s, which was not started", l.Key, repository))
+		return true
+	})
 }
