@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -35,8 +36,9 @@ func TestW3_RowsClaimedAheadBeginSoonOrAreHandedBack(t *testing.T) {
 					if !strings.Contains(r.Bot.URL, "fine") || launches.Add(1) <= 20 {
 						return trigger.Launched{}, nil
 					}
-					id, _ := trigger.ResolveEffectID(context.WithoutCancel(ctx), b.store, "loud", r.Key) // after an error, no row is found
-					row, err := b.store.EffectGet(context.WithoutCancel(ctx), "loud", id)
+					var body trigger.LaunchBody
+					_ = json.Unmarshal([]byte(r.Body), &body) // after an error, no row is found
+					row, err := b.store.EffectGet(context.WithoutCancel(ctx), "loud", body.EffectID)
 					if err != nil || time.Since(row.ClaimedAt) > c.most || r.Attempt != 1 {
 						late.Add(1)
 					}
