@@ -17,7 +17,7 @@ func TestATestLaunchHasTheMethodTheURLAndAMark(t *testing.T) {
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	url += "/tickets/${card.number}?title=${card.title}"
 	created := body[Bot](t, b.post(t, editor, "/v1/tenants/acme/bots", `{"name":"desk","method":"PATCH","url":"`+url+`"}`), http.StatusCreated)
-	require.Equal(t, trigger.BotSpec{Method: "PATCH", URL: url, Replay: trigger.ReplaySafe}, created.BotSpec)
+	require.Equal(t, trigger.BotSpec{Method: "PATCH", URL: url}, created.BotSpec)
 
 	require.True(t, body[BotTest](t, b.post(t, editor, "/v1/tenants/acme/bots/desk/test", ""), http.StatusOK).Accepted)
 	r := <-got

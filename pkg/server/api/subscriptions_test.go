@@ -65,7 +65,6 @@ func TestFieldsOfASubscription(t *testing.T) {
 	got := body[Subscription](t, b.ask(t, editor, "PUT", subs+"/"+made.Name, `{"name":"all","disabled":true,"bot":"implementer","if":{"labels_all":["x"]}}`, `"1"`), 200)
 	require.Equal(t, trigger.SubscriptionSpec{
 		Disabled: true, BotID: servertest.BotID, If: trigger.Conditions{LabelsAll: []string{"x"}},
-		Mode: trigger.ModeDirect, MaxPerMinute: new(trigger.MaxPerMinuteDefault), Vars: map[string]string{},
 	}, got.SubscriptionSpec)
 	require.Nil(t, b.subscription(t, made.Name).MaxPerMinute)
 }
