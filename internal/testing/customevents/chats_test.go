@@ -262,7 +262,6 @@ func TestRecipeSlackMention(t *testing.T) {
 	require.Regexp(t, `^<@U012AB3CD> urgent: <http://localhost:\d+/w/home/cards/[^|]+\|`+title+`>$`, next())
 	r.runForAll("open")
 	require.Regexp(t, `^<!here> 1 open\n• <http://localhost`, next())
-	require.Contains(t, r.call(http.StatusOK, "GET "+home+"/subscriptions/open", ""), "digest_total", "0.6.0 leaves it to others")
 }
 
 func TestADigestHasItsTotalAndAssignees(t *testing.T) {

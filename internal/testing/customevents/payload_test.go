@@ -184,7 +184,7 @@ func TestBotsGetAJiraPayloadByteForByte(t *testing.T) {
 		r.signed("jira", payload)
 
 		body := receive(t, bodies)
-		require.Contains(t, body, `"data":`+payload+",")
+		require.Contains(t, body, `"data":`+payload+"}")
 		require.Equal(t, payload, string(decode[trigger.LaunchBody](r, body).Event.Data))
 		input, prompt := r.execute()
 		require.Equal(t, payload, string(decode[trigger.LaunchBody](r, input).Event.Data))
@@ -227,7 +227,7 @@ func TestAPreviewHasNoPayload(t *testing.T) {
 		`"more": []`, `"changelog": {"id": "1", "items": [{"field": "status", "from": "1", "fromString": "todo", "to": "2", "toString": "done"}]}`,
 	).Replace(jiraCreated(1, "Highest", ""))
 	r.signed("jira", moved)
-	require.Contains(t, receive(t, bodies), `"data":`+moved+",")
+	require.Contains(t, receive(t, bodies), `"data":`+moved+"}")
 }
 
 // The webhook was captured from Gitea.
@@ -237,7 +237,7 @@ func TestGiteaTriggerOnAMilestone(t *testing.T) {
 	require.NoError(t, err)
 	r, bodies := startWithBot(t, boardmem.New(), giteaHook("http://127.0.0.1:3000", "octo/hello")+releaseTrigger)
 	r.signed("gitea", string(captured), "X-Gitea-Event", "issues")
-	require.Contains(t, receive(t, bodies), `"data":`+string(captured)+",")
+	require.Contains(t, receive(t, bodies), `"data":`+string(captured)+"}")
 }
 
 func giteaHook(server, repository string) string {

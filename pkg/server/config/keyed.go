@@ -21,7 +21,7 @@ func (w BoardWriter) CheckConnectable(ctx context.Context, was, next *trigger.Ho
 	for {
 		page, err := w.Store.CardList(ctx, p)
 		if slices.ContainsFunc(page.Cards, hasKey) {
-			return tracker.Fieldf("board", "has an application's keyed w.Store, so it can't be connected to a tracker: use another board")
+			return tracker.Fieldf("board", "has an application's keyed cards, so it can't be connected to a tracker: use another board")
 		}
 		if err != nil || page.Next == nil {
 			return err
