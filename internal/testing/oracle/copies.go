@@ -28,17 +28,22 @@ func (c Card) sorted() Card {
 // Copies returns triggerd's cards by key.
 func Copies(tb testing.TB, store trigger.Store, tenantID string) map[string]*tracker.Card {
 	tb.Helper()
-	page, err := store.CardList(tb.Context(), tracker.CardListParams{TenantID: tenantID, Limit: 200})
-	require.NoError(tb, err)
-	require.Nil(tb, page.Next)
 	byKey := make(map[string]*tracker.Card)
-	for i := range page.Cards {
-		stored, err := tracker.CardGet(tb.Context(), store, tenantID, page.Cards[i].ID)
+	params := tracker.CardListParams{TenantID: tenantID, Limit: 200}
+	for {
+		page, err := store.CardList(tb.Context(), params)
 		require.NoError(tb, err)
-		require.NotContains(tb, byKey, stored.AppKey)
-		byKey[stored.AppKey] = stored
+		for i := range page.Cards {
+			stored, err := tracker.CardGet(tb.Context(), store, tenantID, page.Cards[i].ID)
+			require.NoError(tb, err)
+			require.Nil(tb, byKey[stored.AppKey], "two cards have one key")
+			byKey[stored.AppKey] = stored
+		}
+		if page.Next == nil {
+			return byKey
+		}
+		params.After = page.Next
 	}
-	return byKey
 }
 
 // CheckCopies compares the application's cards with triggerd's, by key.

@@ -1,5 +1,6 @@
 // Package oracle judges a random history of an application beside triggerd, whatever the application's database is.
-// Each move fires its rule exactly once, no timer acts on a card that was active or had left, and the copies agree.
+// Each move fires its rule exactly once and with its actor, no timer acts on a card that was active or had left,
+// and the copies agree.
 package oracle
 
 import (
@@ -10,11 +11,8 @@ import (
 // Exception is a documented reason why triggerd may miss a commit.
 type Exception string
 
-// These are all exceptions.
-const (
-	LateComparison Exception = "late comparison"
-	LostByRestore  Exception = "restore"
-)
+// LostByRestore is the only exception: a restore of either side from a backup has lost the commit, or its card's earlier ones.
+const LostByRestore Exception = "restore"
 
 // Elsewhere is the column of a card that is deleted, or on another board than the rules'.
 const Elsewhere = "(elsewhere)"
@@ -24,6 +22,8 @@ type Commit struct {
 	At time.Time
 	// To is the column into which the commit has put the card, if any. From is the former column, if it is known.
 	From, To string
+	// Actor is the person who has committed, if JudgeActors needs that.
+	Actor string
 	// IsActivity is set if the commit restarts an idle timer.
 	IsActivity bool
 	// IsImport is set if the commit sends the whole card. ActiveAt is the activity that it reports, if any.
@@ -37,7 +37,7 @@ type Commit struct {
 }
 
 func (c Commit) String() string {
-	return fmt.Sprintf("(%s from %q to %q, activity %t, import %t %s)", c.At.Format("15:04:05.000"), c.From, c.To, c.IsActivity, c.IsImport, c.Excuse)
+	return fmt.Sprintf("(%s by %q from %q to %q, activity %t, import %t %s)", c.At.Format("15:04:05.000"), c.Actor, c.From, c.To, c.IsActivity, c.IsImport, c.Excuse)
 }
 
 // History has what an application has committed, and what the oracle has judged. It is not safe for concurrent use.

@@ -121,20 +121,33 @@ func TestOnlyAFiringForALostMoveExcusesATimerAfterTheApplicationsRestore(t *test
 	}
 }
 
-func TestOnlyALateComparisonExcusesAnEarlyIdleTimer(t *testing.T) {
+func TestARestoreExcusesNoEarlyIdleTimer(t *testing.T) {
 	t.Parallel()
-	f := Firing{Timer: "idle", Key: key, At: at(10)}
-	require.Error(t, historyOf(excused(comment(5), LostByRestore)).JudgeFiring(f))
-	h := historyOf(excused(comment(5), LateComparison))
-	require.NoError(t, h.JudgeFiring(f))
-	require.Equal(t, 1, h.Counts["late comparison: early timers"])
+	require.Error(t, historyOf(excused(comment(5), LostByRestore)).JudgeFiring(Firing{Timer: "idle", Key: key, At: at(10)}))
+}
+
+func TestEachLaunchNamesTheActorOfItsMove(t *testing.T) {
+	t.Parallel()
+	by := func(actor string) Commit { return Commit{At: at(1), Actor: actor, To: "review", OwesLaunch: true} }
+	judge := func(repeatable int, actors ...string) error {
+		h := historyOf(by("ann"), by("bo"), excused(by("cy"), LostByRestore), Commit{At: at(2), Actor: "di"})
+		h.Restored(map[string]int{key: repeatable})
+		return h.JudgeActors(map[string][]string{key: actors})
+	}
+	require.NoError(t, judge(0, "bo", "ann"))
+	require.NoError(t, judge(0, "ann", "bo", "cy"))
+	require.ErrorContains(t, judge(0, "ann", "ann"), "no launch names")
+	require.ErrorContains(t, judge(0, "ann", "bo", "bo"), "owes none")
+	require.NoError(t, judge(1, "ann", "bo", "bo"))
+	require.ErrorContains(t, judge(1, "ann", "bo", "di"), "owes none")
+	require.ErrorContains(t, judge(1, "ann", "bo", "cy", "bo", "bo"), "twice")
 }
 
 func TestEachMoveOwesOneLaunch(t *testing.T) {
 	t.Parallel()
 	owing := Commit{At: at(1), To: "review", OwesLaunch: true}
 	judge := func(launches, repeatable int) error {
-		h := historyOf(owing, owing, excused(owing, LateComparison))
+		h := historyOf(owing, owing, excused(owing, LostByRestore))
 		h.Restored(map[string]int{key: repeatable})
 		return h.JudgeMoves(map[string]int{key: launches})
 	}

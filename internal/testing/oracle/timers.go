@@ -167,11 +167,12 @@ func (h *History) findStart(f Firing) error {
 // each commit sets the card's active_at, and an import carries that.
 func (h *History) missedBefore(f Firing) Exception {
 	timer := h.timers[f.Timer]
+	if timer.Idle {
+		return ""
+	}
 	for _, c := range h.Commits[f.Key] {
 		isWithin := !c.At.After(f.At) && f.At.Sub(c.At) <= timer.Delay+h.LookLasts
-		restarts := c.To != "" || timer.postponedBy(c)
-		isExcused := c.Excuse == LateComparison || (c.Excuse == LostByRestore && !timer.Idle)
-		if isWithin && restarts && isExcused {
+		if isWithin && c.To != "" && c.Excuse != "" {
 			return c.Excuse
 		}
 	}

@@ -2,8 +2,6 @@ package postgresapp
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -12,11 +10,11 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -29,25 +27,30 @@ import (
 )
 
 const (
-	writers      = 8
 	historyCards = 8
 	// These are the delays of the timers.
 	staleAfter  = 8 * time.Second
 	remindAfter = 6 * time.Second
 	finishAfter = 4 * time.Second
-
-	serializationFailure = "40001"
 )
 
-// history is a random run of concurrent writers beside rules, with kills of the reader, and outages and restores of
-// either side. Its oracle knows only the application's commits and what has fired.
+// history is a random run of concurrent writers beside rules, with kills of the reader, outages and restores of either
+// side, and a failover. Its oracle knows only the application's commits and what has fired.
 type history struct {
 	*world
 	*oracle.History
-	team   testpg.Team
+	team testpg.Team
+	// side is the team's second board, whose many cards have no timers.
+	side   testpg.Team
 	random *rand.Rand
-	// hasSerializable makes the first writer use that isolation level.
-	hasSerializable bool
+	// actors counts the transactions. Each has an actor of its own, so a launch names its move.
+	actors atomic.Int64
+	// hasOddValues lets the writers store values that triggerd can't take.
+	hasOddValues bool
+	// hasBulk selects the large transaction instead of the long backlog. Each takes as long as the rest of a history.
+	hasBulk bool
+	// restartsAtFailover is unset if the replica keeps running during PostgreSQL's failover.
+	restartsAtFailover bool
 	// pausesAtRestore is unset if triggerd's restore has --resume, so that timers run before the import.
 	pausesAtRestore bool
 	// file is that of the embedded store.
@@ -62,7 +65,10 @@ type history struct {
 }
 
 // everyRun has what the histories must cover together.
-var everyRun = []string{"review", "stale", "remind", "finish", "quiet cards", "late comparison: commits", "restore: commits before the repair"}
+var everyRun = []string{
+	"review", "side-review", "stale", "remind", "finish", "quiet cards", "restore: commits before the repair",
+	"backlog: writes", "odd values: moves", "failover: lost moves", "failover: later moves",
+}
 
 func TestE11_RandomHistories(t *testing.T) {
 	tier.Slow(t)
@@ -77,8 +83,10 @@ func TestE11_RandomHistories(t *testing.T) {
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer[uint64](2); seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			virtual(t, func(t *testing.T, w *world) {
+			virtualOnOwnServer(t, func(t *testing.T, w *world) {
 				h := &history{world: w, random: rand.New(rand.NewPCG(seed, 1)), pausesAtRestore: seed%2 == 0, differing: make(map[string]time.Time)}
+				h.hasBulk = seed%2 == 0
+				h.restartsAtFailover = seed/2%2 == 0
 				h.play()
 				for _, what := range slices.Sorted(maps.Keys(h.Counts)) {
 					t.Logf("%4d  %s", h.Counts[what], what)
@@ -95,8 +103,10 @@ func (h *history) play() {
 	h.openStore(h.newPath())
 	h.useStore(h.file)
 	h.start("replica-0")
+	h.app.Do("alter table task drop constraint task_assignee_id_fkey, alter assignee_id type text") // so that it can be ''
 	h.team = h.provision(historyCards)
 	team := h.team
+	h.addSideBoard()
 	h.History = oracle.New(map[string]oracle.Timer{
 		"stale":  {HoldsIn: oracle.In(team.Todo), Delay: staleAfter, Idle: true},
 		"remind": {HoldsIn: oracle.In(team.Doing), Delay: remindAfter},
@@ -112,13 +122,17 @@ func (h *history) play() {
 	const launches = "bot: agent, max_per_card: 0"
 	h.apply(team,
 		on("review", team.Review, launches),
+		fmt.Sprintf(`{name: side-review, on: {board: %q, to: %q}, max_per_minute: 0, %s}`, h.side.Board, h.side.Review, launches),
 		on("stale", team.Todo, fmt.Sprintf("idle: %s, %s", staleAfter, launches)),
 		on("remind", team.Doing, fmt.Sprintf("for: %s, %s", remindAfter, launches)),
 		on("claim", team.Doing, fmt.Sprintf("do: {assign: [%q], add_labels: [%q], due: 3d}", team.People[1], team.Labels[0])),
 		on("finish", team.Review, fmt.Sprintf("for: %s, do: {move: %q, remove_labels: [%q]}", finishAfter, team.Done, team.Labels[1])),
 	)
 
-	faults := []func(){h.killReader, h.killReader, h.stopTriggerd, h.cutPostgres, h.work}
+	faults := []func(){h.killReader, h.killReader, h.stopTriggerd, h.cutPostgres, h.writeOddValues}
+	if !h.hasBulk {
+		faults = append(faults, h.buildBacklog)
+	}
 	h.random.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 	for _, fault := range faults {
 		h.work()
@@ -126,11 +140,16 @@ func (h *history) play() {
 	}
 	h.check()
 
-	h.mergeMoves()
 	h.restoreApplication()
 	h.restoreTriggerd()
 	h.work()
+	if h.hasBulk {
+		h.moveInBulk()
+		h.work()
+	}
 	h.check()
+
+	h.loseCommitsInFailover()
 }
 
 func (h *history) newPath() string { return filepath.Join(h.t.TempDir(), "triggerd.db") }
@@ -147,94 +166,6 @@ func (h *history) restart() {
 	h.starts++
 	h.start("replica-" + strconv.Itoa(h.starts))
 	h.Recoveries = append(h.Recoveries, time.Now())
-}
-
-// work lets all writers commit at the same moments, so that their transactions overlap. Some cards rest meanwhile.
-func (h *history) work() {
-	const moments = 6
-	busy := make([]string, 4)
-	for i := range busy {
-		busy[i] = h.team.Cards[h.random.IntN(historyCards)]
-	}
-	pauses := make([]time.Duration, moments)
-	for i := range pauses {
-		pauses[i] = time.Duration(h.random.IntN(5000)) * time.Millisecond
-	}
-	var all sync.WaitGroup
-	for writer := range writers {
-		level := pgx.ReadCommitted
-		if h.hasSerializable && writer == 0 {
-			level = pgx.Serializable
-		}
-		r := rand.New(rand.NewPCG(h.random.Uint64(), 2))
-		all.Go(func() {
-			ctx := h.t.Context()
-			conn, err := pgx.Connect(ctx, h.db.URL(testpg.App))
-			if err != nil {
-				h.t.Errorf("connect a writer: %v", err)
-				return
-			}
-			defer func() { _ = conn.Close(ctx) }()
-			for _, pause := range pauses {
-				time.Sleep(pause)
-				if key := busy[r.IntN(len(busy))]; r.IntN(3) > 0 {
-					assert.NoError(h.t, h.transact(ctx, conn, level, r, key), "an ordinary write has failed")
-				}
-			}
-		})
-	}
-	all.Wait()
-}
-
-// errRowChanged says that a SERIALIZABLE transaction has lost the race for the card's own row, as it would without the schema.
-var errRowChanged = errors.New("another writer has changed the card")
-
-func (h *history) transact(ctx context.Context, conn *pgx.Conn, level pgx.TxIsoLevel, r *rand.Rand, key string) error {
-	for {
-		err := pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) error {
-			return h.write(ctx, tx, r, key, level == pgx.Serializable)
-		})
-		if !errors.Is(err, errRowChanged) {
-			return err
-		}
-	}
-}
-
-// write is a person's transaction. It records itself while it has the card's row locked, so the record has the commits' order.
-func (h *history) write(ctx context.Context, tx pgx.Tx, r *rand.Rand, key string, isSerializable bool) error {
-	team := h.team
-	actor := team.People[r.IntN(len(team.People))]
-	var from string
-	err := tx.QueryRow(ctx, "update task set updated_at = $2 where id = $1 returning list_id::text, set_config('triggerd.actor', $3, true)",
-		key, time.Now(), actor).Scan(&from, new(string))
-	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && isSerializable && failure.Code == serializationFailure {
-		return errRowChanged
-	}
-	if err != nil {
-		return err
-	}
-	to := from
-	switch n := r.IntN(10); {
-	case n < 5:
-		others := slices.DeleteFunc([]string{team.Todo, team.Doing, team.Review}, func(list string) bool { return list == from })
-		to = others[r.IntN(len(others))]
-		_, err = tx.Exec(ctx, "update task set list_id = $2 where id = $1", key, to)
-	case n < 8:
-		_, err = tx.Exec(ctx, `with gone as (delete from task_label where task_id = $1 and label_id = $2 returning 1)
-			insert into task_label select $1, $2 where not exists (select from gone) on conflict do nothing`, key, team.Labels[2+r.IntN(2)])
-	default:
-		_, err = tx.Exec(ctx, "insert into comment (task_id, author_id, body) values ($1, $2, 'A comment')", key, actor)
-	}
-	h.commitsMu.Lock()
-	defer h.commitsMu.Unlock()
-	c := oracle.Commit{At: time.Now(), IsActivity: true, Excuse: h.excuseOf(key, isSerializable)}
-	if from != to {
-		c.From = from
-		c.To = to
-		c.OwesLaunch = to == team.Review
-	}
-	h.Commits[key] = append(h.Commits[key], c)
-	return err
 }
 
 // killReader ends a replica that has applied changes without deleting them, and leaves its lease behind.
@@ -261,15 +192,6 @@ func (h *history) cutPostgres() {
 	h.Recoveries = append(h.Recoveries, time.Now())
 }
 
-// mergeMoves lets one writer use SERIALIZABLE, whose changes the schema compares late.
-func (h *history) mergeMoves() {
-	h.hasSerializable = true
-	h.work()
-	h.work()
-	h.hasSerializable = false
-	h.check()
-}
-
 // stopAndJudge stops the replica as soon as the moves have fired their rule. Timers are still running then.
 func (h *history) stopAndJudge() {
 	h.awaitReader(h.team)
@@ -282,10 +204,7 @@ func (h *history) stopAndJudge() {
 func (h *history) restoreApplication() {
 	dump := h.db.Dump(h.t)
 	dumpedAt := time.Now()
-	dumped := make(map[string][]oracle.Commit)
-	for key, commits := range h.Commits {
-		dumped[key] = slices.Clone(commits)
-	}
+	dumped := h.committed()
 	time.Sleep(time.Second)
 	h.work()
 	h.app.As(h.team.People[0], func() { h.app.Do("insert into task (list_id, title) values ($1, 'Lost')", h.team.Done) })
@@ -296,6 +215,34 @@ func (h *history) restoreApplication() {
 	h.Rewind(dumped)
 	h.restart()
 	h.repair(false)
+}
+
+// loseCommitsInFailover promotes a copy of PostgreSQL, which has unread notes, and lacks commits that triggerd has read.
+// Nobody imports anything, and no later commit has an excuse.
+func (h *history) loseCommitsInFailover() {
+	h.work()
+	standby := h.db.Server.Copy(h.t)
+	survivors := h.committed()
+	h.Counts["failover: lost moves"] = h.movesDuring(h.work)
+	h.write(h.newActor(), "insert into task (list_id, title) values ($1, 'Lost')", h.team.Done)
+	h.awaitReader(h.team)
+	time.Sleep(collectedAfter)
+	if h.restartsAtFailover {
+		h.Stop()
+	}
+	synctest.Wait()
+	h.judge()
+
+	h.failOver(standby)
+	h.Restored(nil) // a timer may have fired for a lost commit, or its result may be lost
+	h.Rewind(survivors)
+	h.Recoveries = append(h.Recoveries, time.Now())
+	h.Counts["failover: later moves"] = h.movesDuring(h.work)
+	if h.restartsAtFailover {
+		h.restart()
+	}
+	h.work()
+	h.check()
 }
 
 // restoreTriggerd does what `triggerd backup` and `triggerd restore` do.
@@ -354,6 +301,6 @@ func (h *history) check() {
 	h.awaitReader(h.team)
 	h.judge()
 	h.checkQuietCards()
-	h.checkCopies()
+	h.checkCopies(h.team)
 	assert.Empty(h.t, h.problems("/v1"))
 }

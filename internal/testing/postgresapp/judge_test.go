@@ -22,13 +22,8 @@ const (
 )
 
 // excuseOf returns why triggerd may miss a card's next commit. The caller holds commitsMu.
-func (h *history) excuseOf(key string, isSerializable bool) oracle.Exception {
+func (h *history) excuseOf(key string) oracle.Exception {
 	now := time.Now()
-	previous := h.Commits[key][len(h.Commits[key])-1]
-	if isSerializable || (previous.Excuse == oracle.LateComparison && now.Sub(previous.At) < collectedAfter) {
-		h.Counts["late comparison: commits"]++
-		return oracle.LateComparison
-	}
 	// The first change of a card that differs makes the reader import it, and the import replaces the changes so far.
 	repairedAt, differs := h.differing[key]
 	if differs && repairedAt.IsZero() {
@@ -40,6 +35,32 @@ func (h *history) excuseOf(key string, isSerializable bool) oracle.Exception {
 		return oracle.LostByRestore
 	}
 	return ""
+}
+
+// record adds a person's commit, which may have moved the card. The caller has the card's row locked, so the records have
+// the commits' order.
+func (h *history) record(key, actor, from, to string) {
+	h.commitsMu.Lock()
+	defer h.commitsMu.Unlock()
+	c := oracle.Commit{At: time.Now(), Actor: actor, IsActivity: true, Excuse: h.excuseOf(key)}
+	if from != to {
+		c.From = from
+		c.To = to
+		c.OwesLaunch = to == h.team.Review || to == h.side.Review
+	}
+	h.Commits[key] = append(h.Commits[key], c)
+}
+
+// committed returns the commits so far, as they will be once their moves are judged.
+func (h *history) committed() map[string][]oracle.Commit {
+	byKey := make(map[string][]oracle.Commit)
+	for key, commits := range h.Commits {
+		for _, c := range commits {
+			c.OwesLaunch = false
+			byKey[key] = append(byKey[key], c)
+		}
+	}
+	return byKey
 }
 
 // noteRestore records that one side has gone back to a time. It has lost the later commits, whose cards differ.
@@ -81,16 +102,16 @@ func (h *history) takeFirings() []launch {
 
 // judge checks all that has fired since the previous call. Each move must have had the time to fire its rule.
 func (h *history) judge() {
-	reviews := make(map[string]int)
+	reviews := make(map[string][]string)
 	for _, l := range h.takeFirings() {
-		if l.trigger == "review" {
-			h.Counts["review"]++
-			reviews[l.key]++
+		if l.trigger == "review" || l.trigger == "side-review" {
+			h.Counts[l.trigger]++
+			reviews[l.key] = append(reviews[l.key], l.actor)
 		} else {
 			require.NoError(h.t, h.JudgeFiring(oracle.Firing{Timer: l.trigger, Key: l.key, At: l.at}))
 		}
 	}
-	assert.NoError(h.t, h.JudgeMoves(reviews))
+	assert.NoError(h.t, h.JudgeActors(reviews))
 }
 
 // checkQuietCards requires that each card's timer has fired since the card came to rest.
@@ -100,13 +121,13 @@ func (h *history) checkQuietCards() {
 }
 
 // checkCopies reads the application's tables, and not the defined query. Only the versions are the schema's.
-func (h *history) checkCopies() {
+func (w *world) checkCopies(team testpg.Team) {
 	var own map[string]oracle.Card
-	require.NoError(h.t, json.Unmarshal([]byte(testpg.Value[string](h.app, `select json_object_agg(id, json_build_object(
+	require.NoError(w.t, json.Unmarshal([]byte(testpg.Value[string](w.app, `select json_object_agg(id, json_build_object(
 		'version', (select version from triggerd.copies where kind = 'card' and key = task.id::text),
 		'board', (select board_id from list where id = list_id), 'column', list_id::text, 'title', title,
 		'due', (due_at at time zone 'Asia/Tokyo')::date,
 		'labels', (select array_agg(label_id::text) from task_label where task_id = task.id),
-		'assignees', case when assignee_id is not null then array[assignee_id] end))::text from task`)), &own))
-	oracle.CheckCopies(h.t, own, oracle.Copies(h.t, h.store, h.team.ID))
+		'assignees', case when assignee_id::text <> '' then array[assignee_id] end))::text from task`)), &own))
+	oracle.CheckCopies(w.t, own, oracle.Copies(w.t, w.store, team.ID))
 }

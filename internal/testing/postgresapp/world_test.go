@@ -67,8 +67,8 @@ type world struct {
 
 // launch is one of the agent.
 type launch struct {
-	trigger, key string
-	at           time.Time
+	trigger, key, actor string
+	at                  time.Time
 }
 
 // replica is a running server.
@@ -83,7 +83,18 @@ type replica struct {
 func virtual(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	t.Parallel()
-	db := testpg.Kanban(t)
+	virtualOn(t, testpg.Kanban(t), test)
+}
+
+// virtualOnOwnServer is virtual for a test that copies or stops PostgreSQL's server.
+func virtualOnOwnServer(t *testing.T, test func(t *testing.T, w *world)) {
+	t.Helper()
+	t.Parallel()
+	virtualOn(t, testpg.StartServer(t).Kanban(t), test)
+}
+
+func virtualOn(t *testing.T, db *testpg.Database, test func(t *testing.T, w *world)) {
+	t.Helper()
 	now := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now))
@@ -158,9 +169,12 @@ func (w *world) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.La
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if strings.HasPrefix(r.BotID, "agent") {
-		var body struct{ Card struct{ Key string } }
+		var body struct {
+			Card  struct{ Key string }
+			Event struct{ Actor tracker.Actor }
+		}
 		err := json.Unmarshal([]byte(r.Body), &body)
-		w.launched = append(w.launched, launch{trigger: tracker.NameOf(r.SubscriptionID), key: body.Card.Key, at: time.Now()})
+		w.launched = append(w.launched, launch{trigger: tracker.NameOf(r.SubscriptionID), key: body.Card.Key, actor: body.Event.Actor.ID, at: time.Now()})
 		return trigger.Launched{}, err
 	}
 	conn, err := pgx.Connect(ctx, w.db.URL(testpg.App))
@@ -180,6 +194,18 @@ func (w *world) agentKeys() (keys []string) {
 		keys = append(keys, l.key)
 	}
 	return keys
+}
+
+// takeLaunches returns the agent's launches since the previous call, without their times.
+func (w *world) takeLaunches() []launch {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	taken := w.launched
+	w.launched = nil
+	for i := range taken {
+		taken[i].at = time.Time{}
+	}
+	return taken
 }
 
 func (w *world) request(line, body string) (status int, text string) {
@@ -239,6 +265,12 @@ func (w *world) awaitReader(team testpg.Team) {
 func (w *world) move(team testpg.Team, key, list string) {
 	w.t.Helper()
 	w.app.As(team.People[0], func() { w.app.Do("update task set list_id = $2, updated_at = $3 where id = $1", key, list, time.Now()) })
+}
+
+// write runs statements in a transaction of an actor, who may be empty.
+func (w *world) write(actor, sql string, args ...any) {
+	w.t.Helper()
+	w.app.As(actor, func() { w.app.Do(sql, args...) })
 }
 
 // comment lets a person comment on a card.
@@ -317,6 +349,13 @@ func (w *world) restorePostgres(dump string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.db = db
+}
+
+// failOver replaces PostgreSQL's server with a copy, at the same address. Replicas may be running.
+func (w *world) failOver(to testpg.Copy) {
+	w.t.Helper()
+	w.db.Server.FailOver(w.t, to)
+	w.app = w.db.Connect(w.t, testpg.Owner)
 }
 
 // spy counts the calls of a replica, and can hold back or fail some.
