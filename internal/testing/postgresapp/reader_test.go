@@ -175,29 +175,30 @@ func (w *world) loseChanges(write func()) {
 	w.app.Do("select triggerd.done($1)", ids)
 }
 
-func TestE11_AnInvalidChangeBlocksOnlyItsCardUntilItsNextValidState(t *testing.T) {
+func TestE11_AValueThatTriggerdCannotTakeIsLeftOutAndReported(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		w.start("one")
-		team := w.provision(2)
-		stuck, other := team.Cards[0], team.Cards[1]
+		team := w.provision(1)
+		card := team.Cards[0]
+		w.apply(team, onReview(team))
 		w.app.Do("insert into label (board_id, name) select $1, 'l' || n from generate_series(1, $2::int) n", team.Board, tracker.LabelsMax)
-		w.app.Do("insert into task_label select $1, id from label where board_id = $2", stuck, team.Board)
-		w.move(team, stuck, team.Doing)
-		w.move(team, other, team.Doing)
-		w.awaitColumn(team, other, team.Doing)
+		w.app.Do("insert into task_label select $1, id from label where board_id = $2", card, team.Board)
+		w.move(team, card, team.Review)
+		wait.Until(t, "the move's launch", func() bool { return len(w.agentKeys()) > 0 })
+		require.Equal(t, []launch{{trigger: "review", key: card, actor: team.People[0]}}, w.takeLaunches())
 
-		problem := w.awaitProblem("postgres_stuck")
-		require.Equal(t, team.ID, problem.Tenant)
-		require.Equal(t, "the card key:"+stuck+" is stuck in PostgreSQL", problem.Title())
-		require.Contains(t, problem.Cause, "labels: at most")
-		require.Len(t, w.problems("/v1/tenants/"+team.ID), 1)
-		require.Contains(t, w.call("GET /metrics", ""), "triggerd_postgres_stuck 1")
-		require.Equal(t, team.Todo, w.card(team, stuck).ColumnID)
+		wait.Until(t, "the report", func() bool { return len(w.problems("/v1/tenants/"+team.ID)) > 0 })
+		problems := w.problems("/v1")
+		require.Len(t, problems, 1)
+		require.Equal(t, team.ID, problems[0].Tenant)
+		require.Contains(t, problems[0].Title(), "key:"+card)
+		require.Contains(t, problems[0].Cause, "labels")
 
-		w.app.Do("delete from task_label where task_id = $1 and label_id <> $2", stuck, team.Labels[0])
-		w.awaitColumn(team, stuck, team.Doing)
-		require.Equal(t, []string{team.Labels[0]}, w.card(team, stuck).Labels)
+		w.app.Do("delete from task_label where task_id = $1 and label_id <> $2", card, team.Labels[0])
+		w.awaitReader(team)
+		w.checkCopies(team)
 		w.awaitNoProblem()
+		require.Empty(t, w.takeLaunches())
 	})
 }
 
