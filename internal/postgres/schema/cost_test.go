@@ -2,11 +2,15 @@ package schema_test
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/postgres/schema"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 )
 
@@ -19,15 +23,18 @@ type benchSide struct {
 	times       []time.Duration
 }
 
-func newBenchSide(b *testing.B, server *testpg.Server, isWatched bool) *benchSide {
+// newBenchSide returns a database with a version of the schema, or without any if schemaSQL is empty.
+func newBenchSide(b *testing.B, server *testpg.Server, schemaSQL string) *benchSide {
 	b.Helper()
-	db := server.Kanban(b)
+	db := server.New(b)
 	side := &benchSide{app: db.Connect(b, testpg.App)}
-	if !isWatched {
-		db.Connect(b, testpg.Owner).Do("drop schema triggerd cascade")
+	if schemaSQL == "" {
+		db.Connect(b, testpg.Owner).Do(testpg.TablesSQL)
+	} else {
+		db.Connect(b, testpg.Owner).Do(schemaSQL + testpg.KanbanSQL)
 	}
 	side.team = testpg.NewTeam(side.app, benchCards)
-	if isWatched {
+	if schemaSQL != "" {
 		side.reader = db.Connect(b, testpg.Reader)
 		side.app.Do("select triggerd.import($1)", side.team.ID)
 	}
@@ -42,48 +49,69 @@ func (s *benchSide) drain() {
 	}
 }
 
+// benchScene is an update of some neighbouring cards.
+type benchScene struct {
+	name, set string
+	cards     int
+}
+
+// measure times a person's transaction. It has four statements without parameters, as pgbench and most ORMs send them.
+func (s *benchSide) measure(scene benchScene, round int) {
+	first := round * 7919 % (benchCards - scene.cards + 1)
+	where := "id = " + s.team.Cards[first]
+	if scene.cards > 1 {
+		where = fmt.Sprintf("id between %s and %s", s.team.Cards[first], s.team.Cards[first+scene.cards-1])
+	}
+	set := strings.NewReplacer("TODO", s.team.Todo, "DOING", s.team.Doing).Replace(scene.set)
+	start := time.Now()
+	s.app.Do("begin")
+	s.app.Do("select set_config('triggerd.actor', 'ann', true)")
+	s.app.Do(fmt.Sprintf("update task set %s where %s", set, where))
+	s.app.Do("commit")
+	s.times = append(s.times, time.Since(start))
+	if scene.cards > 1 || round%50 == 0 {
+		s.drain()
+	}
+}
+
 func (s *benchSide) median() float64 {
 	slices.Sort(s.times)
 	return s.times[len(s.times)/2].Seconds() * 1000
 }
 
-// BenchmarkApplication times a person's transaction with and without the watches, in turns. The transaction has four
-// statements without parameters, as pgbench and most ORMs send them.
+// BenchmarkApplication times a person's transaction in three databases in turn: without the watches, with them, and with
+// the schema of 0.12.0. The scene bulk needs far fewer rounds than the others, so scripts/bench runs it apart.
 func BenchmarkApplication(b *testing.B) {
+	released, err := os.ReadFile("testdata/0.12.0.sql")
+	require.NoError(b, err)
 	server := testpg.StartServer(b)
-	sides := []*benchSide{newBenchSide(b, server, false), newBenchSide(b, server, true)}
+	without := newBenchSide(b, server, "")
+	with := newBenchSide(b, server, schema.SQL())
+	former := newBenchSide(b, server, string(released))
+	sides := []*benchSide{without, with, former}
 	admin := server.New(b).Connect(b, testpg.Admin)
-	updates := 0
+	const moving = "list_id = case list_id when TODO then DOING else TODO end"
+	round := 0
 	for _, fsync := range []string{"on", "off"} {
 		admin.Do("alter system set fsync = " + fsync)
 		admin.Do("select pg_reload_conf()")
-		for _, scene := range []struct{ name, set string }{
-			{"move", "list_id = case list_id when TODO then DOING else TODO end"},
-			{"ignored", "position = position + 1"},
-		} {
+		for _, scene := range []benchScene{{"move", moving, 1}, {"ignored", "position = position + 1", 1}, {"bulk", moving, 2000}} {
 			b.Run(scene.name+"/fsync="+fsync, func(b *testing.B) {
 				for _, side := range sides {
 					side.times = nil
 				}
 				for b.Loop() {
-					updates++
-					for _, side := range sides {
-						set := strings.NewReplacer("TODO", side.team.Todo, "DOING", side.team.Doing).Replace(scene.set)
-						start := time.Now()
-						side.app.Do("begin")
-						side.app.Do("select set_config('triggerd.actor', 'ann', true)")
-						side.app.Do(fmt.Sprintf("update task set %s where id = %s", set, side.team.Cards[updates*7919%benchCards]))
-						side.app.Do("commit")
-						side.times = append(side.times, time.Since(start))
-						if updates%50 == 0 {
-							side.drain()
-						}
+					round++
+					for i := range sides {
+						sides[(round+i)%len(sides)].measure(scene, round) // each side goes first equally often
 					}
 				}
 				b.ReportMetric(0, "ns/op")
-				b.ReportMetric(sides[0].median(), "ms-without")
-				b.ReportMetric(sides[1].median(), "ms-with")
-				b.ReportMetric(sides[1].median()/sides[0].median(), "times")
+				b.ReportMetric(without.median(), "ms-without")
+				b.ReportMetric(with.median(), "ms-with")
+				b.ReportMetric(former.median(), "ms-0.12.0")
+				b.ReportMetric(with.median()/without.median(), "times")
+				b.ReportMetric(with.median()/former.median(), "times-0.12.0")
 			})
 		}
 	}
