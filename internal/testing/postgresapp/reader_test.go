@@ -191,7 +191,8 @@ func TestE11_AValueThatTriggerdCannotTakeIsLeftOutAndReported(t *testing.T) {
 		problems := w.problems("/v1")
 		require.Len(t, problems, 1)
 		require.Equal(t, team.ID, problems[0].Tenant)
-		require.Contains(t, problems[0].Title(), "key:"+card)
+		require.EqualValues(t, "postgres_left_out", problems[0].Kind)
+		require.Equal(t, "key:"+card, problems[0].Card)
 		require.Contains(t, problems[0].Cause, "labels")
 
 		w.app.Do("delete from task_label where task_id = $1 and label_id <> $2", card, team.Labels[0])

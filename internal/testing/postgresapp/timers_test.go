@@ -199,12 +199,15 @@ func TestW17_ATimerDeletesACardThatARestoredPostgreSQLLacks(t *testing.T) {
 
 func TestW17_AStuckCardsTimerWaits(t *testing.T) {
 	virtual(t, func(t *testing.T, w *world) {
+		w.app.Do(`select triggerd.define('cards', $$
+			select t.id, b.team_id as tenant, b.id as board, t.list_id as column_id, t.description::integer::text as body
+			from task t join list l on l.id = t.list_id join board b on b.id = l.board_id $$)`)
 		w.start("one")
 		team := w.provisionWithTimers(2)
 		quiet, stuck := team.Cards[0], team.Cards[1]
-		w.app.As("a line\nbreak", func() { w.app.Do("update task set list_id = $2 where id = $1", stuck, team.Doing) })
+		w.write("bot:editor", "update task set description = 'no number' where id = $1", stuck) // no activity, so only the failure holds the timer
 		time.Sleep(3 * idleFor)
-		require.Contains(t, w.awaitProblem("postgres_stuck").Cause, "actor")
+		require.Contains(t, w.awaitProblem("postgres_stuck").Cause, "no number")
 		require.Equal(t, []string{quiet}, w.agentKeys())
 	})
 }
