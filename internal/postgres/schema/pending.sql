@@ -36,7 +36,9 @@ declare
   _deadline timestamptz := clock_timestamp() + interval '1 second';
   _of_tenant record := triggerd.wide_work('tenant', _tenant);
   _shared bigint := least(_of_tenant.origin, (triggerd.wide_work('all', '')).origin);
-  _error text := coalesce(_of_tenant.error, (select min(message) from triggerd.broken_watches()));
+  _error text := coalesce(_of_tenant.error, (select min(message) from triggerd.broken_watches()),
+    (select 'PostgreSQL has restarted or failed over, and triggerd has yet to compare its copies'
+     from triggerd.verified v where v.tenant = _tenant and v.server <> triggerd.server()));
 begin
   return query
     with cards as materialized (

@@ -366,6 +366,8 @@ type spy struct {
 	// holds leaves all notes alone. losesDone fails that many deletions of applied changes.
 	holds     atomic.Bool
 	losesDone atomic.Int64
+	// holdsComparison puts off the comparison of the copies that follows a restart of PostgreSQL.
+	holdsComparison atomic.Bool
 	// beforeDone, if set, runs before each deletion.
 	beforeDone atomic.Pointer[func()]
 	// largestRead is in bytes.
@@ -406,6 +408,13 @@ func (s *spy) Done(ctx context.Context, ids []int64) error {
 func (s *spy) Survey(ctx context.Context, stuckPerTenant int) (pgoutbox.Survey, error) {
 	s.queries.Add(3) // with ImportedTenants
 	return s.Database.Survey(ctx, stuckPerTenant)
+}
+
+func (s *spy) Unverified(ctx context.Context, maxRows int) ([]pgoutbox.Unverified, error) {
+	if s.holdsComparison.Load() {
+		return nil, nil
+	}
+	return s.Database.Unverified(ctx, maxRows)
 }
 
 func (s *spy) ImportCards(ctx context.Context, tenantID string, keys []string) error {
