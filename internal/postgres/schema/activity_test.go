@@ -139,3 +139,24 @@ func TestReceive_TakesTheLateRestOfAResultForNoPersonsWrite(t *testing.T) {
 	require.Equal(t, []content{{Comment: "On another connection"}, {Comment: "A reply"}}, r.changes())
 	require.Contains(t, r.adviceCodes(), "late_result")
 }
+
+func TestArrivals_OfABotsDraftAreThePublishers(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.app.As("bot:mail", func() {
+		r.app.Do("insert into task (list_id, title, archived) values ($1, 'Draft', true)", r.team.Todo)
+	})
+	r.app.As("bo", func() { r.app.Do("update task set archived = false") })
+	require.Equal(t, []content{{Actor: "bo", Create: &card{Board: r.team.Board, Column: r.team.Todo, Title: "Draft"}}}, r.changes())
+}
+
+func TestArrivals_OfABotsBulkHideNoPersonsLabel(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.app.As("bot:importer", func() {
+		r.app.Do("insert into task (list_id, title) select $1, 'Old' from generate_series(1, 101)", r.team.Todo)
+	})
+	key := testpg.Value[string](r.app, "select max(id)::text from task")
+	r.app.As("bo", func() { r.app.Do("insert into task_label values ($1, $2)", key, r.team.Labels[0]) })
+	require.Contains(t, r.byKey()[key], content{AddLabels: r.team.Labels[:1]})
+}

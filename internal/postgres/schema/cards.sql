@@ -1,6 +1,7 @@
 -- FROM A CARD'S NOTES TO ITS CHANGES.
 
--- noted_state returns a card after what a step has noted. is_decided is false if the noted move leads to no known column.
+-- noted_state returns a card after what a step has noted. is_decided is false if the noted move leads to no known column,
+-- or without a patch to another board, which may change further fields.
 create or replace function triggerd.noted_state(_copy triggerd.copies, _step triggerd.step, _live jsonb, out state jsonb, out is_decided boolean)
 language plpgsql as $$
 declare
@@ -17,7 +18,7 @@ begin
   elsif _step.moved is not null and _step.patch -> 'column' is null then
     _place := triggerd.place_of(_copy, _step.moved, _live, _step.origin);
     state := state || coalesce(_place, '{}');
-    is_decided := _place is not null;
+    is_decided := _place is not null and (_step.patch is not null or _place -> 'board' = _copy.state -> 'board');
   end if;
 end $$;
 
@@ -72,6 +73,13 @@ begin
     _after := null;
     if not _is_partial and (i = _last_inexact or (_copy.state = '{}' and (_step.is_new or i > _last_inexact))) then
       _after := triggerd.state_before(_copy, _steps[i + 1 : ], _live, _step.origin);
+    end if;
+    if _after is not null and i < _last_inexact and triggerd.is_bot(_step.who) then
+      -- A bot's creation fires nothing, so what a person may have added since merges with the later steps instead.
+      _after := _after - array(select field from jsonb_object_keys(_after) field where field ~ '^(label|assignee):');
+      _copy := triggerd.send_step(_copy, _step, _after, _live, _step.is_new or not _is_imported);
+      merged := triggerd.step_of(_step.origin, _step.at, _step.bulk, _step.who);
+      continue;
     end if;
     _who := triggerd.shared_who(merged.who, _step.who);
     _step.is_new := _step.is_new or coalesce(merged.is_new, false);

@@ -41,13 +41,17 @@ begin
 end $$;
 
 -- send queues a change with the copy's next version. A change that needs none of the earlier ones jumps to the
--- current time in milliseconds, which is above the versions of both sides after any restore.
+-- time in milliseconds, which is above the versions of both sides after any restore. A deletion or a return takes the time
+-- of its write, so that it has the same version if it is collected again after a failover.
 -- The copy has the state from before the change.
 create or replace function triggerd.send(inout _copy triggerd.copies, _origin bigint, _change jsonb) language plpgsql as $$
 declare
   _is_whole boolean := _copy.kind = 'board' or jsonb_exists_any(_change, '{import,delete}');
 begin
-  _copy.version := greatest(_copy.version + 1, case when _is_whole then triggerd.clock() / 1000 end);
+  _copy.version := greatest(_copy.version + 1, case
+    when jsonb_exists_any(jsonb_strip_nulls(_change), '{delete,returns}') and _copy.kind = 'card'
+      then (date_part('epoch', (_change ->> 'at')::timestamptz) * 1000)::bigint
+    when _is_whole then triggerd.clock() / 1000 end);
   _copy.rev := 0;
   if jsonb_exists_any(_change, '{create,import}') then
     _copy.whole_at := triggerd.clock();

@@ -140,7 +140,7 @@ begin
     raise 'triggerd: %', _problem using errcode = 'TD002';
   end if;
   if _kind = 'card' then
-    perform triggerd.generate_moved_columns();
+    perform triggerd.generate_moved_columns(triggerd.plan_of_place());
   end if;
   perform triggerd.note_all();
 end $$;

@@ -28,7 +28,7 @@ create or replace function triggerd.compared_column(_scan jsonb, _label text) re
                format('(%s = triggerd.wanted(%L', operand, _label)) > 0
 $$;
 
--- plan_of_place returns the plan that looks up a card by its id, column and board. The planner passes each value through
+-- plan_of_place returns the plan that looks up a card's other fields by its id, column and board. The planner passes each value through
 -- the joins, so the scan of the card's own table has the value even if the query returns the id of a joined list.
 create or replace function triggerd.plan_of_place() returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set enable_partition_pruning = off set jit = off as $$
@@ -39,36 +39,65 @@ declare
 begin
   perform set_config('search_path', _source ->> 'search_path', true);
   _types := triggerd.column_types('cards', _source ->> 'query');
-  execute format('explain (verbose, format json) select from %s where %s', triggerd.subquery(_source ->> 'query'), (
+  execute format('explain (verbose, format json) select %s from %s where %s',
+    (select string_agg('q.' || quote_ident(name), ', ') from jsonb_object_keys(_types - '{id,tenant,board,column_id}'::text[]) name), triggerd.subquery(_source ->> 'query'), (
     select string_agg(format('q.%1$I = triggerd.wanted(%1$L, null::%2$s)', name,
                              replace(_types ->> name, 'character varying', 'text')), ' and ')
     from unnest('{id,column_id,board}'::text[]) name)) into _plan;
   return _plan;
-exception when others then
-  return null; -- problems reports a missing or broken query
+exception
+  when lock_not_available then raise;
+  when others then return null; -- problems reports a missing or broken query
 end $$;
 
--- generate_moved_columns creates two functions:
+-- follows_column reports whether a plan's fields may depend on the card's column: they read a table's column that is
+-- compared with it, or a joined row such as the list. A move can then change those fields too.
+create or replace function triggerd.follows_column(_plan jsonb) returns boolean language sql stable as $$
+  with nodes as (select node, triggerd.compared_column(node, 'column_id') as column_id from triggerd.plan_nodes(_plan) node),
+  fields (text) as (
+    select replace(concat(_plan #>> '{0,Plan,Output}', string_agg(node::text, ' ')), chr(92), '') from nodes
+    where node ->> 'Parent Relationship' in ('SubPlan', 'InitPlan') or node ->> 'Node Type' = 'Function Scan')
+  select exists (
+    select from nodes, fields,
+      concat(quote_ident(node ->> 'Alias'), '.', case when triggerd.compared_column(node, 'id') is not null then quote_ident(column_id) end) name
+    where node ->> 'Node Type' in ('Subquery Scan', 'CTE Scan')
+      or (column_id is not null and replace(text, name, chr(1)) ~ ('[^[:alnum:]_]' || chr(1))))
+$$;
+
+-- has_one_row_each reports whether a table has one row for each value of a column.
+create or replace function triggerd.has_one_row_each(_relation regclass, _column text) returns boolean language sql stable as $$
+  select triggerd.is_own_table(_relation, _column) or exists (
+    select from pg_index join pg_attribute on attrelid = indrelid and attnum = indkey[0]
+    where indrelid = _relation and indisunique and indnkeyatts = 1 and indpred is null and attname = _column::name)
+$$;
+
+-- generate_moved_columns creates these functions from the plan of plan_of_place:
 --   moved_columns(table, id)  the names of the table's columns with the card's column and board, or null
---   notes_moves()             whether any table has such a column
-create or replace function triggerd.generate_moved_columns() returns void language plpgsql
+--   notes_moves()             whether any table has such a column, also after a migration
+--   moves_stand_alone()       whether a move leaves the card's other fields as they are
+create or replace function triggerd.generate_moved_columns(_plan jsonb) returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $generate$
 declare
   _cases text;
+  _checks text;
 begin
+  perform triggerd.lock_watches();
   select string_agg(distinct format('when $2 = %L and coalesce(pg_partition_root($1), $1) = to_regclass(%L) then %L::text[]',
-                                    id, root, array[column_id, board]), ' ')
-    into _cases
-    from triggerd.plan_nodes(triggerd.plan_of_place()) scan, triggerd.scanned_table(scan) scanned,
+                                    id, root, array[column_id, board]), ' '),
+         string_agg(distinct format('triggerd.missing_columns(to_regclass(%L), %L) is null', root, array[id, column_id]), ' and ')
+    into _cases, _checks
+    from triggerd.plan_nodes(_plan) scan, triggerd.scanned_table(scan) scanned,
          coalesce(pg_partition_root(scanned), scanned) root, triggerd.compared_column(scan, 'id') id,
          triggerd.compared_column(scan, 'column_id') column_id, triggerd.compared_column(scan, 'board') board
-    where column_id is not null and triggerd.is_own_table(root, id);
+    where column_id is not null and triggerd.has_one_row_each(root, id);
   execute format('create or replace function triggerd.moved_columns(regclass, text) returns text[] language sql as %L',
                  coalesce('select case ' || _cases || ' end', 'select null::text[]'));
-  execute format('create or replace function triggerd.notes_moves() returns boolean language sql stable as %L', 'select ' || (_cases is not null));
+  execute format('create or replace function triggerd.notes_moves() returns boolean language sql stable as %L', 'select ' || coalesce(_checks, 'false'));
+  execute format('create or replace function triggerd.moves_stand_alone() returns boolean language sql stable as %L',
+                 'select ' || (not triggerd.follows_column(_plan)));
 end $generate$;
 
-perform triggerd.generate_moved_columns();
+perform triggerd.generate_moved_columns(triggerd.plan_of_place());
 
 -- place_of returns the tenant, board and column to which a noted value leads a card. It returns null if neither the
 -- copy's tenant nor that of the present card has the column. The comparison with the query then decides.

@@ -166,3 +166,69 @@ func TestMoves_ThatNoWatchSawAreNotTheNextEditors(t *testing.T) {
 	r.app.As("ann", func() { r.app.Do("update task set title = 'Renamed'") })
 	require.Equal(t, []content{{Actor: "ann", Title: "Renamed"}, {Actor: bot, Move: r.team.Done}}, r.changes())
 }
+
+// defineCards replaces the query of the cards. t is the task, and l its list.
+func (r *rig) defineCards(columns, joins string) {
+	r.t.Helper()
+	r.owner.Do("select triggerd.define('cards', $1)", "select t.id, b.team_id as tenant, b.id as board, t.title, "+columns+
+		" from task t join list l on l.id = t.list_id join board b on b.id = l.board_id "+joins)
+	r.drain()
+}
+
+func TestMoves_BringTheFieldsThatFollowTheColumn(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	require.True(t, testpg.Value[bool](r.owner, "select triggerd.moves_stand_alone()"), "the guide's moves need no patch")
+	for _, labels := range []string{
+		"array[case when l.is_done then 'completed' end]",
+		"array[case when t.list_id = " + r.team.Done + " then 'completed' end]",
+		"array(select 'completed' from list where id = t.list_id and is_done)",
+	} {
+		r.defineCards("t.list_id as column_id, "+labels+" as labels", "")
+		r.move(r.card, r.team.Done, "ann")
+		r.move(r.card, r.team.Todo, "bo")
+		completed := []string{"completed"}
+		require.Equal(t, []content{{Actor: "ann", Move: r.team.Done, AddLabels: completed}, {Actor: "bo", Move: r.team.Todo, RemoveLabels: completed}}, r.changes(), labels)
+	}
+}
+
+func TestMoves_AreNotedInATableOfPositions(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.owner.Do(`create table place (id serial primary key, task_id bigint not null unique references task, list bigint); grant all on place to kanban_app;
+		insert into place (task_id, list) select id, list_id from task; select triggerd.watch('place', card => 'task_id')`)
+	r.defineCards("p.list as column_id", "join place p on p.task_id = t.id")
+	r.serializable("ann", "update place set list = %s", r.team.Doing)
+	r.serializable("bo", "update place set list = %s", r.team.Done)
+	require.Equal(t, []content{{Actor: "ann", Move: r.team.Doing}, {Actor: "bo", Move: r.team.Done}}, r.changes())
+}
+
+func TestMoves_SurviveARenameBeneathAView(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.owner.Do(`create view cards as select t.id, team_id as tenant, board_id as board, list_id as column_id
+		from task t join list l on l.id = list_id join board b on b.id = board_id; select triggerd.define('cards', 'table cards')`)
+	r.drain()
+	r.owner.Do("alter table task rename list_id to stage")
+	r.app.As("ann", func() { r.app.Do("update task set stage = $1", r.team.Doing) })
+	require.Equal(t, []content{{Actor: "ann", Move: r.team.Doing}}, r.changes())
+	r.serializable("ann", "update task set stage = %s", r.team.Review)
+	r.serializable("bo", "update task set stage = %s", r.team.Done)
+	require.Equal(t, []content{{Actor: "ann", Move: r.team.Review}, {Actor: "bo", Move: r.team.Done}}, r.changes())
+}
+
+func TestMoves_OfAListAreNotTheNextEditors(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	board := testpg.Value[string](r.app, "insert into board (team_id, title) values ($1, 'Other') returning id::text", r.team.ID)
+	r.drain()
+	r.app.Do("update list set board_id = $1 where id = $2", board, r.team.Todo)
+	r.app.As("cy", func() { r.app.Do("update task set title = 'Renamed'") })
+	var moved []string
+	for _, next := range r.drain() {
+		if c := next.decode(t); next.Kind == "card" && c.Board != "" {
+			moved = append(moved, c.Actor)
+		}
+	}
+	require.Equal(t, []string{bot}, moved)
+}

@@ -166,7 +166,7 @@ begin
         elsif _old -> _places[1] <> _new -> _places[1] or _old -> _places[2] <> _new -> _places[2] then
           _moved := triggerd.place_in(_new, _places);
           _moved_from := triggerd.place_in(_old, _places);
-          _is_only_move := _is_readable and _old - (_ignore || _places) = _new - (_ignore || _places);
+          _is_only_move := _is_readable and triggerd.moves_stand_alone() and _old - (_ignore || _places) = _new - (_ignore || _places);
         end if;
       end if;
       _unused := triggerd.note_write(tg_relid, _key, nullif(_new ->> _actor_column, ''),

@@ -29,6 +29,7 @@ declare
   _noted jsonb := '{}';
   _has_own_move boolean := false;
   _has_bare_move boolean := false; -- another transaction's move has no patch, and may have changed the board or tenant
+  _tenant text;
   _state jsonb;
   _patch jsonb;
 begin
@@ -44,23 +45,28 @@ begin
     return null;
   end if;
   if _expected -> 'tenant' is null then
-    if _has_bare_move or not exists (select from triggerd.tenants where id = (select triggerd.app_card_tenant(_key))) then
+    _tenant := triggerd.app_card_tenant(_key);
+    if _tenant is null and not _has_bare_move then
+      return '{}'; -- the card stays hidden, as a draft does
+    elsif _has_bare_move or not exists (select from triggerd.tenants where id = _tenant) then
       return null;
     end if;
     _expected := '{}';
   end if;
   _state := triggerd.card_state(triggerd.app_card(_key), _expected);
   _patch := triggerd.patch(_expected, _state);
-  if _expected = '{}' or _state = '{}' then
+  if _expected = '{}' or _state = '{}' or not jsonb_exists_any(_patch, '{column,board,tenant}') then
     return _patch;
   end if;
-  if triggerd.notes_moves() and not _has_own_move and triggerd.setting('triggerd.receiving') is null then
-    _patch := _patch - case when _has_bare_move then '{column,board,tenant}' else '{column}' end::text[]; -- somebody else's move
+  if not _has_own_move and triggerd.setting('triggerd.receiving') is null and triggerd.notes_moves() then
+    -- Somebody else has moved the card, or its list or board.
+    if _has_bare_move or exists (select from triggerd.journal where key = _expected ->> 'board' and kind in ('board', 'page') and with_cards) then
+      return _patch - '{column,board,tenant}'::text[];
+    elsif not jsonb_exists(_patch, 'tenant') then
+      return _patch - 'column';
+    end if;
   end if;
-  if jsonb_exists_any(_patch, '{board,tenant}') and (_has_own_move or not triggerd.notes_moves() or jsonb_exists(_patch, 'tenant')) then
-    _patch := _patch || jsonb_build_object('column', _state -> 'column');
-  end if;
-  return _patch;
+  return _patch || jsonb_build_object('column', _state -> 'column'); -- so that collect needn't look for the board
 end $$;
 
 -- transaction_patches returns the patches of some cards by key. It gives up if a query is broken, or a migration has locked a table.

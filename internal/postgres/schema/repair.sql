@@ -83,7 +83,7 @@ begin
     select * from gone order by gone.id
   loop
     if _sender.version = _copy.version then
-      continue when not _change.is_whole and (_change.before is null or date_trunc('milliseconds', _change.at) <= applied_until);
+      continue when date_trunc('milliseconds', _change.at) <= applied_until or (not _change.is_whole and _change.before is null);
       _sender := triggerd.send_start(_sender, _change);
     end if;
     _sender.state := _change.before;

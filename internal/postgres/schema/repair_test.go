@@ -85,3 +85,19 @@ func TestVerify_IsDueInARestoredDatabase(t *testing.T) {
 	reader.Do("select triggerd.verify(tenant, server) from triggerd.unverified_tenants(10)")
 	require.Empty(t, testpg.Values[string](reader, unverified))
 }
+
+func TestChanges_ThatAreCollectedTwiceHaveTheSameVersions(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.app.Do("update task set archived = true")
+	r.app.Do("update task set archived = false")
+	r.move(r.card, r.team.Done, "ann")
+	collect := func() []string {
+		r.reader.Do("begin; select triggerd.collect()")
+		defer r.reader.Do("rollback")
+		return testpg.Values[string](r.reader, "select fields::text from triggerd.read(10, 100000)")
+	}
+	first := collect()
+	require.Len(t, first, 3)
+	require.Equal(t, first, collect())
+}

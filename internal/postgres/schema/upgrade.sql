@@ -9,7 +9,10 @@ begin
   select id, at, replace(kind, 'watch', 'all'), key, tenant, (enum_range(null::triggerd.lane))[lane + 1], origin, bulk, tx, 'epoch',
          coalesce(actor, max(actor) over work, case when max(cause) over work is null then triggerd.bot() end),
          cause, comment, is_new, patch, result, origin is not null, with_cards, page, holder, is_import, request
-  from triggerd.notes where lane is distinct from -1 window work as (partition by tx, kind, key);
+  from triggerd.notes n where lane is distinct from -1
+    -- A transaction that spans the upgrade also leaves patches here for its later writes, which the journal has.
+    and (patch is null or exists (select from triggerd.notes w where w.kind = n.kind and w.key = n.key and w.tx = n.tx and w.patch is null))
+  window work as (partition by tx, kind, key);
 end $$;
 
 -- show_notes creates a view of the waiting notes, for a person who looks into a backlog.

@@ -66,6 +66,7 @@ func TestUpgrade_KeepsWaitingNotesAndWaitsForNoWrite(t *testing.T) {
 	running.Do("update task set list_id = $1 where id = $2", team.Todo, cards[2])
 
 	r.db.Connect(t, testpg.Admin).Do("set lock_timeout = '10s';" + schema.SQL()) // not as the owner
+	running.Do("select from label")                                              // a new lock makes the transaction see the new functions
 	running.Do("update task set list_id = $1 where id = $2", team.Done, cards[4])
 	running.Do("commit")
 	r.move(cards[2], team.Review, "cy")
@@ -122,7 +123,7 @@ func TestUpgrade_LosesNoMoveOfBusyWriters(t *testing.T) {
 	_, err := r.owner.Exec(t.Context(), schema.SQL())
 	isUpgraded.Store(true)
 	ended.Wait()
-	require.NoError(t, errors.Join(append(errs, err)...))
+	require.NoError(t, errors.Join(err, errors.Join(errs...)))
 	changes := r.byKey()
 	for writer, key := range r.team.Cards {
 		require.Equal(t, made[writer], changes[key])

@@ -5,27 +5,48 @@ create or replace function triggerd.is_place_id(_id text) returns boolean langua
   select length(_id) between 1 and 64 and _id !~ '[^A-Za-z0-9_-]'
 $$;
 
--- is_name_id reports whether a text can be the id of a label or a person. folded returns the text by which triggerd compares
--- such ids. Without ICU, the database's locale decides which characters are spaces or have a case.
-execute format($names$
-  create or replace function triggerd.is_name_id(_id text) returns boolean language sql immutable as $$
-    select octet_length(_id) <= 255 and _id collate %1$I ~ '[^[:space:]]' and _id !~ '[[:cntrl:]]'
-  $$;
-  create or replace function triggerd.folded(_id text, _is_person boolean) returns text language sql immutable as $$
-    select %2$s(lower(upper(regexp_replace(_id collate %1$I,
-      case when _is_person then '^[[:space:]@]+|[[:space:]]+$' else '^[[:space:]]+|[[:space:]]+$' end, '', 'g')))) collate "default"
-  $$
-  $names$,
-  case when to_regcollation('pg_catalog."und-x-icu"') is null then 'default' else 'und-x-icu' end,
-  case when current_setting('server_encoding') = 'UTF8' then 'normalize' else '' end);
+-- These functions depend on the database's encoding and collations:
+--   spaces     the characters that triggerd takes for white space, as the content of a bracket expression
+--   invisible  the control and format characters, likewise
+--   folded     the text by which triggerd compares the ids of labels, or of people
+declare
+  _is_unicode boolean := current_setting('server_encoding') = 'UTF8';
+  _ranges text := 'create or replace function triggerd.%I() returns text language sql immutable as %L';
+  _spaces text := '[:space:]';
+  _invisible text := '[:cntrl:]';
+begin
+  if _is_unicode then
+    select _spaces || string_agg(chr(low) || '-' || chr(high), '') into _spaces
+    from (values (133, 133), (160, 160), (5760, 5760), (8192, 8202), (8232, 8233), (8239, 8239), (8287, 8287), (12288, 12288)) r (low, high);
+    select _invisible || string_agg(chr(low) || '-' || chr(high), '') into _invisible
+    from (values (1536, 1541), (1564, 1564), (1757, 1757), (1807, 1807), (2192, 2193), (2274, 2274), (6158, 6158), (8203, 8203), (8234, 8238),
+                 (8288, 8303), (65279, 65279), (65529, 65531), (69821, 69821), (69837, 69837), (78896, 78911), (113824, 113827),
+                 (119155, 119162), (917505, 917505)) r (low, high);
+  end if;
+  execute format(_ranges, 'spaces', format('select %L', _spaces));
+  execute format(_ranges, 'invisible', format('select %L', _invisible));
+  execute format($folded$
+    create or replace function triggerd.folded(_id text, _is_person boolean) returns text language sql immutable as $$
+      select %s(replace(lower(upper(regexp_replace(_id collate %I,
+        '^[' || triggerd.spaces() || case when _is_person then '@' else '' end || ']+|[' || triggerd.spaces() || ']+$', '', 'g'))), 'ß', 'ss')) collate "default"
+    $$$folded$,
+    case when _is_unicode then 'normalize' else '' end,
+    coalesce((select name from unnest('{und-x-icu,pg_c_utf8,C.utf8,C.UTF-8,en_US.utf8}'::text[]) with ordinality c (name, place)
+              where to_regcollation('pg_catalog.' || quote_ident(name)) is not null order by place limit 1), 'default'));
+end;
 
--- is_url reports whether a text is an HTTP or HTTPS address without credentials.
+-- is_name_id reports whether a text can be the id of a label or a person.
+create or replace function triggerd.is_name_id(_id text) returns boolean language sql immutable as $$
+  select octet_length(_id) <= 255 and _id ~ ('[^' || triggerd.spaces() || ']') and _id !~ '[[:cntrl:]]'
+$$;
+
+-- is_url reports whether a text is an HTTP or HTTPS address without credentials. Only its query may have a bare percent sign.
 create or replace function triggerd.is_url(_url text) returns boolean language sql immutable as $$
   select octet_length(_url) <= 2048
-    and translate(_url, chr(63) || '#', '//') ~* '^(http|https)://([^][/:@%{}^]+|[[][0-9a-f:.]+[]])(:[0-9]*){0,1}(/|$)'
-    and translate(_url, chr(92), ' ') !~ '[[:space:][:cntrl:]<>"|]'
+    and translate(_url, chr(63) || '#', '//') ~* ('^(http|https)://([^][/:@%{}^' || chr(96) || ']+|[[][0-9a-f:.]+[]])(:[0-9]*){0,1}(/|$)')
+    and translate(_url, chr(92), ' ') !~ ('[' || triggerd.spaces() || triggerd.invisible() || '<>"|]')
     and replace(_url, '$' || '{card.key}', '') !~ '[$][{]'
-    and regexp_replace(split_part(_url, chr(63), 1), '%[0-9a-fA-F]{2}', '', 'g') !~ '%'
+    and regexp_replace(regexp_replace(_url, '^([^#' || chr(63) || ']*)[' || chr(63) || '][^#]*', chr(92) || '1'), '%[0-9a-fA-F]{2}', '', 'g') !~ '%'
 $$;
 
 -- valid_time returns a date or time as it is, or null if triggerd would reject its year.

@@ -3,10 +3,12 @@ package schema_test
 import (
 	"strings"
 	"testing"
+	"unicode"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/testpg"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 func (r *rig) leftOut() []string {
@@ -47,6 +49,9 @@ func TestValues_ThatTriggerdRejectsAreLeftOutAndReported(t *testing.T) {
 		"link = 'http://[::1]:8080'":                                   "",
 		"link = 'javascript:alert(1)'":                                 "url",
 		"link = 'https://u:p@app.example/'":                            "url",
+		"link = 'https://app.example/a' || chr(160)":                   "url",
+		"link = 'https://app.example/a' || chr(8203)":                  "url",
+		"link = 'https://app.example/?a#100%'":                         "url",
 		"link = 'https://app.example/a b'":                             "url",
 		"link = 'https://app.example/%zz'":                             "url",
 		"link = 'https://app.example/${x}'":                            "url",
@@ -125,4 +130,17 @@ func TestAdvice_NamesValuesThatStandForNone(t *testing.T) {
 	r.app.Do("update task set due_at = to_timestamp(0)")
 	r.drain()
 	require.Contains(t, r.adviceCodes(), "epoch_date")
+}
+
+func TestValues_HaveNoCharacterInALinkThatTriggerdRejects(t *testing.T) {
+	t.Parallel()
+	var rejected []int32
+	for r := rune(1); r <= unicode.MaxRune; r++ {
+		if unicode.IsSpace(r) || !tracker.IsText(r) {
+			rejected = append(rejected, r)
+		}
+	}
+	require.NotEmpty(t, rejected)
+	owner := testpg.Kanban(t).Connect(t, testpg.Owner)
+	require.Empty(t, testpg.Values[int](owner, "select r from unnest($1::integer[]) r where triggerd.is_url('https://app.example/' || chr(r))", rejected))
 }

@@ -86,12 +86,12 @@ begin
 end $$;
 
 -- watches_hash changes whenever a table may have changed without its watch: if a trigger was disabled even for a moment,
--- if a watched column was altered, and if a partition was truncated, attached or detached.
+-- if a watched or noted column was altered, and if a partition was truncated, attached or detached.
 create or replace function triggerd.watches_hash() returns bigint language plpgsql stable as $$
 begin
   return (select hashtextextended(coalesce(string_agg(concat_ws(' ', t.id, t.changed_by, c.relfilenode, array(
                    select a.xmin from pg_attribute a where a.attrelid = t.tgrelid and a.attname = any (t.arguments[9]::text[]) order by a.attnum)),
-                 ',' order by t.id), ''), 0)
+                 ',' order by t.id), ''), triggerd.notes_moves()::integer)
           from triggerd.note_triggers() t join pg_class c on c.oid = t.tgrelid where t.arguments <> '{}');
 end $$;
 
@@ -100,6 +100,7 @@ create or replace function triggerd.notice_missed_writes() returns void language
 declare
   _hash bigint := triggerd.watches_hash();
   _former bigint := (select watches from triggerd.reader where id);
+  _plan jsonb;
 begin
   if _hash is not distinct from _former or (select min(id) from triggerd.tenants) is null then
     return;
@@ -110,5 +111,7 @@ begin
   end if;
   if pg_try_advisory_xact_lock('triggerd.journal'::regclass::oid::integer, 1) then -- otherwise a migration is storing the list
     perform triggerd.remember_watches('{}');
+    _plan := case when not triggerd.notes_moves() then triggerd.plan_of_place() end; -- the column may have been renamed beneath a view
+    perform triggerd.generate_moved_columns(_plan) where _plan is not null;
   end if;
 end $$;

@@ -203,10 +203,15 @@ func (p *page) applyCard(ctx context.Context, row pgoutbox.Row) error {
 	if field, ok := errors.AsType[*tracker.FieldError](err); ok && (field.Field == "key" || field.Field == "create") {
 		return errOtherHistory // the change is valid, so only one side takes the card for existing
 	}
-	switch {
-	case !errors.Is(err, keyed.ErrVersionSkipped):
+	if !errors.Is(err, keyed.ErrVersionSkipped) {
 		return err
-	case change.Supersedes():
+	}
+	appliedUntil, err := p.applier.AppliedUntil(ctx, row.Key)
+	isNew := change.At.Truncate(time.Millisecond).After(appliedUntil) // and not collected again after a failover
+	switch {
+	case err != nil:
+		return err
+	case change.Supersedes() && isNew:
 		return errAboveImport
 	}
 	return errOtherHistory
