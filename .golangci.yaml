@@ -151,6 +151,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
@@ -209,6 +210,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/maintenance
             - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/text/rate
             - github.com/triggerd/triggerd/internal/text/exprtext
@@ -297,6 +299,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/base/rest
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording

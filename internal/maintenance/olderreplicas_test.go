@@ -36,6 +36,7 @@ func TestAReplicaStartsOnlyBesideThePreviousRelease(t *testing.T) {
 		"the next release":                    {replica: trigger.Replica{Release: trigger.ReleaseCurrent + 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			store := boardmem.New()
 			other := c.replica
 			other.Name = "other"

@@ -17,7 +17,7 @@ import (
 const codeDuplicateField = 40413
 
 // Routed implements shards.Cluster.
-func (p internalPorts) Routed() bool { return p.Store.router.Load() }
+func (p internalPorts) Routed() bool { return p.router.Load() }
 
 // ShardDown implements shards.Cluster. It asks each shard of each sharded collection for a key that no document has.
 func (p internalPorts) ShardDown(ctx context.Context) bool {

@@ -55,7 +55,7 @@ func (c *certFiles) read() (text [2][]byte, err error) {
 
 func (c *certFiles) use(text [2][]byte) error {
 	c.text = text
-	pair, err := tls.X509KeyPair(text[0], text[1])
+	pair, err := tls.X509KeyPair(bytes.TrimSpace(text[0]), bytes.TrimSpace(text[1]))
 	if err != nil {
 		return fmt.Errorf("--tls-cert %s, --tls-key %s: %w", c.cert, c.key, err)
 	}

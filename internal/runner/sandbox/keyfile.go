@@ -16,7 +16,7 @@ const (
 // passKeyFile offers the file if the values of --sandbox-env, or the agent's needs, have the variable's exact name.
 func (s *Sandbox) passKeyFile(passed []string) {
 	path, _ := filepath.Abs(os.Getenv(keyFileVariable))
-	info, err := os.Stat(path)
+	info, err := os.Stat(path) //nolint:gosec // the operator's own variable
 	if err != nil || !info.Mode().IsRegular() || !slices.Contains(passed, keyFileVariable) {
 		return
 	}

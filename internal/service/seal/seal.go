@@ -117,7 +117,7 @@ func (s *Sealer) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[sealer
 // Seal encrypts a secret for its owner. The result differs each time.
 func (s *Sealer) Seal(owner string, secret []byte) (trigger.Sealed, error) {
 	key := &s.keys[0]
-	ciphertext := key.aead.Seal(nil, nil, secret, key.additionalData(owner)) // the AEAD draws a random nonce itself
+	ciphertext := key.aead.Seal(nil, nil, secret, key.additionalData(owner)) //nolint:gosec // the AEAD draws a random nonce itself
 	return trigger.Sealed(version + ":" + key.id + ":" + base64.StdEncoding.EncodeToString(ciphertext)), nil
 }
 

@@ -246,6 +246,5 @@ func TestAFeedThatCouldMissAChangeIsRejected(t *testing.T) {
 		}
 		w.call("POST bots", `{"name": "runner", "kind": "pull"}`)
 		rejected("PUT subscriptions/sync", `{"name": "sync", "feed": true, "bot": "runner"}`, "bot")
-
 	})
 }

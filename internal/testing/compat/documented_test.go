@@ -53,7 +53,7 @@ func TestCompat_DocumentedNames(t *testing.T) {
 	notes := strings.Split(manual.Read(t, "CHANGELOG.md").Text, "\n## ")[1]
 	for _, name := range removedNames {
 		lastWord := name[strings.LastIndex(name, " ")+1:]
-		assert.True(t, strings.Contains(notes, lastWord+"`"), "the changelog has no upgrade step for %s", name)
+		assert.Contains(t, notes, lastWord+"`", "the changelog has no upgrade step for %s", name)
 	}
 }
 

@@ -139,9 +139,10 @@ func (r *replica) execute() (input, prompt string) {
 	dir, ended := r.TempDir(), make(chan error, 10)
 	failed := func(_ *botkit.Run, err error) { ended <- err }
 	ctx, stop := context.WithCancel(r.Context())
-	stopped := make(chan error, 1)
+	stopped := make(chan struct{})
 	go func() {
-		stopped <- runner.New(runner.Params{
+		defer close(stopped)
+		_ = runner.New(runner.Params{
 			Server: r.url, Token: r.admin, Tenant: tenant, Bot: "runner", Job: job.Params{Terminal: io.Discard},
 			Command: fmt.Sprintf(`cd %q && cat > input && cp "$LAUNCH_PROMPT_FILE" prompt`, dir),
 			Events:  runner.Events{Started: func(*botkit.Run) {}, Succeeded: func(*botkit.Run) { ended <- nil }, Failed: failed, Outage: failed},

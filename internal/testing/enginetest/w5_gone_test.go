@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func TestW5_AWebhookThatIsGoneIsPausedAndLosesNoLaunch(t *testing.T) { //nolint:tparallel // Virtual calls t.Parallel
+func TestW5_AWebhookThatIsGoneIsPausedAndLosesNoLaunch(t *testing.T) {
 	t.Parallel()
 	t.Run("a fixed URL", func(t *testing.T) { respondWith410(t, "http://bot.invalid", 1) })
 	t.Run("a URL for each card", func(t *testing.T) { respondWith410(t, "http://bot.invalid/cards/${card.name}", 8) })

@@ -188,8 +188,10 @@ func (s *Server) start(ctx context.Context) error {
 
 // launch starts PostgreSQL with further flags, and doesn't wait for it.
 func (s *Server) launch(flags ...string) (err error) {
-	command := []string{s.Program("postgres"), "-D", "data", "-p", strconv.Itoa(s.Port), "-h", "127.0.0.1", "-k", "",
-		"-c", "max_connections=300", "-c", "shared_buffers=64MB"}
+	command := []string{
+		s.Program("postgres"), "-D", "data", "-p", strconv.Itoa(s.Port), "-h", "127.0.0.1", "-k", "",
+		"-c", "max_connections=300", "-c", "shared_buffers=64MB",
+	}
 	s.postgres, err = s.startDaemon(append(command, flags...)...)
 	return err
 }

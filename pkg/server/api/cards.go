@@ -68,7 +68,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount, PullRequest: c.PullRequest,
-		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, DisplayName: c.DisplayName, URL: c.AppURL, Version: c.Version,
+		Locked: c.Locked, LockReason: c.LockReason, Key: c.AppKey, DisplayName: c.DisplayName, URL: new(tracker.Board).CardURL(c), Version: c.Version,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}

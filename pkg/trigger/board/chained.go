@@ -35,7 +35,7 @@ func (r *Relay) writeChained(ctx context.Context, store chain.Store, move *chain
 		return move.Write(ctx, store, chain.MoveWrite{Card: *w})
 	}
 	card := stored(w)
-	events := r.predictEvent(ctx, card, move.Head)
+	events := r.predictEvent(card, move.Head)
 	if events == nil {
 		return move.Write(ctx, store, chain.MoveWrite{Card: *w})
 	}
@@ -61,7 +61,7 @@ func (r *Relay) writeChained(ctx context.Context, store chain.Store, move *chain
 
 // predictEvent returns a list with the card's latest event, at the seq after the head's. It returns nil if the event
 // needs the ordinary relay, or if the tenant is busy, so that another event is likely to take that seq.
-func (r *Relay) predictEvent(ctx context.Context, card *tracker.Card, head *trigger.Head) []trigger.Event {
+func (r *Relay) predictEvent(card *tracker.Card, head *trigger.Head) []trigger.Event {
 	idle := head != nil && head.Cursor == head.Seq
 	lifted, _ := r.lifted.Get(card.TenantID) // (T4, restored heads)
 	if !idle || !lifted || !r.canLogLatest(card) {

@@ -286,7 +286,7 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 			others = append(others, d.TenantID)
 		}
 	}
-	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] }) //nolint:gosec // it only spreads work
 	return append(tenants, others...), len(tenants), nil
 }
 

@@ -74,7 +74,7 @@ func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []T
 		if bot.DailyBudget.IsZero() {
 			continue
 		}
-		rows, err := h.Store.RunsList(ctx, tenantID, bot.ID, "", budgetRows)
+		rows, err := h.RunsList(ctx, tenantID, bot.ID, "", budgetRows)
 		if err != nil {
 			return nil, err
 		}

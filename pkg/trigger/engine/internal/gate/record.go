@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strings"
 	"time"
 
@@ -14,6 +13,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
+
+// statusGone is the HTTP status with which a webhook says that it has been removed.
+const statusGone = 410
 
 // Each worker has a circuit breaker for each lane (admission.Pool). An open breaker of a bot is also stored
 // as an automatic pause, which other replicas obey and people can end.
@@ -76,10 +78,10 @@ func (g *Gate) Record(r Response) {
 // isGone reports whether a webhook has asked for no more launches, as Standard Webhooks specifies. bot may be nil. For
 // a feed, an offered action, and another service's API, 410 may be about one card.
 func isGone(bot *trigger.Bot, failure *trigger.LaunchError) bool {
-	if bot == nil || failure.Status != http.StatusGone || !failure.Permanent {
+	if bot == nil || failure.Status != statusGone || !failure.Permanent {
 		return false
 	}
-	callsAPI := bot.Body != "" || strings.Contains(bot.URL, "${") || bot.Answer.Counts(http.StatusGone)
+	callsAPI := bot.Body != "" || strings.Contains(bot.URL, "${") || bot.Answer.Counts(statusGone)
 	isOffered := bot.ForMembers && !bot.OfMembers()
 	return bot.KindOf() == trigger.BotHTTP && !callsAPI && !isOffered
 }
