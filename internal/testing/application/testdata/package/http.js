@@ -24,7 +24,7 @@ run(() => ({
     file.tenants[0].bots.push(action);
     await post("apply", { ...apply, file: JSON.stringify(file), secrets: [{ ...apply.secrets[0], text: secret }] });
     const configuration = async () => [await call("acme", "GET", "bots"), await call("acme", "GET", "subscriptions")];
-    const revisions = async () => (await configuration()).flatMap(({ items }) => items.map(({ name, revision }) => [name, revision]));
+    const revisions = async () => (await configuration()).flatMap(({ items }) => items.map(({ name, status }) => [name, status.revision]));
     const provisioned = await revisions();
     assert.deepEqual(provisioned.map(([name, revision]) => revision && name).sort(), ["app", "create-card", "problems", "sync"]);
 
