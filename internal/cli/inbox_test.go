@@ -27,7 +27,7 @@ func TestTheTerminalHasTheInboxAndTheRuns(t *testing.T) {
 
 	s.ok(t, "cards", "create", "Update", "--column", "ready")
 	reportURL := s.fetch(t)
-	request := trigger.Report{State: trigger.RunNeedsInput, Text: "Run `npm install`?\n\nIt is not on the list.", Confirm: true, Work: &trigger.RunWork{Branch: "b"}}
+	request := trigger.Report{State: trigger.RunNeedsInput, Text: "Run `npm install`?\n\nIt is not on the list.", Confirm: true, Unattended: true, Work: &trigger.RunWork{Branch: "b"}}
 	sendReport(t, reportURL, request)
 	s.expect(t, "status --tenant acme", exit.Troubles, "^! work-2 Update .*\n    coder asks: Run `npm install`\\?\n    triggerd runs show .*\n    triggerd runs approve .*\n! work-1 ")
 	require.Equal(t, 1, strings.Count(s.run(t, "status").out, "npm install"))

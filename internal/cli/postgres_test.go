@@ -49,6 +49,8 @@ func TestDoctorNamesTheCauseAndTheNextStepForPostgreSQL(t *testing.T) {
 
 	owner.Do(testpg.KanbanSQL)
 	owner.Do("drop trigger triggerd_card on task_label")
+	doctor(url, exit.Troubles, "task_label has lost its watch")
+	owner.Do("select triggerd.unwatch('task_label')")
 	doctor(url, exit.Done, "task_label", "triggerd.watch")
 	doctor(url+"&schema=public&connection_limit=1&pool_timeout=20&pgbouncer=true", exit.Done, "task_label") // as Prisma has it
 

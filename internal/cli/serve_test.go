@@ -202,14 +202,14 @@ func TestLogFlags(t *testing.T) {
 func TestUnsupportedTracingIsOnlyAWarning(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:1")
 	for name, value := range map[string]string{
-		"OTEL_EXPORTER_OTLP_PROTOCOL": "grpc", "OTEL_TRACES_SAMPLER": "xray", "OTEL_TRACES_EXPORTER": "otlp,console", "OTEL_EXPORTER_OTLP_TIMEOUT": "0",
-		"OTEL_SERVICE_NAME": "boards",
+		"OTEL_EXPORTER_OTLP_PROTOCOL": "grpc", "OTEL_TRACES_EXPORTER": "otlp,console",
+		"OTEL_SERVICE_NAME": "boards", "OTEL_TRACES_SAMPLER": "xray", "OTEL_EXPORTER_OTLP_TIMEOUT": "0",
 	} {
 		t.Setenv(name, value)
 		r := command(t, "serve", "--mongo-uri", "mongodb://127.0.0.1:1/?serverSelectionTimeoutMS=10", "--store-timeout", "100ms")
 		require.Equal(t, exit.Failed, r.code)
 		require.Contains(t, r.err, "127.0.0.1:1", "it goes on to the database, and stops what it began")
-		if name == "OTEL_SERVICE_NAME" {
+		if name != "OTEL_EXPORTER_OTLP_PROTOCOL" && name != "OTEL_TRACES_EXPORTER" { // the library takes its default
 			require.NotContains(t, r.err, "tracing: disabled")
 		} else {
 			require.Regexp(t, name+`: must be .*tracing: disabled`, r.err)

@@ -29,7 +29,9 @@ func ask(t *testing.T, gh *githubtest.GitHub, token, method, path string, body a
 	r, err := http.NewRequestWithContext(t.Context(), method, gh.URL+path, bytes.NewReader(raw))
 	require.NoError(t, err)
 	r.Header.Set("Authorization", "Bearer "+token)
-	r.Header.Set("Content-Type", "application/json")
+	if body != nil {
+		r.Header.Set("Content-Type", "application/json")
+	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return 0, nil, nil

@@ -16,6 +16,7 @@ var corePackages = []string{
 	"./internal/testing/enginetest",
 	"./internal/testing/manytenants",
 	"./internal/testing/postgresapp",
+	"./internal/testing/storetest",
 	"./internal/undo",
 	"./pkg/boardmem",
 	"./pkg/boardmongo",
