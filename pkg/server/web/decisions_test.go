@@ -23,7 +23,7 @@ func (s *site) requesting(t *testing.T, seq int64, command string, minutes int) 
 		e.UpdatedAt = s.Mem.Now().Add(-time.Duration(minutes) * time.Minute)
 		e.NotBefore = s.Mem.Now().Add(time.Hour)
 		e.Run = &trigger.Run{
-			State: trigger.RunNeedsInput, Text: trigger.Summary(requestFor(command)), Detail: requestFor(command), Confirm: true, Work: &trigger.RunWork{},
+			State: trigger.RunNeedsInput, Text: trigger.Summary(requestFor(command)), Detail: requestFor(command), Confirm: true, RunnerAt: time.Now(), Work: &trigger.RunWork{},
 			StartedAt: e.UpdatedAt, HeardAt: e.UpdatedAt,
 		}
 	})
@@ -108,7 +108,7 @@ func TestDecide_AReplacedQuestionIsNotGranted(t *testing.T) {
 			p := s.watch(t, path)
 			click := p.Rest(yesOf(1), "")
 			p.Eval(`document.querySelector('[value=yes]').focus()`)
-			_, err := s.engine.Runs.Report(t.Context(), "acme", id, 0, &trigger.Report{State: trigger.RunNeedsInput, Text: requestFor("make drop"), Confirm: true})
+			_, err := s.engine.Runs.Report(t.Context(), "acme", id, 0, &trigger.Report{State: trigger.RunNeedsInput, Text: requestFor("make drop"), Confirm: true, Unattended: true})
 			require.NoError(t, err)
 			update(p)
 			p.See(":is(.question, .asked) code", "make drop")
