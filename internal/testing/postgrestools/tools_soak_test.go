@@ -113,6 +113,7 @@ func (m *migration) installed() installed {
 
 // A tool could also alter the SQL without an error, so each result is compared with that of the plain driver.
 func TestSoakEachMigrationToolInstallsTheSameSchema(t *testing.T) {
+	t.Parallel()
 	schema, stderr, code := chaos.Run(t, nil, "postgres", "schema")
 	require.Zero(t, code, stderr)
 	plain := newMigration(t, schema)

@@ -17,7 +17,8 @@ import (
 )
 
 func (s *reservingStore) CommandDuration() time.Duration { return 2 * time.Duration(s.delay.Load()) }
-func (s *reservingStore) SharingDelay() time.Duration    { return time.Duration(s.sharingDelay.Load()) }
+
+func (s *reservingStore) SharingDelay() time.Duration { return time.Duration(s.sharingDelay.Load()) }
 
 // EventInsertMany fails after its deadline, as it does on MongoDB.
 func (s *reservingStore) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
