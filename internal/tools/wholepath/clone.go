@@ -84,6 +84,6 @@ func sealLike(sealed, owner string) string {
 	parts := strings.SplitN(sealed, ":", 3)
 	format, keyID := parts[0], parts[1]
 	block := must(aes.NewCipher(must(base64.StdEncoding.DecodeString(secret))))
-	text := must(cipher.NewGCMWithRandomNonce(block)).Seal(nil, nil, []byte("whsec_"+secret), []byte(format+"\x00"+keyID+"\x00"+owner))
+	text := must(cipher.NewGCMWithRandomNonce(block)).Seal(nil, nil, []byte("whsec_"+secret), []byte(format+"\x00"+keyID+"\x00"+owner)) //nolint:gosec // the AEAD draws a random nonce itself
 	return format + ":" + keyID + ":" + base64.StdEncoding.EncodeToString(text)
 }
