@@ -6452,6 +6452,9 @@ components:
     MadeToken:
       additionalProperties: false
       properties:
+        all_boards:
+          description: the member has access even if a board lists people without them
+          type: boolean
         bot:
           type: string
         created_at:
@@ -6903,6 +6906,9 @@ components:
     NewTokenBody:
       additionalProperties: false
       properties:
+        all_boards:
+          description: "with a member's invitation: the person may see all of the tenant's boards. By default, the link opens nothing while a board lists people without this name"
+          type: boolean
         bot:
           description: the token's bot; required for the role bot
           maxLength: 63
@@ -7899,7 +7905,7 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time"
+          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time. private_board: a board lists people without the member, whose link lacks all_boards"
           type: string
         detail:
           type: string
@@ -11125,6 +11131,9 @@ components:
     Token:
       additionalProperties: false
       properties:
+        all_boards:
+          description: the member has access even if a board lists people without them
+          type: boolean
         bot:
           type: string
         created_at:

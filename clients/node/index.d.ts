@@ -158,6 +158,11 @@ declare namespace connect {
     [field: string]: unknown;
   }
 
+  export interface LinkOptions {
+    /** The user may see all boards. By default, the link opens nothing while a board lists `people` without the user. */
+    all_boards?: boolean | undefined;
+  }
+
   export interface Triggers<Session> {
     /** Creates or updates a customer's tenant, with its feed and the actions that you offer. */
     provision(tenant: Id, fields?: Tenant): Promise<void>;
@@ -170,7 +175,7 @@ declare namespace connect {
     /** Returns a launch, or throws an error with the name "WebhookVerificationError" and the `status` 401. */
     verify(tenant: Id, headers: Headers, body: string | Uint8Array): Launch;
     /** Returns a link that signs a user in to the customer's triggers. It works once, within five minutes. */
-    triggersLink(tenant: Id, user: Id): Promise<string>;
+    triggersLink(tenant: Id, user: Id, options?: LinkOptions): Promise<string>;
     /** Returns a date on a day, at the local time of the former date, or else at noon. For "", it returns `null`. */
     onDay(day: string | null | undefined, former: Date | null | undefined, timeZone?: string): Date | null;
   }

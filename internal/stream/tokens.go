@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/service/member"
 )
 
 // readTokens ends the streams whose tokens are no longer valid.
@@ -26,7 +28,11 @@ func (h *hub) readTokens(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	for i := range tokens {
-		if tokens[i].Active(h.store.Now()) {
+		err := member.CheckBoards(ctx, h.store, &tokens[i])
+		if err != nil && !member.IsDenied(err) {
+			return 0, err
+		}
+		if err == nil && tokens[i].Active(h.store.Now()) {
 			delete(used, tokens[i].ID)
 		}
 	}

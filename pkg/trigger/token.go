@@ -37,6 +37,10 @@ type Token struct {
 	// Invitation is set until a person accepts it. Until then Hash matches no API token, and ExpiresAt
 	// is the end of the invitation.
 	Invitation bool `json:"invitation,omitempty"`
+	// Invited is set once a member has accepted the invitation.
+	Invited bool `json:"invited,omitempty"`
+	// AllBoards lets a member's link open the tenant even if a board lists people without the member.
+	AllBoards bool `json:"all_boards,omitempty"`
 	// SessionTTL is how long the access lasts once the invitation is accepted; 0 for the default.
 	SessionTTL time.Duration `json:"session_ttl,omitempty"`
 	// OtherTenants has the further tenants of a person's session. Older replicas allow only TenantID.

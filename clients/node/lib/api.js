@@ -85,11 +85,12 @@ async function provision(tenant, { bots: offered = [], ...fields }) {
 /**
  * @param {string} tenant
  * @param {string} name
+ * @param {connect.LinkOptions} options
  */
-async function triggersLink(tenant, name) {
+async function triggersLink(tenant, name, { all_boards }) {
   const invitation = { name, tenant, role: "member", invitation: true, ttl: "5m", session_ttl: "1h" };
   /** @type {{link: string}} */
-  const { link } = await request("POST", "tokens", invitation);
+  const { link } = await request("POST", "tokens", { ...invitation, all_boards });
   return new URL(link, variable("TRIGGERD_URL")).href;
 }
 

@@ -22,7 +22,7 @@ function connect(app) {
     save: async (tenant, scope, write) => save(app, tenantOf(tenant), scope, write),
     receive: async (tenant, headers, body) => receive(app, String(tenant), verify(String(tenant), headers, body)),
     verify: (tenant, headers, body) => verify(String(tenant), headers, body),
-    triggersLink: async (tenant, user) => triggersLink(tenantOf(tenant), String(user)),
+    triggersLink: async (tenant, user, options = {}) => triggersLink(tenantOf(tenant), String(user), options),
     onDay,
   };
 }

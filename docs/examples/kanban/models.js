@@ -9,7 +9,7 @@ const isTimeZone = (timeZone) => Boolean(new Intl.DateTimeFormat("en", { timeZon
 const Team = mongoose.model("Team", new mongoose.Schema({
   name,
   timeZone: { ...name, validate: isTimeZone },
-  members: [{ name }],
+  members: [{ name, isAdmin: { type: Boolean, default: false } }],
   cardCount: { type: Number, default: 0 },
   problems: { type: Map, of: String },
 }));

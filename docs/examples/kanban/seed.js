@@ -5,7 +5,7 @@ const actions = require("./actions.js");
 
 // Creates a customer whose cards predate the integration, and imports them.
 module.exports = async function seed() {
-  const members = [{ name: "Mona" }, { name: "Ravi" }, { name: "Ines" }];
+  const members = [{ name: "Mona", isAdmin: true }, { name: "Ravi" }, { name: "Ines" }];
   const team = await Team.create({ name: "Northwind", timeZone: "America/Los_Angeles", members, cardCount: 5 });
   const board = await Board.create({
     team, title: "Website", labels: [{ name: "Bug" }, { name: "Design" }],

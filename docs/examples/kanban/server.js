@@ -45,7 +45,12 @@ for (const name of ["board", "list", "card", "member"]) {
 }
 
 const save = (req, scope, write) => triggers.save(req.team.id, { ...scope, actor: req.user.id }, write);
-ofTeam.get("/automations", async (req, res) => res.redirect(await triggers.triggersLink(req.team.id, req.user.id)));
+
+// The automations show all of the team's cards, and can change them.
+ofTeam.get("/automations", async (req, res) => {
+  check(req.user.isAdmin, 403, "only an administrator of the team may edit its automations");
+  res.redirect(await triggers.triggersLink(req.team.id, req.user.id, { all_boards: true }));
+});
 
 async function deleteCards(filter, session) {
   await Comment.deleteMany({ card: { $in: idsOf(await Card.find(filter, "_id").session(session)) } }, { session });

@@ -55,6 +55,7 @@ func (c *tokenInviteCmd) Run(ctx context.Context, std output.Streams) error {
 	return c.With(ctx, std, func(a *call.APIClient) error {
 		var made api.MadeToken
 		body := api.NewTokenBody{Name: c.Name, Role: c.Role, Tenant: c.Tenant, TTL: c.TTL.String(), Invitation: true, SessionTTL: c.SessionTTL}
+		body.AllBoards = c.Role == string(trigger.RoleMember)
 		if err := a.Create(ctx, client.Path("tokens"), body, &made); err != nil {
 			return call.Missing(err, adminOnly)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -38,6 +39,13 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 		}
 		proceed := func(token *trigger.Token) {
 			token, err := a.tokenIn(ctx.Context(), token, ctx.Param("tenant"))
+			if err == nil {
+				err = member.CheckBoards(ctx.Context(), a.Store, token)
+			}
+			if errors.Is(err, member.ErrPrivateBoard) {
+				refuse(http.StatusForbidden, err.Error(), problemCode(CodePrivateBoard))
+				return
+			}
 			if err != nil {
 				storeFailed(err)
 				return

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // An invitation is stored as the token that it will become, with the hash of a code in place of the
@@ -53,6 +54,7 @@ func (a *API) invitationAccept(ctx context.Context) (*one[MadeToken], error) {
 	text := newTokenText(token.Role)
 	token.Hash = tokenHash(text)
 	token.Invitation = false
+	token.Invited = token.Role == trigger.RoleMember
 	token.ExpiresAt = time.Time{}
 	if token.Session {
 		token.ExpiresAt = a.Store.Now().Add(cmp.Or(token.SessionTTL, linkSessionAge))

@@ -25,7 +25,7 @@ type Problem struct {
 	Status int            `json:"status"`
 	Detail string         `json:"detail,omitempty"`
 	Errors []ProblemField `json:"errors,omitempty"`
-	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time"`
+	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. no_majority: too few members of the database respond. address_denied: the tracker's address is outside --bot-networks. version_gap: an earlier change of the card is missing. version_used: other content has used the change's version. tenant_deleting: the tenant is being deleted. conflict: another call has written at the same time. private_board: a board lists people without the member, whose link lacks all_boards"`
 
 	ExpectedVersion int64 `json:"expected_version,omitempty" doc:"the next version of a keyed card, if a change had another"`
 }
@@ -71,6 +71,9 @@ const (
 	codeTenantDeleting problemCode = "tenant_deleting"
 	codeConflict       problemCode = "conflict"
 )
+
+// CodePrivateBoard is the Code for a member's link that opens nothing, because a board lists people without the member.
+const CodePrivateBoard = "private_board"
 
 func newProblem(status int, detail string, errs ...error) *Problem {
 	p := &Problem{Title: http.StatusText(status), Status: status, Detail: detail}

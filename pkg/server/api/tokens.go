@@ -39,6 +39,7 @@ type Token struct {
 
 	Session    bool `json:"session,omitempty" doc:"it was created when a browser signed in, and is revoked when that signs out"`
 	Invitation bool `json:"invitation,omitempty" doc:"it is an invitation that nobody has accepted yet"`
+	AllBoards  bool `json:"all_boards,omitempty" doc:"the member has access even if a board lists people without them"`
 
 	OtherTenants *trigger.Grants `json:"other_tenants,omitempty" doc:"the further tenants of a session by single sign-on"`
 }
@@ -47,7 +48,7 @@ type Token struct {
 func newToken(t *trigger.Token, now time.Time) Token {
 	out := Token{
 		ID: t.ID, Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), Status: "active", CreatedAt: t.CreatedAt,
-		Session: t.Session, Invitation: t.Invitation, OtherTenants: t.OtherTenants,
+		Session: t.Session, Invitation: t.Invitation, AllBoards: t.AllBoards, OtherTenants: t.OtherTenants,
 	}
 	switch {
 	case !t.RevokedAt.IsZero():
@@ -72,6 +73,8 @@ type NewTokenBody struct {
 	Invitation bool `json:"invitation,omitempty" doc:"create a link with which a person gets the token, once. ttl is then that of the link, and 7d by default"`
 
 	SessionTTL string `json:"session_ttl,omitempty" maxLength:"20" doc:"with a member's invitation: the access ends this long after acceptance, such as 1h. The link then opens Triggers, and shows no token"`
+
+	AllBoards bool `json:"all_boards,omitempty" doc:"with a member's invitation: the person may see all of the tenant's boards. By default, the link opens nothing while a board lists people without this name"`
 }
 
 // MadeToken is a new token, including the token itself.
@@ -149,7 +152,10 @@ func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeTo
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl, Invitation: body.Invitation}
+	p := TokenParams{
+		Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl,
+		Invitation: body.Invitation, AllBoards: body.AllBoards,
+	}
 	if p.SessionTTL, err = positiveDuration("body.session_ttl", body.SessionTTL); err != nil {
 		return nil, a.fail(err)
 	}
@@ -198,6 +204,8 @@ type TokenParams struct {
 	Invitation bool
 	// SessionTTL makes a member's invitation give a session of this length.
 	SessionTTL time.Duration
+	// AllBoards lets a member's invitation or session work even if a board lists people without Name.
+	AllBoards bool
 	// OtherTenants are an editor's or viewer's further tenants. If it is set, tenants that don't exist are left out.
 	OtherTenants *trigger.Grants
 }
@@ -226,6 +234,8 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		return nil, "", tracker.Fieldf("bot", "is only allowed for a token with the role bot")
 	case p.SessionTTL != 0 && (p.Role != trigger.RoleMember || !p.Invitation):
 		return nil, "", tracker.Fieldf("session_ttl", "is only allowed for an invitation with the role member")
+	case p.AllBoards && p.Role != trigger.RoleMember:
+		return nil, "", tracker.Fieldf("all_boards", "is only allowed with the role member")
 	case p.TTL < 0:
 		return nil, "", tracker.Fieldf("ttl", "must not be negative")
 	}
@@ -256,6 +266,7 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 	token := &trigger.Token{
 		ID: cmp.Or(p.ID, uuid.Must(uuid.NewV7()).String()), Hash: tokenHash(text), Name: p.Name, Role: p.Role, TenantID: p.TenantID, BotID: p.BotID,
 		Revision: 1, CreatedAt: now, Session: p.Session || p.SessionTTL != 0, SessionTTL: p.SessionTTL, Invitation: p.Invitation, OtherTenants: p.OtherTenants,
+		AllBoards: p.AllBoards,
 	}
 	if p.Invitation {
 		token.Hash = invitationHash(text)

@@ -346,6 +346,10 @@ func (p *Pages) fail(c *call, err error) {
 		p.askToSignIn(c)
 	case ok:
 		pg := errorPage(refused.Status, refusal(refused))
+		if client.HasCode(err, api.CodePrivateBoard) {
+			pg.Title = "You need access to all boards"
+			c.Me = nil // the top bar would call the API again
+		}
 		if refused.Overloaded {
 			pg.Title = "The server is busy"
 			pg.Data = "The server is overloaded. Retry in a few seconds."

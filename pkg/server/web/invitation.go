@@ -36,6 +36,7 @@ func (p *Pages) createInvitation(c *call, role trigger.Role) (*api.MadeToken, er
 	if role != trigger.RoleAdmin {
 		body.Tenant = c.Tenant
 	}
+	body.AllBoards = role == trigger.RoleMember
 	var made api.MadeToken
 	if err := c.api.Create(c.Context(), client.Path("tokens"), body, &made); err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (p *Pages) hasOtherSession(c *call, invited *api.Token) bool {
 	}
 	var me api.Me
 	if _, err := p.client(c.Request, token).Get(c.Context(), client.Path("me"), nil, &me); err != nil {
-		return !isStatus(err, http.StatusUnauthorized)
+		return !isStatus(err, http.StatusUnauthorized) && !client.HasCode(err, api.CodePrivateBoard)
 	}
 	return me.Name != invited.Name || me.Role != invited.Role || me.Tenant != invited.Tenant
 }

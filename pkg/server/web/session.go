@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // A session is an API token in a cookie that scripts can't read. So there is one way to find
@@ -55,7 +56,8 @@ func (p *Pages) endToken(r *http.Request, token string) {
 	if token == "" {
 		return
 	}
-	if _, err := p.client(r, token).Get(r.Context(), client.Path("me"), nil, nil); err != nil {
+	_, err := p.client(r, token).Get(r.Context(), client.Path("me"), nil, nil)
+	if err != nil && !client.HasCode(err, api.CodePrivateBoard) {
 		return // an unknown one is looked up only as often as the API allows
 	}
 	if err := p.EndToken(r.Context(), token); err != nil {

@@ -48,7 +48,7 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 		{"name":"title","title":"Title"},{"name":"board","title":"On the board","type":"board"},{"name":"column","title":"In the column","type":"column"},
 		{"name":"label","title":"With the label","type":"label","optional":true}]}`, nil)
 	var invitation api.MadeToken
-	post("tokens", `{"name":"Ada","role":"member","tenant":"acme","invitation":true,"session_ttl":"1h"}`, &invitation)
+	post("tokens", `{"name":"Ada","role":"member","tenant":"acme","invitation":true,"session_ttl":"1h","all_boards":true}`, &invitation)
 
 	p := browser.Open(t, invitation.Link)
 	p.Click("button", "Accept")

@@ -213,10 +213,14 @@ run(async () => {
     },
 
     async "customers sign up at once, and reach the editor"() {
-      const signUp = () => request(`${env.APP_URL}/teams`, "POST", {}, { name: "New", timeZone: "UTC", members: [{ name: "Ada" }] });
+      const members = [{ name: "Ada", isAdmin: true }, { name: "Bo" }];
+      const signUp = () => request(`${env.APP_URL}/teams`, "POST", {}, { name: "New", timeZone: "UTC", members });
       const teams = await Promise.all(Array.from({ length: 10 }, signUp));
       for (const team of teams) assert.equal((await call(team._id, "GET", "subscriptions/sync")).compact, true);
-      const response = await fetch(`${env.APP_URL}/teams/${teams[0]._id}/automations?user=${teams[0].members[0]._id}`);
+      const open = (user) => fetch(`${env.APP_URL}/teams/${teams[0]._id}/automations?user=${user._id}`);
+      assert.equal((await open(teams[0].members[1])).status, 403);
+      await call(teams[0]._id, "POST", "board-changes", { board: "private", version: 1, people: [{ id: "somebody-else" }] });
+      const response = await open(teams[0].members[0]);
       assert.equal(response.status, 200);
       assert.ok(response.url.startsWith(env.TRIGGERD_URL));
     },
