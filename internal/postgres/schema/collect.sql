@@ -103,13 +103,17 @@ begin
   return _handled;
 end $$;
 
--- expire deletes some of the records that are older than 30 days.
+-- expire deletes some of the records that are older than 30 days, and of the tickets and links that have expired.
 create or replace function triggerd.expire() returns void language plpgsql as $$
 declare
   _limit timestamptz := now() - interval '30 days';
 begin
   delete from triggerd.comments where ctid = any (array(select ctid from triggerd.comments where at < _limit limit 100 for update skip locked));
   delete from triggerd.unfinished where ctid = any (array(select ctid from triggerd.unfinished where at < _limit limit 100 for update skip locked));
+  delete from triggerd.tickets where ctid = any (array(select ctid from triggerd.tickets where until < _limit limit 1000 for update skip locked));
+  delete from triggerd.tickets where ctid = any (array( -- a replica has died during these attempts
+    select ctid from triggerd.tickets where ticket is not null and until + '1 minute' < now() limit 100 for update skip locked));
+  delete from triggerd.links where hash = any (array(select hash from triggerd.links where hash > '' and until < now() limit 100 for update skip locked));
   delete from triggerd.migrations m where began < _limit and not exists (select from triggerd.journal j where j.tx = m.tx);
 end $$;
 

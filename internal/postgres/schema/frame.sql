@@ -6,6 +6,7 @@ declare
   _installed integer := 0;
   _readers text[];
   _applications text[];
+  _linkers text[];
 begin
 
 if current_setting('server_version_num')::integer < 140000 then
@@ -33,8 +34,9 @@ with grants as (
   where f.pronamespace = 'triggerd'::regnamespace and acl.grantee <> f.proowner group by 1, 2)
 select array_agg(role) filter (where 'collect' = any (functions) and 'note' <> all (functions)),
        array_agg(role) filter (where 'receive' = any (functions) and ('note' <> all (functions) or exists (
-         select from pg_trigger where tgfoid = to_regprocedure('triggerd.note()') and has_table_privilege(grants.oid, tgrelid, 'insert, update'))))
-  into _readers, _applications from grants;
+         select from pg_trigger where tgfoid = to_regprocedure('triggerd.note()') and has_table_privilege(grants.oid, tgrelid, 'insert, update')))),
+       array_agg(role) filter (where 'link' = any (functions) and 'note' <> all (functions))
+  into _readers, _applications, _linkers from grants;
 
 -- The version is a function, so that a dump without data keeps it.
 create or replace function triggerd.version() returns integer language sql stable as 'select @VERSION@';

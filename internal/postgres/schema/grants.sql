@@ -23,25 +23,26 @@ end $$;
 
 create or replace function triggerd.reader_functions() returns text[] language sql immutable as $$
   select '{version,collect,read,done,repair,reject,mark,versions,pending,import,prune,imported_tenants,backlog,stuck_keys,left_out_values,
-           unverified_tenants,verify,copied,probe,problems,advice}'::text[]
+           unverified_tenants,verify,copied,probe,problems,advice,open_ticket,close_ticket,is_stored,has_boards,read_link,use_link,
+           import_once,setup,request_done,store_problems}'::text[]
 $$;
 
 create or replace function triggerd.application_functions() returns text[] language sql immutable as $$
-  select '{version,receive,import,forget,problems}'::text[]
+  select '{version,receive,decline,import,forget,problems,link,member_problems}'::text[]
 $$;
 
--- grant_functions lets a role call some functions.
+-- grant_functions lets a role call the functions with some names.
 create or replace function triggerd.grant_functions(_role text, _functions text[]) returns void language plpgsql as $$
 declare
-  _function text;
+  _function regprocedure;
 begin
   if not exists (select from pg_roles where rolname = _role) then
     raise 'triggerd: the role % does not exist. Create it first', quote_nullable(_role) using errcode = 'TD002';
   end if;
   perform triggerd.revoke_all(triggerd.reader_functions() || triggerd.application_functions());
   execute format('grant usage on schema triggerd to %I', _role);
-  foreach _function in array _functions loop
-    execute format('grant execute on function triggerd.%I to %I', _function, _role);
+  for _function in select oid from pg_proc where pronamespace = 'triggerd'::regnamespace and proname = any (_functions) loop
+    execute format('grant execute on function %s to %I', _function, _role);
   end loop;
 end $$;
 
@@ -58,3 +59,11 @@ $$;
 perform triggerd.revoke_all('{}');
 perform triggerd.grant_reader(role) from unnest(_readers) role;
 perform triggerd.grant_application(role) from unnest(_applications) role;
+-- An upgrade lets no further role sign people in, or delete tenants.
+declare
+  _role text;
+begin
+  for _role in select unnest(_applications) except select unnest(_linkers) loop
+    execute format('revoke execute on function triggerd.link, triggerd.forget(text, boolean) from %I', _role);
+  end loop;
+end;

@@ -1,9 +1,9 @@
 // Package schema has the SQL that an application on PostgreSQL installs. The SQL notes the application's writes, turns
 // them into card changes and board changes, and tells the feed's handler what to write.
 //
-//	a write -> notes -> collect() -> outbox -> triggerd -> feed -> receive() -> the handler
-//	                       |                                          |
-//	                       +---------------- copies ------------------+
+//	a write -> notes -> collect() -> outbox -> triggerd -> ticket -> receive() -> the handler
+//	                       |                                            |
+//	                       +----------------- copies -------------------+
 //
 // An ordinary transaction only inserts notes, so it has nothing to wait for. Only collect and receive lock or
 // change copies.
@@ -35,7 +35,9 @@ var parts = []string{
 	"upgrade_before", "tables", "values", "states", "define", "watched", "watch", "moves", // what the application sets up
 	"note", "patches", // the application's transaction
 	"changes", "steps", "cards", "boards", "sort", "collect", // from notes to changes
-	"outbox", "repair", "tenants", "pending", "receive", "status", "plans", "advice", "upgrade", "grants",
+	"outbox", "repair", "tenants", "pending", "receive", "status", "plans", "advice",
+	"offers", "tickets", "links", "provision", // the handler and the link
+	"upgrade", "grants",
 }
 
 // SQL returns the statement that installs or upgrades the schema. It is one statement, so that it applies all or nothing,

@@ -171,3 +171,38 @@ if to_regclass('triggerd.journal') is null then
   create table triggerd.verified (tenant text primary key, server text not null);
 
 end if;
+
+if to_regclass('triggerd.tickets') is null then
+
+  -- The launches for the handler. A row is an open ticket while it has its launch, and afterwards the launch's mark.
+  create table triggerd.tickets (
+    id text primary key,                        -- the launch's idempotency key
+    tenant text,                                -- null for a probe
+    ticket bytea,                               -- its hash
+    launch jsonb,
+    until timestamptz not null,                 -- the end of the attempt
+    retry bigint not null,
+    declined text);
+  create unique index on triggerd.tickets (ticket) where ticket is not null;
+  create index on triggerd.tickets (until);
+  create index on triggerd.tickets (tenant);
+
+  -- The links that nobody has opened yet.
+  create table triggerd.links (
+    hash bytea primary key,
+    tenant text not null,
+    person text not null,
+    name text,
+    all_boards boolean not null,
+    until timestamptz not null);
+
+  -- The tenants that triggerd has yet to create or delete.
+  create table triggerd.requests (tenant text not null, id bigint not null default triggerd.clock(), is_deletion boolean not null);
+  create index on triggerd.requests (tenant);
+
+  -- The members' problems of each tenant.
+  create table triggerd.banners (tenant text primary key, read_at timestamptz not null, problems jsonb not null);
+
+  alter table triggerd.reader add public_url text;
+
+end if;

@@ -16,6 +16,7 @@ begin
   end if;
   insert into triggerd.journal (kind, key, tenant, lane, is_import, with_cards) values ('tenant', import.tenant, import.tenant, 'boards', true, true)
     returning id into _note;
+  insert into triggerd.requests (tenant, is_deletion) values (import.tenant, false);
   insert into triggerd.tenants (id, first_note) values (tenant, _note) on conflict do nothing;
   if not found then
     return false;
@@ -71,7 +72,24 @@ begin
   delete from triggerd.left_out l where l.tenant = _tenant;
   delete from triggerd.unfinished u where u.tenant = _tenant;
   delete from triggerd.verified v where v.tenant = _tenant;
+  delete from triggerd.banners b where b.tenant = _tenant;
+  delete from triggerd.requests r where r.tenant = _tenant and not r.is_deletion;
+  delete from triggerd.tickets t where t.tenant = _tenant and t.launch is not null; -- the marks stay, because triggerd may repeat a launch
   return true;
+end $$;
+
+-- With and_delete, forget also makes triggerd delete the tenant. This is a function of its own, so that it has its own grant.
+create or replace function triggerd.forget(tenant text, and_delete boolean) returns boolean
+language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+declare
+  _was_copied boolean := triggerd.forget(tenant);
+begin
+  if and_delete and tenant ~ '^[A-Za-z0-9_-]{1,64}$' then
+    delete from triggerd.links l where l.tenant = forget.tenant;
+    delete from triggerd.tickets t where t.tenant = forget.tenant;
+    insert into triggerd.requests (tenant, is_deletion) values (forget.tenant, true);
+  end if;
+  return _was_copied;
 end $$;
 
 -- imported_tenants returns a page of the imported tenants, in the order of their bytes.

@@ -89,6 +89,7 @@ func TestUpgrade_KeepsWaitingNotesAndWaitsForNoWrite(t *testing.T) {
 		r.collect()
 		return testpg.Value[bool](r.owner, "select to_regproc('triggerd.note_card') is null")
 	})
+	r.owner.Do("select triggerd.grant_application($1)", testpg.App) // the upgrade grants no links
 	require.Equal(t, connectRig(t, testpg.Kanban(t)).catalog(), r.catalog())
 	r.owner.Do("drop table comment")
 	require.Len(t, r.findings("problems"), 1, "the upgrade remembers the watches")
