@@ -24,6 +24,9 @@ const rateKindPrefix = "http+rate "
 // keyKindPrefix replaces all of these for a bot whose request reads card.key, which a replica of 0.9.0 can't evaluate.
 const keyKindPrefix = "http+key "
 
+// handlerKindPrefix is that of a bot with `handler`, whose launches a replica of 0.12.0 would fail for lack of a URL.
+const handlerKindPrefix = "http+handler "
+
 var readsCardKey = lazyregexp.MustCompile(`\$\{(?:[^$]*[^.\w$])?(?:card|event\.before)\.key\b`)
 
 const methodDefault = "POST"
@@ -31,7 +34,7 @@ const methodDefault = "POST"
 // storedMethod returns the method in the stored kind of an HTTP bot.
 func (s *BotSpec) storedMethod() (method string, stored bool) {
 	kind := string(s.unmarkedKind())
-	for _, prefix := range []string{keyKindPrefix, rateKindPrefix, statusesKindPrefix} {
+	for _, prefix := range []string{handlerKindPrefix, keyKindPrefix, rateKindPrefix, statusesKindPrefix} {
 		if method, stored = strings.CutPrefix(kind, prefix); stored {
 			return method, true
 		}
@@ -71,6 +74,8 @@ func (s *BotSpec) ToStored() {
 	defer s.SetOfMembers(s.OfMembers())
 	s.ToShown()
 	switch {
+	case s.KindOf() == BotHTTP && s.Handler:
+		s.Kind = BotKind(handlerKindPrefix + s.MethodOf())
 	case s.KindOf() == BotHTTP && readsCardKey.MatchString(s.URL+" "+string(s.Body)):
 		s.Kind = BotKind(keyKindPrefix + s.MethodOf())
 	case s.KindOf() == BotHTTP && s.Rate != "":

@@ -24,6 +24,9 @@ type Tenant struct {
 	MemberLimits MemberLimits `json:"member_limits,omitempty,omitzero"`
 	// Postgres is set once an application's PostgreSQL has fed the tenant. Its keyed cards' timers then wait for that database.
 	Postgres bool `json:"postgres,omitempty"`
+	// Offers is the digest of the offered actions that the tenant has got from PostgreSQL. It is empty unless a link or an
+	// import has provisioned the tenant.
+	Offers string `json:"offers,omitempty"`
 	// DeletingAt is when the deletion of the tenant began; zero if it did not.
 	DeletingAt time.Time `json:"deleting_at,omitempty,omitzero"`
 	// ReapUntil is the end of the lease of the replica that deletes the tenant.
@@ -86,6 +89,8 @@ type BotSpec struct {
 	Method string      `json:"method,omitempty" maxLength:"16" doc:"with the kind http: POST (the default), PUT, PATCH, DELETE or GET. GET and DELETE send no body unless body is set"`
 	URL    string      `json:"url,omitempty" maxLength:"2048" private:"true" doc:"an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it"`
 	Replay ReplayClass `json:"replay,omitempty" zero:"safe" enum:"safe,unsafe" doc:"safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"`
+	// Handler bots have no address of their own (W40, tickets).
+	Handler bool `json:"handler,omitempty" doc:"with the kind http, in place of url and secret: launches go to the server's --application-handler, as tickets through the application's PostgreSQL"`
 	// Headers have only ASCII letters, digits, - and _ in their names, so that a store can have
 	// these as the names of fields.
 	Headers map[string]string `json:"headers,omitempty" maxProperties:"50" doc:"custom request headers. ${secret} in a value is replaced with the bot's secret; launches are then not signed"`

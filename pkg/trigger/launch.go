@@ -27,6 +27,10 @@ type LaunchRequest struct {
 	Body string
 	// URLValues are the values of the expressions in the bot's URL, not yet escaped.
 	URLValues URLValues
+	// Feed is set for a launch of the feed.
+	Feed bool
+	// RetriedAt is when a person has last retried the launch, or zero.
+	RetriedAt time.Time
 	// Test is set if a person only tries whether the bot responds.
 	Test bool
 	// Judge reads the bot's answer. It is nil if the bot's spec says nothing about answers.
@@ -100,6 +104,8 @@ type LaunchError struct {
 	Definite bool
 	// Status is the HTTP status of the answer; 0 if there was none.
 	Status int
+	// Received is set if the bot has read the launch, even without an answer. The failure may then be due to this launch.
+	Received bool
 	// Host is where an HTTP request was sent.
 	Host string
 	// Said is the reason that the bot gave, as one short line. It is stored, but not logged.

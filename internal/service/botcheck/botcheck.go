@@ -37,6 +37,7 @@ func Check(s *trigger.BotSpec) (found []error) {
 		field, want string
 	}{
 		{other && s.Method != "", "method", onlyHTTP},
+		{other && s.Handler, "handler", onlyHTTP},
 		{other && s.Rate != "", "rate", onlyHTTP},
 		{other && s.Names, "names", onlyHTTP},
 		{other && s.KindOf() != trigger.BotSlack && !s.Records(), "record", onlyHTTP + " or slack"},

@@ -9,7 +9,9 @@ import (
 )
 
 // IsGoBot reports whether a bot has neither a kind nor a URL. Only the launcher of an embedding program can launch it.
-func IsGoBot(s *trigger.BotSpec) bool { return s.KindOf() == trigger.BotHTTP && s.URL == "" }
+func IsGoBot(s *trigger.BotSpec) bool {
+	return s.KindOf() == trigger.BotHTTP && s.URL == "" && !s.Handler
+}
 
 // IsMissingURL reports whether an error of Check only says that the bot is a Go bot.
 func IsMissingURL(s *trigger.BotSpec, err error) bool {

@@ -16,6 +16,9 @@ import (
 
 // checkHTTP returns what is wrong with a bot of the kind http.
 func checkHTTP(s *trigger.BotSpec) []error {
+	if s.Handler {
+		return checkHandler(s)
+	}
 	found := append(checkHeaders(s.Headers), checkRequestLine(s)...)
 	if s.StopURL != "" && CheckURL(s.StopURL) != nil {
 		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, like url, but without expressions"))

@@ -33,7 +33,7 @@ func SecretOf(s *trigger.BotSpec) SecretUse {
 	switch {
 	case SendsSecret(s), s.KindOf() == trigger.BotGitHub, hasAMQPUser(s):
 		return SecretSent
-	case s.KindOf() != trigger.BotHTTP:
+	case s.KindOf() != trigger.BotHTTP, s.Handler:
 		return SecretUnused
 	case s.Body != "", s.HasOwnRequestLine():
 		return SecretOptional
@@ -82,6 +82,9 @@ func CheckSecret(s *trigger.BotSpec, text string) error {
 		_, err := signature.ParseSecret(text)
 		return err
 	case SecretUnused:
+		if s.Handler {
+			return tracker.Fieldf("secret", "is not allowed with handler, whose tickets need no signature")
+		}
 		switch s.KindOf() {
 		case trigger.BotPull:
 			return tracker.Fieldf("secret", "is not allowed with the kind pull, which authenticates with an API token")

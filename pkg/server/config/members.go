@@ -14,6 +14,9 @@ func (r *References) checkMemberBot(was, b *trigger.Bot) []tracker.FieldError {
 	if b.OfMembers() && kind != trigger.BotHTTP && kind != trigger.BotSlack {
 		return []tracker.FieldError{{Field: "kind", Want: "must be http or slack for a member's bot"}}
 	}
+	if b.OfMembers() && b.Handler {
+		return []tracker.FieldError{{Field: "handler", Want: "is not allowed for a member's bot"}}
+	}
 	if b.OfMembers() && b.ForMembers {
 		return []tracker.FieldError{{Field: "for_members", Want: "is only for an editor's bot: members' triggers can always launch members' bots"}}
 	}

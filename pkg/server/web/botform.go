@@ -98,6 +98,11 @@ func (p *Pages) typed(c *call, data *botForm) {
 
 // readBot sets what the form has of a bot. Other fields stay, unless the kind changes.
 func readBot(form url.Values, b *api.Bot) error {
+	if b.Handler { // the application's SQL decides the other fields
+		b.RetryFor = strings.TrimSpace(form.Get("retry_for"))
+		b.Rate = strings.TrimSpace(form.Get("rate"))
+		return nil
+	}
 	kind := trigger.BotKind(form.Get("kind"))
 	if kind != b.KindOf() {
 		b.BotSpec = trigger.BotSpec{Title: b.Title, Inputs: b.Inputs}

@@ -51,7 +51,7 @@ type Response struct {
 // Permanent errors don't count as failures: they are due to one row, unless the endpoint is gone.
 func (g *Gate) Record(r Response) {
 	failure, failed := errors.AsType[*trigger.LaunchError](r.Err)
-	errorResponse := failed && failure.Status != 0 && !failure.Busy
+	errorResponse := failed && hasReached(failure) && !failure.Busy
 	if tokens := g.paceOf(r.Lane); tokens != nil && (r.Launched || errorResponse) {
 		if flush := tokens.Served(); flush {
 			g.storePace(r.Lane, tokens.Flush)
@@ -74,6 +74,8 @@ func (g *Gate) Record(r Response) {
 		g.recordFailure(r, failure, errorResponse && repeatable && g.paceOf(r.Lane) != nil)
 	}
 }
+
+func hasReached(failure *trigger.LaunchError) bool { return failure.Status != 0 || failure.Received }
 
 // isGone reports whether a webhook has asked for no more launches, as Standard Webhooks specifies. bot may be nil. For
 // a feed, an offered action, and another service's API, 410 may be about one card.
@@ -110,7 +112,7 @@ func (g *Gate) recordFailure(r Response, failure *trigger.LaunchError, probes bo
 	isBot := isBotLane(r.Lane)
 	probes = probes && failure.RetryAfter == 0 // otherwise the bot has asked for no requests
 	counted := admission.Failure{RetryAfter: failure.RetryAfter, Probes: probes}
-	reached := failure.Status != 0 && isBot
+	reached := hasReached(failure) && isBot
 	if reached {
 		counted.HoldMax = rows.PausesMaxAge
 	}

@@ -53,7 +53,17 @@ func Request(row *trigger.Effect, bot *trigger.Bot) trigger.LaunchRequest {
 	return trigger.LaunchRequest{
 		Key: row.IdempotencyKey(), Attempt: row.Attempts, Generation: row.Generation, Bot: bot.BotSpec,
 		TenantID: row.TenantID, EffectID: row.ID, SubscriptionID: row.SubscriptionID, BotID: bot.ID, TraceParent: row.Event.TraceParent,
+		Feed: row.Feed, RetriedAt: retriedAt(row),
 	}
+}
+
+func retriedAt(row *trigger.Effect) (latest time.Time) {
+	for i := range row.History {
+		if h := &row.History[i]; h.Action == trigger.ActionReplay && h.From == trigger.StateFailed {
+			latest = h.At
+		}
+	}
+	return latest
 }
 
 // OpenSecrets opens the secrets that sign the requests to a bot. next is nil unless the secret is being
