@@ -5,8 +5,19 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
+	"github.com/triggerd/triggerd/internal/postgres/provision"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
+
+// newProvisioner returns nil if the replica has no PostgreSQL. The caller sets Dead.
+func (s *Server) newProvisioner() *provision.Provisioner {
+	if s.p.Postgres == nil {
+		return nil
+	}
+	return &provision.Provisioner{
+		Store: s.p.Store, Database: s.p.Postgres, Logger: s.log, HasHandler: s.p.Handler != nil, PublicURL: s.base, AuditRetention: s.p.Timing.AuditRetention,
+	}
+}
 
 // lookForPostgres sets hadPostgres. A failed read counts as a yes, which only costs the commands that ask about each tenant.
 func (s *Server) lookForPostgres(ctx context.Context) {

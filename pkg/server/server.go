@@ -26,6 +26,8 @@ import (
 	"github.com/triggerd/triggerd/internal/base/replicaname"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/postgres/handler"
+	"github.com/triggerd/triggerd/internal/postgres/provision"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
@@ -69,6 +71,8 @@ type Params struct {
 	Application *web.Application
 	// Postgres, if set, is the database of an application with the SQL schema. Only `triggerd serve` can supply one.
 	Postgres pgoutbox.Database
+	// Handler, if set, calls that application's handler. Links and imports then create their tenants.
+	Handler *handler.Client
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
 	// Name identifies the replica. It is stored on the rows that the replica claims. The default is the host's name
@@ -187,6 +191,8 @@ type Server struct {
 	receiver  *webhook.Handler
 	polls     *poll.Scheduler // nil without Params.Trackers
 	sockets   *socket.Sockets // nil without Params.Trackers
+	// provisioner is nil without Params.Postgres.
+	provisioner *provision.Provisioner
 	// hadPostgres is set by Start if a replica has read an application's PostgreSQL.
 	hadPostgres bool
 	// reporting admits reports, which so don't compete with API calls and webhooks for places.
@@ -228,9 +234,6 @@ func New(p Params) (*Server, error) {
 	if checker, ok := p.Launcher.(addressChecker); ok {
 		checkAddress = checker.CheckAddress
 	}
-	if p.Tracer != nil {
-		p.Launcher = newTracedLauncher(p.Launcher, p.Tracer)
-	}
 	s := &Server{
 		p: p, log: p.Logger, failed: make(chan error, 1), meters: newMeters(),
 		base: strings.TrimRight(p.PublicURL, "/"), sleep: time.Sleep,
@@ -249,21 +252,26 @@ func New(p Params) (*Server, error) {
 		s.access = access.New(p.Store, p.Sealer, p.Trackers, p.Logger)
 		trust = &provider.TrustCache{Store: p.Store, Logger: p.Logger, LookUp: s.lookUpTrust}
 	}
+	s.provisioner = s.newProvisioner()
 	outward := &outward{Server: s, base: s.base}
 	s.engine = engine.New(engine.Params{
-		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
+		Store: p.Store, Launcher: s.newLauncher(), Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL, MemberLimits: p.MemberLimits,
 		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) }, Postgres: p.Postgres,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
+	if s.provisioner != nil {
+		s.provisioner.Dead = dead
+		s.engine.Postgres.Provision = s.provisioner.Round
+	}
 	outward.board = s.engine.Board
 	outward.commands = outbound.Commands{Store: p.Store, Dead: dead, Runs: s.engine.Runs, AuditRetention: p.Timing.AuditRetention}
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
 		CheckAddress: checkAddress, Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version, AuditRetention: p.Timing.AuditRetention,
-		MemberLimits: p.MemberLimits, Postgres: p.Postgres, UsesPostgres: s.usesPostgres,
+		MemberLimits: p.MemberLimits, Postgres: p.Postgres, Provisioner: s.provisioner, UsesPostgres: s.usesPostgres,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{

@@ -17,16 +17,24 @@ const LedgerID = "problems"
 // IsCleared reports whether a problem's end has been announced.
 func IsCleared(p trigger.AnnouncedProblem) bool { return !p.ClearedAt.IsZero() }
 
+// Announced returns the problems that are announced and not cleared, the oldest first.
+func Announced(ctx context.Context, store trigger.Tables, tenantID string) ([]trigger.AnnouncedProblem, error) {
+	receipt, err := store.Receipts().Get(ctx, tenantID, LedgerID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		return nil, nil
+	case err != nil || receipt.Problems == nil:
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(receipt.Problems.Problems), IsCleared), nil
+}
+
 // Incidents returns the incidents that a check would now announce or keep open, the worst first. It writes nothing, and
 // also works for a tenant without a trigger for problems.
 func Incidents(ctx context.Context, health *ops.Health, tenantID string) ([]ops.Incident, error) {
-	var open []trigger.AnnouncedProblem
-	switch receipt, err := health.Store.Receipts().Get(ctx, tenantID, LedgerID); {
-	case errors.Is(err, tracker.ErrNotFound):
-	case err != nil:
+	open, err := Announced(ctx, health.Store, tenantID)
+	if err != nil {
 		return nil, err
-	case receipt.Problems != nil:
-		open = slices.DeleteFunc(slices.Clone(receipt.Problems.Problems), IsCleared)
 	}
 	incidents, err := health.Incidents(ctx, tenantID, open)
 	return slices.DeleteFunc(incidents, func(in ops.Incident) bool {

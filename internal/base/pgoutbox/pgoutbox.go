@@ -16,6 +16,8 @@ type Database interface {
 	Progress
 	Importer
 	Verifier
+	Tickets
+	Provisioning
 	// Check returns an error if the database can't be reached, or lacks the schema in this program's version.
 	Check(ctx context.Context) error
 	// Survey returns the state of all tenants. Its Stuck has at most stuckPerTenant entries for each.

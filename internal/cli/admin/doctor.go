@@ -29,11 +29,14 @@ type DoctorCmd struct {
 
 // Help implements kong.HelpProvider.
 func (DoctorCmd) Help() string {
-	return `The exit code is 3 if triggerd can't work with the database as it is. The check writes to a temporary collection and drops it afterwards. With --application-postgres, it also checks that database's schema, grants, queries, watches and indexes, and writes nothing there.`
+	return `The exit code is 3 if triggerd can't work with the database as it is. The check writes to a temporary collection and drops it afterwards. With --application-postgres, it also checks that database's schema, grants, queries, watches and indexes. With --application-handler, it sends the handler a ticket that changes nothing.`
 }
 
 // Run checks the database.
 func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
+	if err := c.CheckPostgres(); err != nil {
+		return err
+	}
 	if c.MongoURI == "" && c.ApplicationPostgres == "" {
 		return std.Say("Without --mongo-uri there is no database to check. `triggerd fsck` checks a file.")
 	}

@@ -22,7 +22,10 @@ func (c *DoctorCmd) checkPostgres(ctx context.Context) ([]boardmongo.Problem, er
 	if failure, ok := errors.AsType[*pgoutbox.Error](err); ok {
 		return append(problems, boardmongo.Problem{Severe: true, What: "The application's PostgreSQL: " + failure.Cause + ".", Do: failure.Next}), nil
 	}
-	return problems, err
+	if err != nil {
+		return nil, err
+	}
+	return append(problems, c.handlerProblems(ctx, db)...), nil
 }
 
 func postgresProblems(ctx context.Context, db *appdb.DB) (problems []boardmongo.Problem, _ error) {

@@ -13,10 +13,12 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/storage"
+	"github.com/triggerd/triggerd/internal/postgres/provision"
 	"github.com/triggerd/triggerd/internal/postgres/schema"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // PostgresCmd is `triggerd postgres`.
@@ -48,7 +50,7 @@ type postgresImportCmd struct {
 // Help implements kong.HelpProvider.
 func (postgresImportCmd) Help() string {
 	return `The command also deletes the tenant's declared boards and keyed cards that the application's queries no longer return. An import fires no ordinary trigger. ` +
-		`A server uses its own --application-postgres, so the command needs that flag only with --mongo-uri or --data. The exit code is 3 if cards or boards are stuck.`
+		`With --application-handler, it creates the tenants that triggerd lacks. A server uses its own settings, so the command needs the two flags only with --mongo-uri or --data. The exit code is 3 if cards or boards are stuck.`
 }
 
 // Run imports the tenants, and waits until triggerd has their cards.
@@ -90,6 +92,9 @@ func (c *postgresImportCmd) startReader(ctx context.Context, std output.Streams,
 	p.Postgres = db
 	p.Board = engine.NewBoard(p.Store, log)
 	reader := engine.NewPostgresReader(engine.Params{Postgres: db, Store: p.Store, Name: "import-" + uuid.NewString(), Logger: log}, p.Board)
+	p.Provisioner = &provision.Provisioner{
+		Store: p.Store, Database: db, Dead: ops.NewDeadLetters(p.Store, p.Board, log), Logger: log, HasHandler: c.ApplicationHandler != "",
+	}
 	if err = db.Check(ctx); err == nil {
 		err = reader.Start(ctx)
 	}

@@ -174,10 +174,12 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 		defer db.Close()
 		postgres = db
 	}
+	appHandler, closeHandler := c.OpenHandler(postgres, c.HTTPTimeout)
+	defer closeHandler()
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
-		Application: application, MemberLimits: memberLimits, Postgres: postgres,
+		Application: application, MemberLimits: memberLimits, Postgres: postgres, Handler: appHandler,
 	})
 	if err != nil {
 		return err

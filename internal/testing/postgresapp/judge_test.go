@@ -128,6 +128,7 @@ func (w *world) checkCopies(team testpg.Team) {
 		'board', (select board_id from list where id = list_id), 'column', list_id::text, 'title', title,
 		'due', (due_at at time zone 'Asia/Tokyo')::date,
 		'labels', (select array_agg(label_id::text) from task_label where task_id = task.id),
-		'assignees', case when assignee_id::text <> '' then array[assignee_id] end))::text from task`)), &own))
+		'assignees', case when assignee_id::text <> '' then array[assignee_id] end))::text
+		from task where list_id in (select l.id from list l join board b on b.id = l.board_id where b.team_id = $1)`, team.ID)), &own))
 	oracle.CheckCopies(w.t, own, oracle.Copies(w.t, w.store, team.ID))
 }

@@ -59,6 +59,8 @@ type world struct {
 	// replica is the one that was started last, and that gets the requests.
 	*replica
 	logs lockedText
+	// handler, if set before a replica starts, is the application's route for tickets.
+	handler *appHandler
 
 	mu       sync.Mutex
 	db       *testpg.Database
@@ -154,6 +156,11 @@ func (w *world) startWith(name, url string) *replica {
 		w.t.Cleanup(db.Close)
 		r.postgres = &spy{Database: db}
 		params.Postgres = r.postgres
+		params.PublicURL = publicURL
+	}
+	if url != "" && w.handler != nil {
+		params.Handler = w.handler.clientOf(r.postgres)
+		params.Store = &mortalStore{Store: w.store, spy: r.postgres}
 	}
 	var err error
 	r.Server, err = server.New(params)
@@ -166,6 +173,9 @@ func (w *world) startWith(name, url string) *replica {
 
 // Launch implements trigger.Launcher. It is the application's handler of the feed, and the agent.
 func (w *world) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	if r.Feed && w.handler != nil {
+		return trigger.Launched{}, w.handler.signed(ctx, &r)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if strings.HasPrefix(r.BotID, "agent") {
@@ -298,9 +308,13 @@ func (w *world) awaitColumn(team testpg.Team, key, list string) {
 // problems returns those with PostgreSQL that a status lists. path is that of the tenant, or "/v1".
 func (w *world) problems(path string) (found []ops.Trouble) {
 	w.t.Helper()
-	var report ops.HealthReport
+	return slices.DeleteFunc(w.status(path).Troubles, func(t ops.Trouble) bool { return !strings.HasPrefix(string(t.Kind), "postgres_") })
+}
+
+func (w *world) status(path string) (report ops.HealthReport) {
+	w.t.Helper()
 	require.NoError(w.t, json.Unmarshal([]byte(w.call("GET "+path+"/status", "")), &report))
-	return slices.DeleteFunc(report.Troubles, func(t ops.Trouble) bool { return !strings.HasPrefix(string(t.Kind), "postgres_") })
+	return report
 }
 
 // awaitProblem waits until the fleet's status has a problem of a kind, and returns it.
@@ -370,6 +384,8 @@ type spy struct {
 	holdsComparison atomic.Bool
 	// beforeDone, if set, runs before each deletion.
 	beforeDone atomic.Pointer[func()]
+	// isDead ends the replica's tickets and results, as a kill does.
+	isDead atomic.Bool
 	// largestRead is in bytes.
 	largestRead atomic.Int64
 }
@@ -408,6 +424,11 @@ func (s *spy) Done(ctx context.Context, ids []int64) error {
 func (s *spy) Survey(ctx context.Context, stuckPerTenant int) (pgoutbox.Survey, error) {
 	s.queries.Add(3) // with ImportedTenants
 	return s.Database.Survey(ctx, stuckPerTenant)
+}
+
+func (s *spy) Setup(ctx context.Context, publicURL string, maxRequests int) (pgoutbox.Setup, error) {
+	s.queries.Add(1)
+	return s.Database.Setup(ctx, publicURL, maxRequests)
 }
 
 func (s *spy) Unverified(ctx context.Context, maxRows int) ([]pgoutbox.Unverified, error) {

@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/postgres/provision"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/stream"
@@ -63,6 +64,8 @@ type Params struct {
 	MemberLimits trigger.MemberLimits
 	// Postgres, if set, is the database of an application with the SQL schema.
 	Postgres pgoutbox.Database
+	// Provisioner, if set, creates the tenants of that application's links and imports.
+	Provisioner *provision.Provisioner
 	// UsesPostgres, if set, reports whether such a database may feed a tenant, even if this replica lacks Postgres.
 	UsesPostgres func() bool
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/postgres/provision"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -99,8 +100,10 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			return
 		}
 		hash, refusal := tokenHash(text), callerRefused
+		code := ""
 		if invited {
 			hash, refusal = invitationHash(text), invitationRefused
+			code = text
 		}
 		tooMany := func() {
 			ctx.SetHeader("Retry-After", "1")
@@ -115,7 +118,11 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			tooMany()
 			return
 		}
-		token, err := a.Store.TokenByHash(ctx.Context(), hash)
+		token, err := a.findToken(ctx.Context(), hash, code)
+		if refused, ok := errors.AsType[provision.RefusedError](err); ok {
+			refuse(http.StatusConflict, refused.Error())
+			return
+		}
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 			storeFailed(err)
 			return
@@ -194,6 +201,7 @@ func (a *API) authorize(ctx huma.Context, token *trigger.Token) (status int, why
 		switch {
 		case err == nil && !got.DeletingAt.IsZero() && op.Metadata["while_deleting"] != true:
 			return http.StatusConflict, "the tenant is being deleted: it can no longer be used", nil
+		case errors.Is(err, tracker.ErrNotFound) && op.Metadata["creates_tenant"] == true:
 		case errors.Is(err, tracker.ErrNotFound):
 			return http.StatusNotFound, httpcall.NotFound, nil
 		case err != nil:

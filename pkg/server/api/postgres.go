@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -43,7 +44,8 @@ func (a *API) registerPostgres(api *routeTable) {
 	onGet(api, "/v1/postgres/tenants", a.postgresTenants,
 		named("list-postgres-tenants", "List the tenants that the application's PostgreSQL feeds. A page can be empty, and still not be the last. For admins."), forAdmins)
 	onPost(api, "/v1/tenants/{tenant}/postgres/import", a.startPostgresImport,
-		named("start-postgres-import", "Make the application's PostgreSQL send all of the tenant's boards and cards. For admins."), smallBody, forAdmins)
+		named("start-postgres-import", "Make the application's PostgreSQL send all of the tenant's boards and cards. With --application-handler, that creates the tenant. For admins."),
+		smallBody, forAdmins, createsTenant)
 	onGet(api, "/v1/tenants/{tenant}/postgres/import", func(ctx context.Context, in *struct {
 		TenantInput
 		Mark int64 `query:"mark" minimum:"0" doc:"the field mark of an earlier response; by default the present one"`
@@ -54,6 +56,12 @@ func (a *API) registerPostgres(api *routeTable) {
 	onPost(api, "/v1/tenants/{tenant}/postgres/prune", a.prunePostgres,
 		named("prune-postgres", "Delete those of a page of keyed cards and declared boards that the application's queries no longer return. For admins."), smallBody, forAdmins)
 }
+
+// createsTenant marks an operation whose handler decides about a tenant that doesn't exist.
+func createsTenant(o *huma.Operation) { mark(o, "creates_tenant", true) }
+
+// provisions reports whether an import creates its tenant.
+func (a *API) provisions() bool { return a.Provisioner != nil && a.Provisioner.HasHandler }
 
 // errNoPostgres is the response of a server that lacks the setting.
 func errNoPostgres() error {
@@ -73,7 +81,8 @@ type postgresTenant struct {
 	ID string `json:"id"`
 }
 
-// postgresTenants also lists the imported tenants that are not marked, because triggerd's backup may be older.
+// postgresTenants also lists the imported tenants that are not marked, because triggerd's backup may be older. If an import
+// creates its tenant, it also lists those that triggerd lacks.
 func (a *API) postgresTenants(ctx context.Context, in *struct{ PageInput }) (*one[Page[postgresTenant]], error) {
 	const list = "postgres-tenants"
 	if a.Postgres == nil {
@@ -92,32 +101,75 @@ func (a *API) postgresTenants(ctx context.Context, in *struct{ PageInput }) (*on
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	page := Page[postgresTenant]{Items: []postgresTenant{}}
+	isFed := make(map[string]bool)
+	if a.provisions() {
+		first, isListed := slices.BinarySearch(imported, after)
+		if isListed {
+			first++
+		}
+		for _, id := range imported[first:min(first+in.Limit, len(imported))] {
+			isFed[id] = true
+		}
+	}
 	for i := range tenants {
 		t := &tenants[i]
 		_, isImported := slices.BinarySearch(imported, t.ID)
-		if (t.Postgres || isImported) && t.DeletingAt.IsZero() {
-			page.Items = append(page.Items, postgresTenant{ID: t.ID})
-		}
+		isFed[t.ID] = (t.Postgres || isImported) && t.DeletingAt.IsZero()
 	}
-	if len(tenants) == in.Limit {
-		page.Next = newCursor(list, tenants[in.Limit-1].ID)
+	// Both lists begin after the same id, so the first ids of their union are complete.
+	ids := slices.Sorted(maps.Keys(isFed))
+	page := Page[postgresTenant]{Items: []postgresTenant{}}
+	if len(ids) >= in.Limit {
+		ids = ids[:in.Limit]
+		page.Next = newCursor(list, ids[in.Limit-1])
+	}
+	for _, id := range ids {
+		if isFed[id] {
+			page.Items = append(page.Items, postgresTenant{ID: id})
+		}
 	}
 	return &one[Page[postgresTenant]]{page}, nil
 }
 
 func (a *API) startPostgresImport(ctx context.Context, in *struct{ TenantInput }) (*one[postgresImport], error) {
+	_, missing := a.Store.Tenants().Get(ctx, "", in.Tenant)
+	isNew := errors.Is(missing, tracker.ErrNotFound)
+	if missing != nil && (!isNew || !a.provisions()) {
+		return nil, a.fail(missing)
+	}
 	if a.Postgres == nil {
 		return nil, errNoPostgres()
 	}
 	if err := a.Postgres.Check(ctx); err != nil {
 		return nil, a.failPostgres(err)
 	}
+	if a.provisions() {
+		if err := a.provisionImported(ctx, in.Tenant, isNew); err != nil {
+			return nil, a.failPostgres(err)
+		}
+	}
 	if err := a.Postgres.Import(ctx, in.Tenant); err != nil {
 		return nil, a.failPostgres(err)
 	}
 	noteChange(ctx, "import", in.Tenant, nil, map[string]time.Time{"began_at": a.Store.Now()})
 	return a.postgresProgress(ctx, in.Tenant, 0)
+}
+
+// provisionImported gives a tenant what it lacks. It creates only a tenant that the application has, so a misspelt id
+// gets tracker.ErrNotFound.
+func (a *API) provisionImported(ctx context.Context, tenantID string, isNew bool) error {
+	pending, err := a.Postgres.Pending(ctx, tenantID, nil)
+	isKnown := !isNew || pending.TenantImported
+	if err == nil && !isKnown {
+		isKnown, err = a.Postgres.HasBoards(ctx, tenantID)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !isKnown:
+		return tracker.ErrNotFound
+	}
+	return a.Provisioner.Tenant(ctx, tenantID, "")
 }
 
 // postgresProgress takes the present mark if mark is 0.

@@ -208,6 +208,9 @@ type TokenParams struct {
 	AllBoards bool
 	// OtherTenants are an editor's or viewer's further tenants. If it is set, tenants that don't exist are left out.
 	OtherTenants *trigger.Grants
+
+	// code is that of an invitation whose link exists already.
+	code string
 }
 
 var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleMember, trigger.RoleViewer, trigger.RoleBot}
@@ -261,7 +264,7 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		}
 		p.BotID = bot.ID
 	}
-	text := newTokenText(p.Role)
+	text := cmp.Or(p.code, newTokenText(p.Role))
 	now := store.Now()
 	token := &trigger.Token{
 		ID: cmp.Or(p.ID, uuid.Must(uuid.NewV7()).String()), Hash: tokenHash(text), Name: p.Name, Role: p.Role, TenantID: p.TenantID, BotID: p.BotID,

@@ -13,6 +13,7 @@ import (
 
 func (p *Pages) invitationRoutes() {
 	p.form("/w/{tenant}/settings/invite", p.settings, p.invite)
+	p.get("/w/{tenant}/welcome", p.firstPage)
 	p.mux.HandleFunc("GET /sign-in/invitation", p.invited(p.invitation))
 	p.mux.HandleFunc("POST /sign-in/invitation", p.invited(p.invitationAccept))
 }
@@ -115,7 +116,8 @@ func (p *Pages) invitation(c *call) (*page, error) {
 	}
 	data.Text = c.FormValue("code")
 	data.SignedIn = p.hasOtherSession(c, &data.Token)
-	data.FromApplication = p.Application != nil && data.Session && data.Role == trigger.RoleMember
+	isMemberSession := data.Session && data.Role == trigger.RoleMember
+	data.FromApplication = isMemberSession && (p.Application != nil || api.IsApplicationLink(data.Text))
 	shown := &page{Template: "invitation", Title: "Invitation", Class: "door", Data: data}
 	if data.FromApplication {
 		shown.Title = "Sign in"
@@ -135,6 +137,9 @@ func (p *Pages) accept(c *call, invited *client.Client, next string) (*page, err
 		return nil, err
 	}
 	p.startSession(c.w, c.Request, data.Text, sessionAge)
+	if api.IsApplicationLink(c.FormValue("code")) {
+		return redirect(pageURL(data.Tenant, "welcome")), nil
+	}
 	if data.Session && data.Role == trigger.RoleMember {
 		return redirect(pageURL(data.Tenant, "triggers")), nil
 	}

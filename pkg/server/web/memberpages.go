@@ -14,7 +14,7 @@ import (
 
 // memberPages are the routes of a tenant that a member may use. The API decides what each of them shows and changes.
 var memberPages = []string{
-	"", "/stream", "/upcoming",
+	"", "/stream", "/upcoming", "/welcome",
 	"/boards", "/boards/{board}", "/boards/{board}/new-card", "/boards/{board}/cards/{card}", "/boards/{board}/sweeps",
 	"/cards/{card}", "/cards/{card}/edit", "/cards/{card}/move", "/cards/{card}/moves", "/cards/{card}/comments", "/cards/{card}/labels",
 	"/cards/{card}/assignees", "/cards/{card}/blockers", "/cards/{card}/due", "/cards/{card}/relabel", "/cards/{card}/delete",

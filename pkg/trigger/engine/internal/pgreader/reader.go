@@ -37,6 +37,8 @@ type Reader struct {
 	Params
 	// Timers is the same replica's, if that runs an engine.
 	Timers *Timers
+	// Provision, if set, precedes each survey. It creates and deletes tenants, and reports whether it has more to do.
+	Provision func(ctx context.Context) (more bool, _ error)
 
 	leasing, reading, surveying, verifying *loop.Loop
 

@@ -1,0 +1,30 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/postgres/appdb"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
+)
+
+// probeTimeout is how long doctor waits for the application's handler.
+const probeTimeout = 10 * time.Second
+
+// handlerProblems tries the application's handler, if the command has its address.
+func (c *DoctorCmd) handlerProblems(ctx context.Context, db *appdb.DB) []boardmongo.Problem {
+	client, closeClient := c.OpenHandler(db, probeTimeout)
+	defer closeClient()
+	if client == nil {
+		return nil
+	}
+	err := client.Probe(ctx)
+	if err == nil {
+		return nil
+	}
+	return []boardmongo.Problem{{
+		Severe: true, What: wording.Sentence(err.Error()),
+		Do: "No result or action arrives until the handler at --application-handler passes the request's body to triggerd.receive, and commits.",
+	}}
+}
