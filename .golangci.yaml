@@ -180,6 +180,7 @@ linters:
             - github.com/triggerd/triggerd/internal/service/limits
             - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/service/oldpaths
+            - github.com/triggerd/triggerd/internal/service/outboxwait
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/timers
             - github.com/triggerd/triggerd/internal/service/writestate
@@ -238,6 +239,7 @@ linters:
             - github.com/triggerd/triggerd/internal/text/slackmarkup
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/service/oldpaths
+            - github.com/triggerd/triggerd/internal/service/outboxwait
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/timers
             - github.com/triggerd/triggerd/internal/service/writestate

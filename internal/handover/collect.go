@@ -83,7 +83,11 @@ func (h *Handover) matchBacklog(ctx context.Context) error {
 
 func (h *Handover) matchEvents(ctx context.Context, events []trigger.Event) error {
 	for _, s := range h.leaving {
-		if rows := h.rowsFor(s, events); len(rows) > 0 {
+		rows, err := h.rowsFor(ctx, s, events)
+		if err != nil {
+			return err
+		}
+		if len(rows) > 0 {
 			if _, err := h.store.EffectMaterialize(ctx, h.tenantID, rows); err != nil {
 				return err
 			}
@@ -104,17 +108,22 @@ func concerns(s *trigger.Subscription, e *trigger.Event) bool {
 }
 
 // rowsFor returns the rows of a leaving trigger for some events. A timer gets none, because they would end anyway.
-func (h *Handover) rowsFor(s *trigger.Subscription, events []trigger.Event) (rows []trigger.Effect) {
+func (h *Handover) rowsFor(ctx context.Context, s *trigger.Subscription, events []trigger.Event) (rows []trigger.Effect, _ error) {
 	if s.Disabled || s.Timed() {
-		return nil
+		return nil, nil
 	}
 	m := h.matcher(s)
 	for i := range events {
-		if e := &events[i]; concerns(s, e) && mayFire(m, e) {
+		e := &events[i]
+		waited, err := h.waited.HasWaited(ctx, h.store, s, e)
+		if err != nil {
+			return nil, err
+		}
+		if !waited && concerns(s, e) && mayFire(m, e) {
 			rows = append(rows, h.heldRow(m, e))
 		}
 	}
-	return rows
+	return rows, nil
 }
 
 // mayFire reports whether an event fires a trigger, or may do so once a worker has looked up what is missing.

@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -32,6 +33,7 @@ type Handover struct {
 	boards       map[string]*tracker.Board
 	hooks        []trigger.Hook
 	matchers     map[*trigger.Subscription]*match.Matcher
+	waited       outboxwait.Reader
 	// rehearsed takes the place of the log during Rehearse. Its keys are eids.
 	rehearsed map[string]trigger.Event
 }
@@ -83,6 +85,12 @@ func (h *Handover) successors(old *trigger.Subscription) []*match.Matcher {
 		return byWork
 	}
 	return byConditions
+}
+
+// MayReplace reports whether a new trigger may be a dropped one under another name.
+func MayReplace(old, next *trigger.Subscription) bool {
+	bothAct := old.Do != nil && next.Do != nil
+	return sameWork(old, next) || (bothAct && sameConditions(old, next))
 }
 
 func sameWork(a, b *trigger.Subscription) bool {

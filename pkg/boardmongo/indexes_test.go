@@ -409,6 +409,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		{"BoardOutboxDeleteRejected", "board_outbox", []string{"rejected_tenant_retry"}, func() error { return store.BoardOutboxDeleteRejected(ctx, tenant, "b", 3) }},
 		{"PendingVersions", "card_outbox", []string{"tenant_key_version"}, func() error { _, err := store.PendingVersions(ctx, tenant, []string{"17"}); return err }},
 		{"Backlog", "card_outbox", []string{"rejected_waiting_tenant", "rejected_tenant_retry"}, func() error { _, err := storeports.Of(store).OutboxBacklog.Backlog(ctx, tenant); return err }},
+		{"Waiting", "card_outbox", []string{"rejected_waiting_tenant"}, func() error { _, err := storeports.Of(store).OutboxBacklog.Waiting(ctx, tenant); return err }},
 		{"PendingDocument", "card_outbox", []string{"tenant_key_version"}, func() error { _, _, err := store.PendingDocument(ctx, tenant, "17", 0); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {

@@ -40,6 +40,22 @@ func (p internalPorts) Backlog(ctx context.Context, tenantID string) (cardoutbox
 	return b, nil
 }
 
+// Waiting implements cardoutbox.BacklogReader. Each span has one version.
+func (p internalPorts) Waiting(ctx context.Context, tenantID string) (cardoutbox.Waiting, error) {
+	spanOf := func(cur *mongo.Cursor) (cardoutbox.Span, error) {
+		version := pendingVersion(cur.Current)
+		return cardoutbox.Span{Key: keyText(cur.Current.Lookup("key")), From: version, To: version}, nil
+	}
+	spans, err := readOutbox(ctx, p.Store, collCardOutbox, indexChangesDue, spanOf, mongo.Pipeline{
+		{{Key: "$match", Value: bson.D{notRejected, ofTenant(tenantID)}}},
+		{{Key: "$replaceWith", Value: bounded("key", "version")}},
+	})
+	if err != nil {
+		return cardoutbox.Waiting{}, fmt.Errorf("list the changes in %s of tenant %s: %w", collCardOutbox, tenantID, err)
+	}
+	return cardoutbox.Waiting{Spans: spans}, nil
+}
+
 func (b *outboxBacklog) readIDs(ctx context.Context) (found bool, _ error) {
 	var stages mongo.Pipeline
 	for i, coll := range backlogOutboxes {

@@ -25,6 +25,8 @@ const (
 // AppliedChange records a CardChange in its event (E9, card changes).
 type AppliedChange struct {
 	Version int64 `json:"version"`
+	// Position is set for a change from PostgreSQL: that server's time of the write, in microseconds.
+	Position int64 `json:"position,omitempty"`
 	// Digest tells a repeat from other content with the same version.
 	Digest string `json:"digest"`
 	// ActiveAt is CardContent.ActiveAt.
@@ -34,6 +36,14 @@ type AppliedChange struct {
 	Discards bool `json:"discards,omitempty"`
 	// NoEcho is set if the card equaled the change's State afterwards. The feed then doesn't launch (W39, the feed).
 	NoEcho bool `json:"no_echo,omitempty"`
+}
+
+// Number identifies the change among its card's waiting ones. In PostgreSQL, a change waits without a version.
+func (c AppliedChange) Number() int64 {
+	if c.Position != 0 {
+		return c.Position
+	}
+	return c.Version
 }
 
 // KeyedCardID returns the id of the card with an application's key.

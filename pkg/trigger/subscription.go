@@ -17,6 +17,8 @@ type Subscription struct {
 	// ActiveFromSeq is the tenant's seq just before the subscription was enabled.
 	// Only later events fire it (T7, new triggers).
 	ActiveFromSeq int64 `json:"active_from_seq"`
+	// Waited has the earlier changes that had yet to get their seq then.
+	Waited Waited `json:"waited,omitempty,omitzero"`
 	// Ended keeps the rows that an edit has ended from being sent after a later edit.
 	Ended Ended `json:"ended,omitempty,omitzero"`
 

@@ -194,6 +194,8 @@ type Receipt struct {
 	Link *LinkHistory `json:"link,omitempty"`
 	// BackupAt is set on the receipt of a restore: when its backup began.
 	BackupAt time.Time `json:"backup_at,omitempty,omitzero"`
+	// Waited is set on the receipts that Subscription.Waited names.
+	Waited []WaitedSpan `json:"waited,omitempty"`
 	// PostgresLease and PostgresReport are set on the two receipts of the reader of an application's PostgreSQL.
 	PostgresLease  *pgoutbox.Lease  `json:"postgres_lease,omitempty"`
 	PostgresReport *pgoutbox.Report `json:"postgres_report,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -46,6 +47,8 @@ type Progress interface {
 	Cards(ctx context.Context, tenantID string, keys []string) (map[string]Card, error)
 	// Pending looks for a tenant's changes up to a mark, apart from stuck ones. A nil mark stands for the present one.
 	Pending(ctx context.Context, tenantID string, mark *int64) (Pending, error)
+	// Waiting returns the positions of each card's committed notes and changes, including stuck ones.
+	Waiting(ctx context.Context, tenantID string) ([]cardoutbox.Span, error)
 }
 
 // Importer makes the schema send whole boards and cards.

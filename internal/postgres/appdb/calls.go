@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -91,6 +92,11 @@ func (db *DB) Cards(ctx context.Context, tenantID string, keys []string) (map[st
 func (db *DB) Pending(ctx context.Context, tenantID string, mark *int64) (pgoutbox.Pending, error) {
 	return only(callQuickly(ctx, db, pgx.RowToStructByPos[pgoutbox.Pending],
 		"select is_pending, mark, is_imported from triggerd.pending($1::text, $2::bigint)", tenantID, mark))
+}
+
+// Waiting implements pgoutbox.Progress.
+func (db *DB) Waiting(ctx context.Context, tenantID string) ([]cardoutbox.Span, error) {
+	return callQuickly(ctx, db, pgx.RowToStructByPos[cardoutbox.Span], "select key, first_at, last_at from triggerd.waiting_cards($1::text)", tenantID)
 }
 
 // Import implements pgoutbox.Importer.

@@ -99,3 +99,20 @@ begin
     or exists (select from triggerd.journal n where n.kind = 'all' and n.key = '' and n.id <= mark)
     or exists (select from triggerd.outbox o where o.tenant = _tenant and o.origin <= mark));
 end $$;
+
+-- waiting_cards returns the cards that have notes or changes, with the first and the last time of those in microseconds.
+-- A trigger that is saved now fires for none of them. A note whose tenant isn't known yet counts for every tenant.
+create or replace function triggerd.waiting_cards(tenant text) returns table (key text, first_at bigint, last_at bigint)
+language sql stable security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+  with noted as (
+    select n.key from triggerd.journal n
+    where n.tenant in ($1, triggerd.unsorted(), triggerd.unknown_tenant()) and n.lane is not null and n.kind = 'card'
+    union
+    select s.key from triggerd.stuck s where s.tenant in ($1, triggerd.unknown_tenant()) and s.kind = 'card')
+  select work.key, round(date_part('epoch', min(work.at)) * 1000000)::bigint, round(date_part('epoch', max(work.at)) * 1000000)::bigint
+  from (select n.key, n.at from noted join triggerd.journal n on n.key = noted.key and n.kind = 'card'
+        union all
+        select o.key, o.at from triggerd.outbox o where o.tenant = $1 and o.kind = 'card') work
+  where exists (select from triggerd.tenants t where t.id = $1)
+  group by work.key
+$$;

@@ -46,7 +46,7 @@ func Trigger(s *trigger.Subscription) trigger.Subscription {
 	}
 	return trigger.Subscription{
 		TenantID: s.TenantID, ID: s.ID, Revision: s.Revision, UpdatedAt: s.UpdatedAt, ChangedAt: s.ChangedAt, Requires: s.Requires,
-		ActiveFromSeq: s.ActiveFromSeq, Guard: s.Guard, Schedule: s.Schedule, Timer: s.Timer,
+		ActiveFromSeq: s.ActiveFromSeq, Waited: s.Waited, Guard: s.Guard, Schedule: s.Schedule, Timer: s.Timer,
 		Paused: s.Paused, PausedBy: s.PausedBy, Failing: instead(s.Failing, hiddenError), FailingSince: s.FailingSince,
 		SubscriptionSpec: sentenceOf(&s.SubscriptionSpec),
 	}

@@ -1,5 +1,6 @@
-// Package outboxwait lets the saving of a trigger wait for the tenant's changes that are in an outbox (T7, new triggers).
-// A change gets its place in the log only when it is applied, so a trigger that is saved earlier would fire for it.
+// Package outboxwait keeps a new trigger from firing for the changes that are in an outbox (T7, new triggers). A change
+// gets its place in the log only when it is applied. So saving lists those changes, and then waits a while for them,
+// which lets the trigger name a board that was just sent.
 package outboxwait
 
 import (
@@ -15,7 +16,6 @@ import (
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 const (
@@ -25,14 +25,6 @@ const (
 	pauseMin = 20 * time.Millisecond
 	pauseMax = 250 * time.Millisecond
 )
-
-// Warning returns the warning of a trigger that was saved although earlier changes remain. Members read it too.
-func Warning() match.Warning {
-	return match.Warning{Field: "outbox", Message: "some earlier changes have not been processed yet, so the trigger may still fire for them"}
-}
-
-// IsWarning reports whether w is that of Warning.
-func IsWarning(w match.Warning) bool { return w.Field == Warning().Field }
 
 // HeadReader is a part of trigger.Store.
 type HeadReader interface {
@@ -65,17 +57,10 @@ type Tenant struct {
 	Edits bool
 }
 
-// Result is the result of Await.
-type Result struct {
-	// Waited is set if a tenant had changes. What the caller has read before is then outdated.
-	Waited bool
-	// Behind has the tenants that still have some of those changes, or whose outbox could not be read.
-	Behind []string
-}
-
-// Await waits up to Limit for the changes that the tenants have now. Beside empty outboxes, it asks each source once for
-// each tenant. It fails only if ctx ends, or Aside fails.
-func (w *Waiter) Await(ctx context.Context, tenants ...Tenant) (result Result, err error) {
+// Await waits up to Limit for the changes that the tenants have now, and reports whether there were any. What the caller
+// has read before is then outdated. Beside empty outboxes, it asks each source once for each tenant. It fails only if ctx
+// ends, or Aside fails.
+func (w *Waiter) Await(ctx context.Context, tenants ...Tenant) (waited bool, _ error) {
 	limited, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()
 	var waits []*tenantWait
@@ -83,32 +68,25 @@ func (w *Waiter) Await(ctx context.Context, tenants ...Tenant) (result Result, e
 		wait := &tenantWait{Tenant: tenant}
 		if err := wait.begin(limited, w.Sources); err != nil {
 			w.Logger.Warn().Err(err).Str("tenant", tenant.ID).Msg("a trigger is saved without waiting for an outbox that can't be read")
-			result.Behind = append(result.Behind, tenant.ID)
 		}
 		if len(wait.backlogs) > 0 {
 			waits = append(waits, wait)
 		}
 	}
 	if len(waits) == 0 {
-		return result, ctx.Err()
+		return false, ctx.Err()
 	}
-	result.Waited = true
-	poll := func() { waits = w.poll(limited, waits) }
+	poll := func() { w.poll(limited, waits) }
 	if w.Aside == nil {
 		poll()
 	} else if err := w.Aside(ctx, poll); err != nil {
-		return result, err
+		return true, err
 	}
-	for _, wait := range waits {
-		if !slices.Contains(result.Behind, wait.ID) {
-			result.Behind = append(result.Behind, wait.ID)
-		}
-	}
-	return result, ctx.Err()
+	return true, ctx.Err()
 }
 
-// poll checks the waits until all are over or ctx ends, and returns those that are not over. A failed check is repeated.
-func (w *Waiter) poll(ctx context.Context, waits []*tenantWait) []*tenantWait {
+// poll checks the waits until all are over or ctx ends. A failed check is repeated.
+func (w *Waiter) poll(ctx context.Context, waits []*tenantWait) {
 	began := time.Now()
 	for len(waits) > 0 && retry.Sleep(ctx, min(max(time.Since(began)/4, pauseMin), pauseMax)) == nil {
 		waits = slices.DeleteFunc(waits, func(wait *tenantWait) bool {
@@ -116,7 +94,6 @@ func (w *Waiter) poll(ctx context.Context, waits []*tenantWait) []*tenantWait {
 			return over && err == nil
 		})
 	}
-	return waits
 }
 
 // tenantWait is the wait for one tenant's changes.

@@ -10,37 +10,42 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var errNoPostgres = errors.New("the tenant's changes come from PostgreSQL, and this process lacks --application-postgres")
-
 // Postgres is the source for an application's PostgreSQL.
 type Postgres struct {
 	// Database is nil in a process without its URL.
 	Database pgoutbox.Progress
-	Tenants  trigger.Table[trigger.Tenant]
+	Store    trigger.Store
 }
 
 // Backlog implements cardoutbox.BacklogReader. It asks about any tenant, because one that was just imported is not
-// marked as fed yet. If it can't ask, it fails only for a marked tenant.
+// marked as fed yet.
 func (p Postgres) Backlog(ctx context.Context, tenantID string) (cardoutbox.Backlog, error) {
-	pending := pgoutbox.Pending{}
-	unknown := errNoPostgres
-	if p.Database != nil {
-		pending, unknown = p.Database.Pending(ctx, tenantID, nil)
-	}
-	switch {
-	case unknown == nil && pending.IsPending:
-		return postgresBacklog{database: p.Database, tenantID: tenantID, mark: pending.Mark}, nil
-	case unknown == nil:
+	if p.Database == nil {
 		return nil, nil
 	}
-	tenant, err := p.Tenants.Get(ctx, "", tenantID)
+	pending, err := p.Database.Pending(ctx, tenantID, nil)
+	if err != nil || !pending.IsPending {
+		return nil, err
+	}
+	return postgresBacklog{database: p.Database, tenantID: tenantID, mark: pending.Mark}, nil
+}
+
+// Waiting implements cardoutbox.BacklogReader. If it can't ask PostgreSQL about a fed tenant, the clock decides.
+func (p Postgres) Waiting(ctx context.Context, tenantID string) (cardoutbox.Waiting, error) {
+	byClock := cardoutbox.Waiting{UpTo: p.Store.Now().UnixMicro()}
+	if p.Database != nil {
+		if spans, err := p.Database.Waiting(ctx, tenantID); err == nil {
+			return cardoutbox.Waiting{Spans: spans}, nil
+		}
+	}
+	tenant, err := p.Store.Tenants().Get(ctx, "", tenantID)
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):
-		return nil, nil
+		return cardoutbox.Waiting{}, nil
 	case err == nil && tenant.Postgres:
-		return nil, unknown
+		return byClock, nil
 	}
-	return nil, err
+	return cardoutbox.Waiting{}, err
 }
 
 // postgresBacklog is a tenant's changes up to a mark.

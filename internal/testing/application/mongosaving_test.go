@@ -29,7 +29,7 @@ func (s withoutBacklog) VisiblePorts() storeports.Ports {
 	return all
 }
 
-func TestT7_ASavingBesideEmptyOutboxesCostsOneCommand(t *testing.T) {
+func TestT7_ASavingBesideEmptyOutboxesCostsTwoCommands(t *testing.T) {
 	t.Parallel()
 	for name, saving := range savings {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestT7_ASavingBesideEmptyOutboxesCostsOneCommand(t *testing.T) {
 				return n.Load()
 			}
 			without := commands(func(s *boardmongo.Store) trigger.Store { return withoutBacklog{s} })
-			assert.Equal(t, without+1, commands(func(s *boardmongo.Store) trigger.Store { return s }))
+			assert.Equal(t, without+2, commands(func(s *boardmongo.Store) trigger.Store { return s }))
 		})
 	}
 }
@@ -148,4 +148,42 @@ func TestT7_ANewTriggerFiresForNoChangeOfMongoDBsOutboxes(t *testing.T) {
 		return card != nil && card.ColumnID == "todo"
 	})
 	assert.Equal(t, 1, s.count("effects?subscription=back"))
+}
+
+func TestT7_ANewTriggerFiresForNoChangeOfALongBacklog(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	s := newSite(t, store)
+	idle := httptest.NewServer(api.New(api.Params{Store: s.store, Sealer: s.sealer})) // it reads no outbox
+	defer idle.Close()
+	s.url = idle.URL
+	s.apply(configWith("  []\n"))
+	insert := func(docs ...bson.M) {
+		for some := range slices.Chunk(docs, 500) {
+			_, err := store.Database().Collection("card_outbox").InsertMany(t.Context(), some)
+			require.NoError(t, err)
+		}
+	}
+	create := func(key any) bson.M {
+		return bson.M{"tenant_id": tenant, "key": key, "version": 1, "actor": "u42", "create": bson.M{"board": "work", "column": "done"}}
+	}
+	docs := []bson.M{create(bson.NewObjectID()), create(int64(7))}
+	for len(docs) < 6000 {
+		docs = append(docs, create(fmt.Sprint("T-", len(docs))))
+	}
+	insert(docs...)
+	saved := s.call("POST subscriptions", `{"name": "new", "on": {"kinds": ["card.created"]}, "do": {"add_labels": ["new"]}}`)
+	assert.Empty(t, decode[api.Subscription](t, saved).Warnings)
+
+	later := create("later") // its sender's clock is behind
+	later["_id"] = bson.NewObjectIDFromTimestamp(time.Now().Add(-time.Hour))
+	later["at"] = time.Now().Add(-time.Hour)
+	insert(later)
+	s.url = "http://" + s.serve(t.Context(), &world{})
+	wait.Until(t, "all changes are matched", func() bool {
+		head, err := store.HeadGet(t.Context(), tenant)
+		return err == nil && head.Cursor >= int64(len(docs))+2 // with the later card and its label
+	})
+	assert.Equal(t, 1, s.count("effects?subscription=new"))
+	assert.Contains(t, s.call("GET cards/key:later", ""), `"labels":["new"]`)
 }

@@ -14,9 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -60,6 +58,13 @@ func (s *backlogStore) Backlog(_ context.Context, tenantID string) (cardoutbox.B
 		return nil, nil
 	}
 	return queueUpTo{store: s, last: queued[len(queued)-1]}, nil
+}
+
+func (s *backlogStore) Waiting(context.Context, string) (waiting cardoutbox.Waiting, _ error) {
+	for _, c := range s.queued() {
+		waiting.Spans = append(waiting.Spans, cardoutbox.Span{Key: c.Key, From: c.Version, To: c.Version})
+	}
+	return waiting, nil
 }
 
 // queueUpTo is the backlog that ends with a change.
@@ -121,7 +126,7 @@ func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) { //nolint:tparal
 					w.commit(change{Key: "later", Create: newCard("done")})
 					w.deliver(1)
 				})
-				took := timed(func() { assert.NotContains(t, saving.save(w.site), outboxwait.Warning().Message) })
+				took := timed(func() { saving.save(w.site) })
 				assert.InDelta(t, 3.5, took.Seconds(), 0.5)
 				reader.Wait()
 				w.deliver(1)
@@ -132,29 +137,51 @@ func TestT7_ASavingWaitsForTheChangesInTheOutbox(t *testing.T) { //nolint:tparal
 	}
 }
 
-func TestT7_ASavingWarnsAfterTenSeconds(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
+func TestT7_OnlyANewTriggerExcludesTheChangesThatRemain(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
 	t.Parallel()
 	for name, saving := range savings {
 		t.Run(name, func(t *testing.T) {
 			withBacklogs(t, saving.before, func(t *testing.T, w *world, _ *backlogStore) {
 				w.commit(change{Key: "earlier", Create: newCard("done")})
-				took := timed(func() { assert.Contains(t, saving.save(w.site), outboxwait.Warning().Message) })
+				w.commit(change{Key: "both", Create: newCard("done")})
+				took := timed(func() { assert.NotContains(t, saving.save(w.site), `"warnings"`) })
 				assert.InDelta(t, 10, took.Seconds(), 0.1)
-				assert.NotContains(t, w.call("GET subscriptions/on-done", ""), outboxwait.Warning().Message)
-				w.deliver(1)
-				time.Sleep(moment)
-				assert.Equal(t, []string{"earlier"}, w.paged(), "the trigger is saved")
+				w.commit(change{Key: "both", Move: "todo"})
+				w.commit(change{Key: "both", Move: "done"})
+				w.deliver(4)
+				time.Sleep(time.Minute)
+				want := []string{"both"}
+				if isEdit := saving.before == onReviewAsYet; isEdit {
+					want = []string{"earlier", "both", "both"}
+				} else {
+					assert.Contains(t, w.call("GET cards/key:earlier/explain?subscription=on-done", ""), "was enabled after")
+				}
+				assert.ElementsMatch(t, want, w.paged())
 			})
 		})
 	}
 }
 
-func TestT7_AMemberIsWarnedOfEarlierChanges(t *testing.T) {
+func TestT7_AWaitingChangeStartsANewTimer(t *testing.T) {
 	withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
-		member := newCustomer(t, w).member
 		w.commit(change{Key: "earlier", Create: newCard("done")})
-		saved := member.call("POST subscriptions", `{"name": "rule", "on": {"board": "`+website+`", "to": "`+listDone+`"}, "bot": "archive-card"}`)
-		assert.Contains(t, saved, outboxwait.Warning().Message)
+		w.call("POST subscriptions", `{"name": "stays", "on": {"board": "work", "to": "done"}, "for": "1h", "bot": "agent"}`)
+		time.Sleep(time.Minute)
+		w.deliver(1)
+		time.Sleep(2 * time.Hour)
+		assert.Equal(t, []string{"earlier"}, w.paged())
+	})
+}
+
+func TestA6_ARenamedTriggerGetsTheWaitingChanges(t *testing.T) {
+	withBacklogs(t, feed, func(t *testing.T, w *world, _ *backlogStore) {
+		w.commit(change{Key: "before the policy", Create: newCard("done")})
+		w.apply("policy: rules\n" + configWith(onDone))
+		w.commit(change{Key: "before the rename", Create: newCard("done")})
+		w.apply("policy: rules\n" + configWith(strings.Replace(onDone, "on-done", "finished", 1)))
+		w.deliver(2)
+		time.Sleep(time.Minute)
+		assert.Equal(t, []string{"before the rename"}, w.paged())
 	})
 }
 
@@ -217,17 +244,9 @@ func TestT7_AnApplyWaitsOnceAndOnlyWhereItChangesTriggers(t *testing.T) {
 		w.call("POST /v1/apply", asJSON(t, api.ApplyBody{File: edited, DryRun: true}))
 		require.Empty(t, store.takeAsked(), "new tenants and a dry run")
 
-		var result apply.Result
-		took := timed(func() { result = decode[apply.Result](t, w.apply(edited)) })
+		took := timed(func() { w.apply(edited) })
 		assert.InDelta(t, 10, took.Seconds(), 0.1)
 		assert.ElementsMatch(t, []string{"one", "two"}, store.takeAsked())
-		var warned []string
-		for _, c := range result.Changes {
-			if slices.ContainsFunc(c.Warnings, outboxwait.IsWarning) {
-				warned = append(warned, c.Tenant+"/"+c.Name)
-			}
-		}
-		assert.ElementsMatch(t, []string{"one/t", "two/t"}, warned)
 	})
 }
 

@@ -27,47 +27,75 @@ func TestT7_SavingWaitsForTheNotesInPostgreSQL(t *testing.T) {
 		w.call("POST /v1/tenants/"+team.ID+"/subscriptions", `{"name": "first", "on": {"board": "`+team.Board+`", "to": "`+team.Full+`"}, "bot": "agent"}`)
 
 		w.move(team, team.Cards[0], team.Review)
-		require.NotContains(t, w.apply(team, onReview(team)), outboxwait.Warning().Message)
+		w.apply(team, onReview(team))
 		w.move(team, team.Cards[1], team.Review)
 		time.Sleep(settles)
 		require.Equal(t, team.Cards[1:], w.agentKeys())
 	})
 }
 
-func TestT7_SavingWarnsIfPostgreSQLsChangesMayRemain(t *testing.T) {
+func TestT7_ANewTriggerFiresForNoNoteThatRemains(t *testing.T) {
 	virtual(t, func(t *testing.T, w *world) {
 		w.start("one")
-		team := w.provision(1)
-		other := testpg.Team{ID: "other"}
-		w.apply(other)
-		save := func(tenantID, name string) string {
-			return w.call("POST /v1/tenants/"+tenantID+"/subscriptions", `{"name": "`+name+`", "on": {"kinds": ["card.created"]}, "bot": "agent"}`)
-		}
-		warning := outboxwait.Warning().Message
-
+		team := w.provision(4)
 		w.postgres.holds.Store(true)
-		w.move(team, team.Cards[0], team.Doing)
+		open := w.db.Connect(t, testpg.Owner)
+		open.Do("begin")
+		open.Do("update task set list_id = $1 where id::text = $2", team.Review, team.Cards[2])
+		w.move(team, team.Cards[0], team.Review)
+		w.move(team, team.Cards[1], team.Review)
+
 		began := time.Now()
-		require.Contains(t, save(team.ID, "slow"), warning)
+		require.NotContains(t, w.apply(team, onReview(team)), `"warnings"`)
 		require.Equal(t, outboxwait.Limit, time.Since(began).Round(time.Second))
-
-		w.cutReader()
-		require.Contains(t, save(team.ID, "unreachable"), warning)
-		require.NotContains(t, save(other.ID, "unreachable"), warning)
-
-		w.Stop()
-		w.startWith("forgetful", "")
-		require.Contains(t, save(team.ID, "unset"), warning)
-		require.NotContains(t, save(other.ID, "unset"), warning)
-
-		w.Stop()
-		failing := &unreadableLease{Store: w.store}
-		w.store = failing
-		w.startWith("unlucky", "")
-		require.True(t, failing.hasFailed.Load())
-		require.Contains(t, save(team.ID, "unread"), warning)
-		require.NotContains(t, save(other.ID, "unread"), warning)
+		open.Do("commit")
+		w.move(team, team.Cards[1], team.Doing)
+		w.move(team, team.Cards[1], team.Review)
+		w.move(team, team.Cards[3], team.Review)
+		w.postgres.holds.Store(false)
+		w.awaitReader(team)
+		time.Sleep(settles)
+		require.ElementsMatch(t, team.Cards[1:], w.agentKeys())
 	})
+}
+
+func TestT7_TheClockDecidesIfPostgreSQLCannotBeAsked(t *testing.T) {
+	for name, lose := range map[string]func(w *world) (restore func()){
+		"unreachable": (*world).cutReader,
+		"unset": func(w *world) func() {
+			w.Stop()
+			w.startWith("forgetful", "")
+			return func() { w.start("two") }
+		},
+		"the lease is unreadable": func(w *world) func() {
+			w.Stop()
+			store := w.store
+			failing := &unreadableLease{Store: store}
+			w.store = failing
+			w.startWith("unlucky", "")
+			require.True(w.t, failing.hasFailed.Load())
+			w.store = store
+			return func() { w.start("two") }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtual(t, func(t *testing.T, w *world) {
+				w.start("one")
+				team := w.provision(2)
+				restore := lose(w)
+				w.move(team, team.Cards[0], team.Review)
+				time.Sleep(time.Hour) // the virtual clock passes PostgreSQL's
+				w.apply(team, onReview(team))
+				w.move(team, team.Cards[1], team.Review)
+				w.app.Do("update triggerd.journal set at = $1 where key = $2", time.Now().Add(time.Second), team.Cards[1])
+				restore()
+				time.Sleep(time.Minute)
+				w.awaitReader(team)
+				time.Sleep(settles)
+				require.Equal(t, team.Cards[1:], w.agentKeys())
+			})
+		})
+	}
 }
 
 // unreadableLease is a store that fails each read of the reader's lease.

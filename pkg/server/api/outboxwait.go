@@ -11,31 +11,34 @@ import (
 // it holds up no other call.
 func (a *API) outboxes() *outboxwait.Waiter {
 	w := outboxwait.For(a.Store)
-	// Without the URL, only a warning is possible. That costs a command, which a server without PostgreSQL saves.
+	// Without the URL, only the clock can decide. That costs a command, which a server without PostgreSQL saves.
 	mayBeFed := a.As != nil || (a.UsesPostgres != nil && a.UsesPostgres())
 	if a.Postgres != nil || mayBeFed {
-		w.Sources = append(w.Sources, outboxwait.Postgres{Database: a.Postgres, Tenants: a.Store.Tenants()})
+		w.Sources = append(w.Sources, outboxwait.Postgres{Database: a.Postgres, Store: a.Store})
 	}
 	w.Logger = a.Logger
 	w.Aside = outsideTurn
 	return w
 }
 
-// behindKey marks the context of a save that has not outwaited the tenant's earlier changes.
-type behindKey struct{}
+// listingKey has the *outboxwait.Listing of a call that saves a trigger.
+type listingKey struct{}
 
 // awaitOutboxes precedes the saving of a trigger (T7, new triggers). Continue with the context that it returns.
 func (a *API) awaitOutboxes(ctx context.Context, tenantID string, edits bool) (context.Context, error) {
-	result, err := a.outboxes().Await(ctx, outboxwait.Tenant{ID: tenantID, Edits: edits})
-	if err != nil {
+	outboxes := a.outboxes()
+	listing := outboxes.List(ctx, tenantID)
+	if _, err := outboxes.Await(ctx, outboxwait.Tenant{ID: tenantID, Edits: edits}); err != nil {
 		return ctx, a.fail(err)
 	}
-	return context.WithValue(ctx, behindKey{}, len(result.Behind) > 0), nil
+	return context.WithValue(ctx, listingKey{}, listing), nil
 }
 
-// warnOfOutboxes adds a warning to a saved trigger if awaitOutboxes has left changes behind.
-func warnOfOutboxes(ctx context.Context, s *trigger.Subscription, body *Subscription) {
-	if behind, _ := ctx.Value(behindKey{}).(bool); behind && !s.Disabled {
-		body.Warnings = append(body.Warnings, outboxwait.Warning())
+// excludeWaiting keeps a trigger that is being enabled from firing for the changes that awaitOutboxes has listed.
+func excludeWaiting[T any](ctx context.Context, store trigger.Store, resource *T) (err error) {
+	if s, isTrigger := any(resource).(*trigger.Subscription); isTrigger {
+		listing, _ := ctx.Value(listingKey{}).(*outboxwait.Listing)
+		s.Waited, err = listing.Save(ctx, store)
 	}
+	return err
 }

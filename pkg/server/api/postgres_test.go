@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,6 +27,8 @@ func (quietPostgres) ImportedTenants(context.Context) ([]string, error) {
 func (quietPostgres) Pending(context.Context, string, *int64) (pgoutbox.Pending, error) {
 	return pgoutbox.Pending{TenantImported: true}, nil
 }
+
+func (quietPostgres) Waiting(context.Context, string) ([]cardoutbox.Span, error) { return nil, nil }
 
 func (quietPostgres) Backlog(context.Context, string) (pgoutbox.Backlog, error) {
 	return pgoutbox.Backlog{}, nil

@@ -134,6 +134,9 @@ func (k *resource[T, V]) set(ctx context.Context, refs *config.References, v *T,
 		return faults(found)
 	}
 	if k.kind.Switch != nil && off && !*k.kind.Switch(v).Disabled {
+		if err := excludeWaiting(ctx, k.Store, v); err != nil {
+			return err
+		}
 		if err := k.kind.Switch(v).Enable(ctx, k.Store, trigger.KeyOf(v).TenantID); err != nil {
 			return err
 		}

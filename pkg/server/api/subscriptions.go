@@ -116,7 +116,6 @@ func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] 
 			out.Warnings = refs.Warnings(s)
 			return out
 		},
-		warn:   warnOfOutboxes,
 		create: "Create a trigger.", replace: "Replace the trigger's fields. A pause remains; the error in the field failing is cleared.",
 		delete: "Delete the trigger. Its queued launches end with the outcome subscription_gone. A members' trigger's failed launches and events are discarded.",
 		parts:  func(s *Subscription) (string, any, *string) { return s.Name, &s.SubscriptionSpec, nil },

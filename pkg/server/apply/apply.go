@@ -62,8 +62,8 @@ const tries = 5
 // the error is a tracker.ErrConflict. Other errors are the store's.
 //
 // Before it saves a tenant's triggers, it waits for that tenant's changes that are
-// in an outbox, for at most ten seconds in all. If some remain, the triggers get a
-// warning.
+// in an outbox, for at most ten seconds in all. They fire no trigger that it
+// creates or enables.
 //
 // After an error the result has what was written until then; to apply the file
 // again does the rest. Any number of Applies may run at once.
@@ -71,7 +71,10 @@ func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 	done := make(map[changeKey]Change)
 	c := newChecked()
 	var conflict error
-	pl, behind, err := planAfterOutboxes(ctx, f, p, c)
+	if p.Outboxes == nil {
+		p.Outboxes = outboxwait.For(p.Store)
+	}
+	pl, err := planAfterOutboxes(ctx, f, p, c)
 	for try := range tries {
 		if try > 0 {
 			pl, err = newPlan(ctx, f, p, c)
@@ -86,7 +89,7 @@ func Apply(ctx context.Context, f *File, p Params) (Result, error) {
 			}
 		}
 		if conflict == nil {
-			return pl.result(done).warnOfOutboxes(behind), nil
+			return pl.result(done), nil
 		}
 	}
 	return written(done), fmt.Errorf("apply %s: failed after %d attempts: %w", f.name, tries, conflict)

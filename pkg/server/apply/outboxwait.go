@@ -3,38 +3,54 @@ package apply
 import (
 	"context"
 	"errors"
-	"slices"
 
+	"github.com/triggerd/triggerd/internal/handover"
 	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// planAfterOutboxes is newPlan for an apply's first try. It waits for the changes in the outboxes of the tenants whose
-// triggers the file changes (T7, new triggers). behind has the tenants that still have some.
-func planAfterOutboxes(ctx context.Context, f *File, p Params, c *checked) (_ *plan, behind []string, _ error) {
+// planAfterOutboxes is newPlan for an apply's first try. It lists and awaits the changes in the outboxes of the tenants
+// whose triggers the file changes (T7, new triggers).
+func planAfterOutboxes(ctx context.Context, f *File, p Params, c *checked) (*plan, error) {
 	pl, err := newPlan(ctx, f, p, c)
 	_, invalid := errors.AsType[Errors](err) // the file may name a board that is still in an outbox
 	if pl == nil || p.DryRun {
-		return pl, nil, err
-	}
-	waiter := p.Outboxes
-	if waiter == nil {
-		waiter = outboxwait.For(p.Store)
+		return pl, err
 	}
 	tenants := pl.tenantsWithSavedTriggers()
-	if len(tenants) == 0 || len(waiter.Sources) == 0 {
-		return pl, nil, err
+	if len(tenants) == 0 || len(p.Outboxes.Sources) == 0 {
+		return pl, err
 	}
-	result, waitErr := waiter.Await(ctx, tenants...)
+	for _, tenant := range tenants {
+		c.listings[tenant.ID] = p.Outboxes.List(ctx, tenant.ID)
+	}
+	waited, waitErr := p.Outboxes.Await(ctx, tenants...)
 	if waitErr != nil {
-		return nil, nil, waitErr
+		return nil, waitErr
 	}
 	// A board that the plan has missed may have been applied just before the wait began.
-	if result.Waited || invalid {
-		pl, err = newPlan(ctx, f, p, c)
+	if waited || invalid {
+		return newPlan(ctx, f, p, c)
 	}
-	return pl, result.Behind, err
+	return pl, err
+}
+
+// excludeWaiting keeps a trigger that is being enabled from firing for the changes in the tenant's outboxes. A renamed
+// trigger gets them, because its former self will be disabled when they arrive (A6, policies).
+func (t *tenantPlan) excludeWaiting(ctx context.Context, s *trigger.Subscription) (err error) {
+	for _, old := range t.policy.dropped {
+		if !old.Disabled && handover.MayReplace(old, s) {
+			s.Waited = old.Waited
+			return nil
+		}
+	}
+	listings := t.checked.listings
+	if listings[s.TenantID] == nil { // the tenant is new
+		listings[s.TenantID] = t.Outboxes.List(ctx, s.TenantID)
+	}
+	s.Waited, err = listings[s.TenantID].Save(ctx, t.Store)
+	return err
 }
 
 // savesTrigger reports whether the change creates or edits one of the file's triggers.
@@ -61,16 +77,4 @@ func (pl *plan) tenantsWithSavedTriggers() (tenants []outboxwait.Tenant) {
 		}
 	}
 	return tenants
-}
-
-// warnOfOutboxes adds a warning to the enabled triggers that were saved in some tenants.
-func (r Result) warnOfOutboxes(behind []string) Result {
-	for i := range r.Changes {
-		c := &r.Changes[i]
-		saved, _ := c.After.(*trigger.Subscription)
-		if c.savesTrigger() && saved != nil && !saved.Disabled && slices.Contains(behind, c.Tenant) {
-			c.Warnings = append(c.Warnings, outboxwait.Warning())
-		}
-	}
-	return r
 }

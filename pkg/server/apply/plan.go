@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -110,13 +111,17 @@ type checked struct {
 	faults map[string][]tracker.FieldError
 	// expressions counts what there was to compile.
 	expressions int
+	// listings has the changes that were waiting in outboxes, by tenant.
+	listings map[string]*outboxwait.Listing
 }
 
 // compiledMaxBytes bounds the work for one file. It allows all that one tenant's triggers and bots may have, because
 // a policy can't be applied in parts.
 const compiledMaxBytes = 2 * match.ExpressionsOfTenantMax
 
-func newChecked() *checked { return &checked{faults: make(map[string][]tracker.FieldError)} }
+func newChecked() *checked {
+	return &checked{faults: make(map[string][]tracker.FieldError), listings: make(map[string]*outboxwait.Listing)}
+}
 
 // compile returns what is wrong with the expressions of a resource. There is a limit for all of a
 // file.

@@ -287,6 +287,11 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		enabling := k.Switch != nil && !*k.Switch(next).Disabled && (was == nil || *k.Switch(was).Disabled)
 		t.save(c, func(ctx context.Context) error {
+			if s, isTrigger := any(next).(*trigger.Subscription); isTrigger && enabling {
+				if err := t.excludeWaiting(ctx, s); err != nil {
+					return err
+				}
+			}
 			if enabling {
 				if err := t.enable(ctx, k.Switch(next), c); err != nil {
 					return err

@@ -427,7 +427,6 @@ func (d *templatePage) add(c *call) (string, error) {
 	}
 	var names []string
 	var saved api.Subscription
-	var outboxNotes []string
 	for _, s := range d.Triggers {
 		if err := c.api.Create(c.Context(), c.path("subscriptions"), api.Subscription{Named: s.Named, SubscriptionSpec: s.SubscriptionSpec}, &saved); err != nil {
 			if refused, ok := errors.AsType[*client.Error](err); !ok || refused.Status >= http.StatusInternalServerError {
@@ -436,7 +435,6 @@ func (d *templatePage) add(c *call) (string, error) {
 			return "", errors.Join(err, c.deleteTriggers(names))
 		}
 		names = append(names, s.Name)
-		outboxNotes = append(outboxNotes, outboxNote(&saved))
 	}
 	if len(names) == 1 {
 		return c.triggerSaved(&saved, "Created "+c.savedName(&saved)+"."), nil
@@ -445,7 +443,7 @@ func (d *templatePage) add(c *call) (string, error) {
 	if c.isMember() { // their sentences would fill the page
 		created = wording.Plural(len(names), "trigger")
 	}
-	c.say("Created " + created + "." + cmp.Or(outboxNotes...))
+	c.say("Created " + created + ".")
 	return c.to("triggers"), nil
 }
 

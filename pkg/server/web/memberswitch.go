@@ -69,11 +69,11 @@ func (c *call) switchTrigger(s *api.Subscription, change string) (string, error)
 	case change == "disable":
 		c.say("The trigger is off." + asSentences(changed.Notes))
 	case s.Paused:
-		c.say("The trigger is on, but it is still paused." + outboxNote(&changed))
+		c.say("The trigger is on, but it is still paused.")
 	case s.Timed():
-		c.say("The trigger is on. Its timers start again." + outboxNote(&changed))
+		c.say("The trigger is on. Its timers start again.")
 	default:
-		c.say("The trigger is on. It runs for changes from now on." + outboxNote(&changed))
+		c.say("The trigger is on. It runs for changes from now on.")
 	}
 	return c.cameFrom(), nil
 }

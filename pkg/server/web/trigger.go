@@ -15,7 +15,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -324,23 +323,13 @@ func (c *call) savedName(s *api.Subscription) string {
 	return c.shownName(s)
 }
 
-// outboxNote returns the warning of a save that has left earlier changes behind, as a further sentence. The trigger's
-// page doesn't show it, because only the response to the save has it.
-func outboxNote(saved *api.Subscription) string {
-	if i := slices.IndexFunc(saved.Warnings, outboxwait.IsWarning); i >= 0 {
-		return " " + wording.Sentence(saved.Warnings[i].Message)
-	}
-	return ""
-}
-
 // triggerSaved confirms a save, and returns the next page: the list, or the trigger's own page if
 // that has warnings to show.
 func (c *call) triggerSaved(s *api.Subscription, message string) string {
 	notifies := c.PostForm.Get("next") == "notify"
 	second := c.to("triggers", "new") + "?notify=" + s.Name
-	message += outboxNote(s)
-	if onPage := slices.DeleteFunc(slices.Clone(s.Warnings), outboxwait.IsWarning); len(onPage) > 0 {
-		c.say("Saved " + c.savedName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes) + outboxNote(s))
+	if len(s.Warnings) > 0 {
+		c.say("Saved " + c.savedName(s) + ", but it may not work as intended. See the warning." + asSentences(s.Notes))
 		if notifies {
 			c.said.Link = second
 			c.said.Label = "Continue with the notification"

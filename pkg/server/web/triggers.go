@@ -310,7 +310,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		c.say(map[string]string{
 			"pause":   "Paused " + shown + ". Its launches are held until you resume it.",
 			"disable": "Disabled " + shown + "." + asSentences(changed.Notes) + revertedNote(&s),
-			"enable":  "Enabled " + shown + ". " + fromNow + outboxNote(&changed) + revertedNote(&s),
+			"enable":  "Enabled " + shown + ". " + fromNow + revertedNote(&s),
 		}[change])
 	case "resume":
 		var done api.SubscriptionPause

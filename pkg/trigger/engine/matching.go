@@ -118,6 +118,8 @@ type matchTargets struct {
 	subs *compiledSet
 	// boards has those of the events' boards that a subscription needs.
 	boards map[string]*tracker.Board
+	// waited has the events that don't fire a subscription, although they follow its ActiveFromSeq.
+	waited map[eventFor]bool
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
 	// cardAwaited leaves out the subscriptions that depend on the event's card, and those whose evaluation
@@ -145,6 +147,9 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	}
 	if err == nil && t.waits != nil {
 		targets.boards, err = declared.ReadBoards(ctx, t.waits.Store.Boards(), tenantID, targets.subs.boardsFor(events)...)
+	}
+	if err == nil && t.waits != nil {
+		targets.waited, err = t.findWaited(ctx, events, targets.subs)
 	}
 	switch {
 	case err != nil:
@@ -195,6 +200,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	targets.forEvent(e, func(m *activeSubscription) {
 		s := m.Subscription()
 		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun && s.ID != targets.retriedFor {
+			return
+		}
+		if targets.waited[eventFor{e.Seq, s.ID}] && s.ID != targets.retriedFor {
 			return
 		}
 		if targets.cardAwaited && m.DependsOnCard(e) {

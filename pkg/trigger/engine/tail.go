@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/service/storeports"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -100,6 +101,7 @@ type Tail struct {
 	finder  links.Finder
 	alone   func() bool // no other replica runs; set if the relay reserves seqs
 	waits   *waiting.Waits
+	waited  outboxwait.Reader
 	service startstop.Service
 	wakeups wakeups.Set
 	mu      sync.Mutex

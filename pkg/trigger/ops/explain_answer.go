@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/outboxwait"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -278,8 +279,13 @@ func (q *question) byEvent(ctx context.Context, e *trigger.Event) error {
 			return nil
 		}
 	}
+	waited, err := new(outboxwait.Reader).HasWaited(ctx, q.store, q.sub, e)
+	if waited && v.Fires && !q.sub.Disabled {
+		q.say(AnswerEnabledAfter, "The trigger was enabled after the application had made %s.", eventText(e))
+		return nil
+	}
 	q.withoutRow(e, v)
-	return nil
+	return err
 }
 
 // byPoison answers for an event that the tail could not match.

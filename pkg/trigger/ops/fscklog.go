@@ -69,6 +69,9 @@ func (l *fsckLook) firings(ctx context.Context, tenantID string, subs []trigger.
 		out = append(out, &firing{
 			name: s.Name(), revision: s.Revision, known: edited.Add(trigger.StoreTimeoutDefault),
 			fires: func(e *trigger.Event, f *match.Facts) bool {
+				if s.MayHaveWaited(e) {
+					return false
+				}
 				fires, err := recovered(func() (bool, error) { return m.Fires(f) })
 				return (fires || err != nil) && e.Seq > s.ActiveFromSeq // an evaluation that fails makes a poison row
 			},

@@ -154,6 +154,9 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	card.Version = c.Version
 	event.Change.Version = c.Version
 	event.Change.Digest = x.digest
+	if x.arrival.Forks && !x.madeAt.IsZero() {
+		event.Change.Position = x.madeAt.UnixMicro()
+	}
 	event.Change.NoEcho = EqualsState(card, c.State)
 	if err := x.attribute(ctx, event, card, isNew); err != nil {
 		return nil, nil, fmt.Errorf("apply version %d: %w", c.Version, err)
