@@ -58,6 +58,26 @@ func (c *card) updateFor(result *trigger.LaunchState) (update bson.M, refused []
 	return update, refused, err
 }
 
+// changeBetween returns the change that turns one state into another.
+func changeBetween(from, to *tracker.CardState) (change tracker.CardChange, differs bool) {
+	change = tracker.CardChange{
+		AddLabels: without(to.Labels, from.Labels), RemoveLabels: without(from.Labels, to.Labels),
+		Assign: without(to.Assignees, from.Assignees), Unassign: without(from.Assignees, to.Assignees),
+	}
+	if to.Column != from.Column {
+		change.Move = to.Column
+	}
+	if to.Due != from.Due {
+		change.Due = &to.Due
+	}
+	sameLists := sameItems(from.Labels, to.Labels) && sameItems(from.Assignees, to.Assignees)
+	return change, !sameLists || change.Move != "" || change.Due != nil
+}
+
+func without(items, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(excluded, item) })
+}
+
 // dueOn returns the card's time of day on another day.
 func (c *card) dueOn(day string) (time.Time, error) {
 	midnight, err := time.Parse(time.DateOnly, day)

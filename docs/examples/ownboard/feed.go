@@ -45,6 +45,10 @@ func (b board) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 		if err := b.storeComment(ctx, c, body.Comment); err != nil {
 			return err
 		}
+		// After a missed write, this result is outdated. triggerd applies the write, and sends the result again.
+		if err := b.sendMissed(ctx, c); err != nil {
+			return err
+		}
 		return b.storeResult(ctx, c, body.State)
 	})
 }
@@ -86,7 +90,11 @@ func (b board) storeResult(ctx context.Context, c *card, result *trigger.LaunchS
 		return err
 	}
 	saved, err := b.update(ctx, c.ID, update)
-	if err != nil || len(refused) == 0 {
+	if err != nil {
+		return err
+	}
+	if len(refused) == 0 {
+		_, err = b.versions.UpdateByID(ctx, c.ID, bson.M{"$set": bson.M{"agreed": saved.state()}})
 		return err
 	}
 	return b.send(ctx, saved, tracker.CardChange{Refusal: true, Unassign: refused})

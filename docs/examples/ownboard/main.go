@@ -146,7 +146,6 @@ func start(ctx context.Context, store *boardmongo.Store, sealer trigger.Sealer, 
 		Store:    store,
 		Sealer:   sealer,
 		Launcher: launcher{Launcher: launch.New(launch.HTTPParams{}), app: app},
-		Listen:   "127.0.0.1:0",
 		Logger:   zerolog.New(warnings).Level(zerolog.WarnLevel).With().Timestamp().Logger(),
 	})
 	if err != nil {

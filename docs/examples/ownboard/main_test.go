@@ -116,6 +116,21 @@ func TestALateLaunchChangesNothing(t *testing.T) {
 	require.Equal(t, "ready", columnAfter(1, 3, "done"))
 }
 
+func TestAResultRevertsNoMissedWrite(t *testing.T) {
+	t.Parallel()
+	f := newFed(t)
+	claim := func(s *trigger.LaunchState) { s.Labels = []string{"claimed"} }
+	_, err := f.app.cards.UpdateByID(t.Context(), f.ID, bson.M{"$set": bson.M{"column": "done"}})
+	require.NoError(t, err)
+	require.Equal(t, "done", f.receive(1, 2, claim).Column)
+	missed := bson.M{"version": 2, "actor": "bot:application", "move": "done"}
+	require.NoError(t, f.app.triggers.Collection("card_outbox").FindOne(t.Context(), missed).Err())
+
+	f.Column = "done"
+	require.Equal(t, []string{"claimed"}, f.receive(2, 3, claim).Labels)
+	require.Empty(t, f.receive(2, 4, func(*trigger.LaunchState) {}).Labels, "a stored result is no missed write")
+}
+
 func TestObjectIdsAndDatesSurviveAResult(t *testing.T) {
 	t.Parallel()
 	f := newFed(t)
