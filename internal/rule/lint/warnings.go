@@ -84,7 +84,6 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfFurtherAssignees(&w, s)
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
-	r.warnOfOfferedLoop(&w, s)
 	r.warnOfHooks(&w, s)
 	r.warnOfRepositories(&w, s)
 	r.warnOfPulls(&w, s)

@@ -355,36 +355,3 @@ func TestW30_AnOfferedBotCanBlameTheMembersInput(t *testing.T) {
 		assert.Len(t, operators(), 1)
 	})
 }
-
-func TestSavingWarnsOfAnOfferedActionThatFeedsItsOwnTrigger(t *testing.T) {
-	virtual(t, feed, func(t *testing.T, w *world) {
-		c := newCustomer(t, w)
-		w.call("POST board-changes", `{"board": "other", "version": 1, "title": "Other", "columns": [{"id": "`+listToDo+`", "name": "To do"}]}`)
-		const (
-			timer = `"on": {"board": BOARD, "to": "To do"}, "for": "1h"`
-			sweep = `"on": {"board": BOARD, "schedule": "0 9 * * 1"}`
-		)
-		for _, rule := range []struct {
-			fields, board, column string
-			warns                 bool
-		}{
-			{timer, "Website", "To do", true},
-			{timer, "Website", "Doing", false},
-			{timer, "Other", "To do", false},
-			{timer + `, "if": {"labels_all": ["Daily"]}`, "Website", "To do", false},
-			{timer + `, "if": {"labels_none": ["Daily"]}`, "Website", "To do", true},
-			{`"on": {"board": BOARD}, "if": {"columns": ["To do", "Doing"]}, "idle": "7d"`, "Website", "Doing", true},
-			{`"if": {"labels_none": ["x"]}, "idle": "7d"`, "Other", "To do", true},
-			{sweep, "Website", "To do", true},
-			{sweep, "Website", "Done", false},
-			{sweep, "Other", "To do", false},
-			{sweep + `, "when": "card.due != ''"`, "Website", "To do", false},
-			{`"on": {"schedule": "0 9 * * 1"}`, "Website", "To do", false},
-			{`"on": {"board": BOARD, "to": "To do"}`, "Website", "To do", false},
-		} {
-			fields := rule.fields + `, "bot": "create-card", "args": {"title": "Report", "board": "` + rule.board + `", "column": "` + rule.column + `"}`
-			assert.Equal(t, rule.warns, strings.Contains(c.addRule("rule", fields), "where this trigger finds it"), fields)
-			w.call("DELETE subscriptions/rule", "")
-		}
-	})
-}
