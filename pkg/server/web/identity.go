@@ -129,7 +129,16 @@ func (o *openID) matches(rule Access, who claims) bool {
 	if rule.addressRule() == "" {
 		return slices.Contains(who.list(o.GroupsClaim), rule.Group)
 	}
+	if strings.HasPrefix(rule.addressRule(), "@") && who.isPersonalGoogleAccount() {
+		return false
+	}
 	return rule.matchesAddress(who.text("email")) && who.verified()
+}
+
+// isPersonalGoogleAccount reports whether no organization manages the account. It can have an address in any domain, and
+// keeps that address after the person has left.
+func (c claims) isPersonalGoogleAccount() bool {
+	return strings.TrimPrefix(c.text("iss"), "https://") == "accounts.google.com" && !c.has("hd")
 }
 
 // otherTenants returns the person's tenants besides that of the first matching rule, or nil. In each tenant, the
@@ -155,7 +164,7 @@ func (o *openID) access(who claims) (a Access, why string) {
 		if o.matches(rule, who) {
 			return rule, ""
 		}
-		unverified = unverified || rule.matchesAddress(who.text("email"))
+		unverified = unverified || (rule.matchesAddress(who.text("email")) && !who.verified())
 	}
 	switch {
 	case unverified:

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -105,4 +106,15 @@ func TestOpenIDBehindProxy(t *testing.T) {
 		require.Equal(t, mode.prefix+"/w/acme/runs", v.get(t, link).Path, name)
 		require.Equal(t, s.URL+openIDBack, i.asked.Get("redirect_uri"), name)
 	}
+}
+
+func TestADomainAdmitsNoPersonalGoogleAccount(t *testing.T) {
+	t.Parallel()
+	var who claims
+	require.NoError(t, json.Unmarshal([]byte(`{"iss": "https://accounts.google.com", "email": "mona@example.com", "email_verified": true}`), &who))
+	provider := new(openID)
+	require.False(t, provider.matches(Access{Group: "domain:example.com"}, who))
+	require.True(t, provider.matches(Access{Group: "email:mona@example.com"}, who))
+	who["hd"] = json.RawMessage(`"example.com"`)
+	require.True(t, provider.matches(Access{Group: "domain:example.com"}, who))
 }
