@@ -21,6 +21,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/alerts"
 	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/base/defaultlog"
 	"github.com/triggerd/triggerd/internal/base/listener"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/replicaname"
@@ -52,8 +53,9 @@ type Params struct {
 	Store    trigger.Store
 	Sealer   trigger.Sealer
 	Launcher trigger.Launcher
-	Logger   zerolog.Logger
-	// Listen is the address to listen on, as "host:port". The default is a free port of every interface.
+	// Logger writes warnings and errors to standard error by default.
+	Logger zerolog.Logger
+	// Listen is the address to listen on, as "host:port". The default is a free port of the loopback address.
 	Listen string
 	// PublicURL is where trackers reach triggerd, and bots report. The default is this machine's
 	// loopback address.
@@ -229,7 +231,8 @@ func New(p Params) (*Server, error) {
 		return nil, tracker.Fieldf("--tls-cert", "must be set together with --tls-key")
 	}
 	p.Trackers = cmp.Or(p.Trackers, p.GitHub)
-	p.Logger = p.Logger.With().Str("replica", p.Name).Logger()
+	p.Listen = cmp.Or(p.Listen, "127.0.0.1:0")
+	p.Logger = defaultlog.Or(p.Logger).With().Str("replica", p.Name).Logger()
 	var checkAddress func(context.Context, *trigger.BotSpec) error
 	if checker, ok := p.Launcher.(addressChecker); ok {
 		checkAddress = checker.CheckAddress

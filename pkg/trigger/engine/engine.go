@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/defaultlog"
 	"github.com/triggerd/triggerd/internal/base/pgoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/maintenance"
@@ -39,7 +40,8 @@ type Params struct {
 	Reports *trigger.ReportLinks
 	// PagesURL, if set, returns the address of the web UI without a final slash. Without it, a local card has no URL.
 	PagesURL func() string
-	Logger   zerolog.Logger
+	// Logger writes warnings and errors to standard error by default.
+	Logger zerolog.Logger
 	// Name of the replica. It is written on the rows that the replica claims.
 	Name string
 	// Version of the program, for people.
@@ -87,6 +89,7 @@ type Engine struct {
 
 // New wires an engine on a store. Nothing runs before Start.
 func New(p Params) *Engine {
+	p.Logger = defaultlog.Or(p.Logger)
 	s, t, log := p.Store, p.Timing, p.Logger
 	extras := storeports.Of(s)
 	// The parts wake each other in a ring, so the addresses of these come first. Each is assigned once.
