@@ -10564,16 +10564,16 @@ components:
       additionalProperties: false
       properties:
         launches_per_day:
-          description: the maximum number of launches per day (UTC); by default there is no limit
+          description: the maximum number of launches per day (UTC); 0 means no limit. If omitted, the stored one is kept
           format: int64
           maximum: 1000000
-          minimum: 1
+          minimum: 0
           type: integer
         member_limits:
           $ref: "#/components/schemas/MemberLimits"
           description: replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept
         name:
-          description: the display name, which is cut at 200 characters; required, unless the body has only member_limits
+          description: the display name, which is cut at 200 characters. If omitted, the stored one is kept
           maxLength: 4000
           minLength: 1
           type: string
@@ -12884,7 +12884,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Replace the tenant's fields. For admins.
+      summary: Replace those of the tenant's fields that the body has. For admins.
       tags:
         - tenants
       x-roles:

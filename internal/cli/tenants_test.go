@@ -27,6 +27,8 @@ func TestTenantCommands(t *testing.T) {
 			require.Regexp(t, `^tenant fresh updated\n$`, o.ok(t, "tenants", "edit", "fresh", "--name", "Fresher", "--launches-per-day", "100"))
 			o.ok(t, "tenants", "edit", "fresh", "--name", "Fresher")
 			require.Regexp(t, `(?m)^launches per day +100$|launches_per_day.*100`, o.ok(t, "tenants", "show", "fresh", "-o", "yaml"), "an edit keeps what it does not name")
+			o.ok(t, "tenants", "edit", "fresh", "--launches-per-day", "0")
+			require.NotContains(t, o.ok(t, "tenants", "show", "fresh", "-o", "yaml"), "launches_per_day")
 			require.Regexp(t, `^MONTH +MEMBER RUNS\n(\d{4}-\d\d +0\n){13}$`, o.ok(t, "tenants", "usage", "fresh"))
 			require.Contains(t, o.ok(t, "tenants", "usage", "fresh", "-o", "json"), `"member_runs": 0`)
 			require.Contains(t, o.ok(t, "tenants", "pause", "fresh", "--note", "later"), "tenant fresh is paused")

@@ -153,11 +153,7 @@ func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 		text, err := resource.Replace(ctx, a, call.TenantPath(c.ID), func(was output.Item) output.Item {
 			before = was
 			body := output.Item{"name": cmp.Or(c.Name, was.Str("name"))}
-			output.Given(body, "launches_per_day", was["launches_per_day"], was["launches_per_day"] != nil)
 			output.Given(body, "launches_per_day", c.LaunchesPerDay, c.LaunchesPerDay != nil)
-			if c.LaunchesPerDay != nil && *c.LaunchesPerDay == 0 {
-				delete(body, "launches_per_day")
-			}
 			output.Given(body, "member_limits", limits, limits != nil)
 			return body
 		})

@@ -78,7 +78,10 @@ func TestMemberLimits_OnlyAnAdminSetsThem(t *testing.T) {
 		assert.Contains(t, refused.Body, `"field":"body.member_limits.runs_per_month"`, value)
 		assert.Contains(t, refused.Body, "or unlimited", value)
 	}
-	assert.Contains(t, s.putTenant(s.admin, `{"launches_per_day":1,"member_limits":{}}`).Body, `"field":"body.name"`)
+	assert.Equal(t, 7, s.tenant().PerDay, "an omitted field keeps its value")
+	s.putTenant(s.admin, `{"launches_per_day":0}`)
+	assert.Zero(t, s.tenant().PerDay)
+	assert.Equal(t, "Renamed", s.tenant().Name)
 	assert.Equal(t, own, s.tenant().MemberLimits)
 
 	s.limit(`{"triggers":1}`)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,17 +65,12 @@ type NewTenantBody struct {
 	MemberLimits trigger.MemberLimits `json:"member_limits,omitzero" required:"false" doc:"limits for the tenant's members; a missing field has the server's default"`
 }
 
-// TenantBody has the fields of a tenant that can change.
+// TenantBody has the fields of a tenant that can change. An omitted field keeps its stored value.
 type TenantBody struct {
-	Name   string `json:"name,omitempty" minLength:"1" maxLength:"4000" doc:"the display name, which is cut at 200 characters; required, unless the body has only member_limits"`
-	PerDay int    `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); by default there is no limit"`
+	Name   string `json:"name,omitempty" minLength:"1" maxLength:"4000" doc:"the display name, which is cut at 200 characters. If omitted, the stored one is kept"`
+	PerDay *int   `json:"launches_per_day,omitempty" minimum:"0" maximum:"1000000" doc:"the maximum number of launches per day (UTC); 0 means no limit. If omitted, the stored one is kept"`
 
 	MemberLimits *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
-}
-
-// onlyMemberLimits reports whether the body leaves the tenant's other fields as they are.
-func (b *TenantBody) onlyMemberLimits() bool {
-	return b.MemberLimits != nil && b.Name == "" && b.PerDay == 0
 }
 
 func (a *API) registerTenants(api *routeTable) {
@@ -137,13 +133,10 @@ func (a *API) registerTenants(api *routeTable) {
 		Body TenantBody
 	},
 	) (*tagged[TenantView], error) {
-		if in.Body.Name == "" && !in.Body.onlyMemberLimits() {
-			return nil, a.refuse(tracker.Fieldf("name", "is required"))
-		}
 		t, err := a.tenantChange(ctx, in.Tenant, &in.MatchInput, true, func(t *trigger.Tenant) {
-			if !in.Body.onlyMemberLimits() {
-				t.Name = display.TenantName(in.Body.Name)
-				t.LaunchesPerDay = in.Body.PerDay
+			t.Name = cmp.Or(display.TenantName(in.Body.Name), t.Name)
+			if in.Body.PerDay != nil {
+				t.LaunchesPerDay = *in.Body.PerDay
 			}
 			if in.Body.MemberLimits != nil {
 				t.MemberLimits = *in.Body.MemberLimits
@@ -153,7 +146,7 @@ func (a *API) registerTenants(api *routeTable) {
 			return nil, err
 		}
 		return &tagged[TenantView]{ETag: etag(t.Revision), Body: newTenant(t)}, nil
-	}, named("replace-tenant", "Replace the tenant's fields. For admins."), smallBody, forAdmins, inFleetAudit)
+	}, named("replace-tenant", "Replace those of the tenant's fields that the body has. For admins."), smallBody, forAdmins, inFleetAudit)
 
 	onDelete(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct {
 		TenantInput

@@ -272,7 +272,7 @@ func TestEditsAreShown(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, from, to, kind, thing, details string }{
 		{"tenant name", "name: Acme", "name: Acme Inc", "tenant", "acme", "name: Acme → Acme Inc"},
-		{"tenant name left out", "name: Acme", "launches_per_day: 5", "tenant", "acme", "name: Acme → acme; launches_per_day: 0 → 5"},
+		{"tenant name left out", "name: Acme", "launches_per_day: 5", "tenant", "acme", "launches_per_day: 0 → 5"},
 		{
 			"column added", "{id: open, name: Open}", "{id: open}\n          - {id: new}", "board", "issues",
 			"columns: [open, done] → [open, new, done]; columns.open.name: Open → \"\"",

@@ -67,7 +67,10 @@ func ExportWithSchema(ctx context.Context, tenantID string, store trigger.Store,
 		out.Secrets = append(out.Secrets, env)
 		return &Secret{SecretRef{Env: env}, true}
 	}
-	t := Tenant{ID: tenant.ID, PerDay: tenant.LaunchesPerDay}
+	t := Tenant{ID: tenant.ID}
+	if tenant.LaunchesPerDay != 0 {
+		t.PerDay = &tenant.LaunchesPerDay
+	}
 	if tenant.Name != tenant.ID {
 		t.Name = tenant.Name
 	}

@@ -64,8 +64,8 @@ type (
 	// Tenant is a tenant with its resources.
 	Tenant struct {
 		ID            string                `json:"id" pattern:"^[A-Za-z0-9_-]{1,64}$"`
-		Name          string                `json:"name,omitempty" doc:"the display name, which is cut at 200 characters; by default the id"`
-		PerDay        int                   `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day"`
+		Name          string                `json:"name,omitempty" doc:"the display name, which is cut at 200 characters. If omitted, the stored one is kept, and a new tenant has its id"`
+		PerDay        *int                  `json:"launches_per_day,omitempty" minimum:"0" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day. 0 means no limit. If omitted, the stored one is kept"`
 		MemberLimits  *trigger.MemberLimits `json:"member_limits,omitempty" doc:"replaces the limits of the tenant's members; {} restores the server's defaults. If omitted, the stored ones are kept"`
 		Boards        []Board               `json:"boards,omitempty" maxItems:"100"`
 		Bots          []Bot                 `json:"bots,omitempty" maxItems:"200"`

@@ -45,7 +45,8 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	if err != nil {
 		stored = nil
 	}
-	if t.spec.isBare() && t.spec.MemberLimits == nil && stored != nil {
+	hasSettings := t.spec.Name != "" || t.spec.PerDay != nil || t.spec.MemberLimits != nil
+	if stored != nil && !hasSettings {
 		t.keepTenant(stored)
 	} else {
 		t.planTenant(stored)
@@ -82,9 +83,6 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 
 const beingDeleted = "the tenant is being deleted: apply again when it is gone"
 
-// isBare reports whether a file leaves an existing tenant's name and launches_per_day alone.
-func (t *Tenant) isBare() bool { return t.Name == "" && t.PerDay == 0 }
-
 // keepTenant lists a tenant whose settings the file does not give as unchanged, so that the result shows
 // where the lists went.
 func (t *tenantPlan) keepTenant(stored *trigger.Tenant) {
@@ -111,15 +109,8 @@ func (t *tenantPlan) planTenant(was *trigger.Tenant) {
 			t.errorf(t.path+".id", beingDeleted)
 		}
 	}
-	name := display.TenantName(t.spec.Name)
-	if name == "" {
-		name = t.spec.ID
-	}
-	perDay := t.spec.PerDay
-	if was != nil && t.spec.isBare() {
-		name = was.Name
-		perDay = was.LaunchesPerDay
-	}
+	name := cmp.Or(display.TenantName(t.spec.Name), next.Name, t.spec.ID)
+	perDay := *cmp.Or(t.spec.PerDay, &next.LaunchesPerDay)
 	if was != nil && was.Name != name {
 		details = []string{fmt.Sprintf("name: %s → %s", show(was.Name), show(name))}
 		if t.Tenant != "" {

@@ -37,7 +37,9 @@ func TestTopLevelListsLeaveTheTenantAlone(t *testing.T) {
 	nested := "tenants:\n- id: home\n  name: Home\n  launches_per_day: 20\n  " + strings.ReplaceAll(topLevelFile, "\n", "\n  ")
 	require.False(t, b.mustApply(t, nested).Changed(), "both forms describe the same resources")
 	require.False(t, b.mustApply(t, "tenants: [{id: home}]").Changed(), "a bare id only selects the tenant")
-	require.Contains(t, b.mustApply(t, "tenants: [{id: home, name: home}]").String(), "name: Home → home; launches_per_day: 20 → 0")
+	require.False(t, b.mustApply(t, "tenants: [{id: home, name: Home}]").Changed(), "provisioning again keeps the limit")
+	require.Equal(t, []string{"name: Home → home"}, b.mustApply(t, "tenants: [{id: home, name: home}]").Changes[0].Details)
+	require.Equal(t, []string{"launches_per_day: 20 → 0"}, b.mustApply(t, "tenants: [{id: home, launches_per_day: 0}]").Changes[0].Details)
 }
 
 func TestTopLevelListsNeedOneTenant(t *testing.T) {
