@@ -135,7 +135,7 @@ declare namespace connect {
      * a nameless person's, unless it touches more than 100 cards.
      */
     actor?: Optional<Id>;
-    /** The header `webhook-id` of the launch that the write carries out. */
+    /** The header `webhook-id` of the launch that the write carries out. A verified launch's `save` sets it. */
     cause?: Optional<string>;
     /** The text of a comment that the write adds. */
     comment?: Optional<string>;
@@ -158,6 +158,11 @@ declare namespace connect {
     [field: string]: unknown;
   }
 
+  export interface VerifiedLaunch<Session> extends Launch {
+    /** `save` for the launch's tenant, with the launch as its `cause`. */
+    save<T>(scope: Scope, write: (session: Session) => Awaitable<T>): Promise<T>;
+  }
+
   export interface LinkOptions {
     /** The user may see all boards. By default, the link opens nothing while a board lists `people` without the user. */
     all_boards?: boolean | undefined;
@@ -166,14 +171,14 @@ declare namespace connect {
   export interface Triggers<Session> {
     /** Creates or updates a customer's tenant, with its feed and the actions that you offer. */
     provision(tenant: Id, fields?: Tenant): Promise<void>;
-    /** Sends all of a customer's boards and cards, and deletes triggerd's other copies. */
+    /** Brings triggerd's copies of a customer's boards and cards up to date, and deletes the other copies. */
     importAll(tenant: Id): Promise<void>;
     /** Runs `write` in a transaction, and sends what it has changed. After a conflict, `write` runs again. */
     save<T>(tenant: Id, scope: Scope, write: (session: Session) => Awaitable<T>): Promise<T>;
     /** Verifies and stores a launch of the feed. `body` is the request's raw body. */
     receive(tenant: Id, headers: Headers, body: string | Uint8Array): Promise<void>;
     /** Returns a launch, or throws an error with the name "WebhookVerificationError" and the `status` 401. */
-    verify(tenant: Id, headers: Headers, body: string | Uint8Array): Launch;
+    verify(tenant: Id, headers: Headers, body: string | Uint8Array): VerifiedLaunch<Session>;
     /** Returns a link that signs a user in to the customer's triggers. It works once, within five minutes. */
     triggersLink(tenant: Id, user: Id, options?: LinkOptions): Promise<string>;
     /** Returns a date on a day, at the local time of the former date, or else at noon. For "", it returns `null`. */

@@ -1,10 +1,12 @@
 // Calls of triggerd's HTTP API.
 
 const { setTimeout: sleep } = require("node:timers/promises");
+const { stateOf } = require("./cards.js");
 const { failure, variable } = require("./requirements.js");
 const { secretOf } = require("./signatures.js");
 
 /** @import connect from "../index.js" */
+/** @import { Listed } from "./types.js" */
 
 const maxAttempts = 8;
 const busyStatuses = [429, 503];
@@ -34,31 +36,65 @@ async function request(method, path, body) {
 /**
  * Yields the items of all pages of a list.
  * @param {string} path
+ * @param {Record<string, string>} [filter]
+ * @returns {AsyncGenerator<connect.Document>}
  */
-async function* itemsOf(path) {
+async function* itemsOf(path, filter) {
   let after = "";
   do {
-    /** @type {{items: {name: string, key?: string, status?: {declared?: unknown}}[], next?: string}} */
-    const page = await request("GET", `${path}?limit=100&after=${encodeURIComponent(after)}`);
+    /** @type {{items: connect.Document[], next?: string}} */
+    const page = await request("GET", `${path}?${new URLSearchParams({ ...filter, limit: "100", after })}`);
     yield* page.items;
     after = page.next ?? "";
   } while (after);
 }
 
 /**
- * Returns the ids of a tenant's declared boards, and the keys of its cards.
+ * Returns the ids of a tenant's declared boards, and its keyed cards by their keys.
  * @param {string} tenant
  */
 async function listCopies(tenant) {
   const boards = [];
   for await (const board of itemsOf(`tenants/${tenant}/boards`)) {
-    if (board.status?.declared) boards.push(board.name);
+    if (board.status?.declared) boards.push(String(board.name));
   }
-  const cards = [];
+  /** @type {Map<string, Listed>} */
+  const cards = new Map();
   for await (const card of itemsOf(`tenants/${tenant}/cards`)) {
-    if (card.key) cards.push(card.key);
+    if (card.key)
+      cards.set(card.key, {
+        id: card.id,
+        version: card.version,
+        rev: card.rev,
+        state: stateOf({ ...card, column: card.column }),
+      });
   }
   return { boards, cards };
+}
+
+/**
+ * Returns triggerd's ids of the cards whose results the feed has yet to deliver.
+ * @param {string} tenant
+ */
+async function listUndelivered(tenant) {
+  /** @type {Set<string>} */
+  const ids = new Set();
+  for await (const trigger of itemsOf(`tenants/${tenant}/subscriptions`)) {
+    if (!trigger.feed) continue;
+    // A launch that is being retried alternates between pending and claimed.
+    for (const state of ["held", "pending", "claimed", "pending"]) {
+      const launches = itemsOf(`tenants/${tenant}/effects`, { subscription: trigger.name, state });
+      for await (const launch of launches) ids.add(launch.card_id);
+    }
+  }
+  return ids;
+}
+
+/** @param {string} tenant */
+async function hasStuckChanges(tenant) {
+  /** @type {{troubles: {kind: string}[]}} */
+  const { troubles } = await request("GET", `tenants/${tenant}/status`);
+  return troubles.some((trouble) => trouble.kind === "card_changes_stuck");
 }
 
 /**
@@ -94,4 +130,4 @@ async function triggersLink(tenant, name, { all_boards }) {
   return new URL(link, variable("TRIGGERD_URL")).href;
 }
 
-module.exports = { listCopies, provision, triggersLink };
+module.exports = { hasStuckChanges, listCopies, listUndelivered, provision, triggersLink };

@@ -4,7 +4,7 @@ const { importAll } = require("./import.js");
 const { receive } = require("./receive.js");
 const { checkOptions, tenantOf } = require("./requirements.js");
 const { save } = require("./save.js");
-const { verify } = require("./signatures.js");
+const { header, verify } = require("./signatures.js");
 
 /**
  * @param {import("./types.js").App} app
@@ -21,7 +21,14 @@ function connect(app) {
     importAll: async (tenant) => importAll(app, tenantOf(tenant)),
     save: async (tenant, scope, write) => save(app, tenantOf(tenant), scope, write),
     receive: async (tenant, headers, body) => receive(app, String(tenant), verify(String(tenant), headers, body)),
-    verify: (tenant, headers, body) => verify(String(tenant), headers, body),
+    verify(tenant, headers, body) {
+      const launch = verify(String(tenant), headers, body);
+      const cause = header(headers, "webhook-id");
+      /** @type {import("../index.js").VerifiedLaunch<import("mongodb").ClientSession>["save"]} */
+      const saveWithCause = async (scope, write) => save(app, tenantOf(tenant), { ...scope, cause }, write);
+      // The function isn't enumerable, so a queue can still clone the launch.
+      return Object.defineProperty(Object.assign(launch, { save: saveWithCause }), "save", { enumerable: false });
+    },
     triggersLink: async (tenant, user, options = {}) => triggersLink(tenantOf(tenant), String(user), options),
     onDay,
   };

@@ -1,14 +1,18 @@
-// Sends all of a tenant's boards and cards, and deletes the copies that the application no longer has.
+// Brings triggerd's copies of a tenant's boards and cards up to date, and deletes the copies that the application no longer has.
 
-const { listCopies } = require("./api.js");
-const { textsOf } = require("./cards.js");
+const { isDeepStrictEqual } = require("node:util");
+const { hasStuckChanges, listCopies, listUndelivered } = require("./api.js");
+const { stateOf, textsOf } = require("./cards.js");
 const { repair } = require("./copy.js");
 const { failure } = require("./requirements.js");
 const { cardPrefix, idOf, inTransaction, readByKey } = require("./transaction.js");
 
 /** @import { Collection } from "mongodb" */
+/** @import { Copy } from "./copy.js" */
 /** @import { Transaction } from "./transaction.js" */
-/** @import { App } from "./types.js" */
+/** @import { App, Listed } from "./types.js" */
+
+/** @typedef {{cards: Map<string, Listed>, undelivered: Set<string>, hasStuck: boolean}} Survey what triggerd has */
 
 // A transaction imports at most this many cards, and stops after this many bytes of descriptions.
 const batchCards = 100;
@@ -20,14 +24,20 @@ const batchBytes = 4 * 1024 * 1024;
  */
 async function importAll(app, tenant) {
   const copies = await listCopies(tenant);
+  // The launches are read after the cards, so that a listed card's result is either among them or stored.
+  const survey = {
+    cards: copies.cards,
+    undelivered: await listUndelivered(tenant),
+    hasStuck: await hasStuckChanges(tenant),
+  };
   const boards = await allKeys(app, tenant, app.boards, copies.boards);
-  const cards = await allKeys(app, tenant, app.cards, copies.cards.concat(await recordedKeys(app, tenant)));
+  const cards = await allKeys(app, tenant, app.cards, [...copies.cards.keys(), ...(await recordedKeys(app, tenant))]);
   for (const board of boards) {
     await inTransaction(app, tenant, async (tx) => tx.sendBoard(board, await tx.readOne(app.boards, board)));
   }
   for (let done = 0; done < cards.length; ) {
     const batch = cards.slice(done, done + batchCards);
-    done += await inTransaction(app, tenant, (tx) => importCards(tx, batch));
+    done += await inTransaction(app, tenant, (tx) => importCards(tx, batch, survey));
   }
 }
 
@@ -67,11 +77,24 @@ async function recordedKeys(app, tenant) {
 }
 
 /**
- * Imports or deletes the first cards of a batch, and returns their number.
+ * Reports whether triggerd's card is the agreed one, apart from results that are on their way. If not, one side was
+ * restored, or changes are stuck, and only an import repairs the card.
+ * @param {Copy} copy
+ * @param {Survey} survey
+ */
+function isInStep(copy, { cards, undelivered, hasStuck }) {
+  const listed = cards.get(copy.key);
+  if (!copy.agreed || listed?.version !== copy.version || listed.rev < copy.rev) return false;
+  return undelivered.has(listed.id) || (!hasStuck && isDeepStrictEqual(listed.state, stateOf(copy.agreed)));
+}
+
+/**
+ * Edits, imports or deletes the first cards of a batch, and returns their number.
  * @param {Transaction} tx
  * @param {string[]} keys
+ * @param {Survey} survey
  */
-async function importCards(tx, keys) {
+async function importCards(tx, keys, survey) {
   const { app } = tx;
   const docs = await tx.read(app.cards, { _id: { $in: keys.map((key) => idOf(app, key, app.cards)) } });
   const sent = [];
@@ -80,7 +103,11 @@ async function importCards(tx, keys) {
     const doc = docs.get(copy.key);
     if (doc) {
       const { card, fields } = await tx.convert(doc);
-      copy.import(card, fields.history);
+      if (isInStep(copy, survey)) {
+        copy.editIfDifferent(card, repair);
+      } else {
+        copy.import(card, fields.history);
+      }
       bytes += Buffer.byteLength(card.body);
     } else {
       copy.delete(repair);

@@ -82,4 +82,4 @@ function isEqual(a, b) {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-module.exports = { secretOf, verify };
+module.exports = { header, secretOf, verify };

@@ -71,3 +71,11 @@ export interface Change extends Origin, Edit {
   comment?: string;
   state?: State;
 }
+
+/** A card as triggerd has listed it. */
+export interface Listed {
+  id: string;
+  version: number;
+  rev: number;
+  state: State;
+}

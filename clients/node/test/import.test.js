@@ -4,14 +4,17 @@ const { createServer } = require("node:http");
 const { test } = require("node:test");
 const { db, cards, boards, newCustomer, customerWithCard } = require("./fixture.js");
 
-// listCopies serves triggerd's two lists, with one item on each page.
+// listCopies serves triggerd's status and lists, with one item on each page.
 async function listCopies(t, copies) {
   const lists = {
     boards: (copies.boards ?? []).map((name) => ({ name, status: { declared: true } })),
-    cards: (copies.cards ?? []).map((key) => ({ key })),
+    cards: (copies.cards ?? []).map((card) => (typeof card === "string" ? { key: card } : card)),
+    subscriptions: [{ name: "other" }, { name: "sync", feed: true }],
+    effects: (copies.undelivered ?? []).map((id) => ({ card_id: id })),
   };
   const server = createServer((request, response) => {
     const url = new URL(request.url, process.env.TRIGGERD_URL);
+    if (url.pathname.endsWith("/status")) return response.end(JSON.stringify({ troubles: copies.troubles ?? [] }));
     const list = lists[url.pathname.split("/").at(-1)];
     const start = Number(url.searchParams.get("after"));
     response.end(JSON.stringify({ items: list.slice(start, start + 1), next: list[start] && String(start + 1) }));
@@ -42,6 +45,30 @@ test("importAll sends what the application has, and deletes the other copies", a
       [doc._id, undefined, true],
     ],
   );
+});
+
+test("importAll sends only differences, unless the copy is out of step", async (t) => {
+  const result = { assignees: ["bo"], rev: 3 };
+  const cases = [
+    ["an equal copy", {}, {}, "edit"],
+    ["a result on its way", result, { undelivered: ["id"] }, "edit"],
+    ["a result that the application has lost", result, {}, "import"],
+    ["a result that triggerd has lost", { rev: 1 }, { undelivered: ["id"] }, "import"],
+    ["another version", { version: 2 }, {}, "import"],
+    ["a stuck change", {}, { troubles: [{ kind: "card_changes_stuck" }] }, "import"],
+  ];
+  for (const [name, fields, survey, want] of cases) {
+    const { tenant, key, initial, triggers, bypass, receive, take } = await customerWithCard();
+    await receive({ rev: 2 });
+    await listCopies(t, { cards: [{ id: "id", key, version: 1, rev: 2, ...initial, ...fields }], ...survey });
+    await triggers.importAll(tenant);
+    const kinds = (await take()).map((change) => (change.import ? "import" : "edit"));
+    assert.deepEqual(kinds, want === "import" ? ["import"] : [], name);
+    if (want === "import") continue;
+    await bypass({ column: "done" });
+    await triggers.importAll(tenant);
+    assert.deepEqual(await take(), [{ version: 2, actor: "bot:application", move: "done" }], name);
+  }
 });
 
 test("importAll bounds a transaction's bytes", async (t) => {

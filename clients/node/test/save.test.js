@@ -1,7 +1,7 @@
 const assert = require("node:assert/strict");
 const { test } = require("node:test");
 const { MongoClient } = require("mongodb");
-const { uri, db, cards, boards, newCustomer, customerWithCard, commandsOf } = require("./fixture.js");
+const { uri, db, cards, boards, newCustomer, customerWithCard, commandsOf, signed } = require("./fixture.js");
 
 const withoutVersions = (changes) => changes.map(({ version, ...change }) => change);
 const whole = { board: "work", title: "Title", body: "", display_name: "" };
@@ -232,4 +232,13 @@ test("only with upgradeFrom, a card continues from its document's version and re
   await cards.insertOne({ ...other.doc, version: 5, rev: 3 });
   await other.edit({ column: "done" });
   assert.ok((await other.take())[0].import);
+});
+
+test("a verified launch's save sets the cause", async () => {
+  const { tenant, key, triggers, take } = await customerWithCard();
+  const { save } = triggers.verify(tenant, ...signed(tenant, { type: "launch" }, { id: "12/archive" }));
+  await save({ cards: { _id: key } }, (session) =>
+    cards.updateOne({ _id: key }, { $set: { column: "done" } }, { session }),
+  );
+  assert.deepEqual(await take(), [{ version: 2, cause: "12/archive", move: "done" }]);
 });

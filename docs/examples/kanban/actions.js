@@ -23,9 +23,9 @@ function botsOf(tenant) {
   return bots.map((bot) => ({ ...bot, url: `${process.env.APP_URL}/actions/${tenant}`, for_members: true }));
 }
 
-// saveOnce writes a card for a launch, which can arrive twice. With cause, other rules react, and triggerd cuts loops.
-function saveOnce(key, own, write) {
-  return triggers.save(own.team, { cards: own, cause: key }, async (session) => {
+// saveOnce writes a card for a launch, which can arrive twice. With the launch's own save, triggerd cuts loops.
+function saveOnce(save, key, own, write) {
+  return save({ cards: own }, async (session) => {
     const launch = { team: own.team, key };
     const isRepeat = await Launch.findOneAndUpdate(launch, launch, { session, upsert: true });
     if (!isRepeat) await write(session);
@@ -33,7 +33,7 @@ function saveOnce(key, own, write) {
 }
 
 async function perform(tenant, headers, body) {
-  const { type, bot, card, args = {} } = triggers.verify(tenant, headers, body);
+  const { type, bot, card, args = {}, save } = triggers.verify(tenant, headers, body);
   if (type === "test") return;
   const key = headers["webhook-id"];
   const team = new ObjectId(tenant);
@@ -41,12 +41,12 @@ async function perform(tenant, headers, body) {
     case "create-card": {
       const own = { team, _id: new ObjectId() };
       const { title, board, list } = args;
-      return saveOnce(key, own, (session) => createCard(own, { title, board, list }, session));
+      return saveOnce(save, key, own, (session) => createCard(own, { title, board, list }, session));
     }
     case "archive-card": {
       check(mongoose.isObjectIdOrHexString(card?.key), 422, "there is no card to archive");
       const own = { team, _id: new ObjectId(card.key) };
-      return saveOnce(key, own, (session) => archiveCard(own, session));
+      return saveOnce(save, key, own, (session) => archiveCard(own, session));
     }
     default: // no member can cause or fix this
       throw Object.assign(new Error("there is no such action"), { status: 404 });

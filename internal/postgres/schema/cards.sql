@@ -135,6 +135,7 @@ declare
   _was_rejected boolean := triggerd.unstick('card', _key);
   _former_tenant text := _copy.state ->> 'tenant';
   _whole_at bigint := _copy.whole_at;
+  _rev bigint := _copy.rev;
   _taken record := triggerd.take_notes(_key, case when _copy.state <> '{}' and not _was_rejected then _most end);
   _first_note bigint := 0;
   _asked record;
@@ -152,6 +153,7 @@ begin
          array_agg(holder) filter (where holder is not null) as holders,
          -- A tenant's import skips a card that was sent as a whole since. It could undo a result that is on its way.
          coalesce(bool_or(is_import and (request is null or request > _copy.whole_at)), false) or _was_rejected as is_import,
+         coalesce(bool_or(is_import and request is null), false) or _was_rejected as replaces,
          bool_or(is_probe) as is_probe,
          bool_or(not triggerd.is_name_id(coalesce(actor, author))) as has_invalid_actor
     into _asked from unnest(_taken.notes) n;
@@ -191,7 +193,9 @@ begin
                             array_remove(_asked.holders || _copy.tenant, _former_tenant), _copy.state ->> 'tenant');
   end if;
   if _copy.state <> '{}' and _asked.is_import and _copy.whole_at <= _whole_at then
-    _copy := triggerd.send(_copy, _asked.origin, triggerd.head_of(_discovery) || triggerd.import_of(_copy.state, _taken.live, _copy.active_at));
+    -- With base, triggerd keeps its card if that has this version, and so keeps a result that is on its way.
+    _copy := triggerd.send(_copy, _asked.origin, triggerd.head_of(_discovery) || triggerd.import_of(_copy.state, _taken.live, _copy.active_at)
+      || jsonb_build_object('base', case when not _asked.replaces then jsonb_build_object('version', _copy.version, 'rev', _rev) end));
   elsif _copy.state <> '{}' and _asked.is_probe then
     _copy := triggerd.send(_copy, _asked.origin, triggerd.head_of(_discovery) || jsonb_build_object('state', triggerd.summary(_copy.state)));
   end if;

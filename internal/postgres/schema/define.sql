@@ -102,7 +102,9 @@ begin
     _wanted := case
       when _column in ('locked', 'one_assignee') then
         case when _type <> 'boolean' then 'a boolean' end
-      when _column in ('due', 'created_at', 'active_at') then
+      when _column = 'due' then -- only the application knows the time zone in which a timestamp means its day
+        case when _type <> 'date' then 'a date in the board''s time zone, as from (due_at::timestamptz at time zone team.zone)::date' end
+      when _column in ('created_at', 'active_at') then
         case when _type <> 'date' and _type not like 'timestamp% zone' then 'a date or a timestamp' end
       when _what = 'boards' and _column in ('columns', 'people', 'labels') then
         case when _type not in ('json', 'jsonb', 'json[]', 'jsonb[]') then 'an array of JSON objects, as from array(select jsonb_build_object(…))' end

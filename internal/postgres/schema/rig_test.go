@@ -250,6 +250,7 @@ func requireValid(t *testing.T, next row) {
 		return
 	}
 	delete(fields, "returns")
+	delete(fields, "base")
 	card, err := changejson.Read(fields)
 	require.NoError(t, err)
 	require.NoError(t, card.Validate(), "%s", next.Change)

@@ -179,6 +179,19 @@ run(async () => {
       assert.equal((await admin("GET", "subscriptions/rule")).status.paused, false);
     },
 
+    async "importAll keeps a result that is on its way"() {
+      const { team, card, mona, doing, admin, edit, rule, copy, stored, agree } = await importedCustomer();
+      await rule(doing, { assign: [mona.id], comment: "Assigned to Mona." });
+      await admin("POST", "subscriptions/sync/pause", {});
+      await edit(card, { list: doing.id });
+      await eventually(async () => assert.notEqual((await admin("GET", "effects?subscription=sync&state=held")).items.length, 0));
+      await triggers.importAll(team.id);
+      assert.equal((await copy(card)).version, (await mongoose.connection.collection("versions").findOne({ _id: `${team.id}/cards/${card.id}` })).version);
+      await admin("POST", "subscriptions/sync/resume", {});
+      await eventually(async () => assert.ok((await stored(card)).assignees.map(String).includes(mona.id)));
+      await agree();
+    },
+
     async "importAll repairs a restore"() {
       const { team, board, card, cards, todo, doing, done, own, use, admin, edit, agree } = await importedCustomer();
       const collections = [[Board.collection, own], [Card.collection, own], [mongoose.connection.collection("versions"), { _id: RegExp(`^${team.id}`) }]];

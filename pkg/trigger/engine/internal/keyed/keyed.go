@@ -57,6 +57,23 @@ type Arrival struct {
 	// Returns says that an import brings its card back, as from an archive. If triggerd lacks the card or has deleted it,
 	// the change's actor then moves the card into its column. The import of an existing card ignores Returns.
 	Returns bool
+	// Base, if set, makes an import an empty change if the card follows from it. The card then keeps its results.
+	Base *Base
+}
+
+// Base is the sender's copy of a card before an import.
+type Base struct {
+	Version int64 `json:"version"`
+	// Rev is that of the latest result that the sender has stored. Only a restore takes the card below it.
+	Rev int64 `json:"rev"`
+}
+
+// leadsTo reports whether a card has all that the sender's copy has. Both may be nil.
+func (b *Base) leadsTo(card *tracker.Card) bool {
+	if b == nil || card == nil {
+		return false
+	}
+	return card.Version == b.Version && card.Rev >= b.Rev
 }
 
 // application is one call of Apply.
@@ -138,7 +155,7 @@ func (x *application) next(ctx context.Context, card *tracker.Card, now time.Tim
 	switch {
 	case c.Delete:
 		card, event = x.deleted(card)
-	case c.Import != nil:
+	case c.Import != nil && !x.arrival.Base.leadsTo(card):
 		card, event, err = x.imported(ctx, card, now)
 	default:
 		card, event, err = x.edited(ctx, card)
@@ -188,7 +205,7 @@ func (x *application) bulk(event *tracker.BoardEvent) string {
 	switch {
 	case x.change.Bulk != "":
 		return bulkwork.Change + x.change.Bulk
-	case event.Kind == tracker.KindImported:
+	case x.change.Import != nil && event.Kind != tracker.KindMoved: // a return is a move
 		return bulkwork.Import
 	case inherited != "", !x.madeAt.IsZero():
 		return inherited

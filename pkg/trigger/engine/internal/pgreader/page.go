@@ -24,6 +24,9 @@ const cardsAtOnce = 25
 // returnsField marks the import of a card that a person has brought back. The API has no such field.
 const returnsField = "returns"
 
+// baseField has the keyed.Base of a tenant's repeated import. The API has no such field either.
+const baseField = "base"
+
 var (
 	// errOtherHistory says that a valid change doesn't follow from triggerd's card, as after a restore of either side.
 	errOtherHistory = errors.New("the card has another history")
@@ -193,7 +196,11 @@ func (p *page) applyCard(ctx context.Context, row pgoutbox.Row) error {
 	}
 	arrival := keyed.Arrival{Forks: true}
 	_, arrival.Returns = fields[returnsField]
+	if base, found := fields[baseField]; found && json.Unmarshal(base, &arrival.Base) != nil {
+		return tracker.Fieldf(baseField, "must have a version and a rev")
+	}
 	delete(fields, returnsField)
+	delete(fields, baseField)
 	change, err := changejson.Read(fields)
 	if err != nil {
 		return err
