@@ -259,6 +259,8 @@ type HookSpec struct {
 
 	ImportClosed bool `json:"import_closed,omitempty" doc:"GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"`
 
+	IncludeRestricted bool `json:"include_restricted,omitempty" doc:"Jira: issues with a security level and internal notes reach the board. With auth slack: every event is stored. All viewers of the tenant can then read them"`
+
 	Attribution *bool `json:"attribution,omitempty" zero:"true" doc:"an action's comment begins with a line that names its trigger"`
 
 	ReviewBots   []string `json:"review_bots,omitempty" maxItems:"100" doc:"logins whose reviews reach the prompt as machine text, and start nothing"`

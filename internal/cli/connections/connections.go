@@ -39,7 +39,7 @@ type hookFlags struct {
 	Project      string      `field:"project" env:"-" help:"A GitHub project that the board follows; it needs a token." placeholder:"URL"`
 	AppID        int64       `field:"app_id" name:"app-id" env:"-" help:"The id of a GitHub App, whose private key is in --github-token-file." placeholder:"ID"`
 	GitHubServer string      `field:"server" name:"github-server" aliases:"tracker-server,slack-server" env:"-" help:"The URL of a GitHub Enterprise Server, of another tracker (also --tracker-server), or of Slack (also --slack-server)." placeholder:"URL"`
-	GitHubToken  string      `name:"github-token-file" aliases:"tracker-token-file,slack-token-file" env:"-" help:"File with a token for the tracker (also --tracker-token-file), or with an app-level token for Slack's Socket Mode (also --slack-token-file). It is required again if the edit sends it to another server." placeholder:"FILE"`
+	GitHubToken  string      `name:"github-token-file" aliases:"tracker-token-file,slack-token-file" env:"-" help:"File with a token for the tracker (also --tracker-token-file), or with an app-level token for Slack's Socket Mode (also --slack-token-file). It is required again if the edit sends it to another server, or adds a repository or a project." placeholder:"FILE"`
 
 	LinkPullRequests *bool `field:"link_pull_requests" negatable:"" env:"-" help:"Link pull requests to the cards of the issues that they close, and of the runs that report them."`
 
@@ -48,6 +48,8 @@ type hookFlags struct {
 
 	ReviewBot   input.Names `field:"review_bots" env:"-" help:"A login whose reviews reach the prompt, and start nothing." placeholder:"LOGIN"`
 	IgnoreCheck checkNames  `field:"ignore_checks" env:"-" help:"A check or workflow that doesn't count; * matches any text." placeholder:"PATTERN"`
+
+	IncludeRestricted *bool `field:"include_restricted" negatable:"" env:"-" help:"Jira: take issues with a security level, and internal notes. Slack: store every event."`
 
 	webhookFlags
 

@@ -66,13 +66,17 @@ func TestConnectTracker(t *testing.T) {
 	again := connect(TrackerBody{Provider: "gitea", Follow: []string{repo.Page()}})
 	require.Equal(t, made.Hook.Revision, again.Hook.Revision)
 	require.Equal(t, states(made.Steps), states(again.Steps))
-	more := connect(TrackerBody{Provider: "gitea", Follow: []string{other.Name}, Board: "work"})
+	adds := TrackerBody{Provider: "gitea", Follow: []string{other.Name}, Board: "work"}
+	requireRefused(t, b.ask(t, editor, "POST", "acme/connect", text(adds), ""), 422, "body.token")
+	require.Empty(t, other.Labels(t), "the stored token is not used for it")
+	adds.Token = token
+	more := connect(adds)
 	require.Equal(t, []string{repo.Name, other.Name}, more.Hook.Repositories)
 	require.Len(t, other.Labels(t), 3)
 
 	for _, board := range []string{"work", ""} {
 		other.Rename(t)
-		renamed := connect(TrackerBody{Provider: "gitea", Follow: []string{other.Page()}, Board: board})
+		renamed := connect(TrackerBody{Provider: "gitea", Follow: []string{other.Page()}, Board: board, Token: token})
 		require.Equal(t, made.Hook.Name, renamed.Hook.Name)
 		require.Equal(t, []string{repo.Name, other.Name}, renamed.Hook.Repositories)
 		require.NotContains(t, states(renamed.Steps), "repositories failed")

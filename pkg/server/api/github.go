@@ -201,8 +201,13 @@ func (a *API) fits(have *trigger.Hook, follow *connect.Follow, token string) err
 	if len(have.Owners()) > 0 && !follow.SameServer(&have.HookSpec) { // the token is for the other one
 		return a.refuse(tracker.Fieldf("follow", "must be on %s, like everything that the connection %s follows: use full URLs, or name another board", have.ServerURL(), have.Name()))
 	}
-	if have.AppID != 0 && token == "" && slices.ContainsFunc(follow.Owners(), func(owner string) bool { return !have.HasOwner(owner) }) {
-		return a.refuse(tracker.Fieldf("follow", "names a different owner than the connection %s. Its GitHub App may be installed for others, too, so the App's private key is required again: `triggerd connections edit %[1]s --github-token-file KEY.pem`, with --repository or --project", have.Name()))
+	next := trigger.HookSpec{Repositories: slices.Concat(have.Repositories, follow.Repositories), Project: cmp.Or(follow.Project, have.Project), AppID: have.AppID}
+	switch {
+	case token != "" || !have.HasToken() || !config.Widens(&have.HookSpec, &next):
+	case have.AppID != 0:
+		return a.refuse(tracker.Fieldf("follow", "adds to the connection %s, so the private key of its GitHub App is required again: `triggerd connections edit %[1]s --github-token-file KEY.pem`, with --repository or --project", have.Name()))
+	default:
+		return a.refuse(tracker.Fieldf("token", config.TokenWidened))
 	}
 	return nil
 }

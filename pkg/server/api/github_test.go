@@ -327,9 +327,15 @@ func TestATokenIsForOneServer(t *testing.T) {
 		requireRefused(t, a, 422, "body.follow")
 		require.Contains(t, a.Body, gh.URL)
 	}
-	in.Follow, in.Token = []string{"octo/more"}, ""
+	asked := gh.Count("graphql")
+	for _, added := range []string{"octo/more", gh.URL + "/orgs/octo/projects/5"} {
+		requireRefused(t, b.ask(t, editor, "POST", "acme/github", `{"board":"hello","follow":["`+added+`"]}`, ""), 422, "body.token")
+	}
+	require.Equal(t, asked, gh.Count("graphql"), "the stored token reads nothing new")
+	again := b.connectTo(t, editor, ConnectBody{Follow: []string{"octo/hello"}, Board: "hello"})
+	require.Equal(t, made.Hook.Server, again.Hook.Server, "a name without an address is on the hook's server")
+	in.Follow = []string{gh.URL + "/octo/more"}
 	more := b.connectTo(t, editor, in)
-	require.Equal(t, made.Hook.Server, more.Hook.Server, "a name without an address is on the hook's server")
 	require.Equal(t, []string{"octo/hello", "octo/more"}, more.Hook.Repositories)
 	other := b.connectTo(t, editor, ConnectBody{Follow: []string{"https://github.com/octo/hello"}}).Hook
 	require.NotEqual(t, made.Hook.Name, other.Name, "it is another repository")

@@ -188,7 +188,9 @@ func TestAHooksTokenStaysWhereItBelongs(t *testing.T) {
 	require.False(t, body[Hook](t, b.ask(t, editor, "GET", "acme/hooks/fresh", "", ""), 200).HasToken)
 	requireRefused(t, edit(project, ""), 422, "body.token")
 	require.True(t, body[Hook](t, edit(project, token), 200).HasToken)
-	require.True(t, body[Hook](t, edit("", ""), 200).HasToken, "it stays")
+	require.True(t, body[Hook](t, edit(project, ""), 200).HasToken, "it stays")
+	requireRefused(t, edit("", ""), 422, "body.token") // every repository that sends webhooks
+	require.Equal(t, 200, edit("", token).Status)
 	require.Equal(t, 200, edit(`,"server":"https://github.com"`, "").Status, "that is the default")
 	require.Equal(t, token, opened())
 
@@ -205,8 +207,8 @@ func TestAHooksTokenStaysWhereItBelongs(t *testing.T) {
 	const repos = app + `,"repositories":["octo/hello"]`
 	requireRefused(t, edit(repos, ""), 422, "body.token")
 	require.Equal(t, 200, edit(repos, key).Status)
-	require.Equal(t, 200, edit(app+`,"repositories":["Octo/*"]`+project, "").Status, "of the same owner")
-	for _, other := range []string{`,"repositories":["octo/hello","eve/hello"]`, `,"project":"https://github.com/orgs/eve/projects/5"`} {
+	require.Equal(t, 200, edit(app+`,"repositories":["Octo/Hello"]`, "").Status)
+	for _, other := range []string{`,"repositories":["octo/hello","eve/hello"]`, `,"repositories":["octo/*"]`, project} {
 		requireRefused(t, edit(app+other, ""), 422, "body.token")
 	}
 	requireRefused(t, edit("", ""), 422, "body.token")

@@ -39,6 +39,9 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		return found
 	}
 	found = checkPullOptions(s)
+	if s.IncludeRestricted && s.Provider != "jira" && s.Auth != trigger.AuthSlack {
+		fault("include_restricted", "is only for Jira, and for auth slack")
+	}
 	if !s.IsGitHub() { // normalizeOtherHook has checked the rest
 		return found
 	}
@@ -167,20 +170,36 @@ func normalizeOtherHook(s *trigger.HookSpec) []tracker.FieldError {
 	return found
 }
 
-// hasNewOwner reports whether a hook names an owner that it did not have. An App may be installed for many
-// owners, and an editor of this tenant may not read the issues of all of them: whoever has the key may.
-func hasNewOwner(was, h *trigger.Hook) bool {
-	return slices.ContainsFunc(h.Owners(), func(owner string) bool { return !was.HasOwner(owner) })
+// TokenWidened says why an edit that Widens a connection needs its token.
+const TokenWidened = "is required again, because this edit adds a repository, an owner, a team or a project"
+
+// Widens reports whether an edit lets a connection use its token for more than before. The token may reach what
+// an editor of this tenant may not read, so only somebody who has the token may do that.
+func Widens(was, next *trigger.HookSpec) bool {
+	if next.Project != "" && !strings.EqualFold(next.Project, was.Project) {
+		return true
+	}
+	followsAll := func(s *trigger.HookSpec) bool { return len(s.Repositories) == 0 && s.Follows("") }
+	if followsAll(next) {
+		return !followsAll(was)
+	}
+	// Without a list, a connection polls nothing. So each entry of its first list is new.
+	isNew := func(repository string) bool { return len(was.Repositories) == 0 || !was.Follows(repository) }
+	return slices.ContainsFunc(next.Repositories, isNew)
 }
 
 // hookToken returns what the hook signs in with at its tracker. It is replaced, never rotated.
 func hookToken(was, h *trigger.Hook) *Secret {
+	sameTracker := was.Server == h.Server && was.Title() == h.Title()
+	widens := was.HasToken() && sameTracker && Widens(&was.HookSpec, &h.HookSpec)
 	needed := ""
 	switch {
 	case h.AppID != 0 && was.AppID != h.AppID:
 		needed = "is required with app_id: the private key of the GitHub App"
-	case h.AppID != 0 && hasNewOwner(was, h):
-		needed = "is required, because this edit names another owner: the private key of the GitHub App, again"
+	case h.AppID != 0 && widens:
+		needed = TokenWidened + ": the private key of the GitHub App"
+	case widens:
+		needed = TokenWidened
 	case h.Project != "" && was.Token == "":
 		needed = "is required with project: triggerd reads its statuses from GitHub"
 	}

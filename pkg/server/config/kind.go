@@ -191,7 +191,7 @@ var (
 		Spec: func(h *trigger.Hook) any { return &h.HookSpec },
 		Check: func(refs *References, was, h *trigger.Hook) []tracker.FieldError {
 			elsewhere := was.Server != h.Server || was.Title() != h.Title()
-			if elsewhere || was.Auth != h.Auth || was.AppID != h.AppID || h.AppID != 0 && hasNewOwner(was, h) {
+			if elsewhere || was.Auth != h.Auth || was.AppID != h.AppID || Widens(&was.HookSpec, &h.HookSpec) {
 				h.Token = ""
 				h.Credential = ""
 			}

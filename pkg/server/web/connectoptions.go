@@ -51,6 +51,15 @@ func attributionOption(h *api.Hook) hookOption {
 	return o
 }
 
+// tokenOption asks for a tracker's token. A private key has several lines.
+func tokenOption(h *api.Hook) hookOption {
+	const hint = "Needed again to add a repository, an owner or a team"
+	if h.AppID != 0 {
+		return textOption("code", "token", "Private key of the GitHub App", hint, &h.Token)
+	}
+	return textOption("password", "token", "Token", hint, &h.Token)
+}
+
 func textOption(kind, name, label, hint string, field *string) hookOption {
 	return hookOption{Kind: kind, Name: name, Label: label, Hint: hint, Value: *field, set: func(value string) {
 		if value = strings.ReplaceAll(value, "\r\n", "\n"); value != *field {
@@ -79,6 +88,7 @@ func eventOptions(h *api.Hook) []hookOption {
 	if h.Auth == trigger.AuthSlack {
 		return append(options,
 			tickOption("comments", "Replies in a thread become comments of its card", &h.Comments),
+			tickOption("include_restricted", "Store every message, also of private channels, for all viewers of this workspace", &h.IncludeRestricted),
 			textOption("password", "token", "New app-level token", "For Socket Mode. It begins with xapp-", &h.Token),
 		)
 	}
@@ -125,9 +135,13 @@ func hookOptions(h *api.Hook) []hookOption {
 			listOption("ignore_checks", "Ignored checks", "Names of checks or workflows, with commas between them. * matches any text", &h.IgnoreChecks, checktext.Split),
 		)
 	}
+	if h.Provider == "jira" {
+		options = append(options, tickOption("include_restricted", "Take issues with a security level and internal notes, for all viewers of this workspace", &h.IncludeRestricted))
+	}
 	if !h.HasToken {
 		return options
 	}
+	options = slices.Insert(options, 1, tokenOption(h))
 	writes := []hookOption{
 		writeOption("moves", "Moves of cards", &h.Writes.Moves, trigger.On),
 		writeOption("labels", "Labels", &h.Writes.Labels, trigger.On),
@@ -180,7 +194,7 @@ func (p *Pages) connectOptions(c *call) (*page, error) {
 
 // reject gives the option its value and its error in a rejected form.
 func (o *hookOption) reject(form form) {
-	if o.Kind != "password" {
+	if o.Name != "token" {
 		o.Value = form.Values.Get(o.Name)
 	}
 	for field, message := range form.Errors {

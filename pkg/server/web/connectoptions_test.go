@@ -90,3 +90,21 @@ func TestCustomEventsFromCreationToDisconnecting(t *testing.T) {
 	_, err := s.Mem.Hooks().Get(t.Context(), "acme", "ci-builds")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 }
+
+func TestConnectionOptionsNeedTheTokenForAnotherRepository(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.do(t, s.token(t, trigger.RoleEditor), "POST", "/hooks", `{"name":"git","provider":"gitea","server":"https://git.example.com","token":"t0ken",
+		"board":"issues","columns":{"open":"todo","closed":"done"},"repositories":["acme/app"]}`, nil)
+	v := s.as(t, trigger.RoleEditor)
+	page := v.get(t, "/w/acme/connect/git/options")
+	for _, repositories := range []string{"acme/app, dev/diary", ""} {
+		page = v.submit(t, page, "etag", "repositories", repositories)
+		require.Equal(t, http.StatusUnprocessableEntity, page.Status)
+		require.Contains(t, page.Body, `id="wrong-token"`)
+		require.Equal(t, []string{"acme/app"}, s.storedHook(t, "git").Repositories)
+	}
+	v.submit(t, page, "etag", "repositories", "acme/app, dev/diary", "token", "t0ken")
+	require.Equal(t, []string{"acme/app", "dev/diary"}, s.storedHook(t, "git").Repositories)
+	require.True(t, s.storedHook(t, "git").HasToken())
+}
