@@ -170,6 +170,8 @@ type Custom struct {
 	Actor tracker.Actor
 	// Comment, if set, is also added to the event's card.
 	Comment string
+	// OnlyIfWanted is set for an event that was not addressed to triggerd, as in engine.SendParams.
+	OnlyIfWanted bool
 	// Each, if set, is sent in place of Event: the request has an event for each item of a list.
 	Each []trigger.CustomEvent
 	// Request, if set, is a hash of the request. The ids of its events are then hashes too, which a state that returns

@@ -29,6 +29,9 @@ type Report struct {
 	Single bool `json:"-"`
 	// Partial is set if Issue has only its External, and is no snapshot.
 	Partial bool
+	// Restricted is set if the webhook has text that the tracker shows only to some people. The report omits that text,
+	// and its events omit the payload.
+	Restricted bool `json:"-"`
 	// NoStatus is set if the issue's status is unknown. Issue.Status is then zero, and the card keeps its status.
 	NoStatus bool
 	// Project is the issue's status on the hook's project, if that is known. It needs NoStatus.

@@ -22,13 +22,15 @@ const (
 	OmittedInvalid  Omission = "invalid"
 	OmittedSecret   Omission = "secret"
 	OmittedOutdated Omission = "outdated"
+
+	OmittedRestricted Omission = "restricted"
 )
 
 // Webhook is the webhook that caused an event, on a connection with `payload`.
 type Webhook struct {
 	// Payload is the body as it was sent. It becomes the event's data when the event enters the log.
 	Payload json.RawMessage `json:"payload,omitempty" hidden:"true"`
-	Omitted Omission        `json:"omitted,omitempty" enum:"too_large,invalid,secret,outdated" doc:"why the event lacks the webhook's payload"`
+	Omitted Omission        `json:"omitted,omitempty" enum:"too_large,invalid,secret,outdated,restricted" doc:"why the event lacks the webhook's payload"`
 	// Text is the TextDigest of the title and body that the payload has.
 	Text string `json:"text,omitempty" hidden:"true"`
 	// Sender is the login of who sent the webhook. It is empty for the webhook of a check.

@@ -27,6 +27,9 @@ const (
 // ErrEventIDReused says that an earlier custom event has the same id and other content.
 var ErrEventIDReused = errors.New("the id was already used for an event with another kind, card or data: give each event its own id")
 
+// ErrEventUnwanted says that an event was not stored, because nothing would use it.
+var ErrEventUnwanted = errors.New("it concerns no card, and no enabled trigger names its kind")
+
 // CustomEvent is an event that another system sends (docs/events.md).
 type CustomEvent struct {
 	ID   string          `json:"id" doc:"the sender's id of the event, up to 255 bytes. An event counts once, however often it is sent"`

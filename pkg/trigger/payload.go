@@ -47,6 +47,8 @@ func OmissionText(o tracker.Omission) string {
 		return "the payload contains the connection's secret"
 	case tracker.OmittedOutdated:
 		return "the payload has another title or body than the approved one"
+	case tracker.OmittedRestricted:
+		return "the payload has text that the tracker shows only to some people"
 	}
 	return "the payload was left out"
 }

@@ -62,6 +62,8 @@ func (h *Handler) sendCustom(ctx context.Context, d *Request, c *provider.Custom
 	d.Event = string(events[decisive].Kind)
 	sent, err := results[decisive].sent, results[decisive].err
 	switch field, invalid := errors.AsType[*tracker.FieldError](err); {
+	case errors.Is(err, trigger.ErrEventUnwanted):
+		return Ignored(err.Error())
 	case invalid:
 		d.Event = knownKind(events[decisive].Kind)
 		return nil, &Rejection{Status: http.StatusUnprocessableEntity, Why: "the event is not valid", Field: field}
@@ -122,7 +124,7 @@ func (h *Handler) sendAll(ctx context.Context, hook *trigger.Hook, c *provider.C
 func (h *Handler) sendForCard(ctx context.Context, hook *trigger.Hook, c *provider.Custom, events []trigger.CustomEvent, indexes []int, results []sendResult) error {
 	send := func(event trigger.CustomEvent) (*trigger.SentEvent, error) {
 		return engine.Events{Store: h.Store, Board: h.Board}.Send(ctx, engine.SendParams{
-			TenantID: hook.TenantID, Event: event, Actor: c.Actor, Scope: hook.ID, CardOptional: true,
+			TenantID: hook.TenantID, Event: event, Actor: c.Actor, Scope: hook.ID, CardOptional: true, OnlyIfWanted: c.OnlyIfWanted,
 			Comment: c.Comment, CommentID: "webhook-" + digest([]byte(hook.ID + "/" + event.ID))[:24],
 		})
 	}

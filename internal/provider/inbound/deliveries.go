@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -66,6 +67,10 @@ func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Deli
 		w.Sender = tracker.Clip(parsed.Sender, tracker.AssigneeMaxBytes)
 		if parsed.Issue != nil {
 			w.Text = textOf(parsed.Issue)
+		}
+		if slices.ContainsFunc(parsed.Reports, func(r provider.Report) bool { return r.Restricted }) {
+			w.Payload = nil
+			w.Omitted = tracker.OmittedRestricted
 		}
 	})
 	answer, postponed, err := h.applyDelivered(ctx, d, parsed.Reports)
@@ -148,6 +153,8 @@ func whyNoCard(hook *trigger.Hook, r *provider.Report) string {
 		return "the connection does not link pull requests"
 	case r.Pull != nil:
 		return "the pull request is linked to no card"
+	case deletion(r) != nil && r.Restricted:
+		return name + " has a security level: to take such issues, set the connection's include_restricted"
 	case deletion(r) != nil:
 		return name + " was deleted, and had no card"
 	case r.Partial:

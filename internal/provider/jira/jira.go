@@ -78,6 +78,9 @@ func (Provider) Check(spec *trigger.HookSpec) []tracker.FieldError {
 
 // payload is the body of a webhook.
 type payload struct {
+	// hidesComment is set if no part of Comment may reach the card.
+	hidesComment bool
+
 	// User is absent if an anonymous user has made the change.
 	User  user
 	Issue struct {
@@ -91,6 +94,7 @@ type payload struct {
 			Assignee, Creator, Reporter provider.Field[user]
 			IssueType, Priority         provider.Field[struct{ Name string }]
 			Created, Updated            timestamp
+			Security                    *struct{}
 			Status                      struct {
 				ID, Name       string
 				StatusCategory struct{ Key string }
@@ -105,6 +109,9 @@ type payload struct {
 		UpdateAuthor     provider.Field[user]
 		Created, Updated timestamp
 		Visibility       *struct{}
+		// Jira Cloud marks a service project's internal note with JSDPublic, and Data Center with one of Properties.
+		JSDPublic  *bool
+		Properties json.RawMessage
 	}
 }
 
@@ -167,13 +174,26 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 	x := tracker.External{ID: p.Issue.ID, Key: key[0], Repo: key[1], URL: hook.ServerURL() + "/browse/" + key[0]}
 	x.Number, _ = strconv.ParseInt(key[2], 10, 64) // the pattern allows no other error
 	r := provider.Report{Issue: provider.Issue{External: x}, Partial: true}
+	hasNote := !hook.IncludeRestricted && p.hasInternalNote()
+	if hasNote {
+		p.Comment.Body = commandsOf(p.Comment.Body)
+	}
+	secured := !hook.IncludeRestricted && p.Issue.Fields.Security != nil
+	p.hidesComment = p.Comment.Visibility != nil || (hasNote && p.Comment.Body == "")
 	switch c, fields := &p.Comment, &p.Issue.Fields; {
+	case secured && d.Event != eventDeleted:
+		// A card would get the later comments, whose webhooks lack the level. Without the level, the issue can return.
+		r.Card = &provider.CardScope{ID: provider.CardID(hook, x.ID), OnlyExisting: true}
+		r.Actions = []provider.Action{{Kind: provider.Deleted, By: p.User.person()}}
 	case d.Event == eventDeleted:
 		r.Actions = []provider.Action{{Kind: provider.Deleted, By: p.User.person()}}
 	case ofComment && (c.ID == "" || c.Created.at.IsZero()):
 		return nil, errors.New("the body lacks the comment's id or time")
 	case d.Event == eventComment && c.Visibility != nil:
 		d.Ignored = "the comment is restricted to a role or group"
+		return d, nil
+	case d.Event == eventComment && p.hidesComment:
+		d.Ignored = "the comment is an internal note without a command: to take such notes, set the connection's include_restricted"
 		return d, nil
 	case d.Event == eventComment:
 		r.Comments = p.comments(x)
@@ -184,6 +204,7 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 	default:
 		r = p.report(x, d.Event)
 	}
+	r.Restricted = secured || hasNote || p.hidesComment
 	d.Reports = []provider.Report{r}
 	return d, nil
 }
@@ -196,7 +217,7 @@ func (p *payload) comments(x tracker.External) []provider.Comment {
 // revisions translates the edit or the deletion of a comment. One that was restricted leaves the card too.
 func (p *payload) revisions(x tracker.External, event string) *provider.Revisions {
 	c := p.comments(x)[0]
-	if event == eventCommentDeleted || p.Comment.Visibility != nil {
+	if event == eventCommentDeleted || p.hidesComment {
 		return provider.DeletedComment(c)
 	}
 	c.EditedAt = p.Comment.Updated.at
@@ -293,7 +314,7 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 	case c.ID == "" || c.Created.at.IsZero():
 	case c.Updated.at.After(c.Created.at):
 		r.Revisions = p.revisions(x, event)
-	case c.Visibility == nil:
+	case !p.hidesComment:
 		r.Comments = p.comments(x)
 	}
 	return r

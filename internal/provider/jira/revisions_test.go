@@ -22,7 +22,10 @@ func TestEditedAndDeletedComments(t *testing.T) {
 		require.Equal(t, time.Minute, edit.EditedAt.Sub(edit.At))
 		require.Equal(t, tracker.Outsider, edit.Editor.Presumed)
 	}
-	for _, body := range []string{strings.Replace(aComment, eventComment, eventCommentDeleted, 1), edited + `, "visibility": {"type": "role"}`} {
+	for _, body := range []string{
+		strings.Replace(aComment, eventComment, eventCommentDeleted, 1), edited + `, "visibility": {"type": "role"}`,
+		strings.Replace(edited, "/fix", "Fix", 1) + `, "jsdPublic": false`,
+	} {
 		require.Equal(t, "5", report(t, body+`}}`).Revisions.Deleted[0].ID)
 	}
 }

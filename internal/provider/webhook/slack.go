@@ -66,6 +66,7 @@ func parseSlack(hook *trigger.Hook, d *provider.Delivery) (err error) {
 		d.Ignored = "the channel is shared with another organization"
 	default:
 		c.Event.Kind = tracker.Kind("slack." + e.Type)
+		c.OnlyIfWanted = e.Type != "app_mention" && !hook.IncludeRestricted // the channel may be private
 		// Slack sends a mention again when its message is edited. It then has to find the card that it has created.
 		if e.ThreadTS != "" || e.Type == "app_mention" {
 			c.Event.Card = "slack:" + e.Channel + "/" + cmp.Or(e.ThreadTS, e.TS)

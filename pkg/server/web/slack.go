@@ -7,9 +7,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// forTheApp selects commands, mentions and replies, so that the rest of a channel is not stored.
-const forTheApp = `has(data.command) || data.event.type == "app_mention" || has(data.event.thread_ts)`
-
 // slackNew asks for a connection that receives Slack's events in Socket Mode.
 func (p *Pages) slackNew(c *call) (*page, error) {
 	if !c.canEdit() {
@@ -21,7 +18,7 @@ func (p *Pages) slackNew(c *call) (*page, error) {
 func (p *Pages) slackCreate(c *call) (string, error) {
 	hook := api.Hook{Token: strings.TrimSpace(c.PostForm.Get("token")), HookSpec: trigger.HookSpec{
 		Provider: trigger.ProviderWebhook, Auth: trigger.AuthSlack, Server: strings.TrimSpace(c.PostForm.Get("server")),
-		Comments: true, Event: trigger.HookEvent{When: forTheApp},
+		Comments: true,
 	}}
 	if hook.Token == "" {
 		return "", wrong("token", "is required")

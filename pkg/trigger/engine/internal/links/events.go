@@ -32,6 +32,9 @@ type SendParams struct {
 	Scope string
 	// CardOptional sends the event without a card if Event.Card names none, instead of rejecting it.
 	CardOptional bool
+	// OnlyIfWanted stores the event only if it has a card, or an enabled trigger names its kind. Send otherwise
+	// returns trigger.ErrEventUnwanted.
+	OnlyIfWanted bool
 	// Comment, if set, is added to the event's card under CommentID, once.
 	Comment, CommentID string
 	// OccurredAt and Bulk are as in tracker.BoardEvent. By default, OccurredAt is the timestamp in the event's data.
@@ -77,6 +80,10 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 		return nil, err
 	case card != nil:
 		setCard(&e, card)
+	case p.OnlyIfWanted:
+		if wanted, err := x.isWanted(ctx, &e); !wanted {
+			return nil, cmp.Or(err, trigger.ErrEventUnwanted)
+		}
 	case c.Card != "" && !p.CardOptional:
 		if expected, err := x.expectsCard(ctx, &e); !expected {
 			return nil, cmp.Or(err, x.unknownCard(ctx, p))
@@ -178,6 +185,16 @@ func (x Events) earlier(ctx context.Context, e *trigger.Event, c *trigger.Custom
 const tailWaitMax = 2 * time.Second
 
 var errTailBehind = errors.New("look for the event's card: earlier events may create it, and are not matched yet; retry")
+
+// isWanted reports whether an enabled trigger names the kind of an event without a card, or its card is about to be created.
+func (x Events) isWanted(ctx context.Context, e *trigger.Event) (bool, error) {
+	subs, err := x.Store.Subscriptions().List(ctx, e.TenantID)
+	named := slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return !s.Disabled && slices.Contains(s.On.Kinds, e.Kind) })
+	if err != nil || named || e.CardRef == "" {
+		return named, err
+	}
+	return x.expectsCard(ctx, e)
+}
 
 // expectsCard reports whether a card with the event's link exists, or the action of this or an earlier event has yet
 // to create it.
