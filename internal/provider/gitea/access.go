@@ -36,18 +36,13 @@ type access struct {
 	assignable []string
 	// readTeams names the teams that may not write. Only if there are any are the other fields set.
 	readTeams []string
-	// writers and readers are the visible members of the two kinds of teams.
-	writers, readers []string
+	// writers are the visible members of the other teams.
+	writers []string
 	// hidden names the teams that may write, and whose members can't be recognized.
 	hidden []string
-	// shown names the teams that readers are from.
-	shown []string
-	// admin is set if the token may ask for people's permissions, which are cached.
-	admin       bool
+	// permissions caches those of the people whom no team shows. One is empty if the token may not see it.
 	permissions map[string]string
 
-	// teams are all teams, if some may not write.
-	teams []team
 	// parts counts the parts that were read, and err is the failure of the next one.
 	parts accessPart
 	err   error
@@ -59,11 +54,7 @@ type accessPart int
 const (
 	partAssignees accessPart = iota
 	partWriters
-	partReaders
 )
-
-// knowsWriters reports whether everybody who may write can be recognized.
-func (a *access) knowsWriters() bool { return a.admin && len(a.hidden) == 0 }
 
 // accessOf reads a repository's access up to a part, unless the client has done so.
 func (c *client) accessOf(ctx context.Context, repo string, upTo accessPart) (*access, error) {
@@ -89,8 +80,6 @@ func (c *client) readAccessPart(ctx context.Context, repo string, a *access) (er
 		a.assignable, err = c.assignees(ctx, repo)
 	case partWriters:
 		err = c.readWriters(ctx, repo, a)
-	case partReaders:
-		err = c.readReaders(ctx, repo, a)
 	}
 	return err
 }
@@ -115,7 +104,6 @@ func (c *client) readWriters(ctx context.Context, repo string, a *access) error 
 	if err != nil || !slices.ContainsFunc(teams, func(t team) bool { return !t.writes() }) {
 		return err
 	}
-	a.teams = teams
 	for _, t := range teams {
 		if !t.writes() {
 			a.readTeams = append(a.readTeams, t.Name)
@@ -133,73 +121,42 @@ func (c *client) readWriters(ctx context.Context, repo string, a *access) error 
 	return nil
 }
 
-// readReaders reads the members of the teams that may not write, unless all writers can be recognized.
-func (c *client) readReaders(ctx context.Context, repo string, a *access) error {
-	if len(a.teams) == 0 {
-		return nil
-	}
-	var r struct{ Permissions struct{ Admin bool } }
-	if err := c.get(ctx, "/repos/"+repo, &r); err != nil {
-		return err
-	}
-	a.admin = r.Permissions.Admin
-	for _, t := range a.teams {
-		if t.writes() || a.knowsWriters() {
-			continue
-		}
-		members, err := c.members(ctx, t)
-		if unlessDenied(err) != nil {
-			return err
-		}
-		a.readers = append(a.readers, members...)
-		if len(members) > 0 {
-			a.shown = append(a.shown, t.Name)
-		}
-	}
-	return nil
-}
-
 func (c *client) members(ctx context.Context, t team) ([]string, error) {
 	users, err := list[user](ctx, c, "/teams/"+decimal(t.ID)+"/members")
 	return loginsOf(users), err
 }
 
-// accessFor reads as much of a repository's access as decides about a person.
-func (c *client) accessFor(ctx context.Context, repo, login string) (*access, error) {
-	a, err := c.accessOf(ctx, repo, partAssignees)
-	if err != nil || !tracker.ContainsFold(a.assignable, login) {
-		return a, err
-	}
-	if a, err = c.accessOf(ctx, repo, partWriters); err != nil || tracker.ContainsFold(a.writers, login) {
-		return a, err
-	}
-	return c.accessOf(ctx, repo, partReaders)
-}
-
-// Trust implements provider.Client. Someone who can be assigned is trusted unless the token can see that
-// they may only read.
+// Trust implements provider.Client. A person whose write access the token can't see is an outsider.
 func (c *client) Trust(ctx context.Context, account tracker.Account) (tracker.Trust, error) {
-	login := account.Login
-	a, err := c.accessFor(ctx, account.Repo, login)
-	switch {
+	switch writes, err := c.isWriter(ctx, account.Repo, account.Login); {
 	case err != nil:
 		return "", err
-	case !tracker.ContainsFold(a.assignable, login):
-		return tracker.Outsider, nil
-	case tracker.ContainsFold(a.writers, login), !a.knowsWriters() && !tracker.ContainsFold(a.readers, login):
-		return tracker.Trusted, nil
-	}
-	if a.admin && a.permissions[login] == "" {
-		var r struct{ Permission string }
-		if err := c.get(ctx, "/repos/"+account.Repo+"/collaborators/"+url.PathEscape(login)+"/permission", &r); err != nil {
-			return "", err
-		}
-		a.permissions[login] = r.Permission
-	}
-	if mayWrite(a.permissions[login]) {
+	case writes:
 		return tracker.Trusted, nil
 	}
 	return tracker.Outsider, nil
+}
+
+// isWriter reads as much of a repository's access as decides about a person.
+func (c *client) isWriter(ctx context.Context, repo, login string) (bool, error) {
+	a, err := c.accessOf(ctx, repo, partAssignees)
+	if err != nil || !tracker.ContainsFold(a.assignable, login) {
+		return false, err
+	}
+	if a, err = c.accessOf(ctx, repo, partWriters); err != nil {
+		return false, err
+	}
+	if len(a.readTeams) == 0 || tracker.ContainsFold(a.writers, login) {
+		return true, nil
+	}
+	if _, asked := a.permissions[login]; !asked {
+		var r struct{ Permission string } // only an admin sees another account's
+		if err := c.get(ctx, "/repos/"+repo+"/collaborators/"+url.PathEscape(login)+"/permission", &r); unlessDenied(err) != nil {
+			return false, err
+		}
+		a.permissions[login] = r.Permission
+	}
+	return mayWrite(a.permissions[login]), nil
 }
 
 // trusted returns those of some logins that are trusted. After a denial, none is.
@@ -216,13 +173,17 @@ func (c *client) trusted(ctx context.Context, repo string, logins []string) (out
 	return out, nil
 }
 
-// checkTeams warns if the token can't tell who may only read.
+// checkTeams says what to grant if the token can't see all who may write.
 func (c *client) checkTeams(ctx context.Context, repo string) []provider.Step {
-	a, err := c.accessOf(ctx, repo, partReaders)
+	var r struct{ Permissions struct{ Admin bool } }
+	a, err := c.accessOf(ctx, repo, partWriters)
+	if err == nil && len(a.readTeams) > 0 {
+		err = c.get(ctx, "/repos/"+repo, &r)
+	}
 	if err != nil {
 		return []provider.Step{provider.Rejected(c.Hook, "permissions", err, "The token may not see who has access to "+repo, "It needs the scope read:repository", "")}
 	}
-	if len(a.readTeams) == 0 || a.knowsWriters() {
+	if len(a.readTeams) == 0 || (r.Permissions.Admin && len(a.hidden) == 0) {
 		return nil
 	}
 	do := "Give the token the scope read:organization, and make its account an admin of the repository"
@@ -230,9 +191,6 @@ func (c *client) checkTeams(ctx context.Context, repo string) []provider.Step {
 		do += " and a member of these teams: " + strings.Join(a.hidden, ", ")
 	}
 	owner, _, _ := strings.Cut(repo, "/")
-	text := "Warning: people who may only read " + repo + " may be able to start bots, because the token can't see who may write. Read-only teams: " + strings.Join(a.readTeams, ", ")
-	if len(a.shown) > 0 {
-		text += ". Members of " + strings.Join(a.shown, ", ") + " can count as outsiders even if they may write"
-	}
+	text := "Some people who may write in " + repo + " count as outsiders, because the token can't tell them from the members of read-only teams: " + strings.Join(a.readTeams, ", ")
 	return []provider.Step{{Name: "permissions", State: provider.Waits, Text: text, Do: do, Link: c.Hook.ServerURL() + "/org/" + owner + "/teams"}}
 }

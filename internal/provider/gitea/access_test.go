@@ -3,6 +3,7 @@ package gitea_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -22,14 +23,14 @@ func testTeams(t *testing.T, f *fixture) {
 	readers := f.Team(t, "read", outsider)
 	triagers := f.Team(t, "write", writer)
 	i := f.Open(t, outsider, "One")
-	check := func(why string, outsiderIs tracker.Trust, warned bool) {
+	check := func(why string, warned bool, trusted ...string) {
 		t.Helper()
-		for login, want := range map[string]tracker.Trust{mona: tracker.Trusted, robot: tracker.Trusted, writer: tracker.Trusted, outsider: outsiderIs} {
+		for _, login := range []string{mona, robot, writer, outsider} {
 			trust, err := f.client().Trust(t.Context(), tracker.Account{Login: login, Repo: f.Name})
 			require.NoError(t, err)
-			require.Equal(t, want, trust, "%s: %s", why, login)
+			require.Equal(t, slices.Contains(trusted, login), trust == tracker.Trusted, "%s: %s", why, login)
 		}
-		require.Equal(t, outsiderIs, f.read(t, i).Issue.Author.Presumed, why)
+		require.Equal(t, tracker.Outsider, f.read(t, i).Issue.Author.Presumed, why)
 		steps := f.client().Connect(t.Context(), provider.Setup{})
 		if !warned {
 			require.Equal(t, "repositories ok, permissions ok", states(steps), why)
@@ -38,19 +39,17 @@ func testTeams(t *testing.T, f *fixture) {
 		require.Equal(t, "repositories ok, permissions ok, permissions waits", states(steps), why)
 		require.Contains(t, steps[2].Text, readers.Name, why)
 	}
-	check("an owner's token", tracker.Outsider, false)
+	check("an owner's token", false, mona, robot, writer)
 
 	f.token = f.Token(t, robot, giteatest.Scopes...)
-	check("no team shows its members", tracker.Trusted, true)
+	check("no team shows its members", true, robot)
 	f.Do(t, mona, http.MethodPut, f.Path("collaborators/"+robot), object{"permission": "admin"}, nil)
-	check("not even to an admin", tracker.Trusted, true)
+	check("an admin sees no team's access to single units", true, mona, robot)
+	require.Contains(t, f.client().Connect(t.Context(), provider.Setup{})[2].Do, triagers.Name)
 	f.Join(t, triagers, robot)
-	check("all who may write are known", tracker.Outsider, false)
+	check("all who may write are known", false, mona, robot, writer)
 	f.Team(t, "write")
-	check("another team is not", tracker.Trusted, true)
-	f.Join(t, readers, robot)
-	check("the readers are known", tracker.Outsider, true)
-	require.Contains(t, f.client().Connect(t.Context(), provider.Setup{})[2].Text, "Members of "+readers.Name+" can count as outsiders even if they may write")
+	check("another team is not", true, mona, robot, writer)
 }
 
 func TestAWebhookPresumesNoAccess(t *testing.T) {
