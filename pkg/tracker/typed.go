@@ -188,6 +188,9 @@ func cutVisibleLine(text string) (line, rest string) {
 	return b.String(), strings.TrimPrefix(text, "\n")
 }
 
+// HasHTMLComment reports whether WithoutHTMLComments may change a text.
+func HasHTMLComment(text string) bool { return strings.Contains(text, "<!--") }
+
 // WithoutHTMLComments removes the HTML comments of an untrusted text, also those in what looks like
 // code: raw HTML around it can make a tracker hide them anyway.
 func WithoutHTMLComments(text string) string {

@@ -300,7 +300,7 @@ func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigg
 		return trigger.LaunchPlan{}, nil
 	}
 	if sub.Mode == trigger.ModePromote {
-		args, err := v.args(row, sub, card)
+		args, err := v.args(ctx, row, sub, card)
 		return trigger.LaunchPlan{BotID: bot.ID, Promote: &trigger.Promotion{Args: args, ToColumn: sub.ToColumn}}, err
 	}
 	if err := v.recordMemberUse(ctx, row, sub, bot); err != nil {

@@ -125,8 +125,8 @@ func (v *Evaluator) recordArgs(ctx context.Context, row *trigger.Effect, sub *tr
 }
 
 // args returns the subscription's args for the row's event and its card, which may be nil.
-func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
-	args, err := v.matcher(s).LaunchArgs(v.eventFor(row, s, card), card)
+func (v *Evaluator) args(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
+	args, err := v.matcher(s).LaunchArgs(v.screen().Visible(ctx, v.eventFor(row, s, card), card))
 	if err != nil {
 		return nil, cmp.Or(rows.NamesRead(row), rows.Permanent("%v", err))
 	}
@@ -136,6 +136,9 @@ func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tra
 // newLaunch returns what a bot's templates read of a row: its event, its card, which may be nil, its digest and its args.
 func (v *Evaluator) newLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (*match.Launch, error) {
 	l := &match.Launch{Event: v.eventFor(row, s, card), Card: card, Key: row.IdempotencyKey(), ReportURL: v.reports.Mark(row)}
+	if b.KindOf() != trigger.BotSlack && !row.Feed { // people read a message, and a feed copies the card
+		l.Event, l.Card = v.screen().Visible(ctx, l.Event, card)
+	}
 	digest, err := v.digest(ctx, row, s, b)
 	if err != nil {
 		return nil, err
@@ -204,7 +207,7 @@ func (v *Evaluator) renderBody(
 	}
 	body := newLaunchBody(row, s, b, launch)
 	body.Event.Conversation = conversation
-	if body.Vars, err = v.matcher(s).LaunchVars(event, card); err != nil {
+	if body.Vars, err = v.matcher(s).LaunchVars(event, launch.Card); err != nil {
 		return "", rows.Permanent("%v", err)
 	}
 	row.SetArgs(launch.Args, body.Vars)

@@ -19,17 +19,34 @@ const trustTimeout = 3 * time.Second
 // withheldBody replaces a body of which no approved version is stored.
 const withheldBody = "An outsider has edited this text, and nobody has approved that. The launch has the approved text."
 
-// knownText returns the latest text of its card that the row's run was given; nil if the row does not store it.
-func knownText(row *trigger.Effect) *trigger.RunText {
-	if edit := row.LatestRun().Edit; edit != nil {
-		return edit
-	}
+// storedLaunch returns the row's launch; nil if the row does not store one with a card.
+func storedLaunch(row *trigger.Effect) *trigger.LaunchBody {
 	body := row.Rendered
 	if row.Plan != nil {
 		body = cmp.Or(row.Plan.Body, body)
 	}
 	var launch trigger.LaunchBody
 	if json.Unmarshal([]byte(body), &launch) != nil || launch.Card == nil || launch.Card.Rev == 0 {
+		return nil
+	}
+	return &launch
+}
+
+// launchedAuthor returns who had written the card when the row's bot was launched; the zero value if that is unknown.
+func launchedAuthor(row *trigger.Effect) trigger.Author {
+	if launch := storedLaunch(row); launch != nil && launch.Card.Author != nil {
+		return *launch.Card.Author
+	}
+	return trigger.Author{}
+}
+
+// knownText returns the latest text of its card that the row's run was given; nil if the row does not store it.
+func knownText(row *trigger.Effect) *trigger.RunText {
+	if edit := row.LatestRun().Edit; edit != nil {
+		return edit
+	}
+	launch := storedLaunch(row)
+	if launch == nil {
 		return nil
 	}
 	story := cmp.Or(launch.Event.Story, &trigger.Story{})
@@ -72,6 +89,12 @@ func (r *Runs) noteEdit(ctx context.Context, row *trigger.Effect) error {
 	if known == nil || (known.Title == card.Title && known.Body == card.Body) {
 		return nil
 	}
+	author := launchedAuthor(row) // an outsider's hidden text outlasts a maintainer's edit
+	title := author.Visible(card.Title)
+	body := author.Visible(card.Body)
+	if author.Visible(known.Title) == title && author.Visible(known.Body) == body {
+		return nil
+	}
 	editor := card.EditedBy
 	mayBeAuthor := editor.Via != "" && (editor.ID == "" || editor.ID == card.TextAuthor().Login)
 	if (mayBeAuthor || unapproved(row, card, known)) && r.byOutsider(ctx, card) {
@@ -79,14 +102,29 @@ func (r *Runs) noteEdit(ctx context.Context, row *trigger.Effect) error {
 	}
 	row.Run = new(row.LatestRun())
 	row.Run.Edit = &trigger.RunText{
-		Rev: card.Rev, Title: card.Title, Body: card.Body, Attachments: card.AttachmentsOf(""), By: trigger.AuthorName(editor), At: card.EditedAt,
+		Rev: card.Rev, Title: title, Body: body, Attachments: card.AttachmentsOf(""), By: trigger.AuthorName(editor), At: card.EditedAt,
 	}
 	return nil
 }
 
 // ApprovedCard returns a run's card as the run may read it: with the text that it was given, in place of an
-// outsider's edit that would hold its launch (W15, outsiders).
+// outsider's edit that would hold its launch, and without an outsider's HTML comments (W15, outsiders).
 func (r *Runs) ApprovedCard(ctx context.Context, run *Credential, card *tracker.Card) (*tracker.Card, error) {
+	card, err := r.withApprovedText(ctx, run, card)
+	if err != nil {
+		return nil, err
+	}
+	hidesText := tracker.HasHTMLComment(card.Title) || tracker.HasHTMLComment(card.Body)
+	if !hidesText || (!launchedAuthor(run.Row).Outsider && !r.byOutsider(ctx, card)) {
+		return card, nil
+	}
+	visible := card.Clone()
+	visible.Title = tracker.WithoutHTMLComments(card.Title)
+	visible.Body = tracker.WithoutHTMLComments(card.Body)
+	return visible, nil
+}
+
+func (r *Runs) withApprovedText(ctx context.Context, run *Credential, card *tracker.Card) (*tracker.Card, error) {
 	row := run.Row
 	known := knownText(row)
 	if !unapproved(row, card, known) {

@@ -1,0 +1,45 @@
+package outsiders
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Visible returns an event and its card, which may be nil, as a bot gets them. An outsider's texts lose their HTML
+// comments, which the person who approved them has not seen (W15, outsiders). It changes neither argument.
+func (s Screen) Visible(ctx context.Context, event *trigger.Event, card *tracker.Card) (*trigger.Event, *tracker.Card) {
+	seen := *event
+	if seen.Comment != nil && seen.Account.Presumed == tracker.Outsider {
+		seen.Comment = new(*seen.Comment)
+		seen.Comment.Text = tracker.WithoutHTMLComments(seen.Comment.Text)
+	}
+	if card == nil || !hidesText(event, card) { // that saves the look-up of the author
+		return &seen, card
+	}
+	author := s.AuthorOf(ctx, card)
+	if author == nil {
+		return &seen, card
+	}
+	for _, snapshot := range []**tracker.Snapshot{&seen.Before, &seen.After} {
+		if *snapshot != nil {
+			*snapshot = new(**snapshot)
+			(*snapshot).Title = author.Visible((*snapshot).Title)
+		}
+	}
+	visible := card.Clone()
+	visible.Title = author.Visible(card.Title)
+	visible.Body = author.Visible(card.Body)
+	return &seen, visible
+}
+
+// hidesText reports whether the card's text has an HTML comment, now or at the time of the event.
+func hidesText(event *trigger.Event, card *tracker.Card) bool {
+	for _, snapshot := range []*tracker.Snapshot{event.Before, event.After} {
+		if snapshot != nil && tracker.HasHTMLComment(snapshot.Title) {
+			return true
+		}
+	}
+	return tracker.HasHTMLComment(card.Title) || tracker.HasHTMLComment(card.Body)
+}
