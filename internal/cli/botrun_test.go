@@ -33,7 +33,7 @@ func TestBotRun(t *testing.T) {
 	script := `
 echo "works on $LAUNCH_CARD ($LAUNCH_TITLE)$(env | grep ^TRIGGERD_)"
 case $LAUNCH_TITLE in
-*break*) echo "tests fail"; exit 3 ;;
+*break*) echo '{"text": "tests fail"}'; exit 3 ;;
 *long*) echo '{"state": "needs_input", "text": "Which branch?"}'; sleep 600 & wait ;;
 esac`
 	bot := begin(t, append([]string{"bot", "run", "--bot", "me", "--tenant", "acme", "--exec", script}, o.flags...)...)

@@ -93,7 +93,7 @@ func TestScript_AsksAndWaitsThroughARestart(t *testing.T) {
 	s := scriptSiteOf(t, serve)
 	s.card("Fix")
 	// The runner sends the first line late, which withdraws the question for a moment.
-	runner, out := spawn(t, "", s.runner(`echo one; sleep 0.1; echo '{"state":"running","text":"two"}'; echo "got [$(triggerd runs ask 'Which branch?')]"`)...)
+	runner, out := spawn(t, "", s.runner(`echo '{"text":"one"}'; sleep 0.1; echo '{"state":"running","text":"two"}'; echo "got [$(triggerd runs ask 'Which branch?')]"`)...)
 	s.await("needs input: Which branch?", "runs", "ls")
 	serve.interrupt()
 	serve.end(t)

@@ -29,12 +29,12 @@ var reportKeys = []string{
 	"keep_comments", "confirm", "unattended", "card_rev", "shut_down", "red_base", "other_pull_request", "result", "message", "error",
 }
 
-// parseLine reads a line. Plain text is a report of progress. A JSON object is a report if it has a text, or only
-// reportKeys. Any other is data that the script happened to print, which must not control the run.
+// parseLine reads a line. A JSON object is a report if it has a text, or only reportKeys. Any other line is output
+// that the script happened to print, which must neither control the run nor reach the card's tracker.
 func parseLine(line string) (parsed scriptLine, isReport bool) {
 	var fields map[string]json.RawMessage
 	if !strings.HasPrefix(line, "{") || json.Unmarshal([]byte(line), &fields) != nil {
-		return scriptLine{Text: line}, true
+		return parsed, false
 	}
 	_ = json.Unmarshal([]byte(line), &parsed) // a field of another type stays empty
 	for key := range fields {

@@ -6,29 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const (
-	// lineMaxBytes is the length of the longest line that is read for progress. Longer ones are only logged.
-	lineMaxBytes = 1 << 20
-	// reasonLines is how many of the last lines are searched for the reason of a failure.
-	reasonLines = 30
-)
+// lineMaxBytes is the length of the longest report. Longer lines are only logged.
+const lineMaxBytes = 1 << 20
 
-// errorLine matches the beginning of the lines in which common tools name an error.
-var errorLine = lazyregexp.MustCompile(`^(--- )?([\w.]*(Error|Exception)|(?i:error|fatal|panic|fail|failed))\b`)
-
-// keyLine matches a line inside a private key. By itself, such a line is not recognizable as a secret.
-var keyLine = lazyregexp.MustCompile(`^[A-Za-z0-9+/=]+$`)
-
-// scriptOutput passes what a command prints to the terminal and to the run's log, and each line to the
+// scriptOutput passes what a command prints to the terminal and to the run's log, and its reports to the
 // card. It is not safe for concurrent use.
 type scriptOutput struct {
 	run interface {
@@ -43,11 +31,10 @@ type scriptOutput struct {
 	// ignored is called for a line that has a state or a URL, but is no report.
 	ignored func()
 
-	rest     []byte   // the incomplete last line
-	overlong bool     // the beginning of that line has been dropped
-	inKey    bool     // the previous line was the beginning or a part of a private key
-	last     []string // the last reasonLines lines
-	failure  error    // set if the command has reported that the run failed or is deferred
+	rest     []byte // the incomplete last line
+	overlong bool   // the beginning of that line has been dropped
+	lastText string // that of the latest report with a text
+	failure  error  // set if the command has reported that the run failed or is deferred
 }
 
 // Write implements io.Writer.
@@ -79,15 +66,9 @@ func (o *scriptOutput) flush() {
 	o.overlong = false
 }
 
-// report reports a line to the run. Of a JSON object only the text is shown as progress.
+// report passes a line to the run, if it is a report.
 func (o *scriptOutput) report(line string) {
-	if o.inKey && keyLine.MatchString(line) {
-		return
-	}
-	o.inKey = strings.Contains(line, "-----BEGIN ")
-	parsed, isReport := parseLine(line)
-	o.last = append(o.last[max(0, len(o.last)+1-reasonLines):], cmp.Or(parsed.message(), line))
-	if isReport {
+	if parsed, isReport := parseLine(line); isReport {
 		o.apply(&parsed)
 	} else if parsed.State != "" || parsed.URL != "" {
 		o.ignored()
@@ -111,7 +92,9 @@ func (o *scriptOutput) apply(parsed *scriptLine) {
 	case parsed.State == trigger.RunSucceeded && message != "":
 		o.run.SetResult(message)
 	}
-	switch text := strings.TrimSpace(parsed.Text); {
+	text := strings.TrimSpace(parsed.Text)
+	o.lastText = cmp.Or(text, o.lastText)
+	switch {
 	case parsed.State == trigger.RunGoing:
 		o.run.Withdraw(text)
 	case text == "":
@@ -120,19 +103,4 @@ func (o *scriptOutput) apply(parsed *scriptLine) {
 	default:
 		o.run.Say(text)
 	}
-}
-
-// reason returns the last line. If an error is named shortly before it, as above a stack trace or a
-// summary, that line comes first.
-func (o *scriptOutput) reason() string {
-	if len(o.last) == 0 {
-		return ""
-	}
-	final := o.last[len(o.last)-1]
-	for _, line := range slices.Backward(o.last) {
-		if errorLine.MatchString(line) {
-			return strings.Join(slices.Compact([]string{line, final}), " … ")
-		}
-	}
-	return final
 }

@@ -34,19 +34,16 @@ func TestScriptOutput(t *testing.T) {
 		prints, reason string
 		want           reports
 	}{
-		{"Done\n\x1b[?25h", "Done", reports{"Done"}},
-		{strings.Repeat("5%\r", 100) + "fatal: early EOF\n", "fatal: early EOF", reports{"fatal: early EOF"}},
-		{"Error: no key\n    at main\nNode.js v20\n", "Error: no key … Node.js v20", reports{"Error: no key", "at main", "Node.js v20"}},
-		{"FAIL login\n1 failed\nTime: 1 s", "FAIL login … Time: 1 s", reports{"FAIL login", "1 failed", "Time: 1 s"}},
-		{`{"type":"result","is_error":true,"result":"Credit balance is too low"}`, "Credit balance is too low", nil},
-		{`{"type":"turn.failed","error":{"message":"usage limit"}}`, "usage limit", nil},
-		{`{"message":{"role":"assistant"},"error":"overloaded"}`, "overloaded", nil},
+		{"Refunded ada@example.com\n\x1b[?25h", "", nil},
+		{"+ deploy --key 3f9a1c\nError: no key\n", "", nil},
+		{`{"type":"result","is_error":true,"result":"Credit balance is too low"}`, "", nil},
+		{`{"message":"no user ada@example.com"}`, "", nil},
+		{`{"code":7}`, "", nil},
+		{"\x1b[1m" + `{"text":"Deploying"}` + "\nfatal: early EOF\n", "Deploying", reports{"Deploying"}},
 		{`{"state":"running","text":"Using main"}`, "Using main", reports{"withdraw: Using main"}},
-		{`{"code":7}`, `{"code":7}`, nil},
-		{`{"state":"needs_input","text":"Which?","url":"https://a.example"}` + "\n{oops\n", "{oops", reports{"link: https://a.example", "ask: Which?", "{oops"}},
-		{"-----BEGIN KEY-----\nMIIE+v/Q\nAB==\n-----END KEY-----\nend", "end", reports{"-----BEGIN KEY-----", "-----END KEY-----", "end"}},
-		{long + "\nend", "end", reports{"end"}},
-		{"start\n" + strings.Repeat("x", lineMaxBytes+5000) + "\n", "start", reports{"start"}},
+		{`{"state":"needs_input","text":"Which?","url":"https://a.example"}` + "\n{oops\n", "Which?", reports{"link: https://a.example", "ask: Which?"}},
+		{long + "\n" + `{"text":"end"}`, "end", reports{"end"}},
+		{strings.Repeat("x", lineMaxBytes+1) + `{"text":"in a long line"}` + "\n", "", nil},
 	} {
 		var got reports
 		var log strings.Builder
@@ -55,7 +52,7 @@ func TestScriptOutput(t *testing.T) {
 		require.NoError(t, err)
 		out.flush()
 		require.Equal(t, c.want, got)
-		require.Equal(t, c.reason, out.reason())
+		require.Equal(t, c.reason, out.lastText)
 		require.Equal(t, c.prints, log.String())
 	}
 }

@@ -33,8 +33,8 @@ func scriptTask(command string) job.Task {
 		case exit.NotStarted():
 			err = fmt.Errorf("%w: %w", botkit.ErrBroken, err)
 		}
-		if reason := out.reason(); reason != "" {
-			return fmt.Errorf("%w: %s", err, reason)
+		if out.lastText != "" {
+			return fmt.Errorf("%w: %s", err, out.lastText)
 		}
 		return err
 	}

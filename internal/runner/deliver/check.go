@@ -60,7 +60,7 @@ func (r *Round) checkRefusal() *refusal {
 	if r.result.SetupFailed {
 		command = "the check's set-up " + code(r.mask(r.d.Setup))
 	}
-	refused := &refusal{fault: failedCheck, reason: fmt.Sprintf("%s failed (%s)", command, r.result.Failure), detail: r.result.Output, advice: repairAdvice}
+	refused := &refusal{fault: failedCheck, reason: fmt.Sprintf("%s failed (%s)", command, r.result.Failure), output: r.result.Output, advice: repairAdvice}
 	if r.result.Clean {
 		refused.advice = paragraphs(repairAdvice, cleanAdvice)
 	}
@@ -93,7 +93,7 @@ func (r *Round) runCheck(ctx context.Context, commit string) (err error) {
 		return err
 	}
 	failure := v.failure
-	if exit, ok := errors.AsType[*job.ExitError](failure); ok { // the set-up's error repeats its output
+	if exit, ok := errors.AsType[*job.ExitError](failure); ok { // the refusal names the command itself
 		failure = exit
 	} else if failure != nil {
 		failure = errors.New(r.mask(failure.Error()))

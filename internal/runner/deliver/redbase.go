@@ -82,7 +82,7 @@ func (r *Round) blameBase(ctx context.Context, commit string) error {
 	case tellAgent:
 		r.state.toldRedBase()
 		reason := fmt.Sprintf("%s, and the base (%.12s) fails too", r.checkRefusal().reason, base.commit)
-		return &refusal{fault: redBase, reason: reason, detail: paragraphs(r.result.Output, base.output), advice: redBaseAdvice}
+		return &refusal{fault: redBase, reason: reason, output: paragraphs(r.result.Output, base.output), advice: redBaseAdvice}
 	case waitForBase:
 		return r.awaitBase(base)
 	case leaveToPerson:

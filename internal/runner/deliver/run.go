@@ -25,13 +25,23 @@ type refusal struct {
 	fault fault
 	// reason is a clause, such as "the check failed". detail is Markdown, and advice tells the agent what to do.
 	reason, detail, advice string
+	// output quotes one of the user's commands. Only the agent gets it, because the card's texts may be published.
+	output string
 	// grants are stored if a person allows it.
 	grants agent.Grants
 	// beyondRepair is set if the agent gets no further turn before a person is asked.
 	beyondRepair bool
 }
 
-func (e *refusal) Error() string { return paragraphs(e.reason, e.detail) }
+func (e *refusal) Error() string { return paragraphs(e.reason, e.cardDetail()) }
+
+// cardDetail returns the detail for the card.
+func (e *refusal) cardDetail() string {
+	if e.output != "" {
+		return "The run's log has the output."
+	}
+	return e.detail
+}
 
 // Run runs a task in the prepared worktree, unless an earlier run has saved its result. If that succeeds, it
 // commits and checks the work and, with Params.PullRequest, publishes it.
@@ -206,7 +216,7 @@ func (r *Round) askAbout(ctx context.Context, refused *refusal) error {
 
 // request tells the agent about the refusal.
 func (e *refusal) request() string {
-	return paragraphs("triggerd has not published your work, because "+e.reason+".", e.detail, e.advice)
+	return paragraphs("triggerd has not published your work, because "+e.reason+".", e.detail, e.output, e.advice)
 }
 
 // question asks a person what to do about the refusal.
@@ -222,7 +232,7 @@ func (e *refusal) question() string {
 	case untouchedConflict:
 		offer = "Answer **yes** to keep these files as they are, and drop the other side's change. Any other answer goes to the agent."
 	}
-	return paragraphs("The work is not published, because "+e.reason+".", e.detail, offer)
+	return paragraphs("The work is not published, because "+e.reason+".", e.cardDetail(), offer)
 }
 
 func paragraphs(texts ...string) string {

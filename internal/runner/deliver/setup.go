@@ -15,14 +15,14 @@ import (
 // causeBytes is how much of the end of the set-up's output is searched for the cause of its failure.
 const causeBytes = 2 << 10
 
-// setUp runs the user's command that prepares a worktree.
+// setUp runs the user's command that prepares a worktree. Its error quotes no output, because it may be published.
 func (d *Deliverer) setUp(ctx context.Context, j *job.Job, out io.Writer) error {
 	var last job.Tail
 	err := j.Exec(ctx, job.Command{Line: d.Setup, Stdout: io.MultiWriter(out, &last)})
 	if err == nil {
 		return nil
 	}
-	err = fmt.Errorf("--setup failed: %w%s", err, last.Suffix())
+	err = fmt.Errorf("--setup failed: %w", err)
 	if unreachable := j.Box.Unreachable(); unreachable != nil {
 		return cause.Blame(cause.Outage, fmt.Errorf("%w (%w)", err, unreachable))
 	}

@@ -71,8 +71,13 @@ func (r *reviewed) shell(script string) string {
 }
 
 func (r *reviewed) startRunner(bot, flag string) {
+	r.start("exec triggerd bots run --bot " + bot + " " + flag + " --exec 'sh -e ~/" + bot + "'")
+}
+
+// start runs a runner's command until the test ends.
+func (r *reviewed) start(command string) {
 	var out strings.Builder
-	runner := r.command("exec triggerd bots run --bot " + bot + " " + flag + " --exec 'sh -e ~/" + bot + "'")
+	runner := r.command(command)
 	runner.Stdout = &out
 	runner.Stderr = &out
 	require.NoError(r.t, runner.Start())
@@ -87,7 +92,7 @@ func (r *reviewed) startRunner(bot, flag string) {
 
 // willChange sets the agent's next change, after some commands.
 func (r *reviewed) willChange(result string, commands ...string) {
-	r.write("agent", strings.Join(append(commands, `echo "`+result+`" | tee -a client.txt`), "\n"))
+	r.write("agent", strings.Join(append(commands, `echo "`+result+`" >> client.txt`, `printf '{"text": "%s"}\n' "`+result+`"`), "\n"))
 }
 
 // shows waits for a comment with all texts.
@@ -161,8 +166,9 @@ func TestSoakGiteaReviewer(t *testing.T) {
 		r.write("reviewer.yaml", blocks[slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Title == "reviewer.yaml" })].Text)
 		r.shell("triggerd apply -f ~/reviewer.yaml")
 		r.write("reviewer", `echo '{"no_change": true}' > "$LAUNCH_CHANGE_FILE"
-if grep -q 'Only write a plan' "$LAUNCH_PROMPT_FILE"; then echo Use a deadline.
-elif grep -q tested client.txt; then echo APPROVED; else echo CHANGES: test it; fi`)
+if grep -q 'Only write a plan' "$LAUNCH_PROMPT_FILE"; then text='Use a deadline.'
+elif grep -q tested client.txt; then text=APPROVED; else text='CHANGES: test it'; fi
+printf '{"text": "%s"}\n' "$text"`)
 		r.willChange("Add a $how deadline", `grep -q 'Use a deadline' "$LAUNCH_PROMPT_FILE"`, `if grep -q 'test it' "$LAUNCH_PROMPT_FILE"; then how=tested; fi`)
 		r.startRunner("reviewer", "--pull-request") // so that a script sees the card's branch, as an agent does
 		r.issue.Comment(t, giteatest.Writer, "/plan")

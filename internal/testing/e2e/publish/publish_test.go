@@ -59,7 +59,7 @@ func TestPublish_FromIssueToSecondPullRequest(t *testing.T) {
 		require.Equal(t, pull.URL, s.require(succeeded, s.ended(0)).URL)
 		require.Equal(t, []string{"README.md", "before", "during", "login.txt"}, s.files(pull.Head))
 
-		run = s.round(succeeded, "echo Because it is simpler.")
+		run = s.round(succeeded, says("Because it is simpler."))
 		require.Equal(t, pull.URL, run.URL, "a later round may just answer")
 		require.Equal(t, "Because it is simpler.", run.Text)
 

@@ -32,7 +32,7 @@ func TestW22_AKeyIsASecretAndAWordIsNone(t *testing.T) {
 	require.Empty(t, s.repo.Branches(t))
 
 	const subject = "fix: UTF-8 names in postgres"
-	run = s.round(succeeded, "rm b c; echo postgres | tee a >> fixture; echo Moved to postgres"+describes(`{"title": "`+subject+`"}`))
+	run = s.round(succeeded, "rm b c; echo postgres | tee a >> fixture; "+says("Moved to postgres")+describes(`{"title": "`+subject+`"}`))
 	require.Contains(t, run.Text, "Moved to postgres")
 	require.Equal(t, []string{subject}, s.subjects(run.Work.Branch))
 	require.Equal(t, subject, s.repo.Pulls()[0].Title)
@@ -44,7 +44,8 @@ func TestW22_AFailedSetupsErrorHasNoSecretOfItsFiles(t *testing.T) {
 	s.write("env", "SHOP_KEY=lantern42\n")
 	r := s.runner(s.repo.Clone(t), "--pull-request", "--setup", `cp "$SITE/env" .env; . ./.env; echo "rejected $SHOP_KEY"; false`)
 	run := s.round(failed, "true")
-	require.Contains(t, run.Text, "rejected ***")
+	require.Equal(t, "prepare the worktree: --setup failed: exit status 1", run.FullText())
+	require.Contains(t, s.logs(), "rejected ***")
 	s.await("the runner's message", func() bool { return strings.Contains(r.printed(), "--setup failed") })
 	require.NotContains(t, r.printed(), "lantern42")
 }

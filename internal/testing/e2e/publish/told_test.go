@@ -19,7 +19,7 @@ func TestPublish_TellsTheUserAndTheAgent(t *testing.T) {
 	require.Contains(t, string(out), "--pull-request: start this command in a git repository")
 	r := s.runner(s.repo.Clone(t), "--pull-request", "--parallel", "2")
 
-	s.round(trigger.RunNeedsInput, "echo Which login?")
+	s.round(trigger.RunNeedsInput, says("Which login?"))
 	s.await("the question in the terminal", func() bool {
 		return strings.Contains(r.printed(), "work-1: needs input on its card: Which login?\n")
 	})
@@ -27,7 +27,7 @@ func TestPublish_TellsTheUserAndTheAgent(t *testing.T) {
 	url := s.require(succeeded, s.ended(1)).URL
 	require.Contains(t, r.printed(), "Pull request: "+url)
 	require.Equal(t, 1, strings.Count(r.printed(), "needs input"))
-	require.Regexp(t, `(?s)\d\d:\d\d:\d\d work-1: +Which login.*work-1: waits for an answer`, r.printed())
+	require.Regexp(t, `(?s)\d\d:\d\d:\d\d work-1: .*Which login.*work-1: waits for an answer`, r.printed())
 	require.NotRegexp(t, `(?s)work-1: done.*Pull request: `, r.printed())
 
 	s.repo.Close(1)
