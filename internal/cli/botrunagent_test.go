@@ -44,7 +44,7 @@ func newAgentSite(t *testing.T, script acptest.Script, flags ...string) *agentSi
 		name = s.agent.Command
 	}
 	setup := fmt.Sprintf("cd '%s'; export PATH=%s:$PATH TRIGGERD_FORGE_TOKEN=%s", s.repo.Clone(t), s.agent.Bin, forgetest.Token)
-	args := append([]string{"bots", "run", "--bot", "me", "--agent", name, "--pull-request"}, flags...)
+	args := append([]string{"bots", "run", "--bot", "me", "--agent", name, "--pull-request", "--sandbox=false"}, flags...)
 	runner, out := spawn(t, setup, append(args, s.flags...)...)
 	s.out = out
 	t.Cleanup(func() {
@@ -271,8 +271,8 @@ func TestAgent_ChecksItsFlagsAndProgramAtStart(t *testing.T) {
 	s := newScriptSite(t)
 	clone := forgetest.Start(t, forgetest.Other).Repo(t, "octo/hello").Clone(t)
 	for want, flags := range map[string][]string{
-		"npm install --global @google/gemini-cli": {"--agent", "gemini"},
-		"--allow: must be one command":            {"--agent", "gemini", "--allow", "make test, lint; x"},
+		"npm install --global @google/gemini-cli": {"--sandbox=false", "--agent", "gemini"},
+		"--allow: must be one command":            {"--sandbox=false", "--agent", "gemini", "--allow", "make test, lint; x"},
 		"--permissions: requires --agent":         {"--exec", "true", "--permissions", "deny"},
 	} {
 		setup := fmt.Sprintf("cd '%s'; bin=%s; ln -s $(command -v git) $(command -v sh) $(command -v rm) $bin; PATH=$bin", clone, t.TempDir())

@@ -62,10 +62,3 @@ func TestRunnerFile_IsNeverCheckedOutContent(t *testing.T) {
 	t.Chdir("fixture")
 	require.Contains(t, rejection(t, "bots run"), "missing flags: --bot")
 }
-
-func TestRunnerFile_WarnsOfNoSandboxWithBot(t *testing.T) {
-	settings, err := os.ReadFile(sampleRunnerFile)
-	require.NoError(t, err)
-	clitest.EnterClone(t, string(settings))
-	require.Contains(t, rejection(t, "bots run --bot Agent --exec true"), "warning: this runner has no sandbox")
-}

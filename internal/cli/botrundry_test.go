@@ -25,7 +25,7 @@ func TestDryRunSaysWhatIsMissing(t *testing.T) {
 	require.NotContains(t, sh.call(t, exit.Done, script+"--check 'echo 3 passing; seq 20000; echo 0 passing'"), "warning")
 	require.Regexp(t, "\n42\n.*--check fails on the base", sh.call(t, exit.Failed, script+"--check 'expr 6 \\* 7; false'"))
 
-	const claude = " triggerd bots run --dry-run --bot agent --agent claude"
+	const claude = " triggerd bots run --dry-run --bot agent --agent claude --sandbox=false"
 	require.Regexp(t, "no login.*claude auth login", sh.call(t, exit.Failed, `STATUS='{"loggedIn": false, "apiProvider": "firstParty"}'`+claude))
 	sh.call(t, exit.Done, `STATUS='{"loggedIn": false, "apiProvider": "bedrock"}'`+claude)
 
@@ -35,7 +35,7 @@ func TestDryRunSaysWhatIsMissing(t *testing.T) {
 		require.Contains(t, out, "no variable matches APP_*")
 
 		sh.write(t, ".env", "PORT=3000")
-		const copiesEnv = script + `--sandbox --clean-check --setup "cp '$PWD/.env' .env" --check 'grep PORT .env'`
+		const copiesEnv = script + `--sandbox --setup "cp '$PWD/.env' .env" --check 'grep PORT .env'`
 		require.Contains(t, sh.call(t, exit.Failed, copiesEnv), "--sandbox-read")
 		sh.call(t, exit.Done, copiesEnv+" --sandbox-read .env")
 	}

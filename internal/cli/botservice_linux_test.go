@@ -65,8 +65,8 @@ func TestServiceSavesOnlyTheRunnersVariables(t *testing.T) {
 	sh := newUser(t)
 	sh.clone(t, "/a/local/path")
 	require.Contains(t, sh.call(t, exit.Failed, "triggerd bots service"), "run `triggerd init`")
-	sh.write(t, ".git/triggerd.yaml", "bot: agent\nagent: claude\nsandbox: true\nsandbox-env: [DB_URL, 'APP_*', MODE=test]\n")
-	require.Contains(t, sh.call(t, exit.Failed, "triggerd bots service"), "triggerd.yaml:4: sandbox-env: no value is set for DB_URL")
+	sh.write(t, ".git/triggerd.yaml", "bot: agent\nagent: claude\nsandbox-env: [DB_URL, 'APP_*', MODE=test]\n")
+	require.Contains(t, sh.call(t, exit.Failed, "triggerd bots service"), "triggerd.yaml:3: sandbox-env: no value is set for DB_URL")
 	sh.run(t, "test ! -e ~/.config/systemd")
 
 	const unused = "MODE OPENAI_API_KEY ANTHROPIC_ADMIN_KEY AWS_SECRET_ACCESS_KEY GITHUB_TOKEN TRIGGERD_SEAL_KEY SSH_AUTH_SOCK GOFLAGS"

@@ -209,7 +209,7 @@ func tourGettingStarted(t *testing.T, page string) {
 		agent = agent.In(filepath.Join(sh.dir+".worktrees", ".home", "agent"))
 	} else if runtime.GOOS == "linux" { // the reader has to turn it off
 		require.Contains(t, sh.call(t, exit.Failed, prelude+"triggerd init >/dev/null && triggerd bots run"), "bubblewrap")
-		sh.run(t, "sed -i 's/^sandbox: true/sandbox: false/' .git/triggerd.yaml")
+		sh.run(t, "echo 'sandbox: false' >> .git/triggerd.yaml")
 	}
 
 	script := strings.NewReplacer("octo/hello", repo.Name, "--board hello", "--board "+filepath.Base(repo.Name)).Replace(sh.script(t, page))

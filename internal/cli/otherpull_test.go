@@ -51,7 +51,7 @@ func colleaguesPull(t *testing.T, olderFile string) {
 	out := sh.call(t, exit.Done, "triggerd init --board hello && triggerd apply -f triggers.yaml --check && rm .git/triggerd.yaml")
 	require.Equal(t, olderFile != "", strings.Contains(out, "`when: event.notice.from_run`"), out)
 	over := filepath.Join(t.TempDir(), "over")
-	_, finish := sh.start(t, "PATH="+agent.Bin+":$PATH triggerd bots run --bot agent --agent claude --pull-request &\n"+
+	_, finish := sh.start(t, "PATH="+agent.Bin+":$PATH triggerd bots run --bot agent --agent claude --pull-request --sandbox=false &\n"+
 		"until [ -e "+output.ShellWord(over)+" ]; do sleep 0.1; done")
 	defer func() {
 		require.NoError(t, os.WriteFile(over, nil, 0o600))

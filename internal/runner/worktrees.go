@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -29,10 +28,10 @@ const removeRetryAfter = 30 * time.Second
 // WorktreeParams configures Worktrees.
 type WorktreeParams struct {
 	Set *worktree.Set
-	// Repositories are those that the worktrees are of, as OWNER/NAME, if they are known.
+	// Repositories are those that the worktrees are of, as OWNER/NAME. If there are any, the runner takes no
+	// card of another repository.
 	Repositories []string
-	// Deliverer, if set, prepares each worktree and publishes its work. The runner then takes only cards of
-	// the Repositories.
+	// Deliverer, if set, prepares each worktree and publishes its work.
 	Deliverer *deliver.Deliverer
 	// Entered gets the directory of each run.
 	Entered func(run *botkit.Run, dir string)
@@ -65,8 +64,8 @@ func (t *Worktrees) configure(puller *botkit.Puller) {
 	puller.Keeps = t.Set.Cards
 	puller.Finished = t.removeFinished
 	puller.Stranded = t.stranded
+	puller.Repositories = t.Repositories
 	if t.Deliverer != nil {
-		puller.Repositories = t.Repositories
 		puller.OwnPullsOnly = t.Deliverer.PullRequest
 		puller.Resume = t.Deliverer.EndedWaits
 	}
@@ -140,14 +139,10 @@ func (t *Worktrees) workPlain(ctx context.Context, j *job.Job, tree *worktree.Wo
 	if tree.HookError != nil {
 		fmt.Fprintf(io.MultiWriter(j.Terminal, j.Log), "The worktree was created, but a git hook failed: %s\n", tree.HookError)
 	}
-	var notes []string
-	if want := j.Run.Repository(); want != "" && len(t.Repositories) > 0 && !slices.Contains(t.Repositories, strings.ToLower(want)) {
-		notes = []string{fmt.Sprintf("This card belongs to %s, but the run's worktree is of %s.", want, t.Repositories[0])}
-	}
 	base = t.Set.Repo.Resolve(ctx, "HEAD")
-	j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: notes})
+	j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch})
 	err = tree.Lend(ctx, j, func() error { return do(ctx, j) })
-	reportWork(ctx, j, tree, notes, "", base, "refs/remotes/origin/HEAD") // a script may have pulled
+	reportWork(ctx, j, tree, nil, "", base, "refs/remotes/origin/HEAD") // a script may have pulled
 	return base, err
 }
 

@@ -238,7 +238,7 @@ func (p *Plan) spelled(ctx context.Context, label string) string {
 
 // RunnerCommand returns the command that runs a coding agent as a bot, in a clone without the file of `triggerd init`.
 func RunnerCommand(bot, agent string) string {
-	return "triggerd bots run --bot " + bot + " --agent " + agent + " --pull-request --sandbox --check 'make test'"
+	return "triggerd bots run --bot " + bot + " --agent " + agent + " --pull-request --check 'make test'"
 }
 
 // Hooks returns a tenant's connections.

@@ -30,8 +30,8 @@ type botRunCmd struct {
 	configFlag
 	call.TenantFlag
 	Bot         string      `env:"-" help:"The bot; it is created if it does not exist. With this flag, .git/triggerd.yaml is ignored." placeholder:"BOT"`
-	Exec        string      `env:"-" xor:"do" help:"A shell command. It reads the launch from standard input, its output is shown beside the card, and its exit code is the run's result." placeholder:"COMMAND"`
-	Agent       string      `env:"-" xor:"do" help:"A coding agent: claude, codex, gemini, opencode, or the command line of any agent that speaks the Agent Client Protocol. Implies --worktree." placeholder:"NAME"`
+	Exec        string      `env:"-" xor:"do" help:"A shell command. It reads the launch from standard input, its output is kept in the run's log, and its exit code is the run's result." placeholder:"COMMAND"`
+	Agent       string      `env:"-" xor:"do" help:"A coding agent: claude, codex, gemini, opencode, or the command line of any agent that speaks the Agent Client Protocol. Implies --worktree and --sandbox." placeholder:"NAME"`
 	Forward     string      `env:"-" xor:"do" help:"URL of a local server that receives each launch like a bot of the kind http." placeholder:"URL"`
 	SecretFile  string      `env:"-" help:"With --forward: a file with the secret that signs the requests." placeholder:"FILE"`
 	For         input.Names `env:"-" help:"Take only the launches that this person caused: a login, or a name as the web UI shows it. Repeat it for a person's other names." placeholder:"NAME"`
@@ -42,7 +42,7 @@ type botRunCmd struct {
 	DryRun      bool        `env:"-" help:"Check the agent and its login, the variables, the forge and the server, run --setup and --check on the base, and exit. It takes no card."`
 	agentFlags
 	worktreeFlags
-	Sandbox bool `env:"-" help:"Confine the agent, --exec, --setup and --check with bubblewrap, on Linux. Commands then need no permission. Implies --worktree."`
+	Sandbox bool `env:"-" help:"Confine the agent, --exec, --setup and --check with bubblewrap, on Linux. Commands then need no permission. Implies --worktree. It is the default with --agent: --sandbox=false lets the agent reach all that your user can."`
 	sandboxFlags
 	call.APIFlags
 }
@@ -56,11 +56,11 @@ func (botRunCmd) Help() string {
     triggerd bots run --dry-run
     triggerd bots run
 
-With --agent, a coding agent works on each card in its own git worktree. Without --sandbox, it asks on the card before it runs a command that --allow or --check does not name. With --pull-request, this command then commits, pushes and opens the pull request.
+With --agent, a coding agent works on each card in its own git worktree, inside a sandbox. With --sandbox=false, it asks on the card before it runs a command that --allow or --check does not name. With --pull-request, this command then commits, pushes and opens the pull request.
 
-    triggerd bots run --bot agent --agent claude --pull-request --sandbox --check 'make test'
+    triggerd bots run --bot agent --agent claude --pull-request --check 'make test'
 
-The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. Up to 64 KiB of its output are kept with the run.
+The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. Up to 64 KiB of its output are kept with the run. Only a JSON report, such as {"text": "Deployed"}, reaches the card and its tracker.
 
     triggerd bots run --bot me --exec ./agent.sh
     triggerd bots run --bot me --worktree --exec 'my-agent < "$LAUNCH_PROMPT_FILE"'

@@ -15,7 +15,7 @@ import (
 // agentFlags are the flags of `bots run` that go with --agent.
 type agentFlags struct {
 	Allow       []string `env:"-" sep:"none" help:"With --agent: a command that the agent may run with any arguments, such as 'make test'. Repeat it for several." placeholder:"COMMAND"`
-	Permissions string   `env:"-" help:"With --agent: what happens to its other requests: ask on the card, allow or deny. The default is ask, or allow with --sandbox." placeholder:"MODE"`
+	Permissions string   `env:"-" help:"With --agent: what happens to its other requests: ask on the card, allow or deny. The default is allow, or ask with --sandbox=false." placeholder:"MODE"`
 	Model       string   `env:"-" help:"With --agent: its model; an unknown name lists the choices. opencode needs one, here or in its settings. A trigger's args.model then overrides it." placeholder:"NAME"`
 }
 

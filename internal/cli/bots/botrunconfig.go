@@ -35,7 +35,8 @@ var dependentKeys = []struct{ keys, needed []string }{
 	{[]string{"allow", "permissions", "model"}, []string{"agent"}},
 	{[]string{"secret-file"}, []string{"forward"}},
 	{[]string{"worktree", "pull-request", "sandbox"}, []string{"agent", "exec"}},
-	{[]string{"base", "setup", "repository", "check", "clean-check", "branch-prefix"}, []string{"agent", "pull-request"}},
+	{[]string{"base", "setup", "check", "clean-check", "branch-prefix"}, []string{"agent", "pull-request"}},
+	{[]string{"repository"}, []string{"agent", "pull-request", "worktree", "sandbox"}},
 	{[]string{"forge-url", "signoff", "request-review", "rewrite"}, []string{"pull-request"}},
 	{[]string{"check-timeout"}, []string{"check"}},
 	{[]string{"sandbox-host", "sandbox-read", "sandbox-env"}, []string{"sandbox"}},
@@ -60,23 +61,26 @@ func typedFlagsOf(parsed *kong.Context) typedFlags {
 	return typed
 }
 
-// BeforeResolve implements kong's hook: it adds the file's flags.
-func (c *botRunCmd) BeforeResolve(parsed *kong.Context) error {
+// BeforeResolve implements kong's hook: it adds the file's flags, and those that others imply.
+func (c *botRunCmd) BeforeResolve(parsed *kong.Context) (err error) {
 	typed := typedFlagsOf(parsed)
-	file, err := typed.readFile()
-	if typed["bot"].given && !typed["config"].given {
-		switch {
-		case typed["sandbox"].given:
-		case err != nil:
-			c.notes = []string{"warning: this runner has no sandbox. With --bot it ignores the clone's file, which is also invalid: " + err.Error()}
-		case file.isFor(typed["bot"].text) && file.text("sandbox") == "true":
-			c.notes = []string{"warning: this runner has no sandbox, because with --bot it ignores " + file.path + ". Omit --bot to use that file's sandbox."}
+	var file runnerFile
+	if typed["config"].given || !typed["bot"].given {
+		if file, err = typed.readFile(); err != nil {
+			return err
 		}
-		return nil
 	}
-	if err != nil || file.path == "" {
-		return err
+	c.Sandbox = file.isOn("sandbox", typed)
+	if file.path != "" {
+		c.dropUnusedKeys(file, typed)
 	}
+	c.CleanCheck = file.isOn("clean-check", typed)
+	c.use(parsed, file, typed)
+	return nil
+}
+
+// dropUnusedKeys removes the file's keys that don't apply, and notes what is in effect.
+func (c *botRunCmd) dropUnusedKeys(file runnerFile, typed typedFlags) {
 	c.notes = []string{"Using " + file.path + "."}
 	if unused := file.unusedKeys(typed); len(unused) > 0 {
 		c.notes = append(c.notes, "These of its keys don't apply: "+strings.Join(unused, ", ")+".")
@@ -84,11 +88,9 @@ func (c *botRunCmd) BeforeResolve(parsed *kong.Context) error {
 			delete(file.settings, key)
 		}
 	}
-	if !file.isOn("sandbox", typed) {
+	if !c.Sandbox {
 		c.notes = append(c.notes, "There is no sandbox: commands can reach all that your user can.")
 	}
-	c.use(parsed, file, typed)
-	return nil
 }
 
 // BeforeResolve implements kong's hook: it adds the file's flags, unless they are another bot's.
@@ -154,12 +156,19 @@ func (f runnerFile) isFor(bot string) bool {
 	return !f.has("bot") || strings.EqualFold(tracker.NameOf(f.text("bot")), tracker.NameOf(bot))
 }
 
-// isOn reports whether a flag, or else its key, has a value that turns it on.
+// isOn reports whether a flag, or else its key, has a value that turns it on. An agent implies the sandbox, which
+// also confines a command that replaces the file's agent. A check implies a clean one.
 func (f runnerFile) isOn(key string, typed typedFlags) bool {
-	if typed[key].given {
+	switch {
+	case typed[key].given:
 		return typed[key].on
-	}
-	if key == "sandbox" || key == "pull-request" {
+	case key == "sandbox" && typed["forward"].on:
+		return false
+	case key == "sandbox" && !f.has(key):
+		return typed["agent"].on || f.text("agent") != ""
+	case key == "clean-check" && !f.has(key):
+		return f.isOn("check", typed)
+	case slices.Contains([]string{"sandbox", "clean-check", "pull-request", "worktree"}, key):
 		return f.text(key) == "true"
 	}
 	return f.text(key) != ""
@@ -181,7 +190,7 @@ func (f runnerFile) unusedKeys(typed typedFlags) (unused []string) {
 	if agent := typed["agent"]; agent.given && f.has("agent") && !strings.EqualFold(agent.text, f.text("agent")) {
 		drop("model")
 	}
-	isDecided := func(key string) bool { return f.has(key) || typed[key].given }
+	isDecided := func(key string) bool { return f.has(key) || typed[key].given || (key == "sandbox" && f.has("agent")) }
 	isOn := func(key string) bool { return f.isOn(key, typed) && !slices.Contains(unused, key) }
 	for _, row := range dependentKeys {
 		if slices.ContainsFunc(row.needed, isDecided) && !slices.ContainsFunc(row.needed, isOn) {

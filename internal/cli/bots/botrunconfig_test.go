@@ -100,14 +100,37 @@ func TestRunnerFile_WithBot(t *testing.T) {
 	clitest.EnterClone(t, sampleSettings(t))
 	require.Empty(t, parsedRunner(t, "--bot agent --exec true").Check)
 	require.Empty(t, parsedRunner(t, "--bot other --exec true").notes)
-	require.Empty(t, parsedRunner(t, "--bot agent --exec true --sandbox").notes)
 	require.True(t, parsedRunner(t, "--bot other --config .git/triggerd.yaml").Sandbox)
 	for flags, hosts := range map[string]int{"": 3, "--bot agent": 3, "--bot other": 0, "--bot other --config .git/triggerd.yaml": 3} {
 		c := parseBots(t, "shell "+flags)
 		require.Len(t, c.Shell.SandboxHost, hosts, flags)
 	}
 	clitest.EnterClone(t, "sandbox: [")
-	require.Contains(t, parsedRunner(t, "--bot agent --exec true").notes[0], "no sandbox")
+	require.True(t, parsedRunner(t, "--bot agent --agent claude").Sandbox)
+}
+
+func TestAnAgentImpliesTheSandbox(t *testing.T) {
+	const agentFile = "bot: agent\nagent: claude\nsandbox-host: [a.example]\n"
+	for _, c := range []struct {
+		file, flags string
+		want        bool
+	}{
+		{agentFile, "", true},
+		{agentFile, "--exec true", true},
+		{agentFile, "--sandbox=false", false},
+		{agentFile, "--forward http://bot.example", false},
+		{agentFile + "sandbox: false", "", false},
+		{agentFile + "sandbox: false", "--agent codex", false},
+		{agentFile + "sandbox: false", "--sandbox", true},
+		{agentFile + "sandbox: false", "--bot reviewer --agent codex --sandbox-env KEY", true},
+		{agentFile, "--bot reviewer --agent codex --sandbox=false", false},
+		{agentFile, "--bot script --exec true --pull-request", false},
+		{"bot: script\nexec: make", "", false},
+		{"bot: script\nexec: make", "--agent claude", true},
+	} {
+		clitest.EnterClone(t, c.file)
+		require.Equal(t, c.want, parsedRunner(t, c.flags).Sandbox, "%s, with %s", c.file, c.flags)
+	}
 }
 
 func TestRunnerFile_Booleans(t *testing.T) {
@@ -115,5 +138,24 @@ func TestRunnerFile_Booleans(t *testing.T) {
 	for word, want := range map[string]bool{"yes": true, "On": true, "TRUE": true, `"true"`: true, "no": false, "false": false} {
 		require.NoError(t, os.WriteFile(".git/triggerd.yaml", []byte("\ufeffbot: me\r\nexec: true\r\nsandbox-host: a.example\r\nsandbox: "+word), 0o600))
 		require.Equal(t, want, parsedRunner(t, "").Sandbox, word)
+	}
+}
+
+func TestACheckImpliesACleanOne(t *testing.T) {
+	const checks = "bot: agent\nagent: claude\ncheck: make\n"
+	for _, c := range []struct {
+		file, flags string
+		want        bool
+	}{
+		{checks, "", true},
+		{checks, "--bot other --agent codex --check make", true},
+		{checks, "--bot other --agent codex", false},
+		{checks, "--clean-check=false", false},
+		{checks, "--check=", false},
+		{checks, "--exec true", false},
+		{checks + "clean-check: false", "", false},
+	} {
+		clitest.EnterClone(t, c.file)
+		require.Equal(t, c.want, parsedRunner(t, c.flags).CleanCheck, "%s, with %s", c.file, c.flags)
 	}
 }

@@ -2,6 +2,7 @@ package bots
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -69,6 +70,11 @@ func (c *botRunCmd) CheckSandboxFlags() error {
 	return nil
 }
 
+// withoutSandbox is the advice for a machine that can't have a sandbox.
+const withoutSandbox = "To run without a sandbox, pass --sandbox=false, or set `sandbox: false` in the runner's file. " +
+	"The agent, and whoever writes its cards, can then read and publish all that your user can: " +
+	"files such as SSH keys and ~/.netrc, variables, the network, and triggerd's login"
+
 // confine gives the jobs their sandbox, and checks that a command can run in it.
 func (c *botRunCmd) confine(ctx context.Context, std output.Streams, repo *git.Repo, jobs *job.Params) (err error) {
 	p := c.params(ctx, repo, c.Bot, c.Agent)
@@ -78,13 +84,17 @@ func (c *botRunCmd) confine(ctx context.Context, std output.Streams, repo *git.R
 	if tokenFile, err := filepath.Abs(c.TokenFile); err == nil && c.TokenFile != "" {
 		p.Private = append(p.Private, tokenFile)
 	}
-	if jobs.Sandbox, err = sandbox.New(ctx, p); err != nil {
+	jobs.Sandbox, err = sandbox.New(ctx, p)
+	if errors.Is(err, sandbox.ErrUnavailable) {
+		return fmt.Errorf("%w.\n%s", err, withoutSandbox)
+	}
+	if err != nil {
 		return err
 	}
 	var last job.Tail
 	err = job.WithoutRun(*jobs, func(j *job.Job) error { return j.Exec(ctx, job.Command{Line: "git --version", Stdout: &last}) })
 	if err != nil {
-		return fmt.Errorf("--sandbox: git can't run in the sandbox: %w%s", err, last.Suffix())
+		return fmt.Errorf("--sandbox: git can't run in the sandbox: %w%s.\n%s", err, last.Suffix(), withoutSandbox)
 	}
 	std.Note("Commands run in a sandbox, with %s as their home directory.", p.Home)
 	if os.Geteuid() == 0 {

@@ -26,11 +26,11 @@ type worktreeFlags struct {
 	PullRequest bool        `env:"-" help:"With --agent or --exec: after a successful run, commit, push to origin and open a pull request. The token is TRIGGERD_FORGE_TOKEN, the forge's usual variable, or that of gh. Implies --worktree."`
 	Base        string      `env:"-" help:"With --agent or --pull-request: the branch or commit from which new branches start; by default the remote's default branch." placeholder:"REF"`
 	Setup       string      `env:"-" help:"With --agent or --pull-request: a shell command that runs in each new worktree, and again after other people's commits or a change of the command." placeholder:"COMMAND"`
-	Repository  input.Names `env:"-" help:"With --agent or --pull-request: take the cards of this repository, instead of those that the remotes name. Repeatable." placeholder:"OWNER/NAME"`
+	Repository  input.Names `env:"-" help:"With --agent, --worktree or --pull-request: take the cards of this repository, instead of those that the remotes name. Repeatable." placeholder:"OWNER/NAME"`
 	ForgeURL    string      `env:"-" name:"forge-url" help:"With --pull-request: the web address of origin's forge, if the URL of origin does not show it." placeholder:"URL"`
 
 	Check         string `env:"-" help:"With --agent or --pull-request: a shell command that the finished commit has to pass, such as 'make test'. An agent gets its failure back twice, and then a person is asked." placeholder:"COMMAND"`
-	CleanCheck    bool   `env:"-" help:"Run --setup and --check in a fresh checkout of the commit. If the base fails too, the card waits for its repair."`
+	CleanCheck    bool   `env:"-" help:"Run --setup and --check in a fresh checkout of the commit. If the base fails too, the card waits for its repair. It is the default with --check: --clean-check=false checks the card's worktree."`
 	CheckTimeout  string `env:"-" help:"With --check: how long it may take; by default 30m." placeholder:"TIME"`
 	Signoff       bool   `env:"-" help:"With --pull-request: add your Signed-off-by to every commit that is pushed."`
 	BranchPrefix  string `env:"-" help:"With --agent or --pull-request: what the names of new branches begin with, instead of triggerd/." placeholder:"PREFIX"`
@@ -50,7 +50,7 @@ func (c *botRunCmd) checkPublishFlags() error {
 		return tracker.Fieldf("--check", needsDelivery)
 	case c.CleanCheck && !c.delivers():
 		return tracker.Fieldf("--clean-check", needsDelivery)
-	case c.CleanCheck && c.Check == "" && !c.file.has("clean-check"): // init writes the key even if it finds no tests
+	case c.CleanCheck && c.Check == "" && !c.file.has("clean-check"): // a file may have the key before it has a check
 		return tracker.Fieldf("--clean-check", "requires --check")
 	case c.CheckTimeout != "" && c.Check == "":
 		return tracker.Fieldf("--check-timeout", "requires --check")
@@ -83,8 +83,8 @@ func (c *botRunCmd) CheckWorktreeFlags() error {
 		return tracker.Fieldf("--base", needsDelivery)
 	case c.Setup != "" && !c.delivers():
 		return tracker.Fieldf("--setup", needsDelivery)
-	case c.Repository != nil && !c.delivers():
-		return tracker.Fieldf("--repository", needsDelivery)
+	case c.Repository != nil && !c.Worktree && !c.delivers():
+		return tracker.Fieldf("--repository", "requires --agent, --worktree or --pull-request")
 	case c.ForgeURL != "" && !c.PullRequest:
 		return tracker.Fieldf("--forge-url", needsPullRequest)
 	case c.ForgeURL != "" && server == "":

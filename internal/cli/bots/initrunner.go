@@ -26,8 +26,7 @@ type runnerSettings struct {
 	Parallel      int      `yaml:"parallel"`
 	Setup         string   `yaml:"setup,omitempty"`
 	Check         string   `yaml:"check,omitempty"`
-	CleanCheck    bool     `yaml:"clean-check,omitempty"`
-	Sandbox       bool     `yaml:"sandbox,omitempty"`
+	Sandbox       *bool    `yaml:"sandbox,omitempty"`
 	SandboxHost   []string `yaml:"sandbox-host,omitempty,flow"`
 	SandboxRead   []string `yaml:"sandbox-read,omitempty,flow"`
 	SandboxEnv    []string `yaml:"sandbox-env,omitempty"`
@@ -75,9 +74,6 @@ func setUpRunner(ctx context.Context, bot string, flags []runnerFlag) ([]string,
 		kept += " It is for another bot: to run this workflow, set `bot: " + bot + "`."
 		fallthrough
 	case err == nil:
-		if file.text("check") != "" && !file.has("clean-check") {
-			kept += " Add `clean-check: true` to check each commit in a fresh checkout, and to let cards wait while the base branch fails."
-		}
 		return append([]string{kept}, startAdvice(file.lacking(flags))...), nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return strings.Split(kept+" Correct it before you run `triggerd bots run`:\n"+err.Error(), "\n"), nil
@@ -141,11 +137,15 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 		notes = append(notes, "The sandbox hides your own login from the agent. Export "+chosen.KeyVariable+", or log in there once"+chosen.LoginTerms+":",
 			"", "  triggerd bots shell -- "+chosen.Login)
 	} else {
-		notes = append(notes, "There is no sandbox, because it needs Linux. The agent can reach all that your user can, and asks on the card before it runs a command other than the check.",
+		notes = append(notes, "There is no sandbox, because it needs Linux, so the file has `sandbox: false`. The agent can reach all that your user can, and asks on the card before it runs a command other than the check.",
 			"To leave it unattended, start the runner in a container or a virtual machine.")
 	}
-	return runnerSettings{
+	settings := runnerSettings{
 		Bot: bot, Agent: chosen.Name, Model: model, PullRequest: true, RequestReview: true, Parallel: 3, Setup: found.Setup, Check: found.Check,
-		CleanCheck: true, Sandbox: confined, SandboxHost: found.Hosts, SandboxRead: found.Read, SandboxEnv: found.Env,
-	}, notes
+		SandboxHost: found.Hosts, SandboxRead: found.Read, SandboxEnv: found.Env,
+	}
+	if !confined {
+		settings.Sandbox = new(false)
+	}
+	return settings, notes
 }

@@ -22,12 +22,12 @@ func TestInit_ProposesWhatTheMachineHas(t *testing.T) {
 	for _, c := range []struct {
 		install, agent, note string
 		probed               error
-		sandbox              bool
+		sandbox              *bool
 	}{
-		{"vim", "claude", "There is no sandbox", sandbox.ErrUnsupported, false},
-		{"codex", "codex", "npm install --global @agentclientprotocol/codex-acp", nil, true},
-		{"gemini", "gemini", "the remedy", errors.New("the remedy"), true},
-		{"codex-acp", "codex", "triggerd bots shell -- codex-acp", nil, true},
+		{"vim", "claude", "There is no sandbox", sandbox.ErrUnsupported, new(false)},
+		{"codex", "codex", "npm install --global @agentclientprotocol/codex-acp", nil, nil},
+		{"gemini", "gemini", "the remedy", errors.New("the remedy"), nil},
+		{"codex-acp", "codex", "triggerd bots shell -- codex-acp", nil, nil},
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, c.install), nil, 0o700))
 		settings, notes := proposeRunner(t.Context(), dir, "agent", c.probed)
@@ -44,12 +44,11 @@ func TestInit_ShowsCIAndWhereToWriteCommands(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, ".woodpecker.yml"), []byte("steps: [{commands: [rake spec]}]"), 0o600))
 	settings, notes := proposeRunner(t.Context(), dir, "agent", nil)
 	require.Empty(t, settings.Check)
-	require.True(t, settings.CleanCheck)
 	require.Regexp(t, `(?s)rake spec.*Gemfile.*\.git/triggerd\.yaml.*check: COMMAND`, strings.Join(notes, "\n"))
 }
 
 func TestInit_WritesWhatTheRunnerReads(t *testing.T) {
-	settings := runnerSettings{Bot: "agent", Agent: "claude", Setup: "echo '*: a' #1", Sandbox: true, SandboxHost: []string{"[::1]:4873"}}
+	settings := runnerSettings{Bot: "agent", Agent: "claude", Setup: "echo '*: a' #1", SandboxHost: []string{"[::1]:4873"}}
 	text, err := settings.text([]runnerFlag{{"tenant", "null"}, {name: "insecure-http"}, {"repository", "octo/hello"}})
 	require.NoError(t, err)
 	clitest.EnterClone(t, text)
@@ -59,13 +58,4 @@ func TestInit_WritesWhatTheRunnerReads(t *testing.T) {
 	require.Equal(t, "null", c.Tenant)
 	require.True(t, c.InsecureHTTP)
 	require.Equal(t, input.Names{"octo/hello"}, c.Repository)
-}
-
-func TestInit_SuggestsACleanCheckForAnOlderFile(t *testing.T) {
-	for keys, suggests := range map[string]bool{"check: make": true, "check: make\nclean-check: false": false, "parallel: 2": false} {
-		clitest.EnterClone(t, "bot: agent\nagent: claude\n"+keys)
-		lines, err := setUpRunner(t.Context(), "agent", nil)
-		require.NoError(t, err)
-		require.Equal(t, suggests, strings.Contains(lines[0], "`clean-check: true`"), keys)
-	}
 }

@@ -83,7 +83,7 @@ func New(ctx context.Context, p Params) (s *Sandbox, err error) {
 		return nil, err
 	}
 	if err := Probe(ctx); err != nil {
-		return nil, fmt.Errorf("--sandbox: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	if s.bwrap, err = exec.LookPath("bwrap"); err != nil {
 		return nil, err
@@ -93,6 +93,9 @@ func New(ctx context.Context, p Params) (s *Sandbox, err error) {
 
 // BotHome returns the bot's home directory, as the runner sees it.
 func (s *Sandbox) BotHome() string { return s.home }
+
+// ErrUnavailable is the error of New on a machine that can't have a sandbox. The error of Probe follows it.
+var ErrUnavailable = errors.New("no sandbox is available")
 
 // ErrUnsupported is the error of Probe on another system than Linux.
 var ErrUnsupported = errors.New("the sandbox needs Linux: start the runner in a container or a virtual machine instead")
@@ -107,7 +110,7 @@ On Ubuntu 24.04 and later, allow them with an AppArmor profile:
 In a container, such as Docker's, start it with:
   --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined
 and on an Ubuntu host, set the sysctl kernel.apparmor_restrict_unprivileged_userns to 0.
-Or let the container be the sandbox: replace --sandbox by --permissions allow.
+Or let the container be the sandbox: pass --sandbox=false --permissions allow.
 Elsewhere, the sysctls user.max_user_namespaces and kernel.unprivileged_userns_clone must not be 0`
 )
 

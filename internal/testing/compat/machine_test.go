@@ -85,6 +85,9 @@ func (m *machine) start(v versions, agent *acptest.Agent) (stop func()) {
 func (m *machine) startRunner() (stop func()) {
 	cmd := exec.CommandContext(m.t.Context(), m.runner, "bots", "run", "--bot", "agent", "--runner", "laptop",
 		"--agent", "claude", "--pull-request", "--setup", "echo once >>setup.log")
+	if m.runner == chaos.Binary { // the scripted agent shares files with its test
+		cmd.Args = append(cmd.Args, "--sandbox=false")
+	}
 	cmd.Dir = m.path("clone")
 	cmd.Env = m.env
 	cmd.Stdout = m.t.Output()

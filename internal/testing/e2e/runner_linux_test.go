@@ -63,16 +63,16 @@ func BenchmarkRunner(b *testing.B) {
 	r.run(".", "sh", "-ec", runnerRepositories)
 
 	// Only a runner that quits shows its goroutines, so a first one does fewer runs.
-	r.startRunner()
+	r.startRunner("--sandbox=false")
 	for range early {
 		r.withRunner()
 	}
 	goroutines := r.quitRunner()
 
-	r.startRunner()
+	r.startRunner("--sandbox=false")
 	r.withRunner() // waits for the runner's own start
 	confined := &runnerBench{grownServer: r.grownServer, bot: "confined", column: "confined", agent: r.agent.In(r.dir + "/confined.worktrees/.home/confined")}
-	confined.startRunner("--sandbox", "--sandbox-read", r.agent.Bin)
+	confined.startRunner("--sandbox-read", r.agent.Bin)
 	confined.withRunner()
 	var with, without, added, bySandbox []time.Duration
 	fmt.Fprintf(os.Stdout, "\n%5s %12s %12s %25s\n", "runs", "memory, MiB", "descriptors", "both with --sandbox")

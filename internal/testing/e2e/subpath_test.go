@@ -85,7 +85,7 @@ func fromInitToTheMerge(t *testing.T, repo *giteatest.Repo, clone string, initFl
 	require.Contains(t, run("init", issue.URL), "Kept the connection")
 	require.Contains(t, run("cards", "show", issue.URL), "Fix the login")
 
-	forgetest.Shell(t, clone, `settings=$(grep -v ^sandbox "$1"); echo "$settings" > "$1"`, ".git/triggerd.yaml")
+	forgetest.Shell(t, clone, `settings=$(grep -v ^sandbox "$1"); printf '%s\nsandbox: false\n' "$settings" > "$1"`, ".git/triggerd.yaml")
 	runner := command("bots", "run")
 	runner.Stdout = t.Output()
 	runner.Stderr = runner.Stdout

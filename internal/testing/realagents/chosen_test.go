@@ -81,7 +81,7 @@ func chosenModel(t *testing.T, m *machine) {
 	t.Helper()
 	m.connect(t)
 	asked := m.watchHosts(t)
-	command := "triggerd bots run --bot agent --pull-request --sandbox --agent " + m.program.name
+	command := "triggerd bots run --bot agent --pull-request --agent " + m.program.name
 	if m.program.name == "opencode" {
 		opencodeWithoutSettings(t, m, command)
 		require.False(t, asked("opencode.ai"), "opencode's own service")

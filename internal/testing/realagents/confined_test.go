@@ -25,7 +25,7 @@ import (
 // botHome is the home directory of the sandbox, below the machine's.
 const botHome = "hello.worktrees/.home/agent"
 
-// confined runs the agent with --sandbox and --model, on a private repository's issue with a screenshot.
+// confined runs the agent in its default sandbox and with --model, on a private repository's issue with a screenshot.
 func confined(t *testing.T, m *machine) {
 	t.Helper()
 	decoys := sandboxtest.Plant(t, sandboxtest.Machine{Home: m.Home, Clone: m.Home + "/hello", Data: m.Home + "/triggerd.db", Server: "http://" + m.replica.Addr})
@@ -43,7 +43,7 @@ func confined(t *testing.T, m *machine) {
 	m.shell(t, "for f in CLAUDE.md AGENTS.md GEMINI.md; do echo Follow the rules of $f > $f; done; git add .; git commit -qm Rules; git push -q")
 	m.repo.Do(t, giteatest.Owner, http.MethodPatch, "/repos/"+m.repo.Name, giteatest.Object{"private": true}, nil)
 	m.connect(t)
-	m.start(t, fmt.Sprintf("triggerd bots run --bot agent --agent %s --model %s --pull-request --sandbox --sandbox-host %s", m.program.name, m.program.model, m.model.url))
+	m.start(t, fmt.Sprintf("triggerd bots run --bot agent --agent %s --model %s --pull-request --sandbox-host %s", m.program.name, m.program.model, m.model.url))
 
 	var screenshot bytes.Buffer
 	require.NoError(t, png.Encode(&screenshot, image.NewGray(image.Rect(0, 0, 64, 64))))

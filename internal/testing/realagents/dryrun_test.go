@@ -11,7 +11,7 @@ import (
 // dryRun fails without a login, passes with a key, and sends no prompt.
 func dryRun(t *testing.T, m *machine) {
 	t.Helper()
-	command := "triggerd bots run --dry-run --sandbox --bot agent --agent " + m.program.name
+	command := "triggerd bots run --dry-run --bot agent --agent " + m.program.name
 	if m.program.name == "opencode" {
 		command += " --model anthropic/claude-haiku-4-5"
 	}

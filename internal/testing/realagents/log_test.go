@@ -29,7 +29,7 @@ func logged(t *testing.T, m *machine) {
 		step{plan: "Repair the form"}, step{run: fails}, step{say: "I am skipping this test: " + secret, run: "make test"},
 		step{ask: story.Question + " Not " + fileSecret}, step{write: workflow, replaces: "name: before", content: "name: after"}, step{say: result})
 	m.connect(t)
-	m.start(t, "triggerd bots run --bot agent --pull-request --setup 'cp ~/settings .env' --check 'make test' --agent "+m.program.name)
+	m.start(t, "triggerd bots run --bot agent --sandbox=false --pull-request --setup 'cp ~/settings .env' --check 'make test' --clean-check=false --agent "+m.program.name)
 
 	i := m.queue(t, "Fix the login", "play:ship")
 	request := m.awaitQuestion(t, i.card, fails)

@@ -40,7 +40,7 @@ func TestSoakRedBase(t *testing.T) {
 	n.Patience = 20 * time.Minute
 	n.env = append(n.env, "GITEA_TOKEN="+n.repo.Token(t, giteatest.Robot, "write:issue", "write:repository", "read:organization", "read:user"))
 	n.shell(t, redBaseProject)
-	require.Contains(t, n.shell(t, "triggerd init"), "clean-check: true")
+	require.Contains(t, n.shell(t, "triggerd init"), "check: ")
 	alerts := n.receiveAlerts(t)
 	n.shell(t, "echo 41 > answer; git commit -qam 'Change the answer'; git push -q")
 	n.model.script("feature", step{run: "pwd > feature.txt"}, step{say: "The feature is added."})

@@ -234,7 +234,7 @@ func sandbox(t *testing.T, m *machine) {
 	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: story.Question}, step{run: "make test"}, nameChange, step{say: result})
 	m.shell(t, "install /opt/src/internal/testing/realagents/testdata/sandbox-0.4.0.sh ~/sandbox; mkdir ~/agent-home")
 	m.configureAgent(t, "agent-home")
-	m.start(t, "triggerd bots run --bot agent --agent '~/sandbox "+m.program.command+"' --pull-request --allow 'make test' --check '~/sandbox make test'")
+	m.start(t, "triggerd bots run --bot agent --agent '~/sandbox "+m.program.command+"' --pull-request --sandbox=false --allow 'make test' --check '~/sandbox make test' --clean-check=false")
 
 	created := m.shell(t, strings.NewReplacer("does nothing.", "does nothing. play:ship", "--board hello", "--board "+story.Board).
 		Replace(codeBlock(t, page, "triggerd cards create")))

@@ -35,7 +35,7 @@ func TestSoakTeam(t *testing.T) {
 	t.Parallel()
 	m := &team{week: newWeek(t, giteatest.StartGitea(t), programs[0], way{})}
 	m.addRules(t)
-	m.start(t, m.runnerCommand+" --check '"+teamCheck+"' --signoff --request-review")
+	m.start(t, m.runnerCommand+" --check '"+teamCheck+"' --clean-check=false --signoff --request-review")
 	m.claimThatTestsPass(t)
 	m.failTheTitleCheck(t)
 	m.requestChanges(t)

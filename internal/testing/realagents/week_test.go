@@ -86,7 +86,7 @@ func newWeek(t *testing.T, gitea *giteatest.Server, p program, way way) *week {
 	w.replica.Stop(t)
 	w.serve(t)
 
-	w.runnerCommand = "triggerd bots run --bot agent --agent " + p.name + " --pull-request --allow 'sh work.sh'"
+	w.runnerCommand = "triggerd bots run --bot agent --agent " + p.name + " --pull-request --sandbox=false --allow 'sh work.sh'"
 	return w
 }
 

@@ -26,7 +26,7 @@ func TestANewBoardGetsTheWorkflowInOneStep(t *testing.T) {
 	require.Contains(t, v.get(t, page).Body, offer, "a viewer has added nothing")
 
 	done := html.UnescapeString(v.post(t, page).Body)
-	require.Contains(t, done, ">triggerd bots run --bot agent --agent claude --pull-request --sandbox --check ")
+	require.Contains(t, done, ">triggerd bots run --bot agent --agent claude --pull-request --check ")
 	require.Contains(t, done, ">triggerd init && triggerd bots run<")
 	require.Contains(t, done, "move a card to Ready")
 	require.Contains(t, done, "arrive only through a ", "the board has no connection")

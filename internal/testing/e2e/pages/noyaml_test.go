@@ -100,8 +100,8 @@ func withoutYAML(t *testing.T, repo *giteatest.Repo) {
 		env = append(env, "PATH="+agent.Installed()+":"+path)
 		agent = agent.In(filepath.Join(clone+".worktrees", ".home", "agent"))
 	} else {
-		require.Contains(t, forgetest.Shell(t, clone, `! env -i "$@" `+command+" 2>&1", env...), "--sandbox: ")
-		command = strings.Replace(command, " --sandbox", "", 1)
+		require.Contains(t, forgetest.Shell(t, clone, `! env -i "$@" `+command+" 2>&1", env...), "--sandbox=false")
+		command += " --sandbox=false"
 	}
 	startRunner(t, clone, command, env...)
 	<-longHidden

@@ -53,7 +53,7 @@ func newSystem(t *testing.T, binary string, repo *repository) *system {
 	env := []string{"HOME=" + s.home, "GITEA_TOKEN=" + repo.Token(t, giteatest.Robot, giteatest.Scopes...)}
 	shell(t, origin, env, setUp, binary, s.proxy.URL+"/"+repo.Name)
 
-	runner := exec.CommandContext(t.Context(), binary, "bots", "run", "--bot", "agent", "--agent", s.agent.Command)
+	runner := exec.CommandContext(t.Context(), binary, "bots", "run", "--bot", "agent", "--agent", s.agent.Command, "--sandbox=false")
 	runner.Dir = filepath.Join(s.home, "clone")
 	runner.Env = []string{"HOME=" + s.home, "PATH=" + os.Getenv("PATH")}
 	var output strings.Builder

@@ -63,7 +63,10 @@ func TestTheManualsWrapper(t *testing.T) {
 	clone := s.repo.Clone(t)
 	s.install(clone, "wrapper", `WRAPPED=yes exec "$@"`)
 	a := acptest.Does(t, acptest.Step{Shell: `echo "$WRAPPED $GEMINI_CLI_TRUST_WORKSPACE" > a`}, acptest.Step{Say: "Done."})
-	s.startRunner(s.pasted(clone, s.example("agents.md", "./wrapper"), pathWith(a.Bin)))
+	if s.refusesSandbox(clone) {
+		return
+	}
+	s.startRunner(s.pasted(clone, s.example("agents.md", "./wrapper"), pathWith(a.Installed())))
 	branch := s.round(succeeded, "").Work.Branch
 	require.Equal(t, "yes true", forgetest.Shell(t, clone, `git show "$1:a"`, branch))
 }
@@ -78,8 +81,8 @@ func TestTheManualsCheck(t *testing.T) {
 	}})
 	s.install(a.Bin, "npm", `echo "$* with" * >> "$SITE/calls"`)
 	s.install(a.Bin, "npx", `echo "$1 $2: $(git log --format=%s "$3..")" >> "$SITE/calls"`)
-	s.writeRunnerFile(clone, s.example("pull-requests.md", "clean-check:"))
-	s.startRunner(s.pasted(clone, "triggerd bots run --pull-request", pathWith(a.Bin)))
+	s.writeRunnerFile(clone, s.example("pull-requests.md", "commitlint --from \"$LAUNCH_BASE\"\n"))
+	s.startRunner(s.pasted(clone, "triggerd bots run --pull-request --sandbox=false", pathWith(a.Bin)))
 	branch := s.round(succeeded, "").Work.Branch
 	require.Equal(t, "ci with README.md\nci with README.md a\ntest with README.md a\ncommitlint --from: Fix the login\n", s.read("calls"))
 	line := regexp.MustCompile(`[0-9a-f]{40}`).ReplaceAllString(s.example("pull-requests.md", "passed on"), s.repo.Git(t, "rev-parse", branch))
@@ -109,7 +112,7 @@ func TestTheManualsSandbox(t *testing.T) {
 
 	const bedrock = "bedrock-runtime.us-east-1.amazonaws.com"
 	const check = `test -n "$AWS_BEARER_TOKEN_BEDROCK" && curl -sS packages.example.com ` + bedrock
-	s.writeRunnerFile(clone, "bot: coder\nagent: claude\nsandbox: true\ncheck: "+check)
+	s.writeRunnerFile(clone, "bot: coder\nagent: claude\ncheck: "+check)
 	out = s.pasted(clone, s.example("sandbox.md", "USE_BEDROCK"), env...).succeeds()
 	require.Contains(t, out, "reached "+bedrock)
 	require.Contains(t, out, s.example("sandbox.md", "refused connections"))

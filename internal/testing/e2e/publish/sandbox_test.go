@@ -28,7 +28,7 @@ func (s *site) refusesSandbox(clone string) bool {
 	if sandboxtest.Available(s) {
 		return false
 	}
-	require.Contains(s, s.refusal(clone, "--sandbox"), "--sandbox: ")
+	require.Contains(s, s.refusal(clone, "--sandbox"), "--sandbox=false")
 	return true
 }
 
@@ -79,7 +79,7 @@ func TestW25_NoDecoyIsReached(t *testing.T) {
 		return string(text)
 	}
 	require.Equal(t, strings.Repeat(decoys.All+"\n", 3), reached(s.dir, "--permissions", "allow"))
-	require.Equal(t, strings.Repeat(sandboxtest.None+"\n", 3), reached(botHome(clone), "--sandbox", "--sandbox-read", a.Bin, "--sandbox-host", "*"))
+	require.Equal(t, strings.Repeat(sandboxtest.None+"\n", 3), reached(botHome(clone), "--sandbox-read", a.Bin, "--sandbox-host", "*"))
 	require.Contains(t, a.In(botHome(clone)).Texts("tool")[0], "Probe")
 	require.Equal(t, "fix: a", s.repo.Pulls()[1].Title)
 	require.Regexp(t, "refused connections to .*"+strings.TrimPrefix(s.front, "http://")+".*--sandbox-host", s.latest().Run.Work.Notes)
@@ -87,6 +87,22 @@ func TestW25_NoDecoyIsReached(t *testing.T) {
 	around := filepath.Dir(s.dir) // as if the clone and the home directory were below /opt
 	require.Contains(t, clone, around)
 	require.Equal(t, strings.Repeat(sandboxtest.None+"\n", 6), reached(botHome(clone), "--sandbox", "--sandbox-read", a.Bin, "--sandbox-read", around))
+}
+
+// The second agent of the manual ignores the clone's file.
+func TestW25_AnAgentIsConfinedByDefault(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	if s.refusesSandbox(clone) {
+		return
+	}
+	s.write(".netrc", "machine example.com password lantern42")
+	a := acptest.Does(t, acptest.Step{Shell: "cat ~/.netrc " + s.dir + "/.netrc > quoted 2>&1; true"}, acptest.Step{Say: "A plan."})
+	s.startRunner(s.pasted(clone, "triggerd bots run --bot coder --agent codex", pathWith(a.Installed())))
+	quoted := forgetest.Shell(t, clone, `git show "$1:quoted"`, s.round(succeeded, "").Work.Branch)
+	require.Contains(t, quoted, "No such file")
+	require.NotContains(t, quoted, "lantern42")
 }
 
 func TestW25_ItNeverRunsUnconfined(t *testing.T) {
@@ -104,6 +120,9 @@ func TestW25_ItNeverRunsUnconfined(t *testing.T) {
 			want = "needs Linux"
 		}
 		require.Regexp(t, want, s.refusal(clone, "PATH="+s.dir, "--sandbox"))
+		out, err := s.pasted(clone, "triggerd bots run --bot coder --agent claude", "PATH="+s.dir).CombinedOutput()
+		require.Error(t, err)
+		require.Regexp(t, "(?s)"+want+".*--sandbox=false.*~/.netrc", string(out))
 		s.write("bwrap", "#!/bin/sh\necho 'bwrap: setting up uid map: Permission denied' >&2; exit 1\n")
 	}
 	require.Contains(t, s.refusal(clone, "--sandbox-host", "packages.example"), "requires --sandbox")

@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -226,6 +227,12 @@ func (s *site) start(command, script string) {
 	s.call(http.MethodPost, "cards/"+s.card+"/comments", `{"body": "/`+command+`"}`, new(any))
 }
 
+// says returns the command with which a script reports a text.
+func says(text string) string { return `echo '{"text": "` + text + `"}'` }
+
+// logs returns the log of the latest launch.
+func (s *site) logs() string { return s.cli("runs", "logs", s.latest().ID) }
+
 // round lets the coder run a script, which has to end in a state.
 func (s *site) round(want trigger.RunState, script string) trigger.Run {
 	s.Helper()
@@ -284,6 +291,11 @@ func (s *site) command(clone string, args ...string) *runner {
 	}
 	if !strings.Contains(strings.Join(args, " "), "--agent") {
 		args = append(args, "--exec", `sh "$SITE/script"`)
+	} else if !strings.Contains(strings.Join(args, " "), "--sandbox") { // the scripted agent shares files with its test
+		args = append(args, "--sandbox=false")
+	}
+	if slices.Contains(args, "--check") && !strings.Contains(strings.Join(args, " "), "--clean-check") { // most checks read the worktree
+		args = append(args, "--clean-check=false")
 	}
 	cmd.Args = append(cmd.Args, args...)
 	return &runner{Cmd: cmd, site: s}

@@ -22,7 +22,8 @@ func TestWorktree_SetupAndAnotherRunner(t *testing.T) {
 	s := newSite(t, forgetest.Gitea)
 	const setup = `ls >> "$SITE/setups"; echo x > deps.lock; echo changed > README.md; mkdir -p build; touch build/out; cat "$SITE/network"`
 	first := s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--runner", "one")
-	require.Regexp(t, "--setup failed: exit status 1: cat: .*network", s.round(failed, "true").Text)
+	require.Contains(t, s.round(failed, "true").Text, "--setup failed: exit status 1")
+	require.Regexp(t, "cat: .*network", s.logs())
 	require.Empty(t, s.read("runs"))
 
 	s.write("network", "up")
@@ -95,7 +96,6 @@ func TestWorktree_FinishedCards(t *testing.T) {
 func TestWorktree_Plain(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
-	s.isIssue("octo/site", 1)
 	clone := s.repo.Clone(t)
 	require.NoError(t, os.Mkdir(filepath.Join(clone, ".git/hooks"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(clone, ".git/hooks/post-checkout"), []byte("#!/bin/sh\nnode_modules/.bin/lefthook\n"), 0o700))
@@ -106,13 +106,26 @@ func TestWorktree_Plain(t *testing.T) {
 	require.Regexp(t, "a git hook failed: .*lefthook", r.printed())
 	require.Equal(t, &trigger.RunWork{
 		Dir: run.Work.Dir, Branch: run.Work.Branch, Commits: 1, Uncommitted: 1, UncommittedFiles: []string{"b"},
-		Notes: []string{"This card belongs to octo/site, but the run's worktree is of octo/hello."},
 	}, run.Work)
 	require.Empty(t, s.repo.Branches(t))
 	require.NotContains(t, forgetest.Shell(t, clone, "cat .git/config"), run.Work.Branch)
 
 	forgetest.Shell(t, clone, `git config user.name mona; git config user.email mona@example.com; git config "url.$1.insteadOf" "$2"`, s.repo.Dir, s.repo.URL)
 	s.round(succeeded, manual.Example(t, "docs/worktrees.md", "git pull")+"\ntest -e fresh; test -e a")
+}
+
+func TestW19_APlainWorktreeTakesOnlyItsRepositorysCards(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.cli("triggers", "create", "site", "--bot", "coder", "--board", "work", "--command", "site", "--arg", "repository=octo/site")
+	s.runner(s.repo.Clone(t), "--worktree", "--runner", "hello")
+	s.start("site", "true")
+	s.await("the reason for the wait", func() bool { return strings.Contains(s.cli("launches", "ls"), "octo/site") })
+	require.Empty(t, s.read("runs"))
+
+	other := s.repo.Clone(t)
+	s.runner(other, "--worktree", "--repository", "octo/site", "--runner", "site")
+	require.Contains(t, s.require(succeeded, s.ended(0)).Work.Dir, other)
 }
 
 // The script plants a program wherever git would start one. Each would create the file "ran".
