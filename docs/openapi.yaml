@@ -5218,6 +5218,9 @@ components:
         import_closed:
           description: "GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"
           type: boolean
+        include_restricted:
+          description: "Jira: issues with a security level and internal notes reach the board. With auth slack: every event is stored. All viewers of the tenant can then read them"
+          type: boolean
         link_pull_requests:
           description: link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards
           type: boolean
@@ -5486,6 +5489,9 @@ components:
           type: array
         import_closed:
           description: "GitHub, Gitea and Forgejo, with a token: closed items that are not locked become cards, too. Until a person changes such a card, only sweeps that lock see it"
+          type: boolean
+        include_restricted:
+          description: "Jira: issues with a security level and internal notes reach the board. With auth slack: every event is stored. All viewers of the tenant can then read them"
           type: boolean
         link_pull_requests:
           description: link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards
@@ -8690,6 +8696,7 @@ components:
             - invalid
             - secret
             - outdated
+            - restricted
           type: string
       type: object
     PullFields:
@@ -11672,6 +11679,7 @@ components:
             - invalid
             - secret
             - outdated
+            - restricted
           type: string
       type: object
     WorkStats:

@@ -278,7 +278,7 @@ func TestConnectStartsAComparison(t *testing.T) {
 
 func (w giteaWorld) connectAgain(repo string) string {
 	w.t.Helper()
-	return w.call(http.MethodPost, "connect", fmt.Sprintf(`{"provider":"gitea","board":%q,"follow":[%q]}`, boardID, w.Spec.Server+"/"+repo))
+	return w.call(http.MethodPost, "connect", fmt.Sprintf(`{"provider":"gitea","board":%q,"follow":[%q],"token":%q}`, boardID, w.Spec.Server+"/"+repo, w.Token))
 }
 
 func TestTheComparisonCompletesCardsAfterAnUpgrade(t *testing.T) { eachBacklog(t, completesPlanning) }
