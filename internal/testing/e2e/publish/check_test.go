@@ -3,6 +3,7 @@
 package publish_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"

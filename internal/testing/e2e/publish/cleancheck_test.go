@@ -104,5 +104,6 @@ func TestW25_ACleanCheckSharesNothingWithTheAgent(t *testing.T) {
 	require.Contains(t, dryRun("--clean-check"), "has: cache setup npmrc registry .")
 
 	s.runner(clone, s.confine(clone, "--pull-request", "--clean-check", "--check", "sh report.sh; git diff --quiet $LAUNCH_BASE HEAD")...)
-	require.Contains(t, s.failure("sh report.sh > a"), "has: cache .")
+	s.round(failed, "sh report.sh > a")
+	require.Regexp(t, `The check \(exit status 1\)\W*has: cache \.`, s.logs())
 }

@@ -37,7 +37,7 @@ kill -KILL $PPID
 exit 1
 `
 
-const work = "echo work > a; echo The result"
+const work = `echo work > a; echo '{"text": "The result"}'`
 
 // requireDelivered checks that the script has run once, and that its work has one branch and one pull request.
 func (s *site) requireDelivered(run trigger.Run, pullsBefore int) {

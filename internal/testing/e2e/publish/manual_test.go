@@ -66,7 +66,8 @@ func TestTheManualsWrapper(t *testing.T) {
 	if s.refusesSandbox(clone) {
 		return
 	}
-	s.startRunner(s.pasted(clone, s.example("agents.md", "./wrapper"), pathWith(a.Installed())))
+	bin := a.Installed()
+	s.startRunner(s.pasted(clone, s.example("agents.md", "./wrapper"), pathWith(bin), "HOME="+filepath.Dir(bin)))
 	branch := s.round(succeeded, "").Work.Branch
 	require.Equal(t, "yes true", forgetest.Shell(t, clone, `git show "$1:a"`, branch))
 }
@@ -112,7 +113,7 @@ func TestTheManualsSandbox(t *testing.T) {
 
 	const bedrock = "bedrock-runtime.us-east-1.amazonaws.com"
 	const check = `test -n "$AWS_BEARER_TOKEN_BEDROCK" && curl -sS packages.example.com ` + bedrock
-	s.writeRunnerFile(clone, "bot: coder\nagent: claude\ncheck: "+check)
+	s.writeRunnerFile(clone, "bot: coder\nagent: claude\nclean-check: false\ncheck: "+check)
 	out = s.pasted(clone, s.example("sandbox.md", "USE_BEDROCK"), env...).succeeds()
 	require.Contains(t, out, "reached "+bedrock)
 	require.Contains(t, out, s.example("sandbox.md", "refused connections"))

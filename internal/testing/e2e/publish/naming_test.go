@@ -67,7 +67,7 @@ func TestNaming_LaterRoundsKeepThePullRequestTrue(t *testing.T) {
 		s.conflict.Store(&trigger.LaunchFeedback{PullRequest: pull().URL, Conflicts: true, Reviews: []trigger.LaunchReview{
 			review("gone", tracker.VerdictChangesRequested), review("maria", tracker.VerdictChangesRequested), review("mona", tracker.VerdictApproved),
 		}})
-		s.round(succeeded, "echo y > a; echo Rename the variable. It was short."+describes(`{"title": "fix: three"}`))
+		s.round(succeeded, "echo y > a; "+says("Rename the variable. It was short.")+describes(`{"title": "fix: three"}`))
 		require.Equal(t, "Fix the login", pull().Title)
 		require.Equal(t, []string{"maria"}, pull().Reviewers)
 		require.Equal(t, []string{"by the agent", "Merge branch 'main' into " + branch, "Rename the variable"}, s.subjects(branch))

@@ -86,7 +86,7 @@ func TestPublish_OnlyFinishedWork(t *testing.T) {
 	s := newSite(t, forgetest.Gitea)
 	s.runner(s.repo.Clone(t), "--pull-request")
 
-	run := s.round(trigger.RunNeedsInput, "echo x > a; "+commit+"; rm a; echo Which login?")
+	run := s.round(trigger.RunNeedsInput, "echo x > a; "+commit+"; rm a; "+says("Which login?"))
 	require.Equal(t, "Which login?", run.Text, "the branch does not differ")
 	s.answer(`echo half > a; echo '{"state": "needs_input", "text": "Go on?"}'`)
 	run = s.require(trigger.RunNeedsInput, s.ended(1))
@@ -119,12 +119,12 @@ func TestPublish_RetryOnlyPublishes(t *testing.T) {
 	s := newSite(t, forgetest.GitHub)
 	s.runner(s.repo.Clone(t), "--pull-request")
 	forgetest.Shell(t, s.repo.Dir, `mkdir hooks; printf '#!/bin/sh\necho pushes are frozen; exit 1' > hooks/pre-receive; chmod +x hooks/*`)
-	run := s.round(failed, "echo one > a; echo The first result")
+	run := s.round(failed, "echo one > a; "+says("The first result"))
 	require.Regexp(t, "origin rejected the push: .*pre-receive hook declined.*pushes are frozen", run.Text)
 	require.Equal(t, 1, run.Work.Commits)
 	require.Contains(t, run.Work.Notes[0], "a retry only publishes")
 
-	s.round(failed, "echo two > a; echo The second result")
+	s.round(failed, "echo two > a; "+says("The second result"))
 	require.Len(t, s.read("runs"), 2, "another launch gets no saved result")
 	s.call(http.MethodPost, "cards/"+s.card+"/comments", `{"body": "Leave out the large file"}`, new(any))
 	s.require(failed, s.ended(s.act("rerun", "{}")+1))

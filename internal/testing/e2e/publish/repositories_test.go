@@ -121,7 +121,7 @@ func TestRepository_AnIssueSaysThatItGotNoPullRequest(t *testing.T) {
 	clone := s.repo.Clone(t)
 	forgetest.Shell(t, clone, `git remote set-url origin "$1"`, s.repo.Dir)
 	s.runner(clone, "--pull-request")
-	require.Regexp(t, "^Warning: The branch triggerd/coder/.* No pull request was opened.*--forge-url", s.round(succeeded, "echo x > a; echo Done").Text)
+	require.Regexp(t, "^Warning: The branch triggerd/coder/.* No pull request was opened.*--forge-url", s.round(succeeded, "echo x > a; "+says("Done")).Text)
 }
 
 func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {

@@ -98,8 +98,10 @@ func TestW25_AnAgentIsConfinedByDefault(t *testing.T) {
 		return
 	}
 	s.write(".netrc", "machine example.com password lantern42")
-	a := acptest.Does(t, acptest.Step{Shell: "cat ~/.netrc " + s.dir + "/.netrc > quoted 2>&1; true"}, acptest.Step{Say: "A plan."})
-	s.startRunner(s.pasted(clone, "triggerd bots run --bot coder --agent codex", pathWith(a.Installed())))
+	a := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: []acptest.Turn{
+		{Steps: []acptest.Step{{Shell: "cat ~/.netrc " + s.dir + "/.netrc > quoted 2>&1; true"}, {Say: "A plan."}}},
+	}})
+	s.startRunner(s.pasted(clone, "triggerd bots run --bot coder --agent claude", pathWith(a.Installed())))
 	quoted := forgetest.Shell(t, clone, `git show "$1:quoted"`, s.round(succeeded, "").Work.Branch)
 	require.Contains(t, quoted, "No such file")
 	require.NotContains(t, quoted, "lantern42")
