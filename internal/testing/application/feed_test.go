@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -95,7 +96,7 @@ func TestW39_AnUndoEndsNoLaunchOfTheFeed(t *testing.T) {
 	virtual(t, feed+closer, func(t *testing.T, w *world) {
 		w.failWith(notFound)
 		w.send(change{Key: "failed", Create: newCard("review")})
-		w.awaitLaunches(2, trigger.StateFailed)
+		w.failLaunches(2)
 		w.failWith(nil)
 		w.call("POST subscriptions/sync/pause", "{}")
 		w.send(change{Key: "held", Create: newCard("review")})
@@ -115,6 +116,19 @@ func TestW39_AnUndoEndsNoLaunchOfTheFeed(t *testing.T) {
 func (w *world) awaitLaunches(n int, in trigger.State) {
 	w.t.Helper()
 	w.until("the feed's launches are "+string(in), func() bool { return w.count("effects?subscription=sync&state="+string(in)) == n })
+}
+
+// failLaunches fails the feed's launches that are being retried. Only workers that keep dying on a launch still do that.
+func (w *world) failLaunches(n int) {
+	w.t.Helper()
+	time.Sleep(time.Minute)
+	w.awaitLaunches(n, trigger.StatePending)
+	rows, err := w.store.EffectList(w.t.Context(), trigger.EffectQuery{TenantID: tenant, State: trigger.StatePending, Limit: 100})
+	require.NoError(w.t, err)
+	step := trigger.Step{From: []trigger.State{trigger.StatePending}, Set: map[string]any{"state": trigger.StateFailed, "reason": trigger.ReasonLeaseExhausted}}
+	_, err = w.store.EffectUpdateMany(w.t.Context(), slices.DeleteFunc(rows, func(row trigger.Effect) bool { return !row.Feed }), step)
+	require.NoError(w.t, err)
+	w.awaitLaunches(n, trigger.StateFailed)
 }
 
 func (s *site) count(list string) int {
@@ -212,7 +226,7 @@ func TestAFeedShowsOnItsCardOnlyIfItFails(t *testing.T) {
 
 		w.failWith(notFound)
 		w.send(change{Key: "T-1", Title: "Renamed"})
-		w.awaitLaunches(1, trigger.StateFailed)
+		w.failLaunches(1)
 		for _, view := range views {
 			assert.Contains(t, w.call("GET "+view, ""), "sync", view)
 		}

@@ -130,7 +130,7 @@ func TestACompactLaunchIsSmall(t *testing.T) {
 
 		w.failWith(notFound)
 		w.sendFields(3, `"title": "Renamed"`)
-		w.awaitLaunches(1, trigger.StateFailed)
+		w.failLaunches(1)
 		failed := decode[struct{ Items []struct{ ID string } }](t, w.call("GET effects?state=failed", "")).Items[0]
 		shown := decode[struct{ Request api.SentRequest }](t, w.call("GET effects/"+strings.ReplaceAll(failed.ID, "/", ","), "")).Request.Body
 		assert.Len(t, decode[map[string]json.RawMessage](t, shown), 7, "the launch's page shows the body that was sent")

@@ -278,7 +278,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 		}
 	case ev.Uncounted:
 		s.To, s.HandBack, s.NotBefore = trigger.StatePending, true, s.At.Add(wait)
-	case row.Attempts >= trigger.AttemptsMin && s.At.Sub(s.FailingSince) >= ev.retryFor(row):
+	case !row.Feed && row.Attempts >= trigger.AttemptsMin && s.At.Sub(s.FailingSince) >= ev.retryFor(row):
 		s.To, s.Reason = trigger.StateFailed, trigger.ReasonExhausted
 	default:
 		s.To, s.NotBefore = trigger.StatePending, s.At.Add(max(wait, min(le.RetryAfter, gate.RetryAfterMax)))

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -77,8 +76,8 @@ func renderCompact(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot,
 	})
 }
 
-// retryFeed makes every failure of a feed's launch temporary. An application that responds with 401 or 404 during a
-// deployment then still gets each change.
+// retryFeed makes every failure of a feed's launch temporary, and settleFailure sets it no time limit. An application
+// that responds with 401 or 404 during a deployment, or is down for days, then still gets each change.
 func (c *candidate) retryFeed(ev Evaluation) Evaluation {
 	failure, failed := errors.AsType[*trigger.LaunchError](ev.Err)
 	if !c.Row.Feed || !failed {
@@ -87,6 +86,5 @@ func (c *candidate) retryFeed(ev Evaluation) Evaluation {
 	temporary := *failure
 	temporary.Permanent = false
 	ev.Err = &temporary
-	ev.Bot = cmp.Or(ev.Bot, c.Bot) // it has the retry_for
 	return ev
 }
