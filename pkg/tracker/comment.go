@@ -28,6 +28,8 @@ type Comment struct {
 	Actor Actor     `json:"actor"`
 	At    time.Time `json:"at"` // database time, or the tracker's if URL is set
 	Body  string    `json:"body"`
+	// Markdown is Body with its display names escaped, for the web UI. It is empty if that would equal Body.
+	Markdown string `json:"markdown,omitempty"`
 	// URL is the comment's address on the external tracker that it comes from.
 	URL string `json:"url,omitempty"`
 	// ReceivedAt is the database time at which it arrived from there.

@@ -31,8 +31,7 @@ func TestANameStaysTextInARulesComment(t *testing.T) {
 		fed := slices.DeleteFunc(s.take("app"), func(b trigger.LaunchBody) bool { return b.Comment == nil })
 		require.Len(t, fed, 1)
 		text := fed[0].Comment.Text
-		assert.Equal(t, 8, strings.Count(strings.ReplaceAll(text, "\u2060", ""), link), "an application that shows plain text shows each name")
-		assert.NotContains(t, markdown(text), `href="https://x.example`)
+		assert.Equal(t, 8, strings.Count(text, link), "the application gets each name as it has declared it")
 		page := s.signedIn(s.editor).get(t, hexed("/w/acme/cards/key:$one")).Body
 		assert.NotContains(t, page, `href="https://x.example`)
 		assert.Contains(t, page, ">own</a>")

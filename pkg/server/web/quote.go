@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"html/template"
 	"strings"
 
@@ -35,5 +36,5 @@ func commentText(c *ops.TimelineComment) template.HTML {
 	if c.URL != "" {
 		return markdownAt(c.Text, c.URL)
 	}
-	return message(c.Text)
+	return message(cmp.Or(c.Markdown, c.Text))
 }

@@ -111,6 +111,21 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 // inserted as text, without escape sequences. Long texts are clipped, titles and list entries become one
 // line, and entries that turn out empty are left out. An error names the field; it is permanent.
 func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) (*trigger.CardAction, error) {
+	return m.action(a, e, card, run, "create.body") // only triggerd shows a card that an action has created
+}
+
+// ShownComment returns the comment of Action with its display names escaped, as the web UI shows it. An application gets
+// the names as it has declared them. The result is empty if the comment can't be evaluated.
+func (m *Matcher) ShownComment(a *trigger.CardAction, e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) string {
+	shown, err := m.action(&trigger.CardAction{Comment: a.Comment}, e, card, run, "comment")
+	if err != nil {
+		return ""
+	}
+	return shown.Comment
+}
+
+// action is Action. It escapes the display names in one field.
+func (m *Matcher) action(a *trigger.CardAction, e *trigger.Event, card *tracker.Card, run *trigger.RunFacts, escaped string) (*trigger.CardAction, error) {
 	templates, err := m.actions()
 	if err != nil {
 		return nil, err
@@ -124,7 +139,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 			*text = redact.Controls(*text)
 			continue
 		}
-		f.after.inMarkdown = isMarkdown(field)
+		f.after.inMarkdown = field == escaped
 		if insertsItems(field, *text) {
 			if itemsOf[text], err = t.items(f, listsPeople(field)); err != nil {
 				return nil, fmt.Errorf("%s: %w", field, err)

@@ -90,6 +90,7 @@ type TimelineComment struct {
 	Cut      bool   `json:"cut,omitempty" doc:"the comment is longer"`
 	URL      string `json:"url,omitempty" doc:"the comment on the tracker that it comes from"`
 	Outsider bool   `json:"outsider,omitempty" doc:"its author lacks triage access on the tracker"`
+	Markdown string `json:"markdown,omitempty" doc:"the text with its display names escaped for Markdown, if that differs"`
 }
 
 // TimelineReported names the launch that an event reports.
@@ -294,7 +295,10 @@ func (t *timeline) comment(id string) int {
 }
 
 func newTimelineComment(c *tracker.Comment) *TimelineComment {
-	return &TimelineComment{c.ID, tracker.Clip(c.Body, commentShownBytes), len(c.Body) > commentShownBytes, c.URL, c.ByOutsider()}
+	return &TimelineComment{
+		ID: c.ID, Text: tracker.Clip(c.Body, commentShownBytes), Cut: len(c.Body) > commentShownBytes, URL: c.URL, Outsider: c.ByOutsider(),
+		Markdown: tracker.Clip(c.Markdown, commentShownBytes),
+	}
 }
 
 // isSecondTimer reports whether a backfill's row has ended because one of the card's own events had started the same timer.

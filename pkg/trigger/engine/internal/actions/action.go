@@ -103,6 +103,7 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 		return cardWrite{outcome: trigger.OutcomeSuperseded}, err
 	}
 	mentions := x.Evaluator.Matcher(sub).Mentions(action, x.Evaluator.EventFor(row, sub, card), card, runOf(row))
+	shown := x.Evaluator.Matcher(sub).ShownComment(action, x.Evaluator.EventFor(row, sub, card), card, runOf(row))
 	allowed, err := x.allowed(ctx, row, sub, action, card)
 	if err != nil {
 		return w, err
@@ -139,7 +140,11 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 		closing.NoteCause(card, had, row)
 	}
 	if action.Comment != "" { // it fits even if the tracker's comments have filled the card
-		commented := card.TakeComment(tracker.Comment{ID: rows.DerivedID(row), Actor: actionActor(row), At: x.Board.Clock.Now(), Body: action.Comment})
+		comment := tracker.Comment{ID: rows.DerivedID(row), Actor: actionActor(row), At: x.Board.Clock.Now(), Body: action.Comment}
+		if shown != comment.Body {
+			comment.Markdown = shown
+		}
+		commented := card.TakeComment(comment)
 		w.event = cmp.Or(w.event, commented)
 		w.event.CommentID = commented.CommentID
 		w.event.Comment = &tracker.CommentText{Text: action.Comment, Markdown: x.Evaluator.Matcher(sub).TrackerComment(sub.ActionOf(row), row, card)}
