@@ -75,6 +75,8 @@ type Params struct {
 	Postgres pgoutbox.Database
 	// Handler, if set, calls that application's handler. Links and imports then create their tenants.
 	Handler *handler.Client
+	// CannotLaunch, if set, reports whether Launcher lacks a bot. The replica leaves its launches to other replicas.
+	CannotLaunch func(*trigger.BotSpec) bool
 	// MemberLimits has the default for each limit that a tenant doesn't set.
 	MemberLimits trigger.MemberLimits
 	// Name identifies the replica. It is stored on the rows that the replica claims. The default is the host's name
@@ -260,7 +262,7 @@ func New(p Params) (*Server, error) {
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: s.newLauncher(), Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL, MemberLimits: p.MemberLimits,
-		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) }, Postgres: p.Postgres,
+		RunLimitReached: func(tenantID string) { s.alerts.Suspect(tenantID) }, Postgres: p.Postgres, CannotLaunch: p.CannotLaunch,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake

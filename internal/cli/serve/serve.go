@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/triggersfile"
 	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/tracing"
@@ -179,7 +180,7 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
-		Application: application, MemberLimits: memberLimits, Postgres: postgres, Handler: appHandler,
+		Application: application, MemberLimits: memberLimits, Postgres: postgres, Handler: appHandler, CannotLaunch: botcheck.IsGoBot,
 	})
 	if err != nil {
 		return err

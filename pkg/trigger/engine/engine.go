@@ -56,6 +56,8 @@ type Params struct {
 	RunLimitReached func(tenantID string)
 	// Postgres, if set, is the database of an application with the SQL schema. Only `triggerd serve` can supply one.
 	Postgres pgoutbox.Database
+	// CannotLaunch, if set, reports whether Launcher lacks a bot. The engine leaves its launches to other replicas.
+	CannotLaunch func(*trigger.BotSpec) bool
 }
 
 // Engine is everything that runs in one replica, from a card's change to the bot's
@@ -154,6 +156,7 @@ func New(p Params) *Engine {
 		Poll: t.Poll, Grace: t.Grace, storeTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
 	worker.restPoller = extras.RestPoller
+	worker.cannotLaunch = p.CannotLaunch
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
 		panics:    &task.PanicLog{Logger: log},

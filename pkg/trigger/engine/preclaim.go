@@ -113,6 +113,8 @@ func (w *EffectWorker) keepAdmitted(ctx context.Context, run *workerRun, lanes [
 		}
 		admit := func() { l.keepAdmitted(ctx, run.gate, bot) }
 		switch {
+		case w.leavesToOthers(bot):
+			l.rows = nil
 		case bot == nil || bot.MaxRunning() == 0:
 			admit()
 		case slices.ContainsFunc(l.rows, hasRival):

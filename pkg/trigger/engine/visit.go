@@ -92,6 +92,9 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 		return w.reschedule(ctx, v, until)
 	}
 	bot := w.bots.of(ctx, w.Evaluator, v.Key)
+	if w.leavesToOthers(bot) {
+		return w.leaveLane(ctx, v)
+	}
 	if v.Probe { // (W35, good launches keep flowing)
 		probe, err := w.claim(run, v, bot, gate.ByVisit)
 		if err != nil {
@@ -137,6 +140,23 @@ func (w *EffectWorker) serveLane(run *workerRun, v *visit) (admission.Outcome, e
 		}
 	}
 	return w.reschedule(ctx, v, v.next(due, claimed.RetryAt, now))
+}
+
+// leavesToOthers reports whether only another replica can launch a bot (R2, unknown kinds). bot may be nil.
+func (w *EffectWorker) leavesToOthers(bot *trigger.Bot) bool {
+	return w.cannotLaunch != nil && bot != nil && w.cannotLaunch(&bot.BotSpec)
+}
+
+// leftLaneFor is how long another replica gets to visit a lane that is left to it.
+const leftLaneFor = 5 * time.Second
+
+// leaveLane claims nothing. If no replica serves the lane, it is postponed, so that rounds find the lanes behind it.
+func (w *EffectWorker) leaveLane(ctx context.Context, v *visit) (admission.Outcome, error) {
+	now := w.Clock.Now()
+	if now.Sub(v.Lane.DueAt) < leftLaneFor {
+		return admission.Left, nil
+	}
+	return w.reschedule(ctx, v, now.Add(time.Second))
 }
 
 // next returns when to visit the lane again. due is the time of its next row, and retryAt that of the gate.

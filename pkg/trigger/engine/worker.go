@@ -75,6 +75,8 @@ type EffectWorker struct {
 	stats    workerStats
 
 	restPoller storeports.RestPoller // nil unless the store is one
+	// cannotLaunch is Params.CannotLaunch.
+	cannotLaunch func(*trigger.BotSpec) bool
 
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
