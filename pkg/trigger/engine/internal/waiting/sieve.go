@@ -19,7 +19,8 @@ import (
 // card's waiting changes, and no row exists that could wait for them. So the sweep defers such a card, continues with
 // the others, and decides about the deferred ones at its end.
 
-// deferredMax bounds the size of a stored sweep. With so many deferred cards, a sweep reads no further page.
+// deferredMax bounds the size of a stored sweep. It leaves further cards with a waiting change to the next sweep, because
+// their changes may be stuck. If it can't tell which cards have one, as during an outage, it reads no further page instead.
 const deferredMax = 500
 
 // sieve selects the cards of a members' sweep.
@@ -61,7 +62,7 @@ func (s *sieve) page(ctx context.Context, sweep trigger.Sweep, size int) ([]Sele
 			keyed = append(keyed, trigger.DeferredCard{Key: key})
 		}
 	}
-	current, deferred, err := s.splitByApplied(ctx, &sweep, keyed)
+	current, deferred, err := s.splitByApplied(ctx, &sweep, keyed, deferredMax-len(earlier))
 	if err != nil {
 		return nil, sweep, err
 	}
@@ -77,7 +78,7 @@ func (s *sieve) deferredPage(ctx context.Context, sweep trigger.Sweep) ([]Select
 	unread := deferredOf(&sweep)
 	for len(unread) > 0 && len(changing) < rows.PageSize {
 		n := min(len(unread), rows.PageSize)
-		current, waiting, err := s.splitByApplied(ctx, &sweep, unread[:n])
+		current, waiting, err := s.splitByApplied(ctx, &sweep, unread[:n], deferredMax-len(deferred))
 		if err != nil {
 			return nil, sweep, err
 		}
@@ -102,8 +103,8 @@ func (s *sieve) nextSweepIsDue() bool {
 }
 
 // splitByApplied returns the cards whose awaited changes are applied, as they are now, and the entries of the others. It reads
-// the outbox before the cards, so that each change is in at least one of them.
-func (s *sieve) splitByApplied(ctx context.Context, sweep *trigger.Sweep, entries []trigger.DeferredCard) (current []*tracker.Card, deferred []trigger.DeferredCard, _ error) {
+// the outbox before the cards, so that each change is in at least one of them. room is what is left of deferredMax.
+func (s *sieve) splitByApplied(ctx context.Context, sweep *trigger.Sweep, entries []trigger.DeferredCard, room int) (current []*tracker.Card, deferred []trigger.DeferredCard, _ error) {
 	if len(entries) == 0 {
 		return nil, nil, nil
 	}
@@ -130,13 +131,19 @@ func (s *sieve) splitByApplied(ctx context.Context, sweep *trigger.Sweep, entrie
 	for _, card := range cards {
 		entry := byKey[card.AppKey]
 		awaited := Awaited{upTo: entry.UpTo, open: !entry.Known, lastNote: entry.LastNote}.updated(card, pending[entry.Key])
-		if awaited.Applied(card, pending[entry.Key]) {
+		switch {
+		case awaited.Applied(card, pending[entry.Key]):
 			current = append(current, card)
-		} else {
+		case len(deferred) < room || !mayBeStuck(pending[entry.Key]):
 			deferred = append(deferred, trigger.DeferredCard{Key: entry.Key, UpTo: awaited.upTo, Known: !awaited.open, LastNote: awaited.lastNote})
 		}
 	}
 	return current, deferred, err
+}
+
+// mayBeStuck reports whether a card is known to have a waiting change. A note is never stuck.
+func mayBeStuck(pending cardoutbox.Pending) bool {
+	return len(pending.Versions) > 0 || pending.Unversioned
 }
 
 // changing returns those of the cards that match, and that the action would change.
@@ -177,7 +184,7 @@ func advanced(sweep trigger.Sweep, reached trigger.Backfill, deferred []trigger.
 // awaitsDeferred reports whether the sweep can't continue until the changes of a deferred card are applied.
 func awaitsDeferred(sweep *trigger.Sweep) bool {
 	deferred := len(deferredOf(sweep))
-	return deferred >= deferredMax || (deferred > 0 && sweep.Reached().Done)
+	return deferred > deferredMax || (deferred > 0 && sweep.Reached().Done)
 }
 
 // nextDeferredCheck returns when a sweep that only waits looks at its deferred cards again.
