@@ -28,6 +28,7 @@ func (s *store) TenantsSurvey(_ context.Context, q trigger.SuspectQuery) (trigge
 		Unclear: tenantsOf(
 			withState(trigger.StateRunning),
 			waitingFor(trigger.ReasonUnwarned),
+			firstKeys(s.effects.byState, string(trigger.StateHeld), "r", string(trigger.ReasonCardLimit)),
 			s.suspects.polls.keys(span{failedPolls.to, upTo(q.OverdueBefore).to}, false),
 			s.suspects.hookFaults.keys(span{term(instant(q.Since)), everything.to}, false),
 		),

@@ -100,6 +100,8 @@ func isTroubled(e *trigger.Effect) bool {
 	switch e.State {
 	case trigger.StatePending, trigger.StateClaimed, trigger.StateRunning, trigger.StateReconcile:
 		return true
+	case trigger.StateHeld:
+		return e.Reason == trigger.ReasonCardLimit
 	case trigger.StateWaiting:
 		return e.Reason == trigger.ReasonBlocked || e.Reason == trigger.ReasonUnwarned
 	}

@@ -576,7 +576,7 @@ func requireSuspectsUseIndexes(t *testing.T, store *boardmongo.Store, mon *comma
 		require.Zero(t, p.Read, coll)
 		used = append(used, slices.Compact(p.Indexes)...) // each alternative of an $or names its index
 	}
-	require.ElementsMatch(t, append(slices.Repeat([]string{"edited"}, 6), "failing", "paused", "with_problems", "check_at", "at_tenant", "unwarned", "done_runs", "failed_poll", "next_poll", "faults_at"), used)
+	require.ElementsMatch(t, append(slices.Repeat([]string{"edited"}, 6), "failing", "paused", "with_problems", "check_at", "at_tenant", "unwarned", "card_limit", "done_runs", "failed_poll", "next_poll", "faults_at"), used)
 }
 
 // branches returns the collection and the stages of each branch of an aggregate with $unionWith.

@@ -37,6 +37,7 @@ func (s *Store) TenantsSurvey(ctx context.Context, q trigger.SuspectQuery) (out 
 		{collEffects, bson.D{anyTenant, withState(trigger.StateReconcile)}, &out.Unconfirmed},
 		{collEffects, bson.D{anyTenant, withState(trigger.StateRunning)}, &out.Unclear},
 		{collEffects, unwarnedRows, &out.Unclear},
+		{collEffects, overCardLimit, &out.Unclear},
 		{collEffects, holdingWaits, &out.Held},
 		{collHookStates, anyFailedPoll, &out.Connections},
 		{collHookStates, overduePolls(q), &out.Unclear},

@@ -25,6 +25,7 @@ var (
 	}}}
 	openFailures         = bson.D{{Key: "state", Value: trigger.StateFailed}, {Key: "made_good_by", Value: nil}}
 	unwarnedRows         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonUnwarned}}
+	overCardLimit        = bson.D{{Key: "state", Value: trigger.StateHeld}, {Key: "reason", Value: trigger.ReasonCardLimit}}
 	holdingWaits         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: in(trigger.HoldingWaits())}}
 	doneRuns             = bson.D{{Key: "run", Value: exists}, {Key: "state", Value: trigger.StateDone}}
 	failingSubscriptions = bson.D{{Key: "failing", Value: exists}}
@@ -44,6 +45,7 @@ func suspectIndexes() []index {
 		{coll: collEffects, name: indexDelayed, keys: asc("tenant_id"), partial: delayedRows},
 		{coll: collEffects, name: indexOperator, keys: asc("state", "tenant_id"), partial: operatorRows},
 		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
+		{coll: collEffects, name: "card_limit", keys: asc("reason", "state", "tenant_id"), partial: overCardLimit},
 		{coll: collEffects, name: "holding_waits", keys: asc("reason", "tenant_id", "state"), partial: holdingWaits},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},
 		{coll: collSubscriptions, name: "failing", keys: asc("failing", "tenant_id"), partial: failingSubscriptions},
@@ -105,7 +107,11 @@ func (s *Store) TenantsSuspect(ctx context.Context, q trigger.SuspectQuery) (tri
 		{collHookStates, anyFailedPoll, &out.Changed},
 		{collHookStates, overduePolls(q), &out.Changed},
 		{collHookStates, recentHookFaults(q), &out.Changed},
-	}, append(editBranches(q, &out), countedBranch("failing", anyFailingTrigger, &out), countedBranch("guarded", anyGuardedTrigger, &out))...)
+	}, append(editBranches(q, &out),
+		countedBranch("failing", collSubscriptions, anyFailingTrigger, &out),
+		countedBranch("guarded", collSubscriptions, anyGuardedTrigger, &out),
+		countedBranch("held", collEffects, overCardLimit, &out),
+	)...)
 	return out, err
 }
 

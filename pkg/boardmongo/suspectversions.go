@@ -114,10 +114,10 @@ func (s *Store) addRowVersions(ctx context.Context, out *trigger.Suspects) error
 	return nil
 }
 
-// countedBranch finds the troubled tenants of a filter, and adds the number of their triggers to their versions.
-func countedBranch(name string, filter bson.D, out *trigger.Suspects) unionBranch {
+// countedBranch finds the troubled tenants of a filter, and adds the number of their documents to their versions.
+func countedBranch(name, coll string, filter bson.D, out *trigger.Suspects) unionBranch {
 	group := bson.D{{Key: "_id", Value: "$tenant_id"}, {Key: "n", Value: bson.D{{Key: "$sum", Value: 1}}}}
-	return unionBranch{collSubscriptions, filter, group, func(raw bson.Raw) {
+	return unionBranch{coll, filter, group, func(raw bson.Raw) {
 		id := textOf(raw, "_id")
 		n, _ := raw.Lookup("n").AsInt64OK()
 		out.Troubled = append(out.Troubled, id)

@@ -153,6 +153,10 @@ func situations() []situation {
 			s.launch(trigger.StateWaiting, because(trigger.ReasonBlocked))
 		}},
 		{name: "approval", problems: []string{"held info"}, arrange: func(s *scene) { s.launch(trigger.StateHeld, because(trigger.ReasonApproval)) }},
+		{
+			name: "max_per_card", problems: []string{"held warning"}, alerts: []string{"TriggerdCardLimit ticket"},
+			arrange: func(s *scene) { s.launch(trigger.StateHeld, because(trigger.ReasonCardLimit)) },
+		},
 		{name: "paused by a person", problems: []string{"subscription_paused info", "paused info"}, arrange: func(s *scene) {
 			s.pause(trigger.Pause{TenantID: "acme", By: "ops"})
 			s.pauseTrigger("ops")

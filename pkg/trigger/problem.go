@@ -108,7 +108,7 @@ type SuspectQuery struct {
 // Suspects has the ids of tenants that may have a problem. Each list has a tenant once, in any order.
 type Suspects struct {
 	// Troubled has the tenants with any of these:
-	//   - a row that is pending, claimed, running, unconfirmed, blocked, or failed and not made good
+	//   - a row that is pending, claimed, running, unconfirmed, blocked, held by max_per_card, or failed and not made good
 	//   - a subscription that is failing, or that the storm guard has paused
 	//   - a problem in their ProblemLedger
 	Troubled []string

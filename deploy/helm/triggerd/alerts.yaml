@@ -182,6 +182,18 @@ groups:
             `triggerd status` names the trigger. Find what fired it so often, discard the launches that are not wanted, and run
             `triggerd triggers resume`. See docs/launch-control.md.
 
+      - alert: TriggerdCardLimit
+        expr: >-
+          (max(triggerd_fleet_problems{kind="held", severity="warning"} - triggerd_fleet_member_problems)
+          or max(triggerd_fleet_problems{kind="held", severity="warning"})) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: A trigger has reached max_per_card for a card, and further launches are held.
+          action: >-
+            `triggerd status` names the trigger. Look for a loop on that card, and release or discard the launches.
+            See docs/launch-control.md.
+
       - alert: TriggerdConfigurationBroken
         expr: >-
           max by (kind) (triggerd_fleet_problems{

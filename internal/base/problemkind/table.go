@@ -4,7 +4,7 @@ var (
 	critical = []string{"critical"}
 	warning  = []string{"warning"}
 	info     = []string{"info"}
-	// A pause is a warning if triggerd has made it.
+	// A pause is a warning if triggerd has made it, and a hold if max_per_card has.
 	infoOrWarning = []string{"info", "warning"}
 )
 
@@ -160,8 +160,9 @@ var Table = []Kind{
 		Commands: []string{"launches ls --state waiting --reason answered", "launches ls --state held"},
 	},
 	{
-		Code: "held", Severities: info, Section: "docs/troubleshooting.md#held-launches",
+		Code: "held", Severities: infoOrWarning, Section: "docs/troubleshooting.md#held-launches",
 		Title: "{count} of trigger {trigger} held: {hold}", Counts: "launch",
+		Member:   "{rule} has reached its daily limit for a card, and further runs for that card wait for you",
 		Commands: []string{"launches show {launch}", "launches release --all --state held {selector}"},
 	},
 	{

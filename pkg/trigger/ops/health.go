@@ -489,6 +489,9 @@ func troubleOf(tenantID string, c *EffectCause) Trouble {
 		t.Kind = TroubleReconcile
 	case trigger.StateHeld:
 		t.Kind, t.Bot = TroubleHeld, ""
+		if c.Reason == trigger.ReasonCardLimit {
+			t.Severity = SeverityWarning
+		}
 		if slices.Contains(trigger.PauseReasons(), c.Reason) {
 			t.Kind, t.Reason = TroubleSubscriptionPaused, ""
 		}
