@@ -837,13 +837,13 @@ components:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit. By default 5 for work, none for Slack, and otherwise 100
           format: int64
           maximum: 1000
           minimum: 0
           type: integer
         max_per_minute:
-          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit. By default 100 for work and for actions on a tracker's cards. Any other trigger is paused beyond 10,000 matches within an hour
           format: int64
           maximum: 10000
           minimum: 0
@@ -1073,7 +1073,7 @@ components:
           description: the bot reports the progress and result of its runs, so that lost runs are detected
           type: boolean
         retry_for:
-          description: how long a failing launch is retried; it gets at least five attempts
+          description: how long a failing launch is retried; it gets at least five attempts. A feed's launch is retried until it succeeds
           maxLength: 1000
           type: string
         retry_runs:
@@ -1333,7 +1333,7 @@ components:
           description: the bot reports the progress and result of its runs, so that lost runs are detected
           type: boolean
         retry_for:
-          description: how long a failing launch is retried; it gets at least five attempts
+          description: how long a failing launch is retried; it gets at least five attempts. A feed's launch is retried until it succeeds
           maxLength: 1000
           type: string
         retry_runs:
@@ -9815,13 +9815,13 @@ components:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit. By default 5 for work, none for Slack, and otherwise 100
           format: int64
           maximum: 1000
           minimum: 0
           type: integer
         max_per_minute:
-          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit. By default 100 for work and for actions on a tracker's cards. Any other trigger is paused beyond 10,000 matches within an hour
           format: int64
           maximum: 10000
           minimum: 0
@@ -10019,13 +10019,13 @@ components:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit. By default 5 for work, none for Slack, and otherwise 100
           format: int64
           maximum: 1000
           minimum: 0
           type: integer
         max_per_minute:
-          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit. By default 100 for work and for actions on a tracker's cards. Any other trigger is paused beyond 10,000 matches within an hour
           format: int64
           maximum: 10000
           minimum: 0
@@ -10171,13 +10171,13 @@ components:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit. By default 5 for work, none for Slack, and otherwise 100
           format: int64
           maximum: 1000
           minimum: 0
           type: integer
         max_per_minute:
-          description: the trigger is paused if it matches more often within a minute; 0 means no limit
+          description: the trigger is paused if it matches more often within a minute; 0 means no limit. By default 100 for work and for actions on a tracker's cards. Any other trigger is paused beyond 10,000 matches within an hour
           format: int64
           maximum: 10000
           minimum: 0
@@ -10832,6 +10832,9 @@ components:
           description: the comment is longer
           type: boolean
         id:
+          type: string
+        markdown:
+          description: the text with its display names escaped for Markdown, if that differs
           type: string
         outsider:
           description: its author lacks triage access on the tracker

@@ -17,7 +17,7 @@ func TestRateFlag(t *testing.T) {
 		return parsed[api.Bot](t, s.cli.ok(t, "bots", "edit", "crm", "--rate", typed, "-o", "json"))
 	}
 	require.Equal(t, "5/s", edit("5/second").Rate)
-	require.Contains(t, withoutWraps(s.cli.run(t, "bots", "edit", "crm", "--rate", "300 / min").err), "still pauses these triggers: ship")
+	require.Equal(t, "300/m", edit("300 / min").Rate)
 	for _, typed := range []string{"0/s", "fast"} {
 		require.Regexp(t, "rate.* must", s.cli.run(t, "bots", "edit", "crm", "--rate", typed).err)
 	}
@@ -41,10 +41,9 @@ func TestRateInAFile(t *testing.T) {
 	const limited = `
 bots: [{name: crm, url: "http://127.0.0.1:1", rate: 300 / min}]
 triggers:
-  - {name: ship, on: {kinds: [order.paid]}, bot: crm, max_per_minute: 0}
   - {name: bill, on: {kinds: [order.paid]}, bot: crm}
 `
-	require.Contains(t, apply(limited), "still pauses these triggers: bill. To let their launches wait for the rate instead, set max_per_minute: 0")
+	apply(limited)
 	s.cli.ok(t, "apply", "--check", "-f", queueFile(t, limited))
 	require.Contains(t, s.cli.ok(t, "export"), "rate: 300/m")
 	require.Regexp(t, "rate.* is only for bots of the kind http", apply(`bots: [{name: agent, kind: pull, rate: 1/s}]`))

@@ -315,7 +315,7 @@ func waitCases() map[waitcause.Code]waitCase {
 		"issue_open":     {says: "issue is still open", status: noProblem, board: "for the issue to close"},
 
 		"paused":        {arrange: triggerPausedBy("mona"), says: "trigger (ship )?is paused"},
-		"storm":         {arrange: triggerPausedBy(trigger.StormGuard), says: "fired too often", status: "storm guard.* give an HTTP bot a rate"},
+		"storm":         {arrange: triggerPausedBy(trigger.StormGuard), says: "fired too often", status: "storm guard.* set a higher max_per_minute"},
 		"disabled":      {arrange: consumed, says: "trigger was disabled"},
 		"deleted":       {arrange: consumed, says: "trigger was deleted"},
 		"changed":       {arrange: consumed, says: "no longer matches"},

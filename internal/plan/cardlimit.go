@@ -8,7 +8,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// A member's trigger always has max_per_card, and few cards come near it. So a plan counts the trigger's recent rows
+// Nearly every trigger has a max_per_card, and few cards come near it. So a plan counts the trigger's recent rows
 // once, and reads a card's own rows only if they may matter.
 
 const (
@@ -23,7 +23,8 @@ type dayRows struct {
 	partial bool
 }
 
-// mayReachCardLimit reports whether the card's stored rows can bring it to the trigger's max_per_card.
+// mayReachCardLimit reports whether the card's stored rows can bring it to the trigger's max_per_card. It assumes
+// the lowest default of any bot.
 func (p *play) mayReachCardLimit(ctx context.Context, r *rule) bool {
 	if p.CardID != "" { // its own rows are fewer
 		return true
@@ -32,7 +33,7 @@ func (p *play) mayReachCardLimit(ctx context.Context, r *rule) bool {
 		r.lastDay = p.countLastDay(ctx, r)
 	}
 	stored := r.lastDay.byCard[p.card.ID]
-	return r.lastDay.partial || (stored > 0 && stored+len(p.box.rows) >= r.saved.PerCard())
+	return r.lastDay.partial || (stored > 0 && stored+len(p.box.rows) >= r.saved.PerCard(nil))
 }
 
 func (p *play) countLastDay(ctx context.Context, r *rule) *dayRows {

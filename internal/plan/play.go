@@ -279,7 +279,7 @@ func (p *play) isStored(row *trigger.Effect) bool { return row.EventSeq <= p.log
 func (p *play) dependsOnPast(ctx context.Context, r *rule, row *trigger.Effect) bool {
 	queued := p.isStored(row) && !row.DueAt.After(p.now)
 	needsApproval := row.Job().ForBot() && !p.card.TextAuthor().IsZero()
-	countsEarlier := r.saved.PerCard() > 0 && row.CreatedAt.Sub(p.now) < duration.Day
+	countsEarlier := r.saved.PerCard(nil) > 0 && row.CreatedAt.Sub(p.now) < duration.Day
 	return queued || needsApproval || p.mayBeAnswered(r) || (countsEarlier && p.mayReachCardLimit(ctx, r))
 }
 

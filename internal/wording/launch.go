@@ -36,10 +36,18 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 			e = causeEntry(trigger.ReasonPaused)
 		}
 	}
-	args := append(rowArgs(row), "paused_by", WhoOn(sub.PausedBy, display.On(row.Event.Names, row.Event.BoardID)), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
+	args := append(rowArgs(row), "paused_by", WhoOn(sub.PausedBy, display.On(row.Event.Names, row.Event.BoardID)), "paused_why", sub.PausedWhy, "per_card", perCard(sub), "rounds", Plural(sub.Rounds, "round"))
 	e = e.forReaderOf(row).filled(args)
 	e.Text += ignoredBlockers(row)
 	return e
+}
+
+// perCard says a trigger's max_per_card. The default for a launch depends on the bot, which a row's texts don't read.
+func perCard(sub *trigger.Subscription) string {
+	if sub.MaxPerCard != nil || sub.Do != nil {
+		return strconv.Itoa(sub.PerCard(nil))
+	}
+	return strconv.Itoa(trigger.MaxPerCardDefault) + " for an agent, and otherwise " + strconv.Itoa(trigger.MaxPerCardOtherwise)
 }
 
 // heldByEdit has the texts of the launches that an edit holds, and that have consumed no label.

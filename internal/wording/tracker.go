@@ -225,7 +225,7 @@ func publicArgs(row *trigger.Effect, sub *trigger.Subscription) map[string]strin
 	sub = cmp.Or(sub, &trigger.Subscription{})
 	args := map[string]string{
 		"bot": tracker.NameOf(row.BotID), "trigger": tracker.NameOf(row.SubscriptionID), "repository": row.Repository, "person": row.Person,
-		"due": clock(row.NotBefore), "per_card": strconv.Itoa(row.PerCard(sub)), "rounds": Plural(sub.Rounds, "round"),
+		"due": clock(row.NotBefore), "per_card": perCard(sub), "rounds": Plural(sub.Rounds, "round"),
 		"blockers": publicBlockers(row), "by_blockers": "",
 	}
 	if len(row.Blockers) > 0 {

@@ -97,7 +97,7 @@ type BotSpec struct {
 	Body    Template          `json:"body,omitempty" private:"true" doc:"a custom request body, for services that expect their own format: JSON or a string. Expressions in ${…} are evaluated"`
 	Answer  BotAnswer         `json:"answer,omitempty,omitzero" doc:"how to interpret the service's responses"`
 	// RetryFor is a number and a unit. Go's durations have no days.
-	RetryFor string `json:"retry_for,omitempty" zero:"24h" doc:"how long a failing launch is retried; it gets at least five attempts"`
+	RetryFor string `json:"retry_for,omitempty" zero:"24h" doc:"how long a failing launch is retried; it gets at least five attempts. A feed's launch is retried until it succeeds"`
 	Rate     string `json:"rate,omitempty" maxLength:"63" doc:"with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"`
 	// Record is ignored by replicas that don't know it, which record nothing.
 	Record *bool `json:"record,omitempty" zero:"true" doc:"with the kind http or slack: launches keep the beginning of each request and response, without secrets"`

@@ -33,22 +33,79 @@ func (s *SubscriptionSpec) readsCommentText() bool {
 	return false
 }
 
-// PerCardFor is PerCard, given the kind of the subscription's bot: Slack messages have no limit by default.
-func (s *SubscriptionSpec) PerCardFor(bot BotKind) int {
-	if s.MaxPerCard == nil && bot == BotSlack {
-		return 0
+// DoesWork reports whether the bot's launches start work, such as an agent's run. Any other bot gets messages, which
+// have laxer limits (docs/launch-control.md). A nil bot is unknown, and counts as one that does work.
+func (b *Bot) DoesWork() bool {
+	if b == nil || b.KnowsRuns() || b.KindOf() == BotGitHub {
+		return true
 	}
-	return s.PerCard()
+	return b.KindOf() == BotHTTP && b.Replay == ReplayUnsafe && !b.OfMembers()
 }
 
-// namelessPerCard is the default max_per_card of an action that a nameless person's change has fired.
-const namelessPerCard = 100
-
-// PerCard is SubscriptionSpec.PerCard for a row of the subscription. A change without an actor may be an application's
-// reaction to a result. Such a loop has no chain of causes, so a limit has to end it.
-func (e *Effect) PerCard(s *Subscription) int {
-	if s.MaxPerCard == nil && s.Do != nil && e.Event.Actor.IsNameless() {
-		return namelessPerCard
+// SendsMessages reports whether the subscription's launches report what has happened, so that no later change of a
+// card ends them. A launch that waits for time or blockers, consumes a label, or asks for an offered action, is about
+// the card as it is when the launch is sent. bot may be nil.
+func (s *SubscriptionSpec) SendsMessages(bot *Bot) bool {
+	if !s.Launches() || s.Feed || bot.DoesWork() {
+		return false
 	}
-	return s.PerCard()
+	isOffered := bot.ForMembers && bot.KindOf() != BotSlack
+	waits := s.Timed() || s.WaitForBlockers
+	return !isOffered && !waits && len(s.Consume) == 0
+}
+
+// The defaults of SubscriptionSpec.MaxPerCard.
+const (
+	// MaxPerCardDefault is that of a bot that does work.
+	MaxPerCardDefault = 5
+	// MaxPerCardOtherwise is that of actions and messages. It ends a loop that triggerd can't trace.
+	MaxPerCardOtherwise = 100
+)
+
+// PerCard returns how often the subscription may fire for a card within a day; 0 means that there is no limit. bot
+// may be nil.
+func (s *SubscriptionSpec) PerCard(bot *Bot) int {
+	switch {
+	case s.MaxPerCard != nil:
+		return *s.MaxPerCard
+	case s.Feed:
+		return 0
+	case s.Do != nil:
+		return MaxPerCardOtherwise
+	case bot.DoesWork():
+		return MaxPerCardDefault
+	case bot.KindOf() == BotSlack:
+		return 0
+	}
+	return MaxPerCardOtherwise
+}
+
+// StormLimits says from how many matches on the storm guard pauses a subscription. 0 means that there is no limit.
+type StormLimits struct {
+	PerMinute, PerHour int
+	// TrackerOnly is set if PerMinute counts only the matches of cards that follow a tracker.
+	TrackerOnly bool
+}
+
+// Guarded reports whether the storm guard may pause the subscription. A pause would silence an alert's report of that
+// pause, and a feed has to send every change (W39, the feed).
+func (s *SubscriptionSpec) Guarded() bool {
+	turnedOff := s.MaxPerMinute != nil && *s.MaxPerMinute == 0
+	return !turnedOff && !s.Alerts() && !s.Feed
+}
+
+// StormLimits returns the limits of the storm guard. bot may be nil.
+func (s *SubscriptionSpec) StormLimits(bot *Bot) StormLimits {
+	opensIssues := s.Do != nil && s.Do.Create != nil && s.Do.Create.Issue
+	switch {
+	case !s.Guarded():
+		return StormLimits{}
+	case s.MaxPerMinute != nil:
+		return StormLimits{PerMinute: *s.MaxPerMinute}
+	case opensIssues, s.Do == nil && bot.DoesWork():
+		return StormLimits{PerMinute: MaxPerMinuteDefault}
+	case !s.Launches():
+		return StormLimits{PerMinute: MaxPerMinuteDefault, TrackerOnly: true, PerHour: MaxPerHour}
+	}
+	return StormLimits{PerHour: MaxPerHour}
 }

@@ -92,10 +92,10 @@ type SubscriptionSpec struct {
 	// Consume makes the subscription one-shot (W7, one-shot labels).
 	Consume []string `json:"consume,omitempty" maxItems:"100" maxLength:"255" doc:"one-shot labels: a launch removes them from the card"`
 	Rank    int      `json:"rank,omitempty" minimum:"-2147483648" maximum:"2147483647" doc:"if several triggers consume the same one-shot label, the lowest rank gets it. The actions of one event apply by rank, lowest first, and then by name"`
-	// MaxPerMinute is the limit of the storm guard. Nil means MaxPerMinuteDefault.
-	MaxPerMinute *int `json:"max_per_minute,omitempty" zero:"100" minimum:"0" maximum:"10000" doc:"the trigger is paused if it matches more often within a minute; 0 means no limit"`
-	// MaxPerCard is the limit of W13. For nil, see PerCardFor.
-	MaxPerCard *int    `json:"max_per_card,omitempty" zero:"5" minimum:"0" maximum:"1000" doc:"the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot"`
+	// MaxPerMinute is the limit of the storm guard. For nil, see StormLimits.
+	MaxPerMinute *int `json:"max_per_minute,omitempty" minimum:"0" maximum:"10000" doc:"the trigger is paused if it matches more often within a minute; 0 means no limit. By default 100 for work and for actions on a tracker's cards. Any other trigger is paused beyond 10,000 matches within an hour"`
+	// MaxPerCard is the limit of W13. For nil, see PerCard.
+	MaxPerCard *int    `json:"max_per_card,omitempty" minimum:"0" maximum:"1000" doc:"the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit. By default 5 for work, none for Slack, and otherwise 100"`
 	Approve    bool    `json:"approve,omitempty" doc:"require approval before each launch"`
 	Missed     Missed  `json:"missed,omitempty" zero:"once" enum:"once,skip" doc:"what to do about missed scheduled times. once: launch the latest one late; skip: launch none"`
 	Overlap    Overlap `json:"overlap,omitempty" zero:"skip" enum:"skip,queue" doc:"what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"`
@@ -122,21 +122,6 @@ type SubscriptionSpec struct {
 	Args map[string]string `json:"args,omitempty" maxProperties:"50" private:"true" doc:"string arguments that are sent to the bot"`
 	// Vars are evaluated like Args, and sent in the launch's field vars.
 	Vars map[string]string `json:"vars,omitempty" maxProperties:"50" private:"true" deprecated:"true" doc:"like args, which new triggers use, but sent in the launch's field vars"`
-}
-
-// MaxPerCardDefault is the default of SubscriptionSpec.MaxPerCard.
-const MaxPerCardDefault = 5
-
-// PerCard returns how often the subscription may launch for a card within a day; 0 means that
-// there is no limit.
-func (s *SubscriptionSpec) PerCard() int {
-	switch {
-	case s.MaxPerCard != nil:
-		return *s.MaxPerCard
-	case s.Do != nil, s.Feed:
-		return 0
-	}
-	return MaxPerCardDefault
 }
 
 // Name returns the subscription's name.
@@ -194,6 +179,8 @@ func (s *Subscription) Edited(now time.Time) {
 const (
 	MaxPerMinuteDefault = 100
 	MaxPerMinuteMax     = 10_000
+	// MaxPerHour applies to actions and messages without max_per_minute. It ends a loop through new cards or events.
+	MaxPerHour = 10_000
 	// StormGuard is the name under which the guard pauses subscriptions.
 	StormGuard = "system:storm-guard"
 )

@@ -125,13 +125,11 @@ const rules = `
       - name: claim
         on: {board: work, to: ready}
         do: {assign: ["${actor.login}"], add_labels: [claimed]}
-        max_per_minute: 0 # by default, more than 100 matches in a minute pause the trigger
       - name: remind
         on: {board: work}
         if: {labels_all: [claimed]}
         idle: 2s
         do: {add_labels: [stale], comment: "Is anyone working on this?"}
-        max_per_minute: 0
 `
 
 // columns are those of the application's board.

@@ -48,7 +48,7 @@ const (
 )
 
 // BurstAdvice follows a pause by the storm guard.
-const BurstAdvice = "If such bursts are normal, set max_per_minute to 0, and give an HTTP bot a rate"
+const BurstAdvice = "If such bursts are normal, set a higher max_per_minute"
 
 // table has every cause. After a change, run `make docs`.
 var table = []Cause{

@@ -7,7 +7,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// PerCardMax is the default and the maximum of a members' trigger's max_per_card under runs_per_month.
+// PerCardMax is the maximum of a members' trigger's max_per_card under runs_per_month.
 const PerCardMax = 100
 
 // Restricts reports whether limits have a runs_per_month, which brings the restrictions with it.

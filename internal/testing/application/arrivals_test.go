@@ -275,6 +275,8 @@ type timeCheck struct {
 	happens    func(c *timedCard)
 	// firesAtOnce is set if the triggers must fire regardless, and firesLater if they must once their time is up again.
 	firesAtOnce, firesLater bool
+	// sendsMessage is set if only the bot's launch is sent, because the change has followed its sweep.
+	sendsMessage bool
 }
 
 func commentOn(c *timedCard) { c.sendInTurn(change{Key: timedKey, Comment: "Still working on it."}) }
@@ -296,7 +298,7 @@ var timeChecks = map[string]timeCheck{
 	"activity in the outbox":        {conditions: whenIdle, happens: leaveInOutbox(change{Comment: "Still working on it."}), firesLater: true},
 	"the card has left":             {conditions: whenStays, happens: moveOut},
 	"a move in the outbox":          {conditions: whenStays, happens: leaveInOutbox(change{Move: "todo"})},
-	"the swept card has left":       {conditions: whenSwept, happens: moveOut},
+	"the swept card has left":       {conditions: whenSwept, happens: moveOut, sendsMessage: true},
 	"a swept card's move in outbox": {conditions: whenSwept, happens: leaveInOutbox(change{Move: "todo"})},
 	"the board has returned": {conditions: whenStays, firesLater: true, happens: func(c *timedCard) {
 		retireBoard(c)
@@ -330,16 +332,21 @@ func (c *timedCard) play(check timeCheck, arrival arrival) {
 	c.sleepPastDue(4 * moment)
 	c.requireRows("delayed", arrival.delayed)
 	check.happens(c)
+	inOutbox := len(c.queued) > 0 // a change without a time counts as earlier than a sweep that has waited for it
 	arrival.resume(c)
 	time.Sleep(takeoverTime)
 	if check.firesAtOnce {
 		assert.ElementsMatch(c.t, c.kinds, c.fired())
 		return
 	}
-	require.Empty(c.t, c.fired())
+	var sent []string
+	if check.sendsMessage && slices.Contains(c.kinds, byBot) && !inOutbox {
+		sent = []string{byBot}
+	}
+	require.Equal(c.t, sent, c.fired())
 	c.deliver(len(c.queued))
 	time.Sleep(time.Minute)
-	require.Empty(c.t, c.fired())
+	require.Equal(c.t, sent, c.fired())
 	if check.firesLater {
 		time.Sleep(5 * time.Minute)
 		assert.ElementsMatch(c.t, c.kinds, c.fired())

@@ -29,7 +29,8 @@ func (s *site) cardNamed(name string) api.Card {
 }
 
 func TestABacklogWithItsTimesPausesNoRule(t *testing.T) {
-	const rules = "  - {name: mark, on: {board: work, to: done}, do: {add_labels: [finished]}}\n  - {name: next, on: {kinds: [card.labeled]}, do: {assign: [u1]}}\n"
+	const rules = "  - {name: mark, on: {board: work, to: done}, max_per_minute: 100, do: {add_labels: [finished]}}\n" +
+		"  - {name: next, on: {kinds: [card.labeled]}, max_per_minute: 100, do: {assign: [u1]}}\n"
 	const cards = 180
 	for name, c := range map[string]struct {
 		apart  time.Duration

@@ -3,7 +3,6 @@ package application
 import (
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -77,24 +76,17 @@ func (h *history) forOracle(events []trigger.Event) *oracle.History {
 	return judged
 }
 
-// checkMoves requires that each person's move to review has launched the agent once.
+// checkMoves requires that each person's move to review has launched the agent once, even if its card is gone.
 func (h *history) checkMoves(events []trigger.Event) {
 	h.t.Helper()
 	rows, err := h.store.EffectList(h.t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
 	require.NoError(h.t, err)
 	bySeq := make(map[int64]int)
-	unsent := 0
 	for i := range rows {
-		switch row := &rows[i]; {
-		case tracker.NameOf(row.SubscriptionID) != "review":
-		case row.Outcome.Launched():
+		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "review" && row.Outcome.Launched() {
 			bySeq[row.EventSeq]++
-		case endedWithItsCard(row, events):
-			bySeq[row.EventSeq]++
-			unsent++
 		}
 	}
-	assert.LessOrEqual(h.t, unsent, unsentMax, "too many launches have ended with their cards")
 	launches := make(map[string]int)
 	for i := range events {
 		if e := &events[i]; e.FromApplication() && bySeq[e.Seq] > 0 {
@@ -103,40 +95,6 @@ func (h *history) checkMoves(events []trigger.Event) {
 	}
 	h.cover("move to review", len(launches) > 0)
 	assert.NoError(h.t, h.forOracle(events).JudgeMoves(launches))
-}
-
-// unsentMax bounds the launches of a history for which endedWithItsCard applies.
-const unsentMax = 4
-
-// endedWithItsCard reports whether the application has deleted a launch's card while the launch waited, as in the pause
-// of a restore. The move has fired its rule, and the launch must not be sent.
-func endedWithItsCard(row *trigger.Effect, events []trigger.Event) bool {
-	return row.Outcome == trigger.OutcomeCardGone && slices.ContainsFunc(events, func(e trigger.Event) bool {
-		whileWaiting := e.Seq > row.EventSeq && !e.At.After(row.UpdatedAt)
-		return whileWaiting && e.CardID == row.CardID && e.Kind == tracker.KindDeleted && e.FromApplication()
-	})
-}
-
-func TestOnlyADeletionDuringItsWaitExcusesAnUnsentLaunch(t *testing.T) {
-	t.Parallel()
-	ended := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-	for name, c := range map[string]struct {
-		change  func(*trigger.Effect, *trigger.Event)
-		excused bool
-	}{
-		"deleted while waiting":   {func(*trigger.Effect, *trigger.Event) {}, true},
-		"another outcome":         {func(row *trigger.Effect, _ *trigger.Event) { row.Outcome = trigger.OutcomeNoLongerMatches }, false},
-		"another card":            {func(_ *trigger.Effect, e *trigger.Event) { e.CardID = "other" }, false},
-		"only moved":              {func(_ *trigger.Effect, e *trigger.Event) { e.Kind = tracker.KindMoved }, false},
-		"deleted before the move": {func(_ *trigger.Effect, e *trigger.Event) { e.Seq = 1 }, false},
-		"deleted after the end":   {func(_ *trigger.Effect, e *trigger.Event) { e.At = ended.Add(time.Second) }, false},
-	} {
-		row := trigger.Effect{CardID: "card", EventSeq: 2, Outcome: trigger.OutcomeCardGone, UpdatedAt: ended}
-		deletion := trigger.Event{Seq: 3, BoardEvent: tracker.BoardEvent{Kind: tracker.KindDeleted, CardID: "card", At: ended}}
-		deletion.Actor.Via = tracker.ViaApplication
-		c.change(&row, &deletion)
-		assert.Equal(t, c.excused, endedWithItsCard(&row, []trigger.Event{deletion}), name)
-	}
 }
 
 // firing is an action or a launch of a timer.

@@ -34,7 +34,7 @@ tenants:
       - {name: fixer, url: "http://127.0.0.1:1/launch", secret: {env: SECRET}}
       - {name: relay, url: "http://127.0.0.1:1/launch", secret: {env: SECRET}, body: {all: "${json(event.data)}", id: "${json(event.data.z)}"}}
     subscriptions:
-      - {name: fix, on: {kinds: [ci.failed, card.labeled]}, bot: fixer}
+      - {name: fix, on: {kinds: [ci.failed, card.labeled]}, max_per_card: 5, bot: fixer}
       - {name: relay, on: {kinds: [ci.relayed]}, bot: relay}
       - {name: state, if: {labels_none: [wip], columns: [Done]}, on: {board: work}, bot: fixer}
       - {name: flood, on: {kinds: [ci.flood]}, max_per_minute: 3, bot: fixer}
@@ -184,7 +184,7 @@ func TestLoopsOfEventsEnd(t *testing.T) {
 	}
 	r.call(http.StatusOK, "POST "+home+"/cards/work-1/labels", `{"add":["bug"]}`)
 	r.idle()
-	require.Len(t, r.launched, trigger.MaxPerCardDefault, "events count towards the limit of the card's changes, too")
+	require.Len(t, r.launched, 5, "events count towards the limit of the card's changes, too")
 	for i := range 8 {
 		r.call(http.StatusAccepted, send, fmt.Sprintf(`{"id":"flood-%d","kind":"ci.flood"}`, i))
 	}

@@ -97,7 +97,7 @@ func TestStorm_DiscardGivesUpWhatTheTailHasNotReached(t *testing.T) {
 	bot := &flakyBot{}
 	Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
 		r.Bot(t, Tenant, "bot")
-		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", perMinute(100))
 		r.Tail.Batch = 200
 		r.storm(t, 600)
 		_, err := r.Tail.Drain(t.Context(), Tenant)

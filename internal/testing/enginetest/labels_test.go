@@ -290,6 +290,7 @@ func TestW6_AfterAnHourTheCardMustStillMatch(t *testing.T) {
 			bot := &flakyBot{down: true}
 			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
 				r.Bot(t, Tenant, "bot")
+				Offer(t, r.Store, Tenant, "bot")
 				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, func(s *trigger.Subscription) {
 					s.If.Columns = []string{"open"}
 					if c.spendsLabel {

@@ -115,6 +115,8 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 			return d.card == row.CardID && d.event.Kind == kind && d.event.Actor.Kind == tracker.ActorHuman
 		})
 	}
+	// No change of its card ends a message. The other triggers do work, act, or consume a label.
+	isMessage := row.SubscriptionID == "plain" || row.SubscriptionID == "revise"
 	ok := false
 	switch row.State {
 	case trigger.StateReconcile:
@@ -145,13 +147,13 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 			sent = s.bots.sent[stopped.IdempotencyKey()]
 			ok = row.Left != nil && sent != nil && sent.started > 0
 		case trigger.OutcomeCardGone:
-			ok = changed(tracker.KindDeleted)
+			ok = !isMessage && changed(tracker.KindDeleted)
 		case trigger.OutcomeLabelTakenOff:
 			ok = changed(tracker.KindUnlabeled)
 		case trigger.OutcomeOneShotSpent:
 			ok = slices.ContainsFunc(takers, func(o *trigger.Effect) bool { return o != row }) || changed(tracker.KindDeleted)
 		case trigger.OutcomeNoLongerMatches:
-			ok = row.DoneAt.Sub(row.Event.At) > time.Hour // then the card as it is counts too
+			ok = !isMessage && row.DoneAt.Sub(row.Event.At) > time.Hour // then the card as it is counts too
 		case trigger.OutcomeSubscriptionDisabled:
 			ok = s.disabled[row.SubscriptionID]
 		}

@@ -19,6 +19,7 @@ import (
 func TestW6_CardGoneBetweenTwoAttempts(t *testing.T) {
 	b := Embedded(t)
 	b.Bot(t, "bot1")
+	Offer(t, b.Real, Tenant, "bot1")
 	b.Subscribe(t, "s1", "bug")
 	id := b.Fired(t, "c1").ID
 	row := b.ClaimOne(t, Lane, time.Minute)
@@ -53,11 +54,14 @@ func TestW6_ADeletionLaunches(t *testing.T) {
 	require.Contains(t, launches[0].Body, `"title":"Card c1"`)
 }
 
-// A card that was deleted and made again is another one: what was owed for the first ends with it, and
-// a launch about the deletion tells of the first.
+// A card that was deleted and made again is another one: a promotion of the first ends with it, and
+// a message tells of the first.
 func TestW6_CardMadeAgainMeanwhile(t *testing.T) {
+	var mu sync.Mutex
 	var bodies []string
 	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		mu.Lock()
+		defer mu.Unlock()
 		bodies = append(bodies, r.Body)
 		return trigger.Launched{}, nil
 	}, func(t *testing.T, r *Replica) {
@@ -74,10 +78,10 @@ func TestW6_CardMadeAgainMeanwhile(t *testing.T) {
 		r.StartCore(t)
 		Pass(time.Minute)
 		require.Equal(t, map[string][]trigger.Outcome{
-			"s1": {trigger.OutcomeCardGone}, "s2": {trigger.OutcomeCardGone}, "s3": {trigger.OutcomeLaunched},
+			"s1": {trigger.OutcomeLaunched}, "s2": {trigger.OutcomeCardGone}, "s3": {trigger.OutcomeLaunched},
 		}, r.outcomes(t))
-		require.Len(t, bodies, 1)
-		require.NotContains(t, bodies[0], "another one")
+		require.Len(t, bodies, 2)
+		require.NotContains(t, strings.Join(bodies, ""), "another one")
 	})
 }
 
@@ -161,6 +165,7 @@ func TestW6_OutcomesOfRowsThatDoNotLaunch(t *testing.T) {
 		},
 		trigger.OutcomeBotGone: func(row trigger.Effect, _ *trigger.Subscription) { gone[row.BotID] = true },
 		trigger.OutcomeCardGone: func(row trigger.Effect, _ *trigger.Subscription) {
+			Offer(t, b.Real, Tenant, row.BotID)
 			_, err := b.Board.Delete(t.Context(), Tenant, row.CardID, Mona)
 			require.NoError(t, err)
 			b.Relayed(t, row.CardID)

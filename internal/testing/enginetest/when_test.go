@@ -127,7 +127,7 @@ func TestWhen_FailingSubscriptionIsPaused(t *testing.T) {
 	_, _, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, states{trigger.StatePending: n - poison}, b.statesOf(t, "s1"))
-	require.Equal(t, trigger.OutcomeCardGone, b.RunToEnd(t, trigger.EffectID(trigger.EventID(Tenant, n), "s1")).Outcome, "it matches; there are events only")
+	require.Equal(t, trigger.OutcomeLaunched, b.RunToEnd(t, trigger.EffectID(trigger.EventID(Tenant, n), "s1")).Outcome)
 	b.RunToEnd(t, trigger.PoisonID(trigger.EventID(Tenant, 1)))
 	b.Row(t, trigger.EffectID(trigger.EventID(Tenant, 1), "s1"))
 

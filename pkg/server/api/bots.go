@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/repair"
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -32,8 +33,8 @@ type BotStatus struct {
 	ByMember      bool            `json:"by_member,omitempty" doc:"a member has created it, so members may change it"`
 }
 
-func newBot(refs *config.References, b *trigger.Bot) Bot {
-	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, refs.BotWarnings(b), b.OfMembers()}
+func newBot(_ *config.References, b *trigger.Bot) Bot {
+	status := BotStatus{Status{Revision: b.Revision, UpdatedAt: b.UpdatedAt}, b.RotatingSince, lint.BotWarnings(&b.BotSpec), b.OfMembers()}
 	return Bot{Named: config.Named{Name: b.Name()}, BotSpec: config.ShowBot(b.BotSpec), BotStatus: status}
 }
 

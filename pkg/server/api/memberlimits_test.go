@@ -201,10 +201,10 @@ func TestMemberLimits_RestrictWhatIsSaved(t *testing.T) {
 	assert.False(t, s.stored("operators").Restricted)
 	s.ok("POST subscriptions", `{"name":"plain","on":{"schedule":"* 3 1 1 *"},"bot":"own"}`)
 	s.ok("POST subscriptions", sweep("hourly", "@hourly", `,"max_per_minute":100`))
-	assert.Equal(t, 100, s.stored("hourly").PerCard())
+	assert.Equal(t, 100, s.stored("hourly").PerCard(nil))
 	assert.True(t, s.stored("hourly").Restricted)
 	s.ok("POST subscriptions", onNewCards("five", `"bot":"own","max_per_card":5`))
-	assert.Equal(t, 5, s.stored("five").PerCard())
+	assert.Equal(t, new(5), s.stored("five").MaxPerCard)
 
 	s.ok("POST subscriptions/old/disable", "")
 	s.ok("POST subscriptions/old/enable", "")

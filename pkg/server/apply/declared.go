@@ -12,7 +12,7 @@ func (t *tenantPlan) keepDeclared(stored *tracker.Board, spec *tracker.BoardSpec
 	note(c, stored, stored)
 	described := *stored
 	described.BoardSpec = *spec
-	if stored.IsRetired() || len(diff(t.refs, &config.Boards, stored, &described)) > 0 {
+	if stored.IsRetired() || len(diff(&config.Boards, stored, &described)) > 0 {
 		c.Warnings = []match.Warning{{Field: "columns", Message: "differ from the application's, and are ignored, because only board changes edit a declared board: remove the board from the file"}}
 	}
 }

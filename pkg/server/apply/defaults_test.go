@@ -30,13 +30,13 @@ func TestASlackTriggerKeepsALimitOfFive(t *testing.T) {
 		return defaultsFile + "  - {name: tell, on: {kinds: [card.commented]}, " + fields + "}"
 	}
 	b.mustApply(t, file("bot: chat"))
-	require.Contains(t, b.mustApply(t, file("bot: chat, max_per_card: 5")).String(), "max_per_card: 0 → 5")
+	require.Contains(t, b.mustApply(t, file("bot: chat, max_per_card: 5")).String(), "max_per_card: default → 5")
 	exported, err := Export(t.Context(), "home", b.Store)
 	require.NoError(t, err)
 	require.Contains(t, exported.File, "max_per_card: 5")
 	require.False(t, b.mustApply(t, exported.File).Changed())
-	require.NotContains(t, b.mustApply(t, file("bot: agent")).String(), "max_per_card")
-	require.Contains(t, b.mustApply(t, file("bot: chat")).String(), "max_per_card: 5 → 0")
+	require.NotContains(t, b.mustApply(t, file("bot: agent, max_per_card: 5")).String(), "max_per_card")
+	require.Contains(t, b.mustApply(t, file("bot: chat")).String(), "max_per_card: 5 → default")
 }
 
 func TestWarningsOfOrdinaryRules(t *testing.T) {

@@ -36,7 +36,7 @@ func takeOver[T any](t *tenantPlan, k *config.Kind[T], v *T, it item) bool {
 func changes[T any](t *tenantPlan, k *config.Kind[T], stored *T, it item) bool {
 	next := *stored
 	faults, _ := config.SetFromFile(t.refs, k, &next, it.spec)
-	if len(faults) > 0 || len(diff(t.refs, k, stored, &next)) > 0 {
+	if len(faults) > 0 || len(diff(k, stored, &next)) > 0 {
 		return true
 	}
 	if k.Secret == nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -75,7 +76,7 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		err = t.warnOfHooks(ctx)
 	}
 	for _, c := range t.botChanges {
-		c.Warnings = append(c.Warnings, t.refs.BotWarnings(t.refs.Bots[c.Name])...)
+		c.Warnings = append(c.Warnings, lint.BotWarnings(&t.refs.Bots[c.Name].BotSpec)...)
 	}
 	t.steps = append(t.steps, t.last...)
 	return cmp.Or(err, t.refs.Err())
@@ -202,7 +203,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 		}
 		if was != nil {
-			details = diff(t.refs, k, was, next)
+			details = diff(k, was, next)
 		}
 		counted := was
 		if takesOver { // it leaves the members' room

@@ -15,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -193,13 +192,10 @@ func written(done map[changeKey]Change) Result {
 
 // diff says how a spec changes, field by field. Values of fields with the tag `private` are
 // left out, because people put tokens there.
-func diff[T any](refs *config.References, k *config.Kind[T], was, is *T) []string {
+func diff[T any](k *config.Kind[T], was, is *T) []string {
 	before, after := *was, *is
 	for _, spec := range []any{k.Spec(&before), k.Spec(&after)} {
 		config.ShowNames(spec)
-		if s, ok := spec.(*trigger.SubscriptionSpec); ok {
-			s.MaxPerCard = new(refs.PerCard(s)) // its default may not be the one in the field's tag
-		}
 	}
 	if out := diffStruct("", reflect.ValueOf(k.Spec(&before)).Elem(), reflect.ValueOf(k.Spec(&after)).Elem()); len(out) > 0 {
 		return out
@@ -277,6 +273,8 @@ func showValue(v reflect.Value, tag reflect.StructTag) string {
 	switch {
 	case v.IsZero() && tag.Get("zero") != "":
 		return tag.Get("zero")
+	case v.Type() == reflect.TypeFor[*int]() && v.IsNil(): // a limit, whose default depends on the bot
+		return "default"
 	case v.Kind() == reflect.Pointer && v.IsNil():
 		return show("")
 	case v.Kind() == reflect.Slice:

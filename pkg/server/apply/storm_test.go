@@ -15,7 +15,7 @@ func TestMaxPerMinute(t *testing.T) {
 	require.Nil(t, b.subscription(t, "implement").MaxPerMinute)
 	limited := edit(t, fullFile, "rank: 10", "rank: 10\n        max_per_minute: 7")
 	r := b.mustApply(t, limited)
-	require.Equal(t, []string{"max_per_minute: 100 → 7"}, line(t, r, "subscription", "implement").Details)
+	require.Equal(t, []string{"max_per_minute: default → 7"}, line(t, r, "subscription", "implement").Details)
 	s := b.subscription(t, "implement")
 	require.Equal(t, 7, *s.MaxPerMinute)
 	require.False(t, b.mustApply(t, limited).Changed())

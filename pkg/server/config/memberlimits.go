@@ -63,11 +63,6 @@ func (k *Kind[T]) Full(refs *References, all []T, v *T) string {
 	return fmt.Sprintf("your limit is %s, and you have %d: delete %d first, or ask for a higher limit", wording.Plural(most, noun), have, have-most+1)
 }
 
-// keepsPerCard reports whether a trigger's max_per_card is stored even if it is the usual default.
-func (r *References) keepsPerCard(was *trigger.Subscription) bool {
-	return was.ByMember && (member.Restricts(r.MemberLimits) || was.MaxPerCard != nil)
-}
-
 // restrictTrigger applies the restrictions of runs_per_month to a trigger that is being saved.
 func (r *References) restrictTrigger(was, s *trigger.Subscription) (found []tracker.FieldError) {
 	if !s.ByMember || !member.Restricts(r.MemberLimits) {
@@ -78,9 +73,6 @@ func (r *References) restrictTrigger(was, s *trigger.Subscription) (found []trac
 		return nil
 	}
 	s.Restricted = true
-	if s.MaxPerCard == nil && !s.ScheduledOnce() && !s.Digest {
-		s.MaxPerCard = new(member.PerCardMax)
-	}
 	reject := func(field, want string) {
 		found = append(found, tracker.FieldError{Field: field, Want: want + ", because your runs per month are limited"})
 	}

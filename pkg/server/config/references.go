@@ -129,9 +129,6 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 	given, isTrigger := k.Spec(v).(*trigger.SubscriptionSpec)
 	namesZone := isTrigger && given.On.Zone != "" // UTC is a default, which is dropped next
 	dropDefaults(next)
-	if s, ok := any(v).(*trigger.Subscription); ok && !refs.keepsPerCard(any(&was).(*trigger.Subscription)) {
-		refs.dropDefaultLimit(&s.SubscriptionSpec)
-	}
 	eachRef(next, "", func(field, kind, name string) string {
 		id := refs.id(kind, name)
 		if id == "" {
@@ -155,11 +152,7 @@ func WithoutDefaults[S any](spec S) S {
 // dropDefaults empties the fields that have their default, which the tag `zero` names: a
 // later version may have another one.
 func dropDefaults(spec reflect.Value) {
-	s, _ := spec.Addr().Interface().(*trigger.SubscriptionSpec)
 	for i := range spec.NumField() {
-		if s != nil && spec.Field(i).Addr().Interface() == &s.MaxPerCard {
-			continue // its default depends on the bot: see dropDefaultLimit
-		}
 		if spec.Field(i).Kind() == reflect.Struct {
 			dropDefaults(spec.Field(i))
 		}
@@ -167,23 +160,6 @@ func dropDefaults(spec reflect.Value) {
 			v.SetZero()
 		}
 	}
-}
-
-// dropDefaultLimit empties max_per_card if it is the default of a subscription that has a limit by default.
-func (r *References) dropDefaultLimit(s *trigger.SubscriptionSpec) {
-	unset := *s
-	unset.MaxPerCard = nil
-	if limit := r.PerCard(s); limit > 0 && limit == r.PerCard(&unset) {
-		s.MaxPerCard = nil
-	}
-}
-
-// PerCard returns the max_per_card that applies to a subscription. It may have its bot's name or id.
-func (r *References) PerCard(s *trigger.SubscriptionSpec) int {
-	if bot := r.Bots[tracker.NameOf(s.BotID)]; bot != nil {
-		return s.PerCardFor(bot.KindOf())
-	}
-	return s.PerCard()
 }
 
 // Shown returns a spec as people see it, with names for ids.

@@ -18,15 +18,6 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	return r.tenant().Warnings(new(*s)) // the search for loops remembers the address, and the caller may change s
 }
 
-// BotWarnings returns the settings of a bot that can't take effect. Without references, it ignores the bot's triggers.
-func (r *References) BotWarnings(b *trigger.Bot) []match.Warning {
-	warnings := lint.BotWarnings(&b.BotSpec)
-	if r == nil {
-		return warnings
-	}
-	return append(warnings, r.tenant().RateWarnings(b)...)
-}
-
 // HookWarnings names the triggers that see a hook's pull requests without asking for them, and the columns of
 // closed issues that are not terminal.
 func (r *References) HookWarnings(h *trigger.Hook) []match.Warning {

@@ -76,7 +76,7 @@ func TestEditor_DefaultsFollowWhatTheTriggerDoes(t *testing.T) {
 	} {
 		e := v.edit(t, "new").set(slices.Concat([]string{"name", name}, c.when, c.does)...)
 		costly := c.outsiders == trigger.OutsidersHold
-		require.Equal(t, costly, len(e.all("id", "card-limit")) > 0, name)
+		require.Equal(t, slices.Contains(c.does, "coder") && costly, len(e.all("id", "card-limit")) > 0, name)
 		require.Equal(t, costly && name != "sweep", len(e.all("name", "spend")) > 0, name)
 		require.True(t, e.save(), name)
 		saved := s.savedTrigger(t, name)

@@ -367,9 +367,6 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 		}
 	}
 	spec := s.savedTrigger(e.t, name)
-	if spec.Do == nil && spec.MaxPerCard == nil && shown.Get("max_per_card") == "5" { // the default is not stored
-		spec.MaxPerCard = new(5)
-	}
 	if displayed != "" {
 		text, err := (apply.Subscription{Named: config.Named{Name: name}, SubscriptionSpec: spec}).YAML()
 		require.NoError(e.t, err)
@@ -388,7 +385,6 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 	for field, skip := range map[string]bool{
 		"bot": spec.Do != nil, "spend": true, "days": other, "time": other, "minute": other, "month_day": other, "weekday": other, "on.schedule": other, "outsiders": !shown.Has("outsiders"),
 		"on.zone": !shown.Has("on.zone"), "on.board": len(e.all("name", "on.board")) == 0, "do.create.board": !shown.Has("do.create.board"),
-		"max_per_card": spec.Do == nil && shown.Get("max_per_card") == "5",
 	} {
 		if skip {
 			shown.Del(field)
@@ -420,7 +416,7 @@ func TestEditor_KeepsWhatItCannotShow(t *testing.T) {
 		require.Equal(t, was, s.savedTrigger(t, name+"-copy"))
 	}
 	require.Contains(t, textOf(v.edit(t, "rich-2").doc), `kept: if.columns: ["ready"], mode: promote, on.sources: ["board"], to_column: review, vars.old: 1`)
-	require.Equal(t, new(5), s.savedTrigger(t, "rich-5").MaxPerCard, "an action has no limit by default")
+	require.Equal(t, new(5), s.savedTrigger(t, "rich-5").MaxPerCard)
 }
 
 func TestEditor_RemovedStaysRemovedAndHiddenComesBack(t *testing.T) {

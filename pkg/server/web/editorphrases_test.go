@@ -135,26 +135,18 @@ func TestEditor_CallsOtherTriggersByTheirTitles(t *testing.T) {
 	v.edit(t, "deploy").page.shows(t, "Can fire: “Ship it”")
 }
 
-func TestEditor_SchedulesTheNotificationBeforeTheAction(t *testing.T) {
+func TestEditor_SchedulesTheNotificationWithTheAction(t *testing.T) {
 	t.Parallel()
 	s, v := editorSite(t, 1)
 	token := s.token(t, trigger.RoleEditor)
-	for i, c := range [][2]string{
-		{"0 9 * * 1-5", "59 8 * * 1-5"},
-		{"30 17 L * *", "29 17 L * *"},
-		{"0 * * * *", "59 * * * *"},
-		{"5 * * * *", "4 * * * *"},
-		{"0 0 * * 1", "0 0 * * 1"},
-		{"0 9,17 * * *", "0 9,17 * * *"},
-	} {
+	for i, schedule := range []string{"0 9 * * 1-5", "5 * * * *", "0 9,17 * * *"} {
 		name := fmt.Sprint("sweep-", i)
 		const spec = `{"name":%q,"on":{"board":"plan","schedule":%q},"if":{"columns":["review"]},"do":{"move":"done"}}`
-		s.do(t, token, http.MethodPost, "/subscriptions", fmt.Sprintf(spec, name, c[0]), nil)
+		s.do(t, token, http.MethodPost, "/subscriptions", fmt.Sprintf(spec, name, schedule), nil)
 		e := v.edit(t, name)
 		e.load(v.get(t, "/w/acme/triggers/new?notify="+name))
-		e.page.shows(t, "It has to run before that trigger")
 		require.True(t, e.set("name", name+"-slack").save())
-		require.Equal(t, c[1], s.savedTrigger(t, name+"-slack").On.Schedule)
+		require.Equal(t, schedule, s.savedTrigger(t, name+"-slack").On.Schedule)
 	}
 }
 

@@ -82,11 +82,8 @@ func (d *triggerPage) PausedWords() string {
 	if d.Stored.PausedBy == trigger.StormGuard && d.Restricted() {
 		return "It fired too often, so it was paused."
 	}
-	if d.Stored.PausedBy == trigger.StormGuard && d.ByMember {
-		return "It fired too often, so it was paused. If such bursts are normal, set “Times per minute” to 0."
-	}
 	if d.Stored.PausedBy == trigger.StormGuard {
-		return "It fired too often, so it was paused. If such bursts are normal, set “Times per minute” to 0, and give an HTTP bot a rate."
+		return "It fired too often, so it was paused. If such bursts are normal, set a higher “Times per minute”."
 	}
 	return wording.WhoOn(who(d.Stored.PausedBy), display.On(d.Names, d.Stored.On.BoardID)) + " paused it" + wording.Colon(d.Stored.PausedWhy) + "."
 }

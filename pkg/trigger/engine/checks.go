@@ -43,7 +43,7 @@ var checks = []check{
 	forDo((*actions.Checks).CheckPieces),
 	// The card has not left, if on_leave cancels the launch for that.
 	{run: (*candidate).checkOnLeave},
-	// The card exists.
+	// The card exists, unless the launch is a message.
 	{run: (*candidate).checkCard},
 	// For an action that creates a card: the candidate learns whether an earlier attempt has done so.
 	forDo((*actions.Checks).ReadCreated),
@@ -63,7 +63,7 @@ var checks = []check{
 	{run: (*candidate).checkLabels},
 	// The event matches the trigger as it is now.
 	{run: (*candidate).checkConditions},
-	// For a launch: the issue was not closed since, or the trigger holds for the finished card too.
+	// For work: the issue was not closed since, or the trigger holds for the finished card too.
 	{run: (*candidate).checkClosed},
 	// With card.activity: the conditions held before the whole edit.
 	{run: (*candidate).checkActivity},
@@ -176,7 +176,7 @@ func (c *candidate) checkCard(ctx context.Context) (_ *rows.Obstacle, err error)
 		c.Card = rows.CardOf(c.Row)
 		return nil, nil
 	}
-	return rows.EndAs(trigger.OutcomeCardGone), nil
+	return c.WithoutCard(), nil
 }
 
 func (c *candidate) checkLabels(context.Context) (*rows.Obstacle, error) {
@@ -189,7 +189,8 @@ func (c *candidate) checkLabels(context.Context) (*rows.Obstacle, error) {
 // recheckCardAfter is the age of an event from which the conditions must also hold for the current card.
 const recheckCardAfter = time.Hour
 
-// checkConditions matches the event again, and the current card if the event is old (W6, conditions).
+// checkConditions matches the event again, and the current card if the event is old and the launch is no message
+// (W6, conditions).
 func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error) {
 	row := c.Row
 	if row.LaunchAnyway {
@@ -201,7 +202,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*rows.Obstacle, error)
 	}
 	matches, err := rows.EventMatches(c.Matcher.WithFiles(c.Card), row)
 	old := row.Timer != "" || age > recheckCardAfter
-	exempt := c.Card == nil || rows.ByPerson(row) || row.Retries > 0
+	exempt := c.Card == nil || c.IsMessage() || rows.ByPerson(row) || row.Retries > 0
 	switch {
 	case err != nil, !matches:
 	case c.retriesUnderOtherConditions():
@@ -305,11 +306,10 @@ func (c *candidate) checkRounds(ctx context.Context) (*rows.Obstacle, error) {
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*rows.Obstacle, error) {
-	isUnlimitedLaunch := c.Sub.Do == nil && c.Sub.PerCardFor(c.Bot.KindOf()) == 0
-	if c.Row.ConsumeMarked || isUnlimitedLaunch {
+	if c.Row.ConsumeMarked {
 		return nil, nil
 	}
-	switch over, undecided, err := rows.CountForCard(ctx, c.v.Store, c.Row, c.Sub); {
+	switch over, undecided, err := rows.CountForCard(ctx, c.v.Store, c.Row, c.Sub, c.Bot); {
 	case err != nil:
 		return nil, rows.Lookup(err)
 	case over:

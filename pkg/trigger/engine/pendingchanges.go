@@ -46,7 +46,7 @@ func (c *candidate) checkChanges(ctx context.Context) (*rows.Obstacle, error) {
 	if err := changes.Read(ctx, outbox, c.v.Board.Cards, row.TenantID, now); err != nil {
 		return nil, rows.Lookup(err)
 	}
-	if obstacle, err := c.ReloadCard(ctx, changes.CardGet); obstacle != nil || err != nil {
+	if obstacle, err := c.ReloadCard(ctx, changes.CardGet); obstacle != nil || err != nil || c.Card.Deleted {
 		return obstacle, err
 	}
 	return c.awaitChanges(ctx, changes.Pending(waiting.OutboxKey(row)), now)

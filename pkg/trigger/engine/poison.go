@@ -293,7 +293,7 @@ func (t *Tail) countFailedEvaluation(out *matchedBatch, m *activeSubscription, e
 		return
 	}
 	n := m.health.failed(e.Seq)
-	f := failing{m, why, n >= FailingPauses && perMinute(m.Subscription()) > 0}
+	f := failing{m, why, n >= FailingPauses && m.Subscription().Guarded()}
 	if !f.pause && (n < FailingAfter || m.Subscription().Failing != "") {
 		return
 	}

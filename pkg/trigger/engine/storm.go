@@ -22,21 +22,6 @@ import (
 // (docs/launch-control.md).
 const stormMinutes = 5
 
-// perMinute returns how many matches of a subscription the storm guard allows in a
-// minute; 0 if it is off.
-func perMinute(s *trigger.Subscription) int {
-	if s.Alerts() { // a pause would silence the report of that pause
-		return 0
-	}
-	if s.Feed { // it has to send every change (W39, the feed)
-		return 0
-	}
-	if s.MaxPerMinute == nil {
-		return trigger.MaxPerMinuteDefault
-	}
-	return *s.MaxPerMinute
-}
-
 // stormMinute identifies the matches that count together. Both fields are numbers of minutes.
 type stormMinute struct {
 	// occurred is when the events happened at their source.
@@ -63,6 +48,7 @@ func minuteOf(row *trigger.Effect) stormMinute {
 // exceeded a limit. The zero value is ready.
 type storms struct {
 	tenants cache.Map[string, *tenantStorm]
+	hours   cache.Map[trigger.Key, *storedHour] // by subscription
 }
 
 // tenantStorm holds the matches of one tenant. After commit it is never changed.
@@ -108,7 +94,7 @@ func (s *storms) commit(tenantID string, t *tenantStorm, upTo int64, subs map[st
 func (t *Tail) Storms() int64 { return t.paused.Load() }
 
 // guard pauses subscriptions that match too often, before a batch's rows are
-// written. The first match above the limit of its minute pauses the subscription;
+// written. The first match above a limit pauses the subscription;
 // that row and later ones are held. The decision depends on events and earlier rows
 // only, so each replica decides the same, with any batch size and after any crash.
 // The pause is written before the rows: a crash in between holds some more of them.
@@ -125,12 +111,12 @@ func (t *Tail) guard(ctx context.Context, tenantID string, cursor int64, out *ma
 	}
 	for _, id := range slices.Sorted(maps.Keys(rows)) {
 		m := out.subs[id]
-		if m == nil || m.Subscription().Paused || perMinute(m.Subscription()) == 0 {
+		if m == nil || m.Subscription().Paused || !m.Subscription().Guarded() {
 			continue
 		}
-		var err error
-		if g.skipsTimers, err = t.hasCheapTimers(ctx, m.Subscription(), out.bots); err == nil {
-			err = g.subscription(ctx, m.Subscription(), rows[id])
+		bot, err := t.botOf(ctx, m.Subscription(), out.bots)
+		if err == nil {
+			err = g.subscription(ctx, m.Subscription(), bot, rows[id])
 		}
 		if err != nil {
 			return fmt.Errorf("guard trigger %s: %w", id, err)
@@ -145,33 +131,38 @@ type guarding struct {
 	tenantID string
 	cursor   int64
 	known    *tenantStorm
-	// skipsTimers is set if the timers of the current subscription don't count.
+	// limits are those of the current subscription. skipsTimers is set if its timers don't count, because they only
+	// lead to actions or Slack messages.
+	limits      trigger.StormLimits
 	skipsTimers bool
 }
 
-// hasCheapTimers reports whether a subscription's timers only lead to actions or Slack messages. bots may lack its bot.
-func (t *Tail) hasCheapTimers(ctx context.Context, s *trigger.Subscription, bots map[string]*trigger.Bot) (_ bool, err error) {
-	if !s.Timed() || s.Do != nil || t.waits == nil {
-		return s.Do != nil, nil
+// botOf returns a subscription's bot, or nil if it has none. known has the bots that the batch has read.
+func (t *Tail) botOf(ctx context.Context, s *trigger.Subscription, known map[string]*trigger.Bot) (*trigger.Bot, error) {
+	if bot := known[s.BotID]; bot != nil || s.Do != nil || t.waits == nil {
+		return bot, nil
 	}
-	bot := bots[s.BotID]
-	if bot == nil {
-		bot, err = t.waits.Store.Bots().Get(ctx, s.TenantID, s.BotID)
-	}
+	bot, err := t.waits.Store.Bots().Get(ctx, s.TenantID, s.BotID)
 	if errors.Is(err, tracker.ErrNotFound) {
-		return false, nil
+		return nil, nil
 	}
-	return err == nil && bot.KindOf() == trigger.BotSlack, err
+	return bot, err
 }
 
 // subscription checks the rows of one subscription. If there are too many, it pauses the
-// subscription and holds the rows from the first excess one on.
-func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, found []*trigger.Effect) error {
-	at, minute, err := g.count(ctx, s, found)
-	if err != nil || at < 0 {
+// subscription and holds the rows from the first excess one on. bot may be nil.
+func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, bot *trigger.Bot, found []*trigger.Effect) error {
+	g.limits = s.StormLimits(bot)
+	g.skipsTimers = s.Do != nil || (bot != nil && bot.KindOf() == trigger.BotSlack)
+	inMinute, err := g.count(ctx, s, found)
+	if err != nil {
 		return err
 	}
-	if s, err = g.pause(ctx, s, minute, found[at]); err != nil {
+	at, err := g.countHour(ctx, s, found[:inMinute])
+	if err != nil || at == len(found) {
+		return err
+	}
+	if s, err = g.pause(ctx, s, found[at], at < inMinute); err != nil {
 		return err
 	}
 	if g.waits != nil && g.waits.Releaser.WithdrawLimited(ctx, s) {
@@ -183,6 +174,11 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 		}
 	}
 	return nil
+}
+
+// countsInMinute reports whether the row counts toward the limit of its minute.
+func (g *guarding) countsInMinute(s *trigger.Subscription, row *trigger.Effect) bool {
+	return g.counts(s, row) && (!g.limits.TrackerOnly || rows.ComesFromOutside(row.Event))
 }
 
 // counts reports whether the guard counts the row.
@@ -201,14 +197,19 @@ func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
 	return screens && likeComment && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
 }
 
-// count counts the rows. It returns the index and the minute of the first row above the
-// limit, or -1 if there is none.
-func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches []*trigger.Effect) (at int, minute int64, err error) {
+// count counts the rows by minute. It returns the index of the first row above the limit, or the number of rows.
+func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches []*trigger.Effect) (at int, err error) {
 	var fresh stormCount
 	for _, row := range matches {
-		if g.counts(s, row) {
+		if g.limits.PerMinute > 0 && g.countsInMinute(s, row) {
 			fresh.add(row)
 		}
+	}
+	if len(fresh.units) == 0 {
+		if g.limits.PerMinute == 0 {
+			delete(g.known.counts, s.ID) // it would lack these matches if the limit returned
+		}
+		return len(matches), nil
 	}
 	from := max(s.Guard.FromSeq, s.ActiveFromSeq)
 	c, known := g.known.counts[s.ID]
@@ -216,7 +217,7 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 		c = stormCount{from: from, floor: math.MinInt64, unseen: max(0, g.cursor-from)}
 	}
 	c.units = cloneUnits(c.units)
-	if c.needsStore(fresh, perMinute(s)) {
+	if c.needsStore(fresh, g.limits.PerMinute) {
 		low := int64(math.MaxInt64)
 		for m := range fresh.units {
 			low = min(low, m.arrived)
@@ -224,29 +225,29 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 		c = stormCount{from: from, floor: low}
 		for row, err := range g.earlier(ctx, s.ID) {
 			if err != nil {
-				return 0, 0, err
+				return 0, err
 			}
 			logged := row.Event.LoggedAt
 			if row.EventSeq <= from || !logged.IsZero() && logged.Before(time.Unix(low*60, 0).Add(-stormLate)) {
 				break
 			}
-			if g.counts(s, row) && minuteOf(row).arrived >= low {
+			if g.countsInMinute(s, row) && minuteOf(row).arrived >= low {
 				c.add(row)
 			}
 		}
 	}
 	for i, row := range matches {
-		if !g.counts(s, row) {
+		if !g.countsInMinute(s, row) {
 			continue
 		}
-		if c.add(row) > perMinute(s) {
+		if c.add(row) > g.limits.PerMinute {
 			delete(g.known.counts, s.ID) // the count starts again after the resume
-			return i, minuteOf(row).occurred, nil
+			return i, nil
 		}
 	}
 	c.trim()
 	g.known.counts[s.ID] = c
-	return -1, 0, nil
+	return len(matches), nil
 }
 
 // stormLate is how far the search for earlier rows goes beyond the minute in question. Events are logged
@@ -255,9 +256,11 @@ const stormLate = time.Minute
 
 // earlier yields the subscription's rows up to the cursor, newest event first.
 func (g *guarding) earlier(ctx context.Context, subscriptionID string) iter.Seq2[*trigger.Effect, error] {
-	return rows.Each(ctx, g.Outbox, trigger.EffectQuery{
+	q := trigger.EffectQuery{
 		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-	}.Select(trigger.ViewSummary))
+	}.Select(trigger.ViewSummary)
+	q.Fields = append(q.Fields, "event.after.external")
+	return rows.Each(ctx, g.Outbox, q)
 }
 
 // needsStore reports whether the matches have to be read from the store: the remembered
@@ -308,9 +311,9 @@ func (c *stormCount) trim() {
 	maps.DeleteFunc(c.units, func(m stormMinute, _ map[string]bool) bool { return m.arrived < c.floor })
 }
 
-// pause pauses the subscription. It returns tracker.ErrConflict if the subscription was
-// changed since it was read.
-func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, minute int64, excess *trigger.Effect) (*trigger.Subscription, error) {
+// pause pauses the subscription, because a row exceeds the limit of its minute or its hour. It returns
+// tracker.ErrConflict if the subscription was changed since it was read.
+func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, excess *trigger.Effect, ofHour bool) (*trigger.Subscription, error) {
 	// Its schedule may have moved since s was read, without another revision.
 	next, err := g.Config.Subscriptions().Get(ctx, s.TenantID, s.ID)
 	if errors.Is(err, tracker.ErrNotFound) || err == nil && next.Revision != s.Revision {
@@ -319,11 +322,14 @@ func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, minute in
 	if err != nil {
 		return nil, err
 	}
-	limit := perMinute(s)
-	at := time.Unix(minute*60, 0).UTC().Format("2006-01-02T15:04Z")
+	limit := g.limits.PerMinute
+	at := time.Unix(minuteOf(excess).occurred*60, 0).UTC().Format("2006-01-02T15:04Z")
 	next.Paused, next.PausedBy = true, trigger.StormGuard
 	next.PausedWhy = fmt.Sprintf("%d matches in the minute %s, max_per_minute is %d", limit+1, at, limit)
-	if excess.Timer != "" {
+	if ofHour {
+		limit = 0
+		next.PausedWhy = fmt.Sprintf("%d matches in the hour up to %s, the limit is %d", g.limits.PerHour+1, at, g.limits.PerHour)
+	} else if excess.Timer != "" {
 		next.Guard.StormFrom = time.Unix(minuteOf(excess).arrived*60, 0).UTC()
 		next.Guard.StormTo = time.Time{}
 	}

@@ -1,11 +1,15 @@
 package engine
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/waitcause"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/digests"
@@ -32,7 +36,7 @@ func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, swe
 	return waiting.DigestEvent(ctx, store, m, sweep)
 }
 
-// checkSwept ends the row of a sweep if its card no longer meets the conditions.
+// checkSwept ends the row of a sweep if its card no longer meets the conditions. For a message, see selectedForMessage.
 func (c *candidate) checkSwept(ctx context.Context) (*rows.Obstacle, error) {
 	if !c.Row.Event.Swept() || c.skipsTimeChecks() {
 		return nil, nil
@@ -41,13 +45,67 @@ func (c *candidate) checkSwept(ctx context.Context) (*rows.Obstacle, error) {
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
-	switch selected, err := c.Matcher.WithBoards(boards).Selects(&c.Row.Event, c.Card); {
+	m := c.Matcher.WithBoards(boards)
+	selected, err := m.Selects(&c.Row.Event, c.Card)
+	if c.IsMessage() && !c.Foreseen && (!selected || c.Card.Deleted) {
+		selected, err = c.selectedForMessage(ctx, m)
+	}
+	switch _, ofStore := errors.AsType[*rows.LookupError](err); {
+	case ofStore:
+		return nil, err
 	case err != nil:
 		return nil, rows.Permanent("evaluate trigger %s: %v", c.Sub.Name(), err)
 	case !selected:
 		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 	}
 	return nil, nil
+}
+
+// selectedForMessage reports whether a message's card met the conditions when its sweep selected the card. Changes since
+// then don't count. However, triggerd's copy may have lacked earlier changes, which do (W17, waits).
+func (c *candidate) selectedForMessage(ctx context.Context, m *match.Matcher) (bool, error) {
+	row := c.Row
+	stored, err := c.v.Board.Cards.CardsGet(bytelimit.Bare(ctx), row.TenantID, []string{row.CardID}) // also a deleted one
+	if err != nil {
+		return false, rows.Lookup(err)
+	}
+	var since history.Changes
+	if len(stored) > 0 && !rows.CardRecreated(row, stored[0]) {
+		all, err := history.Read(bytelimit.Bare(ctx), c.v.Board.Log, stored[0])
+		if err != nil {
+			return false, rows.Lookup(err)
+		}
+		_, since = all.Split(row.CardRev)
+	}
+	then := row.Event.After
+	for i := range since {
+		switch change := &since[i]; {
+		case !c.precedesSweep(change):
+		case change.Kind == tracker.KindDeleted:
+			return false, nil
+		case c.Sub.Idle != "" && m.QuietAt(stored[0]).After(row.Event.At):
+			return false, nil
+		default:
+			then = change.After
+		}
+	}
+	return m.WithFiles(c.Card).Selected(&row.Event, then)
+}
+
+// precedesSweep reports whether an application or a tracker had made a change before a sweep selected the card, although
+// the change arrived afterwards. A change that a launch has caused bears the time of that launch's event. One
+// without a time counts if the row has waited for it.
+func (c *candidate) precedesSweep(change *trigger.Event) bool {
+	madeAt := cmp.Or(change.Entry.At, change.OccurredAt)
+	switch {
+	case change.Kind == tracker.KindImported:
+		return true
+	case change.Actor.Via == "" || len(change.Cause.Chain) > 0:
+		return false
+	case madeAt.IsZero():
+		return waiting.AwaitsChanges(c.Row) || c.v.root().senders.CatchUpLeft(c.Row.Event.At, change.At) > 0
+	}
+	return madeAt.Before(c.Row.CreatedAt)
 }
 
 // overlapWaitMax is the longest time after which a queued row looks at its card's earlier launch again.
@@ -84,7 +142,7 @@ func (c *candidate) checkDigest(ctx context.Context) (*rows.Obstacle, error) {
 	if c.Foreseen || !isDigest(c.Row) || c.skipsTimeChecks() {
 		return nil, nil
 	}
-	outcome, err := c.v.digests(c.Sub).Outcome(ctx, c.Row)
+	outcome, err := c.v.digests(c.Sub, c.Bot).Outcome(ctx, c.Row)
 	if outcome == "" {
 		return nil, err
 	}
@@ -96,9 +154,11 @@ func (v *Evaluator) digest(ctx context.Context, row *trigger.Effect, s *trigger.
 	if !isDigest(row) {
 		return nil, nil
 	}
-	return v.digests(s).Read(ctx, row, b)
+	return v.digests(s, b).Read(ctx, row, b)
 }
 
-func (v *Evaluator) digests(s *trigger.Subscription) digests.Reader {
-	return digests.Reader{Matcher: v.matcher(s), Cards: v.Board.Cards, Boards: v.boards, Screen: v.screen(), PagesURL: v.pagesURL()}
+func (v *Evaluator) digests(s *trigger.Subscription, b *trigger.Bot) digests.Reader {
+	return digests.Reader{
+		Matcher: v.matcher(s), Cards: v.Board.Cards, Boards: v.boards, Screen: v.screen(), PagesURL: v.pagesURL(), IsMessage: s.SendsMessages(b),
+	}
 }

@@ -15,14 +15,14 @@ import (
 // A tracker's changes can arrive late or in pieces. These checks judge a row by the order in which they were made.
 
 // checkClosed ends a launch whose issue was closed on the tracker since, if its trigger fails on the finished card.
-// A comment is a request of its own.
+// A comment is a request of its own, and a message reports what has happened.
 func (c *candidate) checkClosed(ctx context.Context) (*rows.Obstacle, error) {
 	row := c.Row
 	byChange := row.Event.Source == trigger.SourceBoard && row.Event.Comment == nil && row.Event.After != nil
 	if c.Foreseen || !byChange || !row.Job().ForBot() {
 		return nil, nil
 	}
-	if c.skipsTimeChecks() || !movedOnTrackerSince(row, c.Card) {
+	if c.skipsTimeChecks() || c.IsMessage() || !movedOnTrackerSince(row, c.Card) {
 		return nil, nil
 	}
 	holds, _, failed := c.Matcher.StillHolds(row, c.Card)

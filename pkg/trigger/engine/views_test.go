@@ -27,7 +27,7 @@ func TestFields_Evaluator(t *testing.T) {
 			card, err := tracker.CardGet(ctx, w.Store, row.TenantID, row.CardID)
 			require.NoError(t, err)
 			sub := slices.IndexFunc(w.Subs, func(s trigger.Subscription) bool { return s.ID == row.SubscriptionID })
-			over, _, err := rows.CountForCard(ctx, w.Store, &row, &w.Subs[sub])
+			over, _, err := rows.CountForCard(ctx, w.Store, &row, &w.Subs[sub], nil)
 			see(over, err)
 			body := trigger.LaunchBody{Card: &trigger.LaunchCard{}}
 			see(&body, rounds.AddStory(ctx, w.Store, &body, &row, &trigger.Bot{ID: row.BotID}, card, nil))
@@ -43,7 +43,7 @@ func TestFields_StormGuard(t *testing.T) {
 		for i := range w.Subs {
 			var count stormCount
 			for row, err := range g.earlier(t.Context(), w.Subs[i].ID) {
-				see([]any{row.EventSeq, row.Event.LoggedAt, g.counts(&w.Subs[i], row), count.add(row)}, err)
+				see([]any{row.EventSeq, row.Event.LoggedAt, g.counts(&w.Subs[i], row), rows.ComesFromOutside(row.Event), count.add(row)}, err)
 			}
 			see(fmt.Sprint(count.units), nil) // JSON has no keys that are structs
 		}

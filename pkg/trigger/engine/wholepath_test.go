@@ -284,7 +284,7 @@ func TestE3_RelayedEventsLeaveTheirCards(t *testing.T) {
 func TestW6_AHandedCardExpires(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := startWholePath(t)
+		p := startWholePath(t, func(s *trigger.Subscription) { s.WaitForBlockers = true }) // a message would outlive its card
 		touchAll(t, p.Board, 1, 0)
 		other := engine.NewBoard(p.store.Store, p.Tail.Logger)
 		p.store.inserted = func() {
@@ -330,6 +330,7 @@ func TestALaunchDoesNotReadItsCardsHistory(t *testing.T) {
 		p := startWholePath(t, func(s *trigger.Subscription) {
 			s.OnLeave = trigger.LeaveCancel
 			s.If.Columns = []string{"todo"}
+			s.MaxPerCard = new(5)
 		})
 		touchAll(t, p.Board, 1, 0)
 		old := make([]trigger.Effect, 400)

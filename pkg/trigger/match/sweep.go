@@ -34,6 +34,10 @@ func (m *Matcher) MayHold(card *tracker.Card) bool {
 	if m.sub.Feed {
 		return card.AppKey != "" // also if it is finished
 	}
+	return m.mayHold(s)
+}
+
+func (m *Matcher) mayHold(s *tracker.Snapshot) bool {
 	if m.hidesDormant(s) || m.onRetiredBoard(s) {
 		return false
 	}
@@ -50,6 +54,14 @@ func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
 	}
 	holds, _, err := m.StillHolds(&trigger.Effect{Event: *e}, card)
 	return holds, err
+}
+
+// Selected is Selects for the card as it was at the sweep. It omits what a snapshot doesn't show, such as activity.
+func (m *Matcher) Selected(e *trigger.Event, then *tracker.Snapshot) (bool, error) {
+	if !m.mayHold(then) {
+		return false, nil
+	}
+	return m.HoldsFor(e, then)
 }
 
 // ledTo reports whether a sweep skips a card because the sweep's own launch has led to the card's creation. Otherwise

@@ -123,6 +123,7 @@ services:
     secret: The end of the autopilot's webhook URL. Replace the host in the address.
     bot:
       url: https://multica.example/api/webhooks/autopilots/${secret}
+      replay: unsafe
       body:
         event: card.ready
         eventPayload:

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
-	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -38,8 +37,7 @@ func (b *Builder) offersStep(field string) bool {
 func (b *Builder) UsesMoreOptions() bool {
 	s := &b.Spec
 	_, args := b.splitPairs()
-	isDefault := s.MaxPerCard == nil || (b.Restricted() && *s.MaxPerCard == member.PerCardMax) // saving stores that default
-	hasLimit := !isDefault || s.MaxPerMinute != nil
+	hasLimit := s.MaxPerCard != nil || s.MaxPerMinute != nil
 	hasChoice := s.Approve || s.Rank != 0 || s.Order != "" || s.OnLeave != ""
 	isWrong := slices.ContainsFunc([]string{"max_per_card", "max_per_minute", "args", "when", "rank"}, func(field string) bool { return b.Error(field) != "" })
 	return hasLimit || hasChoice || isWrong || b.code() != "" || (b.Shows("args") && len(args) > 0)

@@ -3,7 +3,6 @@ package editor
 import (
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -14,10 +13,7 @@ func (b *Builder) Limits() string {
 	if n := b.PerCard(); n > 0 {
 		perCard = fmt.Sprintf("%d per card per day", n)
 	}
-	perMinute := "no limit per minute"
-	if n := b.PerMinute(); n > 0 {
-		perMinute = fmt.Sprintf("%d per minute", n)
-	}
+	perMinute := b.stormLimits()
 	if !b.Shows("max_per_card") {
 		return wording.Capital(perMinute)
 	}
@@ -29,23 +25,42 @@ func (b *Builder) Restricted() bool { return b.ByMember && b.LimitedRuns }
 
 // PerCard returns how often the trigger may fire for a card in a day; 0 if there is no limit.
 func (b *Builder) PerCard() int {
-	if b.Restricted() && b.Spec.MaxPerCard == nil && b.HasCard() {
-		return member.PerCardMax
-	}
-	chosen := b.Spec.BotID != "" || b.Spec.MaxPerCard != nil
-	if !chosen || !b.HasCard() {
+	if !b.HasCard() {
 		return 0
 	}
-	return b.Spec.PerCardFor(b.kindOfBot(b.Spec.BotID))
+	return b.Spec.PerCard(b.limitedBot())
 }
 
-// PerMinute returns the limit of the storm guard.
-func (b *Builder) PerMinute() int {
-	if b.Spec.Alerts() {
-		return 0
+// TightPerCard is PerCard if ordinary use can reach that limit, and otherwise 0.
+func (b *Builder) TightPerCard() int {
+	if n := b.PerCard(); n < trigger.MaxPerCardOtherwise {
+		return n
 	}
-	if b.Spec.MaxPerMinute == nil {
-		return trigger.MaxPerMinuteDefault
+	return 0
+}
+
+// stormLimits says the limits of the storm guard.
+func (b *Builder) stormLimits() string {
+	limits := b.Spec.StormLimits(b.limitedBot())
+	hourly := fmt.Sprintf("%d per hour", limits.PerHour)
+	switch {
+	case limits.TrackerOnly && len(b.Hooks) > 0:
+		return fmt.Sprintf("%s, and %d per minute for a tracker’s cards", hourly, limits.PerMinute)
+	case limits.PerHour > 0:
+		return hourly
+	case limits.PerMinute > 0:
+		return fmt.Sprintf("%d per minute", limits.PerMinute)
 	}
-	return *b.Spec.MaxPerMinute
+	return "no limit per minute"
+}
+
+// limitedBot returns the bot on which the default limits depend. Until one is chosen, that is a webhook.
+func (b *Builder) limitedBot() *trigger.Bot {
+	if b.isChannel(b.Spec.BotID) { // it may be a placeholder
+		return &trigger.Bot{Kind: trigger.BotSlack}
+	}
+	if bot := b.botNamed(b.Spec.BotID); bot != nil {
+		return storedBot(bot)
+	}
+	return &trigger.Bot{}
 }

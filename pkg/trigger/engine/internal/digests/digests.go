@@ -17,7 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// Reader reads the cards of one trigger's digests. All fields but PagesURL are required.
+// Reader reads the cards of one trigger's digests. All fields but PagesURL and IsMessage are required.
 type Reader struct {
 	Matcher *match.Matcher
 	Cards   tracker.CardReader
@@ -26,6 +26,8 @@ type Reader struct {
 	Screen outsiders.Screen
 	// PagesURL is the address of the web UI.
 	PagesURL string
+	// IsMessage keeps the cards that have changed since they were selected, unless the trigger was edited too.
+	IsMessage bool
 }
 
 // Outcome returns the outcome of a digest whose cards have all been deleted or no longer match; otherwise "".
@@ -67,7 +69,8 @@ func (r Reader) digestCards(ctx context.Context, row *trigger.Effect) (list dige
 		return list, rows.Lookup(err)
 	}
 	m := r.Matcher.WithBoards(boards)
-	list.cards = slices.DeleteFunc(cards, func(card *tracker.Card) bool { return !m.MayHold(card) })
+	keepsChanged := r.IsMessage && !m.Subscription().ChangedAt.After(row.CreatedAt)
+	list.cards = slices.DeleteFunc(cards, func(card *tracker.Card) bool { return !keepsChanged && !m.MayHold(card) })
 	list.left = len(cards) - len(list.cards)
 	list.total = found.Total - (len(found.CardIDs) - len(list.cards))
 	return list, nil

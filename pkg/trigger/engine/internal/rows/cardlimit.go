@@ -12,14 +12,18 @@ import (
 // cardLimitFor is the period in which the launches for a card are counted.
 const cardLimitFor = 24 * time.Hour
 
-// cardLimitPage is how many of a card's newest rows are read first.
-const cardLimitPage = 25
+// cardLimitPage is how many of a card's newest rows are read first, and cardLimitRows how many at most. All triggers
+// share those rows, so 50 of them can each reach a limit of 100.
+const (
+	cardLimitPage = 25
+	cardLimitRows = 5000
+)
 
 // CountForCard counts the earlier rows that have launched or still may, so that two replicas don't both
 // take the last launch. undecided means that the limit is reached only if unscreened rows launch. The row
-// must then wait for them: a hold would let outsiders' events block a trusted person's launch.
-func CountForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (over, undecided bool, err error) {
-	most := row.PerCard(sub)
+// must then wait for them: a hold would let outsiders' events block a trusted person's launch. bot may be nil.
+func CountForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot) (over, undecided bool, err error) {
+	most := sub.PerCard(bot)
 	if most == 0 || row.CardID == "" || row.LaunchAnyway || ByPerson(row) {
 		return false, false, nil
 	}
@@ -47,10 +51,10 @@ func CountForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger
 			q.AfterID = o.ID
 		}
 		// Rows are created in the order of their ids, so those after an old one are old too.
-		if read += len(found); err != nil || launches >= most || !recent || len(found) < q.Limit || read >= RecentMax {
+		if read += len(found); err != nil || launches >= most || !recent || len(found) < q.Limit || read >= cardLimitRows {
 			return launches >= most, launches < most && launches+unscreened >= most, err
 		}
-		q.Limit = min(4*q.Limit, RecentMax-read)
+		q.Limit = min(4*q.Limit, RecentMax, cardLimitRows-read)
 	}
 }
 

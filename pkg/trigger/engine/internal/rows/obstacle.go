@@ -27,11 +27,34 @@ type Candidate struct {
 	Foreseen bool
 }
 
+// IsMessage reports whether the row reports what has happened, so that no later change of its card ends it. It is
+// false until the bot has been read.
+func (c *Candidate) IsMessage() bool {
+	row := c.Row
+	// An edit may have removed the trigger's timer or its one-shot labels.
+	isAboutState := row.Timer != "" || len(row.Consume) > 0
+	return c.Sub != nil && row.Job() == trigger.JobLaunch && !isAboutState && c.Sub.SendsMessages(c.Bot)
+}
+
+// WithoutCard returns the obstacle of a row whose card is gone. A message has none, and gets the card as it matched. A
+// tracker's issue may have been deleted to hide its text, so a message about that ends too.
+func (c *Candidate) WithoutCard() *Obstacle {
+	matched := c.Row.Event.After
+	if !c.IsMessage() || matched == nil || matched.External != nil {
+		return EndAs(trigger.OutcomeCardGone)
+	}
+	c.Card = CardOf(c.Row)
+	c.Card.Number = matched.Number
+	c.Card.DisplayName = matched.DisplayName
+	c.Card.OnDeclaredBoard = matched.OnDeclaredBoard
+	return nil
+}
+
 // ReloadCard replaces the card that the claim has read.
 func (c *Candidate) ReloadCard(ctx context.Context, get func(ctx context.Context, tenantID, id string) (*tracker.Card, error)) (*Obstacle, error) {
 	card, err := ReadCard(ctx, get, c.Row)
 	if errors.Is(err, tracker.ErrNotFound) {
-		return EndAs(trigger.OutcomeCardGone), nil
+		return c.WithoutCard(), nil
 	}
 	if err == nil {
 		c.Card = card

@@ -60,6 +60,9 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 		_, err = moveSchedule(ctx, w.Store, sub, sub.WithSweep(sub.Schedule.Sweep, until))
 		return err
 	}
+	if waits, err := w.postponeForMessages(ctx, sub); waits || err != nil {
+		return err
+	}
 	boards, err := rows.ReadBoardsOf(ctx, w.Store.Boards(), sub)
 	if err != nil {
 		return err

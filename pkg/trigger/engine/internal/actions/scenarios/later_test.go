@@ -65,7 +65,21 @@ func TestA3_ALaterCloseStands(t *testing.T) {
 			w.change(maintainer, provider.Closed, "")()
 			w.ends("state applied")
 		},
-		"only launches for open cards are skipped, unless a comment asks": func(_ *testing.T, w *policyWorld) {
+		"a message reports the change all the same": func(_ *testing.T, w *policyWorld) {
+			w.rule("column", trigger.SubscriptionSpec{On: start.On, If: open})
+			w.change(maintainer, provider.Labeled, "go")()
+			w.change(maintainer, provider.Closed, "")()
+			w.ends("column launched")
+		},
+		"a message about a deleted issue ends": func(t *testing.T, w *policyWorld) {
+			w.rule("column", trigger.SubscriptionSpec{On: start.On, If: open})
+			w.change(maintainer, provider.Labeled, "go")()
+			_, err := w.Board.Delete(t.Context(), enginetest.Tenant, w.card().ID, enginetest.Mona)
+			require.NoError(t, err)
+			w.ends("column card_gone")
+		},
+		"only launches for open cards are skipped, unless a comment asks": func(t *testing.T, w *policyWorld) {
+			enginetest.Offer(t, w.Store, enginetest.Tenant, "bot")
 			w.rule("any", trigger.SubscriptionSpec{On: start.On})
 			w.rule("column", trigger.SubscriptionSpec{On: start.On, If: open})
 			w.rule("open", trigger.SubscriptionSpec{On: start.On, When: "!card.finished"})

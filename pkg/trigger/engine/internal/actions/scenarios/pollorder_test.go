@@ -4,13 +4,15 @@ import (
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestConditionsSeeAPollsCloseInOrder(t *testing.T) {
 	t.Parallel()
-	policyStories{"a label, and then the close": func(_ *testing.T, w *policyWorld) {
+	policyStories{"a label, and then the close": func(t *testing.T, w *policyWorld) {
+		enginetest.Offer(t, w.Store, enginetest.Tenant, "bot")
 		comment := trigger.CardAction{Comment: "Hello"}
 		open := trigger.Conditions{Columns: []string{"todo"}, LabelsAll: []string{"duplicate"}}
 		w.rule("agent", trigger.SubscriptionSpec{If: open})

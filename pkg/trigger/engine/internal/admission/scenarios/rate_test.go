@@ -157,6 +157,7 @@ func (s *scene) skip(d time.Duration) {
 func TestW36_TheWaitDoesNotAgeTheEvent(t *testing.T) {
 	play(t, 1, accepts, func(t *testing.T, s *scene) {
 		s.limit("1/h")
+		enginetest.Offer(t, s.store, tenant, "bot")
 		cards := s.send("c", 4)
 		enginetest.Pass(time.Second)
 		for _, card := range cards {

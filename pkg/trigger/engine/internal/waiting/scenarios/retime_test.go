@@ -224,6 +224,8 @@ func TestW17_StormsAndDiscardsSpareTimers(t *testing.T) {
 			require.False(t, w.Subscription(t, "s").Paused)
 		},
 		"a discard covers the storm's timers, and no earlier or later ones": func(t *testing.T, w *waitWorld) {
+			w.ReportingBot(t, "agent")
+			w.save(func(s *trigger.Subscription) { s.BotID = "agent" })
 			w.idleCard()
 			for _, prefix := range []string{"c", "d", "e"} {
 				w.after(time.Minute)

@@ -85,6 +85,7 @@ func TestT11_SchedulesOverCards(t *testing.T) {
 			require.Contains(t, w.explain("b").Short, "activity within 5d")
 			w.after(waitDay)
 			w.are("a pending")
+			enginetest.Offer(t, w.Store, enginetest.Tenant, "bot")
 			w.do("a", remark())
 			w.work()
 			w.are("a no_longer_matches")
@@ -370,7 +371,16 @@ func TestT11_ADigestAtItsLaunch(t *testing.T) {
 			require.Equal(t, []trigger.DigestCard{{Name: "b1-2", Title: "two", Assignees: &[]string{}}}, body.Cards)
 			require.Equal(t, 1, body.Total)
 		},
-		"it neither lists nor counts a card that was finished meanwhile": func(t *testing.T, w *waitWorld) {
+		"a message keeps a card that was finished meanwhile": func(t *testing.T, w *waitWorld) {
+			listed(w, "")
+			w.move("1", "done")
+			sent, _ := w.attempt()
+			var body trigger.LaunchBody
+			require.NoError(t, json.Unmarshal([]byte(sent.Rendered), &body))
+			require.Len(t, body.Cards, 2)
+		},
+		"another launch neither lists nor counts such a card": func(t *testing.T, w *waitWorld) {
+			enginetest.Offer(t, w.Store, enginetest.Tenant, "bot")
 			listed(w, "")
 			w.move("1", "done")
 			sent, _ := w.attempt()
