@@ -4605,7 +4605,7 @@ components:
           description: an application declares at least one board
           type: boolean
         limited_runs:
-          description: runs_per_month applies to the tenant's members, and so do its restrictions
+          description: runs_per_month applies to the tenant's members, and so do its limits on speed
           type: boolean
         new_cards:
           description: an action can create a card. False if all boards are declared

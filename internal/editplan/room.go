@@ -8,14 +8,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// restrictedListMax is the number of labels, and of assignees, up to which a restricted trigger fills a keyed card. The
+// restrictedListMax is the number of labels, and of assignees, up to which a members' trigger fills a keyed card. The
 // rest of the card's room is the application's.
 const restrictedListMax = 80
 
 // WithinRoom returns the part of a trigger's evaluated action for which the card has room, and adds the rest to a copy
 // of skipped, which may be nil. On a card that is fuller already, the action can still replace what it removes.
 func WithinRoom(s *trigger.Subscription, card *tracker.Card, action *trigger.CardAction, skipped *trigger.Undeclared) (*trigger.CardAction, *trigger.Undeclared) {
-	if !s.Restricted || card.AppKey == "" {
+	if !s.ByMember || card.AppKey == "" {
 		return action, skipped
 	}
 	emptied := card.Clone()

@@ -60,8 +60,6 @@ type Bot struct {
 	UpdatedAt     time.Time `json:"updated_at"`
 	// ChangedBy is who last saved a members' bot. It is empty up to version 0.10.0.
 	ChangedBy string `json:"changed_by,omitempty"`
-	// Restricted is Subscription.Restricted for a members' bot.
-	Restricted bool `json:"restricted,omitempty"`
 }
 
 // BotKind says how a bot is launched.

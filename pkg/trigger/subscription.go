@@ -53,9 +53,6 @@ type Subscription struct {
 	ByMember bool `json:"by_member,omitempty"`
 	// ByMemberAt is when the member created it. Their undo ends there, since an earlier subscription may have had its name.
 	ByMemberAt time.Time `json:"by_member_at,omitempty,omitzero"`
-	// Restricted is set if a members' subscription was last saved under runs_per_month. Its expressions then have a
-	// smaller budget, and its actions leave room on keyed cards. An older replica ignores that.
-	Restricted bool `json:"restricted,omitempty"`
 	// ZoneFromBoard is set if On.Zone is the time zone that the subscription took from its declared board. An edit
 	// without a zone keeps that one.
 	ZoneFromBoard bool `json:"zone_from_board,omitempty"`

@@ -7,10 +7,10 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// PerCardMax is the maximum of a members' trigger's max_per_card under runs_per_month.
+// PerCardMax is the maximum of a members' trigger's max_per_card.
 const PerCardMax = 100
 
-// Restricts reports whether limits have a runs_per_month, which brings the restrictions with it.
+// Restricts reports whether limits have a runs_per_month, which brings the limits on speed with it.
 func Restricts(limits trigger.MemberLimits) bool {
 	_, limited := limits.RunsPerMonth.Count()
 	return limited

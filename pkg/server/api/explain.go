@@ -84,7 +84,6 @@ func (a *API) registerExplain(api *routeTable) {
 			draft = stored
 		case stored.ByMember: // an edit may keep what the members' limits no longer allow
 			draft.ByMember = true
-			draft.Restricted = stored.Restricted
 			draft.SubscriptionSpec = stored.SubscriptionSpec
 		}
 		setOwner(ctx, draft, a.Store.Now())

@@ -13,7 +13,7 @@ import (
 // Features says what a tenant has.
 type Features struct {
 	features.Set
-	LimitedRuns bool `json:"limited_runs,omitempty" doc:"runs_per_month applies to the tenant's members, and so do its restrictions"`
+	LimitedRuns bool `json:"limited_runs,omitempty" doc:"runs_per_month applies to the tenant's members, and so do its limits on speed"`
 }
 
 func (a *API) registerFeatures(api *routeTable) {

@@ -182,8 +182,11 @@ func TestMemberLimits_RestrictWhatIsSaved(t *testing.T) {
 		return fmt.Sprintf(`{"name":%q,"on":{"board":"work","schedule":%q},"do":{"comment":"Hello"}%s}`, name, schedule, more)
 	}
 	const unguarded = `,"max_per_minute":0,"max_per_card":0`
-	s.ok("POST subscriptions", sweep("old", "* 3 1 1 *", unguarded))
-	s.limit(`{"runs_per_month":1000}`)
+	s.byEditor("POST subscriptions", sweep("old", "* 3 1 1 *", unguarded))
+	old := s.stored("old") // as an earlier release has stored it
+	old.ByMember = true
+	old.Revision++
+	require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), old))
 
 	for text, field := range map[string]string{
 		onNewCards("a", `"bot":"own","max_per_minute":0`):   "max_per_minute",
@@ -198,34 +201,23 @@ func TestMemberLimits_RestrictWhatIsSaved(t *testing.T) {
 		}
 	}
 	s.byEditor("POST subscriptions", sweep("operators", "* 3 1 1 *", unguarded))
-	assert.False(t, s.stored("operators").Restricted)
 	s.ok("POST subscriptions", `{"name":"plain","on":{"schedule":"* 3 1 1 *"},"bot":"own"}`)
 	s.ok("POST subscriptions", sweep("hourly", "@hourly", `,"max_per_minute":100`))
 	assert.Equal(t, 100, s.stored("hourly").PerCard(nil))
-	assert.True(t, s.stored("hourly").Restricted)
 	s.ok("POST subscriptions", onNewCards("five", `"bot":"own","max_per_card":5`))
 	assert.Equal(t, new(5), s.stored("five").MaxPerCard)
 
 	s.ok("POST subscriptions/old/disable", "")
 	s.ok("POST subscriptions/old/enable", "")
-	assert.False(t, s.stored("old").Restricted)
 	renamed := sweep("old", "* 3 1 1 *", unguarded+`,"title":"Old"`)
 	s.ok("POST subscriptions/dry-run", renamed)
 	s.ok("PUT subscriptions/old", renamed)
-	assert.True(t, s.stored("old").Restricted)
 	assert.Contains(t, s.try("PUT subscriptions/old", sweep("old", "* * * * *", unguarded)).Body, `"field":"body.on.schedule"`)
-
-	body[apply.Result](t, s.applyFile("triggers:\n  - {name: five, bot: closed, on: {kinds: [card.created]}}\n"), http.StatusOK)
-	assert.False(t, s.stored("five").Restricted, "the file has taken it over")
-	s.limit(`{"runs_per_month":"unlimited"}`)
-	s.ok("PUT subscriptions/hourly", sweep("hourly", "* 3 1 1 *", unguarded))
-	assert.False(t, s.stored("hourly").Restricted)
 }
 
 func TestMemberLimits_ActionsLeaveRoomOnAKeyedCard(t *testing.T) {
 	t.Parallel()
 	s := newLimitScene(t)
-	s.limit(`{"runs_per_month":1000}`)
 	list := func(prefix string, n int) string {
 		return strings.Join(numbered(prefix, n), ",")
 	}
@@ -255,7 +247,6 @@ func numbered(prefix string, n int) (out []string) {
 func TestMemberLimits_ABotsExpressionsHaveTheSmallerBudget(t *testing.T) {
 	t.Parallel()
 	s := newLimitScene(t)
-	s.limit(`{"runs_per_month":1000}`)
 	s.ok("PUT bots/own", `{"name":"own","url":"`+s.customer.URL+`","body":{"n":"${size(card.labels.filter(l, size(card.body) > 0))}"}}`)
 	s.ok("POST subscriptions", onNewCards("mine", `"bot":"own"`))
 	s.ok("POST cards", `{"board":"work","column":"todo","title":"Large","body":"`+strings.Repeat("a", 60_000)+`","labels":[`+strings.Join(numbered("l", 100), ",")+`]}`)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/botcheck"
-	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -174,7 +173,6 @@ var (
 				return faults(errs...)
 			}
 			b.ToStored()
-			b.Restricted = b.OfMembers() && member.Restricts(refs.MemberLimits)
 			if !botcheck.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}

@@ -63,19 +63,12 @@ func (k *Kind[T]) Full(refs *References, all []T, v *T) string {
 	return fmt.Sprintf("your limit is %s, and you have %d: delete %d first, or ask for a higher limit", wording.Plural(most, noun), have, have-most+1)
 }
 
-// restrictTrigger applies the restrictions of runs_per_month to a trigger that is being saved.
+// restrictTrigger checks the guards and the schedule of a members' trigger that is being saved.
 func (r *References) restrictTrigger(was, s *trigger.Subscription) (found []tracker.FieldError) {
-	if !s.ByMember || !member.Restricts(r.MemberLimits) {
-		s.Restricted = false
+	if !s.ByMember {
 		return nil
 	}
-	if canonical(was.SubscriptionSpec) == canonical(s.SubscriptionSpec) { // it is only enabled or disabled
-		return nil
-	}
-	s.Restricted = true
-	reject := func(field, want string) {
-		found = append(found, tracker.FieldError{Field: field, Want: want + ", because your runs per month are limited"})
-	}
+	reject := func(field, want string) { found = append(found, tracker.FieldError{Field: field, Want: want}) }
 	if raises(was.MaxPerMinute, s.MaxPerMinute, trigger.MaxPerMinuteDefault) {
 		reject("max_per_minute", fmt.Sprintf("must be 1 to %d", trigger.MaxPerMinuteDefault))
 	}

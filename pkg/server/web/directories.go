@@ -31,7 +31,6 @@ func (c *call) describe(words *editor.Vocabulary) error {
 	var has api.Features
 	_, err := c.api.Get(c.Context(), c.path("features"), nil, &has)
 	words.Features = has.Set
-	words.LimitedRuns = has.LimitedRuns
 	read := make(map[[2]string]editor.Directory)
 	words.ReadDirectory = func(board, list string) editor.Directory {
 		key := [2]string{board, list}

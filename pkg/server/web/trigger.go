@@ -79,7 +79,7 @@ func (d *triggerPage) CopyOf() string { return d.Draft.CopyOf }
 
 // PausedWords says who paused the trigger, and why.
 func (d *triggerPage) PausedWords() string {
-	if d.Stored.PausedBy == trigger.StormGuard && d.Restricted() {
+	if d.Stored.PausedBy == trigger.StormGuard && d.ByMember {
 		return "It fired too often, so it was paused."
 	}
 	if d.Stored.PausedBy == trigger.StormGuard {

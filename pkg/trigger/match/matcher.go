@@ -65,7 +65,7 @@ func Stored(s *trigger.Subscription) *Matcher {
 	if s.When != "" {
 		m.when, m.broken = compileWhen(s.When, s.On.Zone, m.onEvent)
 	}
-	if s.Restricted {
+	if s.ByMember {
 		m.when.restrict()
 	}
 	testsCard := !noConditions(&s.If) || s.On.Cards != "" || (m.when != nil && m.when.card)

@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The expressions of a trigger or bot with Restricted have a smaller budget. They pay for their work with or without
+// The expressions of a members' trigger or bot have a smaller budget. They pay for their work with or without
 // loops, and for each long text that they read.
 const (
 	restrictedWorkMax       = workMax / 100
@@ -133,7 +133,7 @@ func (t template) restrict() {
 
 // restrictedFor returns a function that compiles a subscription's templates, and gives them its budget.
 func restrictedFor(s *trigger.Subscription, compile func() (map[string]template, error)) func() (map[string]template, error) {
-	if !s.Restricted {
+	if !s.ByMember {
 		return compile
 	}
 	return func() (map[string]template, error) {
@@ -163,10 +163,10 @@ func restrictTexts(value any) {
 	}
 }
 
-// BudgetedBot is StoredBot with the budget that the bot was saved with.
+// BudgetedBot is StoredBot with the budget of the bot's owner.
 func BudgetedBot(bot *trigger.Bot) *Bot {
 	b := StoredBot(&bot.BotSpec)
-	if !bot.Restricted {
+	if !bot.OfMembers() {
 		return b
 	}
 	restrictTexts(b.body.value)

@@ -37,7 +37,7 @@ func largestEdit(bodyBytes int) (*trigger.Event, *tracker.Card) {
 }
 
 func onEdits(when string, restricted bool) *match.Matcher {
-	s := &trigger.Subscription{ByMember: true, Restricted: restricted}
+	s := &trigger.Subscription{ByMember: restricted}
 	s.On.Kinds = []tracker.Kind{tracker.KindEdited}
 	s.When = when
 	return match.Stored(s)
@@ -81,7 +81,7 @@ func TestRestricted_HeavyExpressionsFail(t *testing.T) {
 	require.NoError(t, err)
 	assert.True(t, fires)
 
-	s := &trigger.Subscription{Restricted: true}
+	s := &trigger.Subscription{ByMember: true}
 	const text = `${card.labels.exists(a, size(card.body) < 0)}`
 	s.Args = map[string]string{"a": text}
 	s.Do = &trigger.CardAction{Comment: text}

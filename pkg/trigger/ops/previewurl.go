@@ -68,7 +68,7 @@ func urlFault(m *match.Matcher, bot *trigger.Bot, row *trigger.Effect, card *tra
 		return err
 	}
 	launch := &match.Launch{Event: event, Card: card, Args: args, Key: cmp.Or(row.IdempotencyKey(), "key"), ReportURL: trigger.ReportPath}
-	_, err = match.BudgetedBot(&trigger.Bot{BotSpec: trigger.BotSpec{URL: bot.URL}, Restricted: bot.Restricted}).URLValues(launch, nil)
+	_, err = match.BudgetedBot(&trigger.Bot{BotSpec: trigger.BotSpec{Kind: bot.Kind, URL: bot.URL}}).URLValues(launch, nil)
 	return err
 }
 

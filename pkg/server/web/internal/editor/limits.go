@@ -20,9 +20,6 @@ func (b *Builder) Limits() string {
 	return wording.Capital(perCard + ", " + perMinute)
 }
 
-// Restricted reports whether the restrictions of runs_per_month apply to the trigger.
-func (b *Builder) Restricted() bool { return b.ByMember && b.LimitedRuns }
-
 // PerCard returns how often the trigger may fire for a card in a day; 0 if there is no limit.
 func (b *Builder) PerCard() int {
 	if !b.HasCard() {

@@ -30,8 +30,6 @@ type Vocabulary struct {
 	ByMember bool
 	// Called says what the visitor calls triggers and bots.
 	Called naming.Names
-	// LimitedRuns is set if runs_per_month applies to the members' triggers.
-	LimitedRuns bool
 	// Features limit the menus.
 	Features features.Set
 	// ReadDirectory returns PeopleList or LabelList of a board, or for "" of all boards. It may be nil.
