@@ -1,4 +1,4 @@
--- Describes the application's data to triggerd. Run it with psql, and pass the application's address as app_url.
+-- Describes the application's data and actions to triggerd. Run it with psql, and pass the application's address as app_url.
 
 -- triggerd has no custom fields, so the priority and the flag "completed" are labels there.
 -- A rule that removes all labels spares those with a group.
@@ -37,4 +37,10 @@ select triggerd.watch('member', tenant => 'team_id');
 select triggerd.watch('list', board => 'board_id', with_cards => true);
 select triggerd.watch('board', board => 'id', with_cards => true);
 -- Each new card updates card_count. Without ignore, triggerd would then compare all of the team's cards.
-select triggerd.watch('team', tenant => 'id', with_cards => true, ignore => '{name, card_count, has_automations}');
+select triggerd.watch('team', tenant => 'id', with_cards => true, ignore => '{name, card_count}');
+
+select triggerd.offer('archive-card', 'Archive the card');
+select triggerd.offer('create-card', 'Create a card', inputs => '[
+  {"name": "title", "title": "Title"},
+  {"name": "board", "title": "Board", "type": "board"},
+  {"name": "list", "title": "List", "type": "column"}]');

@@ -1,8 +1,9 @@
 // Command kanban-postgres is a small kanban application on PostgreSQL that offers triggers to its customers.
 // `make kanban DATABASE=postgres` runs it. It has no sign-in: a request names its user in the header X-User.
 //
-// These files are the integration: automation.sql describes the data, automation.go provisions a customer,
-// feed.go stores the results, and actions.go performs the offered actions. Each user's write also sets the actor.
+// These files are the integration: automation.sql describes the data, automation.go has the link and the handler,
+// results.go stores the results, and actions.go performs the offered actions. Each user's write also sets the actor,
+// and page.sql reads the team's problems.
 package main
 
 import (
@@ -23,11 +24,6 @@ type app struct {
 	// page is the path of the file index.html, which this application shares with the one in Node.js. Its
 	// scripts and styles are in the directory page, beside that file.
 	page string
-	url  string
-
-	triggerdURL   string
-	triggerdToken string
-	masterSecret  string
 }
 
 func main() {
@@ -40,15 +36,8 @@ func run(ctx context.Context) error {
 		return fmt.Errorf("read DATABASE_URL: %w", err)
 	}
 	defer db.Close()
-	a := &app{
-		db:            db,
-		page:          setting("APP_PAGE"),
-		url:           setting("APP_URL"),
-		triggerdURL:   setting("TRIGGERD_URL"),
-		triggerdToken: setting("TRIGGERD_TOKEN"),
-		masterSecret:  setting("MASTER_SECRET"),
-	}
-	address, err := url.Parse(a.url)
+	a := &app{db: db, page: setting("APP_PAGE")}
+	address, err := url.Parse(setting("APP_URL"))
 	if err != nil {
 		return fmt.Errorf("read APP_URL: %w", err)
 	}
@@ -56,7 +45,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("The kanban application runs at %s until you press Ctrl-C.\n", a.url)
+	fmt.Printf("The kanban application runs at %s until you press Ctrl-C.\n", address)
 	server := http.Server{Handler: a.routes(), ReadHeaderTimeout: 10 * time.Second}
 	return server.Serve(listener)
 }

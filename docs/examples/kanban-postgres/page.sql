@@ -8,8 +8,8 @@ with boards as (
 )
 select json_build_object(
   'team', json_build_object(
-    'members', array(select json_build_object('_id', id, 'name', name) from member where team_id = $1 order by id),
-    'problems', (select jsonb_object_agg(id, summary) from problem where team_id = $1)),
+    'members', array(select json_build_object('_id', id, 'name', name, 'isAdmin', is_admin) from member where team_id = $1 order by id),
+    'problems', (select jsonb_object_agg(id, summary) from triggerd.member_problems($1))),
   'boards', array(
     select json_build_object(
       '_id', b.id, 'title', b.title,

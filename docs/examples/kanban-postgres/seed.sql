@@ -4,10 +4,10 @@ set time zone 'America/Los_Angeles';
 
 insert into team (id, name, time_zone, card_count) values ('northwind', 'Northwind', 'America/Los_Angeles', 5);
 
-insert into member (id, team_id, name) values
-  ('u1', 'northwind', 'Mona'),
-  ('u2', 'northwind', 'Ravi'),
-  ('u3', 'northwind', 'Ines');
+insert into member (id, team_id, name, is_admin) values
+  ('u1', 'northwind', 'Mona', true),
+  ('u2', 'northwind', 'Ravi', false),
+  ('u3', 'northwind', 'Ines', false);
 
 insert into board (id, team_id, title) values ('website', 'northwind', 'Website');
 

@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// maxBody leaves room for an offered action's launch, which includes the card's description.
 const maxBody = 4 << 20
 
 //go:embed page.sql
@@ -33,13 +32,15 @@ func (a *app) routes() http.Handler {
 	mux.Handle("POST /teams/{team}/cards/{card}/comments", a.asUser(postComment))
 
 	mux.Handle("GET /teams/{team}/automations", handler(a.openAutomations))
-	mux.Handle("POST /feed/{team}", handler(a.receive))
-	mux.Handle("POST /actions/{team}", handler(a.perform))
+	mux.Handle("POST /triggerd", handler(a.receive))
 	return http.MaxBytesHandler(mux, maxBody)
 }
 
 // user is a member of a team.
-type user struct{ team, id string }
+type user struct {
+	team, id string
+	isAdmin  bool
+}
 
 // userOf returns the request's user, who must be a member of the team in the path.
 func (a *app) userOf(r *http.Request) (user, error) {
@@ -47,7 +48,7 @@ func (a *app) userOf(r *http.Request) (user, error) {
 	if u.id == "" {
 		u.id = r.URL.Query().Get("user")
 	}
-	err := a.db.QueryRow(r.Context(), "select from member where team_id = $1 and id = $2", u.team, u.id).Scan()
+	err := a.db.QueryRow(r.Context(), "select is_admin from member where team_id = $1 and id = $2", u.team, u.id).Scan(&u.isAdmin)
 	return u, ifNoRows(err, http.StatusForbidden, "you are not a member of this team")
 }
 
@@ -125,22 +126,11 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		return
 	}
-	var body struct {
-		Error string `json:"error"`
-		// If an offered action fails, triggerd shows MemberMessage to the rule's author.
-		MemberMessage string `json:"member_message,omitempty"`
-	}
-	body.Error = err.Error()
 	status := http.StatusInternalServerError
 	var input inputError
 	switch {
 	case errors.As(err, &input):
 		status = input.status
-		body.MemberMessage = input.message
-	case errors.Is(err, errBadSignature):
-		status = http.StatusUnauthorized
-	case errors.Is(err, errNoSuchAction):
-		status = http.StatusNotFound
 	case isInvalidValue(err):
 		status = http.StatusUnprocessableEntity
 	case r.Context().Err() == nil: // a client that has left is no failure
@@ -148,7 +138,7 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	json.NewEncoder(w).Encode(body)
+	json.NewEncoder(w).Encode(map[string]string{"error": err.Error()})
 }
 
 // isInvalidValue reports whether a value doesn't fit its column's type (SQLSTATE class 22) or a constraint (class 23).

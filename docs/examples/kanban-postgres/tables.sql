@@ -6,14 +6,14 @@ create table team (
   id id primary key default gen_random_uuid(),
   name text not null,
   time_zone text not null,
-  card_count integer not null default 0,
-  has_automations boolean not null default false
+  card_count integer not null default 0
 );
 
 create table member (
   id id primary key default gen_random_uuid(),
   team_id id not null references team on delete cascade,
-  name text not null
+  name text not null,
+  is_admin boolean not null default false
 );
 create index on member (team_id);
 
@@ -78,19 +78,3 @@ create table comment (
   body text not null
 );
 create index on comment (card_id);
-
--- The problems that the page shows above a team's boards.
-create table problem (
-  team_id id references team on delete cascade,
-  id text,
-  summary text not null,
-  primary key (team_id, id)
-);
-
--- The launches of offered actions that the application has performed.
-create table launch (
-  team_id id references team on delete cascade,
-  key text,
-  created_at timestamptz not null default now(),
-  primary key (team_id, key)
-);

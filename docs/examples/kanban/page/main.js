@@ -16,11 +16,14 @@ function drawHeader() {
   if (content === drawnHeader) return;
   drawnHeader = content;
   const href = `/teams/${team._id}/automations?user=${state.user}`;
+  const isDenied = withId(state.members, state.user)?.isAdmin === false; // only the application on PostgreSQL has roles
   const banner = (summary) => {
     const sentence = element("span", {}, `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`);
-    return element("p", { className: "problem" }, sentence, element("a", { href }, "Open the automations"));
+    const link = element("a", { href, hidden: isDenied }, "Open the automations");
+    return element("p", { className: "problem" }, sentence, link);
   };
   byId("automations").href = href;
+  byId("automations").hidden = isDenied;
   byId("user").replaceChildren(...options(state.members, state.user));
   byId("problems").replaceChildren(...state.problems.map(banner));
 }

@@ -3,22 +3,17 @@ package kanbanpostgres_test
 
 import (
 	"bufio"
-	"crypto/hmac"
-	"crypto/sha256"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
-	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
@@ -36,8 +31,6 @@ func TestMain(m *testing.M) {
 	remove()
 	os.Exit(code)
 }
-
-const masterSecret = "a secret of the test"
 
 // example is the running script.
 type example struct {
@@ -66,7 +59,7 @@ func start(t *testing.T) *example {
 	e := &example{t: t, tempDir: t.TempDir()}
 	cmd := exec.Command(filepath.Join(bin, "start"), "scripts/kanban-postgres", chaos.Binary, filepath.Join(bin, "kanban-postgres"))
 	cmd.Dir = inputs.Root
-	cmd.Env = append(os.Environ(), "TMPDIR="+e.tempDir, "KANBAN_MASTER_SECRET="+masterSecret)
+	cmd.Env = append(os.Environ(), "TMPDIR="+e.tempDir)
 	// A user's own settings must not reach the example.
 	cmd.Env = append(cmd.Env, "PGSSLMODE=require", "TRIGGERD_MONGO_URI=unusable")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -123,24 +116,4 @@ func (e *example) write(method, path, body string) {
 	e.t.Helper()
 	status, response := e.send(method, "/teams/northwind/"+path, body, http.Header{"X-User": {"u1"}})
 	require.Equal(e.t, http.StatusOK, status, response)
-}
-
-// launch posts to a route of the team northwind, with the signature of a tenant.
-func (e *example) launch(route, signer, key, body string) (status int, response string) {
-	e.t.Helper()
-	mac := hmac.New(sha256.New, []byte(masterSecret))
-	mac.Write([]byte(signer))
-	webhook, err := standardwebhooks.NewWebhookRaw(mac.Sum(nil))
-	require.NoError(e.t, err)
-	now := time.Now()
-	signature, err := webhook.Sign(key, now, []byte(body))
-	require.NoError(e.t, err)
-	header := http.Header{"Webhook-Id": {key}, "Webhook-Timestamp": {strconv.FormatInt(now.Unix(), 10)}, "Webhook-Signature": {signature}}
-	return e.send(http.MethodPost, "/"+route+"/northwind", body, header)
-}
-
-// awaitReader waits until triggerd has all of the team's changes.
-func (e *example) awaitReader() {
-	e.t.Helper()
-	e.awaitRows("select is_pending::text from triggerd.pending('northwind')", "false")
 }

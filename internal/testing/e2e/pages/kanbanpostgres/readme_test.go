@@ -3,7 +3,6 @@ package kanbanpostgres_test
 import (
 	"net/http"
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -14,16 +13,18 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
-// The test plays the README's steps, and continues with the other action, a problem and Ctrl-C.
+// The test plays the README's steps, and continues with the other action, two problems and Ctrl-C.
 func TestTheKanbanExampleOnPostgreSQL(t *testing.T) {
 	t.Parallel()
 	e := start(t)
 	p := browser.Open(t, e.appURL)
 	p.Allow("favicon")
+	e.checkRoles(p)
 	e.saveRules(p)
 	e.checkResults(p)
-	e.checkLaunches()
+	e.checkMadeUpTickets()
 	e.checkProblem(p)
+	e.checkDecline(p)
 	p.Go("about:blank") // the page would report that the application is gone
 	e.checkInterrupt()
 }
@@ -36,7 +37,6 @@ func (e *example) saveRules(p *browser.Page) {
 	p.Click("a", "Automations")
 	p.At(triggers)
 	require.Equal(e.t, []string{"northwind"}, testpg.Values[string](e.db, imported))
-	e.awaitReader()
 
 	begin := func(column, action string) {
 		p.Click("a", "New trigger")
@@ -108,22 +108,32 @@ func (e *example) checkResults(p *browser.Page) {
 		from card where id = 'c3'`, "doing high true 2099-07-01 18:00:00 {u2,u3}")
 }
 
-func (e *example) checkLaunches() {
-	t := e.t
-	const create = `{"bot": {"name": "create-card"}, "args": {"title": "Once", "board": "website", "list": "doing"}}`
-	for _, route := range []string{"feed", "actions"} {
-		status, _ := e.launch(route, "another-team", "forged", create)
-		require.Equal(t, http.StatusUnauthorized, status, route)
-	}
-	for range 2 {
-		status, response := e.launch("actions", "northwind", "repeated", create)
-		require.Equal(t, http.StatusOK, status, response)
-	}
-	require.Equal(t, 1, testpg.Value[int](e.db, "select count(*) from card where title = 'Once'"))
+// checkRoles requires that Ravi, who is no administrator, gets no link.
+func (e *example) checkRoles(p *browser.Page) {
+	p.See("a", "Automations")
+	p.Fill("You are", "Ravi")
+	p.Gone("a", "Automations")
+	p.Fill("You are", "Mona")
+	status, response := e.send(http.MethodGet, "/teams/northwind/automations", "", http.Header{"X-User": {"u2"}})
+	require.Equal(e.t, http.StatusForbidden, status)
+	require.Contains(e.t, response, "only the team's administrators")
+}
 
-	status, response := e.launch("actions", "northwind", "wrong", strings.Replace(create, "doing", "gone", 1))
-	require.Equal(t, http.StatusUnprocessableEntity, status)
-	require.Contains(t, response, `"member_message":"the board has no such list"`)
+func (e *example) checkMadeUpTickets() {
+	const create = `{"tenant": "northwind", "action": "create-card", "args": {"title": "Made up", "board": "website", "list": "doing"}}`
+	for _, body := range []string{create, `{"ticket":"MADEUP"}`, ""} {
+		status, response := e.send(http.MethodPost, "/triggerd", body, http.Header{})
+		require.Equal(e.t, http.StatusOK, status, response)
+	}
+	require.Equal(e.t, 6, testpg.Value[int](e.db, "select count(*) from card"))
+}
+
+// checkDecline deletes the list in which a rule creates its cards.
+func (e *example) checkDecline(p *browser.Page) {
+	e.db.Do("delete from list where id = 'doing'")
+	e.write(http.MethodPut, "boards/website/cards/c1", `{"list": "done"}`)
+	p.See(".problem", "the board has no such list")
+	require.Equal(e.t, 6, testpg.Value[int](e.db, "select card_count from team"))
 }
 
 func (e *example) checkProblem(p *browser.Page) {

@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"net/http"
 	"slices"
 	"time"
 	_ "time/tzdata" // for machines without a database of time zones
@@ -14,7 +12,6 @@ import (
 
 // result has the fields that triggerd.receive asks the application to write.
 type result struct {
-	Key          string   `json:"key"`
 	Move         string   `json:"move"`
 	AddLabels    []string `json:"add_labels"`
 	RemoveLabels []string `json:"remove_labels"`
@@ -27,73 +24,36 @@ type result struct {
 	} `json:"comment"`
 }
 
-// receive handles the launches of the feed, and those that report problems. After an error, triggerd retries.
-func (a *app) receive(_ http.ResponseWriter, r *http.Request) error {
-	ctx := r.Context()
-	team := r.PathValue("team")
-	body, err := a.verifiedBody(r)
-	if err != nil {
-		return err
-	}
-	var launch struct {
-		Event struct {
-			Kind    string
-			Problem struct{ ID, Summary string }
-		}
-	}
-	if err := json.Unmarshal(body, &launch); err != nil {
-		return err
-	}
-	problem := launch.Event.Problem
-	switch launch.Event.Kind {
-	case "triggerd.problem_opened":
-		_, err = a.db.Exec(ctx, `
-			insert into problem (team_id, id, summary) values ($1, $2, $3)
-			on conflict (team_id, id) do update set summary = $3`, team, problem.ID, problem.Summary)
-	case "triggerd.problem_cleared":
-		_, err = a.db.Exec(ctx, "delete from problem where team_id = $1 and id = $2", team, problem.ID)
-	default:
-		err = pgx.BeginTxFunc(ctx, a.db, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
-			var res *result
-			if err := tx.QueryRow(ctx, "select triggerd.receive($1, $2)", team, body).Scan(&res); err != nil || res == nil {
-				return err
-			}
-			return res.store(ctx, tx, team)
-		})
-	}
-	return err
-}
-
 // store writes the result. The schema sends back each value that store leaves out, as a refusal.
-func (res *result) store(ctx context.Context, tx pgx.Tx, team string) error {
-	c, err := lockCard(ctx, tx, team, res.Key)
+func (w *work) store(ctx context.Context, tx pgx.Tx) error {
+	c, err := lockCard(ctx, tx, w.Tenant, w.Key)
 	if errors.Is(err, errNoSuchCard) {
 		return nil // a comment can arrive after its card's deletion
 	}
 	if err != nil {
 		return err
 	}
-	if res.Move != "" {
-		err := tx.QueryRow(ctx, "select id from list where board_id = $1 and id = $2", c.board, res.Move).Scan(&c.List)
+	if w.Move != "" {
+		err := tx.QueryRow(ctx, "select id from list where board_id = $1 and id = $2", c.board, w.Move).Scan(&c.List)
 		if err != nil && !errors.Is(err, pgx.ErrNoRows) {
 			return err
 		}
 	}
-	if res.Due != nil {
-		if err := c.setDueDay(*res.Due); err != nil {
+	if w.Due != nil {
+		if err := c.setDueDay(*w.Due); err != nil {
 			return err
 		}
 	}
-	if res.Locked != nil {
-		c.Locked = *res.Locked
+	if w.Locked != nil {
+		c.Locked = *w.Locked
 	}
-	c.changeLabels(res.AddLabels, res.RemoveLabels)
-	c.Assignees = changed(c.Assignees, res.Assign, res.Unassign)
+	c.changeLabels(w.AddLabels, w.RemoveLabels)
+	c.Assignees = changed(c.Assignees, w.Assign, w.Unassign)
 	if err := c.save(ctx, tx); err != nil {
 		return err
 	}
-	if res.Comment != nil {
-		_, err = tx.Exec(ctx, "insert into comment (card_id, body) values ($1, $2)", c.id, res.Comment.Text)
+	if w.Comment != nil {
+		_, err = tx.Exec(ctx, "insert into comment (card_id, body) values ($1, $2)", c.id, w.Comment.Text)
 	}
 	return err
 }
