@@ -60,7 +60,7 @@ func TestAnApplicationsQuestionsAreAnsweredAmongTheFirstThree(t *testing.T) {
 		"change the logo":             "docs/members.md#show-your-products-name-and-link-back-to-it",
 		"link back to my application": "docs/members.md#show-your-products-name-and-link-back-to-it",
 		"send to zapier":              "docs/members.md#members-bots-send-to-slack-zapier-or-a-webhook",
-		"delete a customer":           "docs/your-application.md#delete-data",
+		"delete a customer":           "docs/your-application-postgres.md#delete-a-customer",
 	} {
 		found := addresses(t, m, query)
 		assert.Contains(t, found[:min(len(found), 3)], Address(answer), query)

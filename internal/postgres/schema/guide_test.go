@@ -1,14 +1,10 @@
 package schema_test
 
 import (
-	"context"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/postgres/schema"
@@ -17,15 +13,6 @@ import (
 )
 
 const guide = "docs/your-application-postgres.md"
-
-func actingAs(ctx context.Context, db *pgxpool.Pool, user string, write func(pgx.Tx) error) error {
-	return pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, "select set_config('triggerd.actor', $1, true)", user); err != nil {
-			return err
-		}
-		return write(tx)
-	})
-}
 
 func TestTheGuidesSQL(t *testing.T) {
 	t.Parallel()
@@ -43,21 +30,24 @@ func TestTheGuidesSQL(t *testing.T) {
 	}
 	r := connectRig(t, testpg.New(t))
 	r.owner.Do(testpg.TablesSQL + "alter table team alter id restart 42")
-	r.owner.Do(schema.SQL() + block("define") + block("watch"))
+	r.owner.Do(schema.SQL() + block("define") + block("watch") + block("offer"))
 	r.owner.Do(block("grant"))
 	require.Empty(t, testpg.Values[string](r.app, block("problems")))
 	require.Len(t, r.findings("advice"), 1, "only the table person has no watch")
 
 	r.team = testpg.NewTeam(r.app, 2)
-	r.app.Do(block("import"))
+	r.db.Connect(t, testpg.Reader).Do("select triggerd.setup('https://rules.app.example', 0)")
+	require.Contains(t, testpg.Value[string](r.app, block("link")), "https://rules.app.example/")
+	require.Equal(t, "Create a card", testpg.Value[string](r.owner, "select triggerd.offers() #>> '{create-card,title}'"))
+	r.app.Do("select triggerd.import('42')")
+	r.app.Do(block("banner"))
 	require.Equal(t, []string{"import", "import"}, kinds(r.changes()))
 	r.requireAgreement("42")
 
 	const edit = "update task set title = title || '!' where id = 1; commit"
 	r.app.Do("begin;" + block("actor") + edit)
-	r.app.Do("begin;" + block("cause") + edit)
 	r.app.Do("begin;" + block("bot") + edit)
-	require.Equal(t, []content{{Actor: "u7", Title: "Card!"}, {Cause: "THE HEADER", Title: "Card!!"}, {Actor: "bot:importer", Title: "Card!!!"}}, r.changes())
+	require.Equal(t, []content{{Actor: "u7", Title: "Card!"}, {Actor: "bot:importer", Title: "Card!!"}}, r.changes())
 
 	r.owner.Do("alter table comment add is_private boolean;" + block("matching"))
 	r.app.Do("insert into comment (task_id, body, is_private) values (1, 'Secret', true), (1, 'Public', false)")
@@ -67,6 +57,7 @@ func TestTheGuidesSQL(t *testing.T) {
 	block("isolation") // has a test of its own
 
 	r.app.Do(block("forget"))
+	require.Equal(t, []string{"42"}, testpg.Values[string](r.owner, "delete from triggerd.requests where is_deletion returning tenant"))
 	r.requireNoRowsOf(r.team)
 	other := r.importTeam(1)
 	r.owner.Do(block("clone"))
@@ -109,7 +100,7 @@ func TestTheGuidesRoleKeepsForcedRowLevelSecurity(t *testing.T) {
 	r.owner.Do("alter table board enable row level security, force row level security; create policy own on board using (team_id = " + r.team.ID + ")")
 	admin := r.db.Connect(t, testpg.Admin)
 	admin.Do(strings.ReplaceAll(guideSQL(t, "isolation"), "triggerd_owner", "owner_of_"+r.db.Name))
-	admin.Do(schema.SQL() + guideSQL(t, "define") + guideSQL(t, "watch") + strings.ReplaceAll(guideSQL(t, "grant"), testpg.App, testpg.Owner))
+	admin.Do(schema.SQL() + guideSQL(t, "define") + guideSQL(t, "watch") + guideSQL(t, "offer") + strings.ReplaceAll(guideSQL(t, "grant"), testpg.App, testpg.Owner))
 	r.app = r.owner
 	r.app.Do("select triggerd.import($1)", r.team.ID)
 	r.drain()
@@ -121,21 +112,4 @@ func TestTheGuidesRoleKeepsForcedRowLevelSecurity(t *testing.T) {
 	r.app.Do("insert into comment (task_id, body) values ($1, 'Hi')", r.team.Cards[0])
 	require.Empty(t, r.changes())
 	require.Empty(t, r.findings("problems"))
-}
-
-func TestTheGuidesActorInGo(t *testing.T) {
-	t.Parallel()
-	source, err := os.ReadFile("guide_test.go")
-	require.NoError(t, err)
-	require.Contains(t, string(source), manual.Example(t, guide, "pgx.BeginFunc"))
-
-	r := newRig(t, 1)
-	pool, err := pgxpool.New(t.Context(), r.db.URL(testpg.App))
-	require.NoError(t, err)
-	t.Cleanup(pool.Close)
-	require.NoError(t, actingAs(t.Context(), pool, "u7", func(tx pgx.Tx) error {
-		_, err := tx.Exec(t.Context(), "update task set title = 'Edited'")
-		return err
-	}))
-	require.Equal(t, []content{{Actor: "u7", Title: "Edited"}}, r.changes())
 }

@@ -22,6 +22,7 @@ func TestPackagesArePinnedWithoutARegistry(t *testing.T) {
 	checkPinned(t, "package-lock.json")
 	checkPinned(t, "../../../docs/examples/kanban/package-lock.json")
 	checkPinned(t, "../../../clients/node/package-lock.json")
+	checkPinned(t, "../postgresguide/testdata/package-lock.json")
 	checkPinned(t, "../postgrestools/testdata/package-lock.json")
 }
 

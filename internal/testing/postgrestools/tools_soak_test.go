@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +28,7 @@ type migration struct {
 	t   *testing.T
 	dir string
 	db  *testpg.Database
-	// schema is the printed file, and guide has the guide's queries and watches.
+	// schema is the printed file, and guide has the guide's queries, watches and action.
 	schema, guide string
 }
 
@@ -36,7 +37,7 @@ func newMigration(t *testing.T, schema string) *migration {
 	m := &migration{t: t, dir: t.TempDir(), db: testpg.New(t), schema: schema}
 	require.NoError(t, os.CopyFS(m.dir, os.DirFS("testdata")))
 	for _, block := range manual.Read(t, "docs/your-application-postgres.md").Blocks {
-		if block.Title == "define" || block.Title == "watch" {
+		if slices.Contains([]string{"define", "watch", "offer"}, block.Title) {
 			m.guide += block.Text
 		}
 	}

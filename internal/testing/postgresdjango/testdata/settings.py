@@ -10,6 +10,7 @@ ALLOWED_HOSTS = ["127.0.0.1"]
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 INSTALLED_APPS = ["kanban"]
 LOGGING = {"version": 1, "handlers": {"stderr": {"class": "logging.StreamHandler"}}, "root": {"handlers": ["stderr"]}}
+MIDDLEWARE = ["django.middleware.csrf.CsrfViewMiddleware", "kanban.views.sign_in"]
 ROOT_URLCONF = "kanban.urls"
 SECRET_KEY = "only for tests"
 USE_TZ = True

@@ -1,40 +1,31 @@
-"""A customer is provisioned, saves two rules, and works. An assertion fails if a result is missing or wrong."""
+"""story.py TEAM works on a team that has the rules check and greet. An assertion fails if a result is missing or wrong."""
 import json
 import os
+import sys
 import threading
 import time
 import urllib.request
+from contextlib import contextmanager
 from datetime import datetime, timezone
 
 import django
 
 django.setup()
 
-from django.db import connection, migrations, models
+from django.db import connection, migrations, models, transaction
 from django.db.migrations.loader import MigrationLoader
-from kanban.actor import acting_as
-from kanban.models import Comment, Person, Task, Team
-from kanban.signatures import secret_of
+from kanban.automation import act_as
+from kanban.models import Comment, Task, Team
 
 
-def api(path, body=None):
-    headers = {"Authorization": "Bearer " + os.environ["TRIGGERD_TOKEN"], "Content-Type": "application/json"}
-    request = urllib.request.Request(os.environ["TRIGGERD_SERVER"] + path, body and json.dumps(body).encode(), headers)
+def api(path):
+    headers = {"Authorization": "Bearer " + os.environ["TRIGGERD_TOKEN"]}
+    request = urllib.request.Request(os.environ["TRIGGERD_SERVER"] + path, headers=headers)
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             return json.load(response)
     except urllib.error.HTTPError as error:
         raise AssertionError(error.read()) from error
-
-
-def provision(team, rules):
-    tenant = str(team.id)
-    file = {"tenants": [{
-        "id": tenant, "name": team.name,
-        "bots": [{"name": "app", "url": f"{os.environ['APP_URL']}/feed/{tenant}", "secret": {"env": "SECRET"}}],
-        "triggers": [{"name": "sync", "feed": True, "compact": True, "bot": "app"}, *rules],
-    }]}
-    api("/v1/apply", {"file": json.dumps(file), "secrets": [{"env": "SECRET", "text": secret_of(tenant)}]})
 
 
 def until(what, condition):
@@ -56,25 +47,20 @@ def copies_agree():
     return ours == {card["key"]: (card["column"], sorted(card.get("labels") or [])) for card in cards}
 
 
-ann, bo = (Person.objects.create(name=name) for name in ("Ann", "Bo"))
-team = Team.objects.create(name="Acme", zone="Asia/Tokyo")
-team.people.add(ann, bo)
-board = team.board_set.create(title="Work")
-todo, review, done = (board.list_set.create(name=name) for name in ("To do", "Review", "Done"))
-fresh, checked = (board.label_set.create(name=name) for name in ("Fresh", "Checked"))
-tasks = [Task.objects.create(list=todo, title=f"Task {n}", assignee=ann) for n in range(8)]
-for task in tasks:
-    task.labels.add(fresh)
+@contextmanager
+def acting_as(person):
+    with transaction.atomic():
+        act_as(person)
+        yield
 
-provision(team, [])
-with connection.cursor() as cursor:
-    cursor.execute("select triggerd.import(%s)", [str(team.id)])
+
+team = Team.objects.get(id=sys.argv[1])
+ann, bo = team.people.order_by("name")
+board = team.board_set.get()
+todo, review, done = (board.list_set.get(name=name) for name in ("Todo", "Review", "Done"))
+fresh, checked = (board.label_set.get(name=name) for name in ("Fresh", "Checked"))
+tasks = list(todo.task_set.all())
 until("the import", copies_agree)
-provision(team, [
-    {"name": "check", "on": {"board": str(board.id), "to": str(review.id)},
-     "do": {"move": str(done.id), "add_labels": ["Checked"], "remove_labels": ["Fresh"], "assign": ["Bo"], "due": "2031-01-02", "comment": "Checked."}},
-    {"name": "greet", "on": {"kinds": ["card.created"]}, "do": {"comment": "Welcome."}},
-])
 
 workers = [threading.Thread(target=move, args=(task, review, ann)) for task in tasks]
 for worker in workers:

@@ -1,10 +1,27 @@
 <?php
-// The routes. A user's request sets the actor once, and then writes in autocommit.
+// The routes. A request sets the actor once, and then writes in autocommit. The header X-User stands in for a session.
 declare(strict_types=1);
 
 require 'db.php';
-require 'actor.php'; // the test takes it from the guide
-require 'feed.php';
+require 'automation.php';
+
+function redirect(string $url): string
+{
+    header("Location: $url");
+    return '';
+}
+
+function notFound(): string
+{
+    http_response_code(404);
+    return 'There is no such page.';
+}
+
+function showTeam(PDO $db, string $team): string
+{
+    $problems = run($db, 'select summary from triggerd.member_problems(?)', $team)->fetchAll(PDO::FETCH_COLUMN);
+    return implode(array_map(fn (string $summary) => '<p class="banner">' . htmlspecialchars($summary) . '</p>', $problems));
+}
 
 function createTask(PDO $db, array $form): string
 {
@@ -36,15 +53,15 @@ set_exception_handler(function (Throwable $error): void {
 });
 
 $db = connect();
+$user = $_SERVER['HTTP_X_USER'] ?? '';
+run($db, "select set_config('triggerd.actor', ?, false)", $user);
 $path = $_SERVER['REQUEST_URI'];
-if (str_starts_with($path, '/feed/')) {
-    http_response_code(feed($db, substr($path, strlen('/feed/')), file_get_contents('php://input')));
-    exit;
-}
-$user = $_POST['user'];
-actAs($db, $user);
+$team = explode('/', $path)[2] ?? '';
 echo match ($path) {
     '/tasks' => createTask($db, $_POST),
     '/moves' => moveTasks($db, $_POST),
     '/comments' => addComment($db, $_POST, $user),
+    "/teams/$team" => showTeam($db, $team),
+    "/teams/$team/automations" => openAutomations($db, $team, $user),
+    '/triggerd' => handler($db),
 };

@@ -5,6 +5,6 @@ declare(strict_types=1);
 require 'db.php';
 
 $db = connect();
-foreach (['tables', 'migration', 'define', 'watch', 'grant'] as $name) {
+foreach (['tables', 'migration', 'define', 'watch', 'offer', 'grant'] as $name) {
     $db->exec(file_get_contents("$name.sql"));
 }

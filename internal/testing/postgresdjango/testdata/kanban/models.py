@@ -4,6 +4,7 @@ from django.db import models
 
 class Person(models.Model):
     name = models.TextField()
+    is_authenticated = True
 
     class Meta:
         db_table = "person"
@@ -13,6 +14,7 @@ class Team(models.Model):
     name = models.TextField()
     zone = models.TextField(default="UTC")
     people = models.ManyToManyField(Person, db_table="member")
+    admins = models.ManyToManyField(Person, db_table="team_admin", related_name="+")
 
     class Meta:
         db_table = "team"

@@ -1,4 +1,9 @@
 from django.urls import path
-from .feed import feed
+from . import automation, views
 
-urlpatterns = [path("feed/<str:tenant>", feed)]
+urlpatterns = [
+    path("tasks/<int:task_id>", views.move),
+    path("teams/<int:team_id>", views.team_page),
+    path("teams/<int:team_id>/automations", automation.automations),
+    path("triggerd", automation.handler),
+]
