@@ -17,6 +17,8 @@ mongodb: {existingSecret: triggerd, key: mongo-uri}
 sealKey: {existingSecret: triggerd, key: seal-key}
 # Only for an application on PostgreSQL: the URL of its database, with triggerd's own role.
 applicationPostgres: {enabled: false, existingSecret: triggerd, key: application-postgres}
+# The route of that application to which triggerd posts its tickets. It needs applicationPostgres, and no botNetworks.
+applicationHandler: ""
 
 # Private networks that bots may be in, such as that of the cluster's services.
 botNetworks: []

@@ -80,6 +80,7 @@ func TestSoakHelm(t *testing.T) {
 	require.Equal(t, "2", get("deployment/triggerd", ".spec.replicas"))
 	require.Contains(t, get("deployment/triggerd", ".spec.template.spec.containers[0].args[*]"), "--grace 30s --shutdown-delay 10s")
 	require.Equal(t, "100", get("deployment/triggerd", ".spec.template.spec.terminationGracePeriodSeconds"))
+	require.NotContains(t, get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].name"), "TRIGGERD_APPLICATION")
 	require.Equal(t, "1", get("poddisruptionbudget/triggerd", ".spec.maxUnavailable"))
 	for _, key := range []string{
 		get("deployment/triggerd", ".spec.template.spec.containers[0].env[0].valueFrom.secretKeyRef.key"),
@@ -110,12 +111,16 @@ ingress: {enabled: true, className: nginx, tlsSecret: cert, annotations: {a/b: "
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 alertRules: {enabled: true}
 applicationPostgres: {enabled: true}
+applicationHandler: http://app.default.svc/triggerd
 tolerations: [{key: spot, operator: Exists}]
 `))...), "Warning")
 	require.Equal(t, "3", get("deployment/triggerd", ".spec.replicas"))
 	require.Equal(t, "application-postgres",
 		get("deployment/triggerd", `.spec.template.spec.containers[0].env[?(@.name=="TRIGGERD_APPLICATION_POSTGRES")].valueFrom.secretKeyRef.key`))
-	require.Equal(t, "https://Example.com:8443/triggerd/ 10.0.0.0/8,fd00::/8 /run/seal/key 460MiB 128", get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].value"))
+	require.Equal(t, "http://app.default.svc/triggerd",
+		get("deployment/triggerd", `.spec.template.spec.containers[0].env[?(@.name=="TRIGGERD_APPLICATION_HANDLER")].value`))
+	require.Equal(t, "http://app.default.svc/triggerd https://Example.com:8443/triggerd/ 10.0.0.0/8,fd00::/8 /run/seal/key 460MiB 128",
+		get("deployment/triggerd", ".spec.template.spec.containers[0].env[*].value"))
 	require.Equal(t, "example.com", get("ingress/triggerd", ".spec.tls[0].hosts[0]"))
 	require.Equal(t, "/triggerd", get("ingress/triggerd", ".spec.rules[0].http.paths[0].path"))
 	require.Equal(t, "prometheus", get("servicemonitor/triggerd", ".metadata.labels.release"))
@@ -124,7 +129,8 @@ tolerations: [{key: spot, operator: Exists}]
 	for values, field := range map[string]string{
 		"replicas=two": "replicas", "replicaCount=3": "replicaCount", "publicURL=example.com": "publicURL", "publicURL=": "publicURL",
 		"botNetworks={10.0.0.1}": "botNetworks", "mongodb.uri=mongodb://db": "uri", "sealKey.existingSecret=": "existingSecret",
-		"applicationPostgres.url=postgres://db": "url",
+		"applicationPostgres.url=postgres://db": "url", "applicationPostgres.enabled=false": "applicationPostgres",
+		"applicationHandler=app/triggerd": "applicationHandler",
 	} {
 		out, err := try(t, "helm", append(upgrade, "--set", values)...)
 		require.Error(t, err, values)

@@ -40,6 +40,12 @@ spec:
               valueFrom:
                 secretKeyRef: {name: {{ quote .Values.applicationPostgres.existingSecret }}, key: {{ quote .Values.applicationPostgres.key }}}
             {{- end }}
+            {{- with .Values.applicationHandler }}
+            {{- if not ($.Values.applicationPostgres).enabled }}
+            {{- fail "applicationPostgres.enabled: is required with applicationHandler" }}
+            {{- end }}
+            - {name: TRIGGERD_APPLICATION_HANDLER, value: {{ quote . }}}
+            {{- end }}
             - {name: TRIGGERD_PUBLIC_URL, value: {{ include "triggerd.url" . | quote }}}
             {{- with .Values.botNetworks }}
             - {name: TRIGGERD_BOT_NETWORKS, value: {{ join "," . | quote }}}
