@@ -174,6 +174,8 @@ type Custom struct {
 	OnlyIfWanted bool
 	// Each, if set, is sent in place of Event: the request has an event for each item of a list.
 	Each []trigger.CustomEvent
+	// Hashed says that the ids are hashes of the events' content, because the sender gives none.
+	Hashed bool
 	// Request, if set, is a hash of the request. The ids of its events are then hashes too, which a state that returns
 	// repeats.
 	Request string

@@ -87,7 +87,7 @@ const (
 type HookEvent struct {
 	Each string `json:"each,omitempty" maxLength:"4096" doc:"a list of objects in CEL, such as data.alerts. Each item becomes an event, and is the data that the other fields read"`
 	When string `json:"when,omitempty" maxLength:"4096" format:"multiline" doc:"a condition in CEL on data and headers; other requests are ignored"`
-	ID   string `json:"id,omitempty" maxLength:"4096" doc:"the event's id, such as ${data.build.id}. By default the sender's id with auth standard and slack, and otherwise a hash of the body"`
+	ID   string `json:"id,omitempty" maxLength:"4096" doc:"the event's id, such as ${data.build.id}. By default the sender's id with auth standard and slack, and otherwise a hash of the body, which counts for ten minutes"`
 	Kind string `json:"kind,omitempty" maxLength:"4096" doc:"the event's kind, such as ci.failed or alert.${data.status}. Required, except with auth slack"`
 	Card string `json:"card,omitempty" maxLength:"4096" doc:"the name, the id or a link of the event's card. If no card has it, the event has no card"`
 }

@@ -122,11 +122,17 @@ func (h *Handler) sendAll(ctx context.Context, hook *trigger.Hook, c *provider.C
 // sendForCard appends the events at the indexes, which name the same card, and sets their results. It stops at a
 // temporary failure, which later events must not overtake.
 func (h *Handler) sendForCard(ctx context.Context, hook *trigger.Hook, c *provider.Custom, events []trigger.CustomEvent, indexes []int, results []sendResult) error {
-	send := func(event trigger.CustomEvent) (*trigger.SentEvent, error) {
-		return engine.Events{Store: h.Store, Board: h.Board}.Send(ctx, engine.SendParams{
+	log := engine.Events{Store: h.Store, Board: h.Board}
+	sendOnce := func(event trigger.CustomEvent) (*trigger.SentEvent, error) {
+		return log.Send(ctx, engine.SendParams{
 			TenantID: hook.TenantID, Event: event, Actor: c.Actor, Scope: hook.ID, CardOptional: true, OnlyIfWanted: c.OnlyIfWanted,
 			Comment: c.Comment, CommentID: "webhook-" + digest([]byte(hook.ID + "/" + event.ID))[:24],
 		})
+	}
+	send := sendOnce
+	if c.Hashed {
+		recent := repeats{events: log, hook: hook, sendOnce: sendOnce}
+		send = func(event trigger.CustomEvent) (*trigger.SentEvent, error) { return recent.send(ctx, event) }
 	}
 	sendEach := func(send sendFunc) error {
 		for _, i := range indexes {
@@ -145,6 +151,6 @@ func (h *Handler) sendForCard(ctx context.Context, hook *trigger.Hook, c *provid
 	if err != nil {
 		return err
 	}
-	err = sendEach(func(event trigger.CustomEvent) (*trigger.SentEvent, error) { return r.send(event, send) })
+	err = sendEach(func(event trigger.CustomEvent) (*trigger.SentEvent, error) { return r.send(event, sendOnce, send) })
 	return errors.Join(err, r.save(ctx))
 }

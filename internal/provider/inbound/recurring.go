@@ -50,15 +50,19 @@ func (r *recurrence) read(ctx context.Context, tenantID, id string) (err error) 
 	return err
 }
 
-func (r *recurrence) send(event trigger.CustomEvent, send sendFunc) (*trigger.SentEvent, error) {
+// send chooses the event's id by asking sendOnce. If the log has that id too, sendAgain decides whether it is a repeat.
+func (r *recurrence) send(event trigger.CustomEvent, sendOnce, sendAgain sendFunc) (*trigger.SentEvent, error) {
 	otherKindAt := r.after.Seq
 	if event.Kind == r.after.Kind {
 		otherKindAt = r.after.OtherSeq
 	}
-	sent, err := send(event)
+	sent, err := sendOnce(event)
 	if err == nil && sent.Duplicate && sent.Seq < otherKindAt {
 		event.ID = fmt.Sprintf("%s/%d", event.ID, otherKindAt)
-		sent, err = send(event)
+		sent, err = sendOnce(event)
+	}
+	if isKnown(sent, err) {
+		sent, err = sendAgain(event)
 	}
 	if err == nil {
 		r.after = merged(r.after, trigger.LinkState{Kind: event.Kind, Seq: sent.Seq})

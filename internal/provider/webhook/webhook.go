@@ -86,10 +86,11 @@ func (Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ tim
 	case "", trigger.AuthStandard:
 		d.Custom.Event.ID = header.Get(signature.HeaderWebhookID)
 	case trigger.AuthBearer:
-		if hook.Event.ID == "" {
+		if d.Custom.Hashed = hook.Event.ID == ""; d.Custom.Hashed {
 			d.Custom.Request = hook.ID + "/" + d.Custom.Event.ID
 		}
-	case trigger.AuthHMAC: // the hash protects it from replays
+	case trigger.AuthHMAC:
+		d.Custom.Hashed = hook.Event.ID == ""
 	}
 	if d.Ignored != "" {
 		return d, nil

@@ -122,10 +122,39 @@ func (x Events) unknownCard(ctx context.Context, p *SendParams) error {
 func (x Events) newEvent(ctx context.Context, p *SendParams) trigger.Event {
 	c := &p.Event
 	return trigger.Event{TenantID: p.TenantID, Source: trigger.SourceExternal, Data: c.Data, CardRef: c.Card, BoardEvent: tracker.BoardEvent{
-		EID:  fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, p.Scope, c.ID),
+		EID:  customEID(p.Scope, c.ID),
 		Kind: c.Kind, At: x.Store.Now(), Actor: p.Actor, TraceParent: tracker.TraceParentOf(ctx),
 		OccurredAt: p.occurredAt(), Bulk: p.Bulk,
 	}}
+}
+
+func customEID(scope, id string) string {
+	return fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, scope, id)
+}
+
+// SentAt returns when the event with a sender's id was sent; zero if the log lacks it.
+func (x Events) SentAt(ctx context.Context, tenantID, scope, id string) (time.Time, error) {
+	logged, err := x.logged(ctx, tenantID, customEID(scope, id))
+	if logged == nil {
+		return time.Time{}, err
+	}
+	return logged.At, nil
+}
+
+// logged returns the event with an eid; nil if the log lacks it.
+func (x Events) logged(ctx context.Context, tenantID, eid string) (*trigger.Event, error) {
+	seqs, err := x.Store.EventSeqsByEID(ctx, tenantID, []string{eid})
+	var found []trigger.Event
+	if seq, logged := seqs[eid]; logged {
+		found, err = x.Store.EventList(ctx, tenantID, seq-1, seq)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("look up an event of %s: %w", tenantID, err)
+	case len(found) == 0:
+		return nil, nil
+	}
+	return &found[0], nil
 }
 
 // SendLeading appends, with a few commands for all of them, the first of a tenant's valid events: up to one that
@@ -165,20 +194,14 @@ func setCard(e *trigger.Event, card *tracker.Card) {
 
 // earlier returns the result for an event whose id is in the log; nil if it is not.
 func (x Events) earlier(ctx context.Context, e *trigger.Event, c *trigger.CustomEvent) (*trigger.SentEvent, error) {
-	seqs, err := x.Store.EventSeqsByEID(ctx, e.TenantID, []string{e.EID})
-	var found []trigger.Event
-	if seq, logged := seqs[e.EID]; logged {
-		found, err = x.Store.EventList(ctx, e.TenantID, seq-1, seq)
-	}
+	found, err := x.logged(ctx, e.TenantID, e.EID)
 	switch {
-	case err != nil:
-		return nil, fmt.Errorf("look up an event of %s: %w", e.TenantID, err)
-	case len(found) == 0:
-		return nil, nil
-	case !c.Repeats(&found[0]):
+	case found == nil:
+		return nil, err
+	case !c.Repeats(found):
 		return nil, trigger.ErrEventIDReused
 	}
-	return &trigger.SentEvent{Seq: found[0].Seq, Duplicate: true, CardID: found[0].CardID, Card: found[0].Card}, nil
+	return &trigger.SentEvent{Seq: found.Seq, Duplicate: true, CardID: found.CardID, Card: found.Card}, nil
 }
 
 // tailWaitMax is how long Send waits for the tail if an event's card does not exist.
