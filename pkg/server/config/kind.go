@@ -217,6 +217,7 @@ var (
 			found = append(found, refs.restrictTrigger(was, s)...)
 			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
+			found = append(found, refs.checkScheduleWorks(s)...)
 			found = append(found, refs.checkOneAssignee(was, s)...)
 			found = append(found, refs.checkNewIssues(s)...)
 			found = append(found, refs.checkMemberTrigger(s)...)
