@@ -212,7 +212,6 @@ func (p *stalePolicy) clearing() draft {
 	d.spec.On.Kinds = []tracker.Kind{tracker.KindActivity}
 	if !p.since(staleAnyUpdateClears) {
 		d.spec.On.Kinds = []tracker.Kind{tracker.KindCommented}
-		d.when = allOf(d.when, comparison(`actor.kind == "human"`))
 	}
 	d.do.AddLabels = p.list("labels-to-add-when-unstale")
 	d.do.RemoveLabels = slices.DeleteFunc(p.withLabel(p.list("labels-to-remove-when-unstale")), tracker.InFold(d.do.AddLabels))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -19,6 +20,21 @@ func (s *SubscriptionSpec) SetsDue() bool {
 		}
 	}
 	return false
+}
+
+// ReadsLocalTime reports whether one of the subscription's expressions takes its zone from on.zone.
+func (s *SubscriptionSpec) ReadsLocalTime() bool {
+	for _, source := range s.Expressions() {
+		if exprtext.ReadsLocalTime(source) {
+			return true
+		}
+	}
+	return false
+}
+
+// UsesZone reports whether on.zone has an effect on the subscription.
+func (s *SubscriptionSpec) UsesZone() bool {
+	return s.Type().Scheduled() || s.SetsDue() || s.ReadsLocalTime()
 }
 
 // ResolveDue replaces each Due of a row's action, whose expressions are evaluated, by a date or "none". A time

@@ -147,7 +147,7 @@ type EventFilter struct {
 	Command string `json:"command,omitempty" maxLength:"64" doc:"a new comment has this command, such as /fix"`
 	// Schedule has five fields, as a crontab (package cron).
 	Schedule string `json:"schedule,omitempty" maxLength:"200" format:"multiline" doc:"a cron schedule: minute, hour, day of the month, month and weekday, such as 0 9 * * 1-5"`
-	Zone     string `json:"zone,omitempty" zero:"UTC" maxLength:"63" doc:"the time zone of the schedule and of an action's due, such as Europe/Berlin"`
+	Zone     string `json:"zone,omitempty" zero:"UTC" maxLength:"63" doc:"the time zone of the schedule, of an action's due and of dates in expressions, such as Europe/Berlin"`
 	// Actors are ids of people or bots, compared with tracker.Fold. A bot's changes
 	// fire only subscriptions that name the bot.
 	Actors []string `json:"actors,omitempty" maxItems:"100" maxLength:"255" ref:"actor" doc:"who made the change: GitHub logins, names of people as the web UI shows them, or bots, such as bot:fixer"`

@@ -29,7 +29,7 @@ type subscriptionFlags struct {
 	To        string            `field:"on.to" env:"-" help:"It fires when a card enters this column." placeholder:"COLUMN"`
 	Command   string            `field:"on.command" env:"-" help:"It fires when a new comment has this command, such as /fix." placeholder:"NAME"`
 	Schedule  string            `field:"on.schedule" env:"-" help:"It fires on a cron schedule: minute, hour, day of the month, month and weekday. With --board, it fires for each matching card." placeholder:"'0 9 * * 1-5'"`
-	Zone      string            `field:"on.zone" env:"-" help:"The time zone of the schedule and of an action's due; UTC by default." placeholder:"ZONE"`
+	Zone      string            `field:"on.zone" env:"-" help:"The time zone of the schedule, of an action's due and of dates in expressions; UTC by default." placeholder:"ZONE"`
 	Missed    string            `field:"missed" env:"-" help:"What to do about missed scheduled times. once: launch the latest one late; skip: launch none." placeholder:"POLICY"`
 	Overlap   string            `field:"overlap" env:"-" help:"What to do if an earlier launch is still in progress. skip: launch nothing; queue: the launch waits." placeholder:"POLICY"`
 	Actor     input.Names       `field:"on.actors" env:"-" help:"Only if this login caused it, or this bot: bot:NAME." placeholder:"ID"`

@@ -57,6 +57,7 @@ func loops(t *testing.T, first string, rest ...string) bool {
 
 func TestWhenDecidesWhetherATriggerFiresItself(t *testing.T) {
 	t.Parallel()
+	const anyone = `actor.kind != "bot" && ` // it lets an action's comment fire the trigger
 	for _, c := range []struct {
 		kind, do      string
 		safe, looping []string
@@ -66,17 +67,19 @@ func TestWhenDecidesWhetherATriggerFiresItself(t *testing.T) {
 			`actor.kind == "human"`, `actor.kind != "system"`, `actor.login == card.author`, `actor.login in card.assignees`,
 			`card.title.contains("x") && actor.kind == "human"`, `!(actor.kind == "system" || card.number > 3)`,
 			`event.comment.text.matches("(?i)help")`, `has(event.command)`,
+			``, `event.comment.text.contains("Thank")`, `has(card.due)`,
 		},
 		looping: []string{
-			``, `actor.kind != "bot"`, `actor.kind == "human" || card.title.contains("x")`, `!card.title.contains("x")`,
-			`event.comment.text.contains("Thank")`, `card.author == "mona"`, `card.column == "doing" && "mona" in card.assignees`,
-			`card.labels.exists(l, l.startsWith("area/") && l.endsWith("-ui"))`,
-			`has(card.due)`, `card.open_pull_requests > 0`, `card.number > 3 ? true : actor.kind == "human"`,
+			`actor.kind != "bot"`, `actor.kind == "human" || card.title.contains("x")`, anyone + `!card.title.contains("x")`,
+			anyone + `event.comment.text.contains("Thank")`, anyone + `card.author == "mona"`,
+			anyone + `card.column == "doing" && "mona" in card.assignees`,
+			anyone + `card.labels.exists(l, l.startsWith("area/") && l.endsWith("-ui"))`,
+			anyone + `has(card.due)`, anyone + `card.open_pull_requests > 0`, anyone + `(card.number > 3 ? true : actor.kind == "human")`,
 		},
 	}, {
 		kind: "commented", do: `comment: "${card.title}"`,
 		safe:    []string{`actor.kind == "human"`},
-		looping: []string{`event.comment.text.contains("help")`},
+		looping: []string{anyone + `event.comment.text.contains("help")`},
 	}, {
 		kind: "labeled", do: `add_labels: [triage]`,
 		safe: []string{
@@ -166,7 +169,8 @@ func TestFiredBy(t *testing.T) {
 		parse(t, "deploy", `on: {to: done}`),
 		parse(t, "left", `on: {from: doing}, if: {labels_any: [pinned, a, b], assignees: [mona]}`),
 		parse(t, "archive", `on: {command: archive}`),
-		parse(t, "timer", `if: {labels_all: [stale]}, for: 1d`),
+		parse(t, "timer", `if: {labels_all: [stale], columns: [done]}, for: 1d`),
+		parse(t, "finished-for", `if: {labels_all: [stale]}, for: 1d`),
 		parse(t, "finished", `if: {labels_all: [stale]}, idle: 1d`),
 		parse(t, "pinned", `on: {to: done}, if: {labels_all: [pinned]}`),
 		parse(t, "elsewhere", `on: {to: done, board: other}`),
@@ -185,14 +189,14 @@ func TestTheSearchIsBounded(t *testing.T) {
 		tests = append(tests, fmt.Sprintf(`"l%d" in card.labels`, i))
 	}
 	wide := parse(t, "wide", `on: {to: done}, when: '`+strings.Join(tests, " || ")+`'`)
-	echo := parse(t, "echo", `on: {kinds: [card.commented]}, do: {comment: Thanks}`)
+	echo := parse(t, "echo", `on: {kinds: [card.commented]}, when: 'actor.kind != "bot"', do: {comment: Thanks}`)
 	action := Action{echo.Do, echo}
 	var f Finder
 	require.False(t, f.Fires(planner, action, wide))
 	require.Less(t, f.spent, 5000, "there are a million combinations")
 
 	f.spent = examplesMax + 1
-	require.False(t, f.Fires(planner, action, parse(t, "listener", `on: {kinds: [card.commented]}`)))
+	require.False(t, f.Fires(planner, action, parse(t, "listener", `on: {kinds: [card.commented]}, when: 'actor.kind != "bot"'`)))
 	require.True(t, f.Fires(planner, action, echo))
 }
 

@@ -26,17 +26,17 @@ func destination(planner *editplan.Planner, s *trigger.SubscriptionSpec) (_ *tra
 	return nil, ""
 }
 
-// MovesFinished reports whether a trigger's `do` can move a finished card, although nothing in the trigger asks for
-// that: to an open column, or after a `for` to another terminal one.
+// MovesFinished reports whether a trigger's `do` can move a finished card to an open column, although nothing in the
+// trigger asks for that.
 func MovesFinished(planner *editplan.Planner, s *trigger.SubscriptionSpec) bool {
 	if !overlooksFinished(s) {
 		return false
 	}
 	to, _ := destination(planner, s)
-	if to == nil || (to.Terminal && s.Type() != ruletype.Timer) {
+	if to == nil || to.Terminal {
 		return false
 	}
-	return slices.ContainsFunc(planner.Boards[s.On.BoardID].Columns, func(c tracker.Column) bool { return c.Terminal && c.ID != to.ID })
+	return slices.ContainsFunc(planner.Boards[s.On.BoardID].Columns, func(c tracker.Column) bool { return c.Terminal })
 }
 
 // overlooksFinished reports whether a trigger fires for finished cards without mentioning them.
@@ -50,18 +50,15 @@ func overlooksFinished(s *trigger.SubscriptionSpec) bool {
 	if s.Type() == ruletype.Event {
 		return !slices.Equal(s.On.Kinds, []tracker.Kind{tracker.KindCreated})
 	}
-	return s.Type() == ruletype.State || s.Type() == ruletype.Timer
+	return s.Type() == ruletype.State
 }
 
 func (r *Tenant) warnOfFinished(w *warnings, s *trigger.Subscription) {
 	if s.Do == nil || !MovesFinished(r.planner(), &s.SubscriptionSpec) {
 		return
 	}
-	to, field := destination(r.planner(), &s.SubscriptionSpec)
-	result := "reopens them"
-	if to.Terminal {
-		result = "changes how they ended"
-	}
-	w.addFor(s, field, "also moves finished cards, which "+result, `also moves finished cards, which %s: to skip them, add when: "!card.finished"`, result)
+	_, field := destination(r.planner(), &s.SubscriptionSpec)
+	const plain = "also moves finished cards, which reopens them"
+	w.addFor(s, field, plain, plain+`: to skip them, add when: "!card.finished"`)
 	w.offer("Only if it is open", func(s *trigger.SubscriptionSpec) { addTerm(s, phrasebook.Term{ID: phrasebook.Finished, Not: true}) })
 }

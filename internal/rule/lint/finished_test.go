@@ -13,7 +13,8 @@ func TestSavingWarnsOfMovesOfFinishedCards(t *testing.T) {
 	const labeled = "on: {board: work}, if: {labels_all: [a]}, "
 	for spec, want := range map[string]string{
 		labeled + "do: {move: doing}":                               "do.move: also moves finished cards, which reopens them",
-		labeled + "for: 1d, do: {move: done}":                       "which changes how they ended",
+		labeled + "for: 1d, do: {move: done}":                       "",
+		labeled + "for: 1d, do: {move: doing}":                      "",
 		labeled + "do: {move: done}":                                "",
 		labeled + "idle: 1d, do: {move: doing}":                     "",
 		labeled + "when: '!card.finished', do: {move: doing}":       "",

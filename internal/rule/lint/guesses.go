@@ -71,13 +71,16 @@ func (r *Tenant) warnOfTexts(w *warnings, s *trigger.Subscription) {
 	}
 }
 
-// warnOfRemovals warns of conditions that seem to name what was removed. They test the card after the removal.
+// warnOfRemovals warns of conditions that seem to name what was removed, but require that the card still has it.
 func (r *Tenant) warnOfRemovals(w *warnings, s *trigger.Subscription) {
 	if len(s.On.Kinds) != 1 || s.When != "" || s.Timed() {
 		return
 	}
+	if s.On.Kinds[0] == tracker.KindUnlabeled && len(s.If.LabelsNone) > 0 { // it names the removed label
+		return
+	}
 	named := map[tracker.Kind][]string{
-		tracker.KindUnlabeled:  slices.Concat(s.If.LabelsNone, s.If.LabelsAll, s.If.LabelsAny),
+		tracker.KindUnlabeled:  slices.Concat(s.If.LabelsAll, s.If.LabelsAny),
 		tracker.KindUnassigned: s.If.Assignees,
 	}[s.On.Kinds[0]]
 	if len(named) > 0 {
@@ -95,18 +98,6 @@ func (r *Tenant) warnOfRemovals(w *warnings, s *trigger.Subscription) {
 			addTerm(s, phrasebook.Term{ID: phrasebook.RemovedLabel, Values: named})
 		})
 	}
-}
-
-// warnOfFurtherAssignees warns of a condition that seems to name who was assigned. Only conditions on labels work so.
-func (r *Tenant) warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
-	namesPeople := slices.Contains(s.On.Kinds, tracker.KindAssigned) && len(s.If.Assignees) > 0
-	if !namesPeople || s.Timed() || exprtext.ReadsAny(s.When, "event.added") {
-		return
-	}
-	assigned := phrasebook.Term{ID: phrasebook.Assigned, Values: tracker.ParsePeople(s.If.Assignees)}
-	const plain = "tests all of the card's assignees, so the trigger fires again for each further one"
-	w.addFor(s, "if.assignees", plain, plain+". To name who was assigned, add when: (%s)", assigned)
-	w.offer("Fire only when "+anyOf(r.shown(s).People(assigned.Values))+" is assigned", func(s *trigger.SubscriptionSpec) { addTerm(s, assigned) })
 }
 
 func (r *Tenant) notifiesSlack(s *trigger.Subscription) bool {

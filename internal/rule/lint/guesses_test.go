@@ -29,10 +29,10 @@ func TestSavingCorrectsGuessesFromOtherProducts(t *testing.T) {
 		{whenCreated + `do: {comment: "Set {{ .Values.image }}", add_labels: [me]}`, ""},
 		{whenCreated + `do: {assign: ["@me"]}`, "${actor.login}"},
 		{unlabeled + `if: {labels_all: [blocked]}`, `"blocked" in event.removed`},
-		{unlabeled + `if: {labels_none: [blocked]}`, `"blocked" in event.removed`},
+		{unlabeled + `if: {labels_none: [blocked]}`, ""},
 		{unlabeled + `if: {labels_all: [bug]}, when: '"blocked" in event.removed'`, ""},
 		{`on: {kinds: [card.unassigned]}, bot: agent, if: {assignees: [ana]}`, `"ana" in event.removed`},
-		{`on: {kinds: [card.assigned]}, bot: agent, if: {assignees: [ana, bo]}`, `"ana" in event.added || "bo" in event.added`},
+		{`on: {kinds: [card.assigned]}, bot: agent, if: {assignees: [ana, bo]}`, ""},
 		{`on: {kinds: [card.assigned]}, bot: agent, if: {assignees: [ana]}, when: '"ana" in event.added'`, ""},
 	} {
 		got := strings.Join(objections(refs, specOfYAML(t, c.spec)), "\n")

@@ -6,13 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/rule/chain"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
-	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // What trackers and people call the prefixes and names of built-in kinds. The keys are singular.
@@ -62,84 +58,4 @@ func builtInLike(kind tracker.Kind) tracker.Kind {
 		}
 	}
 	return ""
-}
-
-// warnOfActionComments warns if an action's comment may fire another subscription that seems to
-// wait for people's comments. Both subscriptions get the warning, since either may be saved last.
-func (r *Tenant) warnOfActionComments(w *warnings, s *trigger.Subscription) {
-	const advice = `To react only to people, %s when: actor.kind == "human"`
-	const alsoOfTriggers = "a comment that another trigger writes also fires this trigger"
-	comments := false
-	for _, a := range s.Actions() {
-		comments = comments || a.Comment != ""
-	}
-	listens := takesAnyComment(s)
-	if actsOnAnyComment(s) && r.commentFiring(anyCommenter, s) != "" {
-		w.addFor(s, "on.kinds", alsoOfTriggers, "%s also fires for the comments of other triggers' actions. "+advice, tracker.KindCommented, "add")
-		w.offer("React only to people", onlyPeople)
-		listens = false
-	}
-	if !comments && !listens {
-		return
-	}
-	for _, other := range r.others(s) {
-		name := other.Name()
-		if other.Disabled {
-			continue
-		}
-		if listens && r.commentFiring(other, s) != "" {
-			w.addFor(s, "on.kinds", alsoOfTriggers, "%s also fires for the comments of the trigger %s. "+advice, tracker.KindCommented, name, "add")
-			w.offer("React only to people", onlyPeople)
-			listens = false // one example is enough
-		}
-		if !comments || !takesAnyComment(other) {
-			continue
-		}
-		if path := r.commentFiring(s, other); path != "" {
-			plain := "also fires the trigger " + r.mention(s, other) + ", which reacts to every comment"
-			w.addFor(s, path+".comment", plain, "also fires the trigger %s. "+advice, name, "give that trigger")
-		}
-	}
-}
-
-// anyCommenter stands for a trigger that comments any text on any card.
-var anyCommenter = &trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Comment: "${card.title}"}}}
-
-// commentFiring returns the path of an action of one subscription whose comment may fire s; "" if there is none.
-func (r *Tenant) commentFiring(from, s *trigger.Subscription) string {
-	if len(s.On.Kinds) > 1 {
-		s = new(*s)
-		s.On.Kinds = []tracker.Kind{tracker.KindCommented}
-	}
-	for path, a := range from.Actions() {
-		if a.Comment != "" && r.Chains.Fires(r.planner(), chain.Action{CardAction: a, Of: from}, s) {
-			return path
-		}
-	}
-	return ""
-}
-
-// takesAnyComment reports whether a subscription fires on comments without selecting them by their
-// text, or telling people from actions.
-func takesAnyComment(s *trigger.Subscription) bool {
-	if !slices.Contains(s.On.Kinds, tracker.KindCommented) || s.Type() == ruletype.Command || exprtext.ReadsAny(s.When, "event.comment", "event.command") {
-		return false
-	}
-	return !selectsActor(s, "actor.kind", "actor.id")
-}
-
-// actsOnAnyComment reports whether a subscription has an action that comments fire, whoever wrote them.
-func actsOnAnyComment(s *trigger.Subscription) bool {
-	onComments := slices.Contains(s.On.Kinds, tracker.KindCommented) && s.Type() != ruletype.Command
-	if s.Do == nil || !onComments {
-		return false
-	}
-	return len(s.On.Actors) == 0 && !selectsActor(s, "actor.kind")
-}
-
-// selectsActor reports whether `when` tests one of the fields. Excluding bots is not enough, since an action is none.
-func selectsActor(s *trigger.Subscription, fields ...string) bool {
-	return slices.ContainsFunc(match.Literals(s.When, fields), func(l match.Literal) bool {
-		return l.Required || l.Value != string(tracker.ActorBot)
-	})
 }

@@ -42,8 +42,6 @@ func addTerm(s *trigger.SubscriptionSpec, t phrasebook.Term) {
 	s.When = exprsource.And(s.When, t.String())
 }
 
-func onlyPeople(s *trigger.SubscriptionSpec) { addTerm(s, phrasebook.Term{ID: phrasebook.Person}) }
-
 // setText returns the change that replaces one of an action's texts. field is a path such as do.assign[0].
 func setText(field, value string) func(*trigger.SubscriptionSpec) {
 	return func(s *trigger.SubscriptionSpec) {

@@ -50,13 +50,8 @@ func TestARepairEndsItsWarning(t *testing.T) {
 	const (
 		agent = "bot: agent, "
 		state = agent + "on: {board: work}, "
-		tokyo = agent + `on: {board: work, schedule: "0 9 * * *", zone: Asia/Tokyo}, `
 	)
 	for _, c := range [][2]string{
-		{
-			tokyo + `when: 'date(timestamp(card.due + "T00:00:00Z") + duration("24h"), "%F") == date(event.at, "%F")'`,
-			tokyo + `when: 'date(timestamp(card.due + "T00:00:00Z") + duration("24h"), "%F") == date(event.at, "%F", "Asia/Tokyo")'`,
-		},
 		{state + `when: 'fold(card.title).contains( "Invoice" )'`, state + `when: 'fold(card.title).contains( "invoice" )'`},
 		{whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 2]}']}`, whenCreated + `do: {assign: [x, '${["a", "b", "c"][card.number % 3]}']}`},
 		{
@@ -73,16 +68,12 @@ func TestARepairEndsItsWarning(t *testing.T) {
 		{agent + `on: {schedule: "* 9 * * *"}`, agent + `on: {schedule: "0 9 * * *"}`},
 		{agent + `on: {kinds: [issue.opened]}`, agent + `on: {kinds: [card.created]}`},
 		{agent + `on: {kinds: [card.moved], actors: [agent]}`, agent + `on: {kinds: [card.moved], actors: ["bot:agent"]}`},
-		{tokyo + `when: 'card.due == date(event.at, "%F")'`, tokyo + `when: 'card.due == date(event.at, "%F", "Asia/Tokyo")'`},
-		{tokyo + `when: 'card.due < "2030-01-01"'`, tokyo + `when: 'has(card.due) && card.due < "2030-01-01"'`},
-		{agent + `on: {kinds: [card.unlabeled]}, if: {labels_none: [a]}`, agent + `on: {kinds: [card.unlabeled]}, when: '"a" in event.removed'`},
+		{agent + `on: {kinds: [card.unlabeled]}, if: {labels_all: [a]}`, agent + `on: {kinds: [card.unlabeled]}, when: '"a" in event.removed'`},
 		{agent + `on: {kinds: [card.unassigned]}, if: {assignees: [a]}`, agent + `on: {kinds: [card.unassigned]}, when: '"a" in event.removed'`},
-		{agent + `on: {kinds: [card.assigned]}, if: {assignees: [a]}`, agent + `on: {kinds: [card.assigned]}, if: {assignees: [a]}, when: '"a" in event.added'`},
 		{
 			agent + `on: {kinds: [card.labeled]}, if: {labels_all: [a]}, when: '"b" in event.added'`,
 			agent + `on: {kinds: [card.labeled]}, when: '"a" in card.labels && "b" in event.added'`,
 		},
-		{`on: {kinds: [card.commented]}, do: {add_labels: [a]}`, `on: {kinds: [card.commented]}, do: {add_labels: [a]}, when: 'actor.kind == "human"'`},
 	} {
 		spec := specOfYAML(t, c[0])
 		repairs := tenant.Repairs(&trigger.Subscription{ID: "rule", SubscriptionSpec: *spec})

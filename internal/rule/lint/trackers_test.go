@@ -109,7 +109,7 @@ func supportOfFields() []supportCase {
 		{whenCreated + "do: {assign: [ana@example.com]}", "do.assign", anyTracker},
 		{`on: {schedule: "@daily"}, do: {create: {board: work, column: todo, title: a, body: b, labels: [c], assignees: [d], due: 7d, links: ["https://example.com/e"]}}`, "do.create", anyTracker},
 		{`on: {schedule: "@daily"}, do: {create: {board: work, title: a, issue: true, repository: octo/hello}}`, "do.create", "local jira -token"},
-		{whenDaily + `when: 'card.due < "2027"', bot: agent`, "when", everywhere},
+		{whenDaily + `when: 'card.due < "2027"', bot: agent`, "when", "gitea-token"},
 		{whenDaily + `when: 'has(card.due) && card.due < "2027"', bot: agent`, "when", "gitea-token"},
 		{spec: whenCreated + `when: 'has(card.external) && card.external.number > 5 && card.title != "actor.name"', bot: agent`},
 		{whenCreated + `do: {comment: "${run.url}"}`, "do.comment", everywhere},

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/exprsource"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -47,22 +46,6 @@ func (r *Tenant) warnOfVariables(w *warnings, s *trigger.Subscription) {
 		}
 	}
 	r.warnOfPlanning(w, s)
-	if due := exprtext.UsesOf(s.When, "card.due"); slices.ContainsFunc(due, hasUpperBound) && !slices.ContainsFunc(due, excludesEmpty) {
-		w.addFor(s, "when", "also holds for cards without a due date",
-			"also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
-		w.offer("Require a due date", func(s *trigger.SubscriptionSpec) { s.When = exprsource.And("has(card.due)", s.When) })
-	}
-}
-
-// hasUpperBound reports whether a value must be less than another.
-func hasUpperBound(u exprtext.Use) bool {
-	return slices.Contains([]string{"<", "<="}, u.Right) || slices.Contains([]string{">", ">="}, u.Left)
-}
-
-// excludesEmpty reports whether a use can tell an empty text from one that sorts early.
-func excludesEmpty(u exprtext.Use) bool {
-	compared := slices.Contains([]string{"==", "!=", ">", ">="}, u.Right) || slices.Contains([]string{"==", "!=", "<", "<="}, u.Left)
-	return compared || u.Call == "has" || u.Call == "size"
 }
 
 func oneOf(kinds ...tracker.Kind) func(tracker.Kind) bool {

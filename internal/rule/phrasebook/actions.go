@@ -105,6 +105,9 @@ func Shorten(text, zone string) string {
 	for name, source := range placeholders(zone) {
 		pairs = append(pairs, "${"+source+"}", name)
 	}
+	for name, source := range placeholders("") { // a date without a zone is in the trigger's
+		pairs = append(pairs, "${"+source+"}", name)
+	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 

@@ -67,9 +67,10 @@ func TestTurns(t *testing.T) {
 
 func TestPlaceholders(t *testing.T) {
 	t.Parallel()
-	const text = `${card.title}, $${card.title}, ${card.board}, ${date(event.at, "%V", "Asia/Tokyo")}, ${date(event.at, "%V")}`
+	const text = `${card.title}, $${card.title}, ${card.board}, ${date(event.at, "%V", "Asia/Tokyo")}, ${date(event.at, "%V", "UTC")}`
 	short := Shorten(text, "Asia/Tokyo")
-	require.Equal(t, `‹title›, $${card.title}, ${card.board}, ‹week›, ${date(event.at, "%V")}`, short)
+	require.Equal(t, `‹title›, $${card.title}, ${card.board}, ‹week›, ${date(event.at, "%V", "UTC")}`, short)
+	require.Equal(t, "‹week›", Shorten(`${date(event.at, "%V")}`, "Asia/Tokyo"))
 	require.Equal(t, text, Expand(short, "Asia/Tokyo"))
 	require.Equal(t, `${"$"}${card.number} ‹other›`, Expand("$‹number› ‹other›", ""))
 }

@@ -171,7 +171,7 @@ var table = []Phrase{
 		Clause: Words{"someone is assigned", "nobody is assigned"}, Attribute: Words{"with an assignee", "without an assignee"},
 	},
 	{
-		ID: Overdue, Topic: "dates", Listed: true, needs: clock, source: `has(card.due) && card.due < ` + today,
+		ID: Overdue, Topic: "dates", Listed: true, needs: clock, source: `has(card.due) && card.due < ` + today, simpler: `card.due < ` + today,
 		Clause: Words{"it is overdue", "it is not overdue"}, Attribute: Words{"that is overdue", "that is not overdue"},
 	},
 	{

@@ -122,6 +122,9 @@ func (r *Rule) dueZone() Phrase {
 	if r.Type.Scheduled() || !r.Clauses.Has(rule.Zone) {
 		return nil
 	}
+	if r.spec.ReadsLocalTime() {
+		return plain("; dates follow the time in " + zoneName(r.spec.On.Zone))
+	}
 	if do := r.spec.Do; do != nil && do.Create == nil {
 		if _, postpones := phrasebook.ReadPostponed(do.Due); postpones { // it counts from the card's date
 			return nil

@@ -68,10 +68,7 @@ func TestWarningsOfOrdinaryRules(t *testing.T) {
 		"a comment's words":        {"", comments + `when: 'event.comment.text == "seen"'` + act, "outsiders", "outsiders: ignore"},
 		"a comment as a label":     {"", comments + `do: {add_labels: ["${event.comment.text}"]}`, "outsiders", "outsiders: ignore"},
 
-		"any comment":              {"", comments + "do: {move: todo}", "on.kinds", `actor.kind == "human"`},
-		"any comment, warned once": {"on: {board: hub, to: done}, do: {comment: Done}", comments + "do: {move: todo}", "on.kinds", "actor.kind"},
-		"no bot's comment":         {"", comments + `when: 'actor.kind != "bot"'` + act, "on.kinds", "actor.kind"},
-		"a person's comment":       {"", comments + `when: 'actor.kind == "human"'` + act, "on.kinds", ""},
+		"any comment": {"", comments + "do: {move: todo}", "on.kinds", ""},
 
 		"a new parent":     {"", finishes + "on: {board: local}", "wait_for_blockers", "at once"},
 		"a started parent": {"", finishes + "on: {board: local, to: doing}", "wait_for_blockers", ""},

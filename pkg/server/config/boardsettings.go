@@ -15,21 +15,19 @@ import (
 // keeps that zone, so that applying its file again changes nothing.
 func (r *References) takeZone(was, s *trigger.Subscription, namesZone bool) {
 	switch {
-	case !usesZone(s):
+	case !s.UsesZone():
 		s.ZoneFromBoard = false
 	case namesZone:
 		s.ZoneFromBoard = was.ZoneFromBoard && s.On.Zone == was.On.Zone
 	case was.ZoneFromBoard:
 		s.On.Zone = was.On.Zone
-	case !usesZone(was):
+	case !was.UsesZone():
 		if zone := declared.Zone(r.boardsOf(s)); zone != "" && zone != "UTC" {
 			s.On.Zone = zone
 			s.ZoneFromBoard = true
 		}
 	}
 }
-
-func usesZone(s *trigger.Subscription) bool { return s.Type().Scheduled() || s.SetsDue() }
 
 // boardsOf returns a trigger's board, or all boards if the trigger names none. It leaves out the retired ones.
 func (r *References) boardsOf(s *trigger.Subscription) []*tracker.Board {

@@ -354,8 +354,8 @@ func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved
 		e.changeAny(r, false)
 		displayed = ""
 	}
-	// The checkbox stands for a line of the sentence, and "someone" checks it.
-	if last := e.did[len(e.did)-1]; strings.HasPrefix(last, "people_only") || last == "event=commented" {
+	// The checkbox stands for a line of the sentence.
+	if last := e.did[len(e.did)-1]; strings.HasPrefix(last, "people_only") {
 		e.preview()
 	}
 	shown := e.shown()

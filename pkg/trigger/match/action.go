@@ -38,7 +38,7 @@ func compileActions(s *trigger.Subscription) (map[string]template, []tracker.Fie
 			case strings.TrimSpace(*text) == "":
 				found.add(path+"."+field, "must not be empty")
 			case HasExpression(*text):
-				t, err := compileActionText(field, *text, &count)
+				t, err := compileActionText(envInZone(envOfActions, s.On.Zone, *text), field, *text, &count)
 				if err != nil {
 					found.add(path+"."+field, "%s", err.Error())
 				}

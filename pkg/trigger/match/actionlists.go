@@ -24,13 +24,13 @@ func insertsItems(field, text string) bool {
 }
 
 // compileActionText is compileTemplate for a text of an action. An entry that insertsItems may also yield a list.
-func compileActionText(field, text string, count *int) (template, *exprError) {
+func compileActionText(env func() (*cel.Env, error), field, text string, count *int) (template, *exprError) {
 	if !insertsItems(field, text) {
-		return compileText(envOfActions, text, count, !strings.HasSuffix(field, "]"))
+		return compileText(env, text, count, !strings.HasSuffix(field, "]"))
 	}
 	source, _ := exprtext.Whole(text)
 	indent, _, _ := strings.Cut(text, "${")
-	x, err := compileCounted(envOfActions, source, count)
+	x, err := compileCounted(env, source, count)
 	if err != nil {
 		return nil, err.after(indent + "${")
 	}

@@ -21,7 +21,7 @@ func (f *faults) checkDue(s *trigger.Subscription) {
 			}
 		}
 	}
-	if !s.SetsDue() || s.On.Zone == "" || s.Type().Scheduled() { // checkSchedule checks the zone
+	if s.On.Zone == "" || !s.UsesZone() || s.Type().Scheduled() { // checkSchedule checks the zone
 		return
 	}
 	if _, err := cron.Zone(s.On.Zone); err != nil {

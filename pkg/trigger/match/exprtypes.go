@@ -327,6 +327,7 @@ func newExprEnv(variables map[string]*cel.Type) (*cel.Env, error) {
 				return types.String(tracker.Fold(string(s)))
 			}))),
 		dateFunction(),
+		dueOrdering(),
 		globFunction(),
 		cel.HomogeneousAggregateLiterals(),
 		cel.ASTValidators(cel.ValidateComprehensionNestingLimit(whenLoopsMax)),

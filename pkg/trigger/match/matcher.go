@@ -57,9 +57,11 @@ func Stored(s *trigger.Subscription) *Matcher {
 		sub: s, onEvent: FiresOnEvent(s), Kinds: KindsOf(s), actors: foldPeople(s.On.Actors),
 		labelsAll: foldAll(s.If.LabelsAll), labelsAny: foldAll(s.If.LabelsAny), labelsNone: foldAll(s.If.LabelsNone),
 		assignees: foldPeople(s.If.Assignees),
-		args:      sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("args", s.Args, s.Digest)) })),
-		vars:      sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars, false)) })),
-		actions:   sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileActions(s)) })),
+		args: sync.OnceValues(restrictedFor(s, func() (map[string]template, error) {
+			return firstFault(compileArgs("args", s.Args, s.On.Zone, s.Digest))
+		})),
+		vars:    sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars, s.On.Zone, false)) })),
+		actions: sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileActions(s)) })),
 	}
 	m.onActivity = slices.Contains(m.Kinds, tracker.KindActivity)
 	if s.When != "" {
@@ -114,7 +116,7 @@ func (m *Matcher) fires(f *Facts) (bool, error) {
 		return false, nil
 	}
 	if m.onEvent {
-		if !m.holds(&f.after) || !m.addedAsked(f) || !m.heldBeforeActivity(f) {
+		if !m.holds(&f.after) || !m.changedNamed(f) || !m.heldBeforeActivity(f) {
 			return false, nil
 		}
 		return m.whenHolds(f, &f.after)
@@ -213,6 +215,9 @@ func (m *Matcher) acceptsSource(e *trigger.Event) bool {
 
 // acceptsActor accepts a bot's change of a card only if the subscription names the bot.
 func (m *Matcher) acceptsActor(f *Facts) bool {
+	if m.wantsPerson(f.e) {
+		return f.e.Actor.Kind == tracker.ActorHuman
+	}
 	if len(m.actors) == 0 {
 		return !byBot(f.e) || m.sub.Timed() || f.e.Kind == tracker.KindActivity
 	}
@@ -225,6 +230,13 @@ func (m *Matcher) acceptsActor(f *Facts) bool {
 	// A caller of the API has an id such as "token:admin", and is shown as "admin".
 	_, name, ok := strings.Cut(f.foldedActor(), ":")
 	return ok && f.e.Actor.Kind == tracker.ActorHuman && tracker.NameOf(name) == name && slices.Contains(m.actors, name)
+}
+
+// wantsPerson reports whether the event is a comment that fires the subscription only if a person wrote it.
+func (m *Matcher) wantsPerson(e *trigger.Event) bool {
+	testsActor := len(m.actors) > 0 || (m.when != nil && m.when.actor)
+	hasCommand := m.sub.On.Command != "" || (m.when != nil && m.when.command)
+	return m.onEvent && e.Kind == tracker.KindCommented && !testsActor && !hasCommand
 }
 
 // foldPeople returns the folded logins of people, each also as a mention. Earlier versions
@@ -243,24 +255,6 @@ func byBot(e *trigger.Event) bool {
 		return false
 	}
 	return e.Source == trigger.SourceBoard && e.Notice == nil && e.Actor.Kind == tracker.ActorBot
-}
-
-// asksAdded reports whether the event must have added one of the labels that the
-// subscription names.
-func (m *Matcher) asksAdded(e *trigger.Event) bool {
-	return m.onEvent && e.Kind == tracker.KindLabeled && len(m.labelsAll)+len(m.labelsAny) > 0
-}
-
-func (m *Matcher) addedAsked(f *Facts) bool {
-	if !m.asksAdded(f.e) {
-		return true
-	}
-	for _, l := range f.foldedAdded() {
-		if slices.Contains(m.labelsAll, l) || slices.Contains(m.labelsAny, l) {
-			return true
-		}
-	}
-	return false
 }
 
 // holds reports whether all conditions except `when` hold.

@@ -54,5 +54,5 @@ func (m *Matcher) Undecided(e *trigger.Event) bool {
 	case m.sub.Timed() && e.Before != nil && m.holds(&f.before): // it has its timer
 		return false
 	}
-	return m.accepts(f) && m.addedAsked(f) && m.heldBeforeActivity(f)
+	return m.accepts(f) && m.changedNamed(f) && m.heldBeforeActivity(f)
 }

@@ -26,7 +26,7 @@ func (f *faults) checkSchedule(s *trigger.Subscription) {
 		wrong bool
 		want  string
 	}{
-		{"on.zone", !scheduled && s.On.Zone != "" && !s.SetsDue(), "requires on.schedule, or an action with due"},
+		{"on.zone", s.On.Zone != "" && !s.UsesZone(), "requires on.schedule, an action with due, or a date without a zone"},
 		{"missed", !t.Allows(ruletype.Missed) && s.Missed != "", "requires on.schedule"},
 		{"overlap", !t.Allows(ruletype.Overlap) && s.Overlap != "", "requires on.schedule"},
 		{"missed", !slices.Contains([]trigger.Missed{"", trigger.MissedOnce, trigger.MissedSkip}, s.Missed), "must be once or skip"},

@@ -39,7 +39,7 @@ type templatePart struct {
 }
 
 // compileArgs compiles the args or vars that have expressions. It returns all errors.
-func compileArgs(field string, args map[string]string, digest bool) (map[string]template, []tracker.FieldError) {
+func compileArgs(field string, args map[string]string, zone string, digest bool) (map[string]template, []tracker.FieldError) {
 	env := envOfArgs
 	if digest {
 		env = envOfDigestArgs
@@ -55,7 +55,7 @@ func compileArgs(field string, args map[string]string, digest bool) (map[string]
 		if !strings.Contains(args[name], "${") {
 			continue
 		}
-		t, err := compileText(env, args[name], &count, true)
+		t, err := compileText(envInZone(env, zone, args[name]), args[name], &count, true)
 		if err != nil {
 			found.add(FieldPath(field, name), "%s", err.Error())
 			continue

@@ -211,9 +211,9 @@ func (f *faults) checkExpressions(s *trigger.Subscription) {
 	}
 	_, found := compileActions(s)
 	*f = append(*f, found...)
-	_, found = compileArgs("vars", s.Vars, false)
+	_, found = compileArgs("vars", s.Vars, s.On.Zone, false)
 	*f = append(*f, found...)
-	templates, found := compileArgs("args", s.Args, s.Digest)
+	templates, found := compileArgs("args", s.Args, s.On.Zone, s.Digest)
 	*f = append(*f, found...)
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
 		if s.Mode == trigger.ModePromote && templates[name].readsBody() {

@@ -31,7 +31,7 @@ type Verdict struct {
 // Condition is one condition of a verdict.
 type Condition struct {
 	// Name is the subscription's field ("if.labels_all", "on.to", "when"), or the rule:
-	// "edge", "actor", "added", "snapshot".
+	// "edge", "actor", "added", "removed", "snapshot".
 	Name   string `json:"name"`
 	Wanted string `json:"wanted"`
 	Found  string `json:"found"`
@@ -88,12 +88,10 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 	m.describeFilters(&v, f, names)
 	if m.sub.Timed() {
 		m.describeRetired(&v, f.after.s)
-	}
-	if m.sub.IdleTimed() {
 		m.describeFinished(&v, f.after.s)
 	}
 	m.describeState(&v, f, names)
-	m.describeAdded(&v, f, names)
+	m.describeChanged(&v, f, names)
 	m.describeWhen(&v, f)
 	if !m.onEvent {
 		m.describeEdge(&v, f)
@@ -215,6 +213,9 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, names display.Names) {
 		return
 	}
 	name, wanted := "actor", "no bot: a bot's changes fire only triggers that name it"
+	if m.wantsPerson(e) {
+		wanted = "a person: other comments fire only triggers that test the actor, or have a command"
+	}
 	if len(on.Actors) > 0 {
 		actors := make([]string, len(on.Actors))
 		for i, a := range on.Actors {
@@ -288,14 +289,6 @@ func (m *Matcher) describeState(v *Verdict, f *Facts, names display.Names) {
 	one.Lacks = lacksAny
 	one.Has = has
 	add("if.assignees", cond.Assignees, m.holdsAssignees(is), "assigned to one of "+list(asked.People(cond.Assignees), ""), list(assigned, "nobody assigned"), "it is not assigned to "+eitherOf("", asked.People(cond.Assignees))).Has = assigned
-}
-
-func (m *Matcher) describeAdded(v *Verdict, f *Facts, names display.Names) {
-	if !m.asksAdded(f.e) {
-		return
-	}
-	asked := m.asked(names).Labels(slices.Concat(m.sub.If.LabelsAll, m.sub.If.LabelsAny))
-	v.add("added", m.addedAsked(f), "just labelled with one of "+list(asked, ""), "added: "+list(names.Labels(f.e.Added), "no labels"), eitherOf("", asked)+" was not added by this event")
 }
 
 func (m *Matcher) describeWhen(v *Verdict, f *Facts) {

@@ -70,6 +70,8 @@ type expression struct {
 	pull, files bool
 	// finished is set if the expression reads card.finished.
 	finished bool
+	// actor, command, added and removed are set if the expression reads the actor, or that field of the event.
+	actor, command, added, removed bool
 	// message is set if the expression reads the variable message.
 	message bool
 	// seesCR is set if the expression mentions a carriage return, and so gets line ends as they were written.
@@ -116,6 +118,7 @@ func compileWhen(source, zone string, onEvent bool) (*expression, error) {
 	if onEvent {
 		env = whenOfEvent
 	}
+	env = envInZone(env, zone, source)
 	x, err := compileExpression(env, source, whenMaxBytes)
 	switch {
 	case err != nil:
@@ -219,6 +222,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(a), ast.AllMatcher()) {
 		x.details = x.details || isEventDetail(e)
 		x.dataParts = x.dataParts || readsDataPart(e)
+		x.noteEventField(e)
 		switch e.Kind() {
 		case ast.ComprehensionKind:
 			x.loops = true

@@ -236,7 +236,7 @@ func onlyFailed(m *match.Matcher, boards map[string]*tracker.Board, e *trigger.E
 	}
 	v, err := recovered(func() (match.Verdict, error) { return m.VerdictOn(boards, e), nil })
 	unmet := v.Unmet()
-	if err != nil || len(unmet) != 1 || slices.Contains([]string{"edge", "added", "on.kinds", "on.board", "on.cards", "on.sources"}, unmet[0].Name) {
+	if err != nil || len(unmet) != 1 || slices.Contains([]string{"edge", "added", "removed", "on.kinds", "on.board", "on.cards", "on.sources"}, unmet[0].Name) {
 		return nil
 	}
 	return &unmet[0]

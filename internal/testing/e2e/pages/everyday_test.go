@@ -261,7 +261,7 @@ var everydayRules = map[string]func(d *desk){
 		d.fill("Value of condition 1", "Blocked by the customer", "What it does", "label it", "Add labels", "blocked")
 		d.Gone("#wrong", "Warning")
 		d.See("summary", "Only people")
-		d.save("the comment contains “Blocked by the customer” and a person did it, add the label blocked")
+		d.save("the comment contains “Blocked by the customer”, add the label blocked")
 		for i, comment := range []string{"Fine", "This is blocked by the customer."} {
 			d.add("todo", "Card")
 			d.change(i+1, "comments", fmt.Sprintf(`{"body": %q}`, comment))

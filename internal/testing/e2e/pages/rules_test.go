@@ -99,7 +99,7 @@ func TestSevenCommentsGiveSevenMessages(t *testing.T) {
 	p.Fill("What it does", "notify chat")
 	p.See("textarea", "Message")
 	p.Click("button", "Save")
-	p.See("tbody tr", "gets a comment, and a person did it, notify chat")
+	p.See("tbody tr", "gets a comment, notify chat")
 	for i := range 7 {
 		comment := fmt.Sprint("Comment ", i+1)
 		s.create(t, "cards/support-1/comments", `{"body": "`+comment+`"}`)

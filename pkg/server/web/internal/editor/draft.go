@@ -69,9 +69,6 @@ type Draft struct {
 	Shortcut takenShortcut `json:"shortcut"`
 	// Postpone replaces Do.Due. It has the days as they were typed.
 	Postpone string `json:"postpone"`
-	// PersonSuggested says that the editor has added "a person did it", and PersonDeclined that the visitor has removed it.
-	PersonSuggested bool `json:"person_suggested"`
-	PersonDeclined  bool `json:"person_declined"`
 	// OpenSuggested says that the editor has added the line "it is open", which the visitor may have removed since.
 	OpenSuggested bool `json:"open_suggested"`
 	// Stored has the people, labels and due dates of the stored trigger that the draft began with.
@@ -208,6 +205,9 @@ func (b *Builder) apply() {
 		s.On.Zone = d.Chosen.Zone
 	}
 	b.applyZone()
+	if s.On.Zone == "" && s.ReadsLocalTime() {
+		s.On.Zone = d.On.Zone
+	}
 	switch {
 	case !b.mayConsume():
 	case d.Spend == "=", d.Spend == "*" && spendOf(s) == "*": // as it was written

@@ -99,7 +99,7 @@ func (b *Builder) Error(name string) string {
 
 // SentenceErrors returns the errors that stand below the sentence: all that have no other place.
 func (b *Builder) SentenceErrors() (out []string) {
-	placed := []string{"name", "title", "etag", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
+	placed := []string{"name", "title", "etag", "overdue", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
 	if b.Shows("args") {
 		placed = append(placed, "args")
 	}

@@ -138,7 +138,6 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	b.settle()
 	b.Unseen = b.Unseen || (form.Has("base") && b.narrowedBy != "")
 	b.suggestOpen()
-	b.suggestPerson()
 	return append(wrong, b.faults()...)
 }
 

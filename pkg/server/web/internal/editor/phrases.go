@@ -177,9 +177,6 @@ func (b *Builder) phraseMenu() []Option {
 			continue
 		}
 		p := phrase{ID: row.ID, Not: row.ListedNot}
-		if b.saysSomeone(p) && b.PeopleOnly() {
-			continue
-		}
 		entry := Option{phraseField + p.choice(), p.words("…")}
 		if row.Topic == phrasebook.OwnPullTopic && b.Spec.On.Cards == trigger.CardsPullRequests {
 			first = append(first, entry)
@@ -209,7 +206,7 @@ var textHints = map[phrasebook.ID]string{phrasebook.Base: "main, release/*", phr
 // phraseLines returns the lines for `when`. first is the word that begins the first.
 func (b *Builder) phraseLines(first string) (out []line) {
 	for i, p := range b.phrases() {
-		if b.saysSomeone(p) || b.shortcutSays(p) {
+		if b.shortcutSays(p) {
 			continue
 		}
 		name := phraseName(i)

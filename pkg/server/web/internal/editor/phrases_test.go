@@ -243,7 +243,7 @@ func TestPhrases_DaysAreThoseOfTheCalendar(t *testing.T) {
 func TestPhrases_OnlyThoseThatTheTriggerAllowsAreOffered(t *testing.T) {
 	t.Parallel()
 	for event, want := range map[string]string{
-		"is": "overdue", eventIdle: "", eventSweep: "body overdue", "created": "body overdue person", "commented": "comment overdue",
+		"is": "overdue", eventIdle: "", eventSweep: "body overdue", "created": "body overdue person", "commented": "comment overdue person",
 		"unlabeled": "removed-label overdue person", "failed": "overdue",
 	} {
 		b := opened(testWords(), trigger.SubscriptionSpec{BotID: "fixer"})

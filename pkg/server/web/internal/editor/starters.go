@@ -24,7 +24,7 @@ func (b *Builder) Starters() string {
 		who = "Only " + b.ActorsControl().Value
 	case b.hasPhrase(phrasebook.Author, false):
 		who = "Only the card’s author"
-	case b.hasPhrase(phrasebook.Person, false):
+	case b.hasPhrase(phrasebook.Person, false), b.impliesPerson():
 		who = "Only people"
 	case len(on.Kinds) > 0 && !slices.ContainsFunc(on.Kinds, byAction):
 		machines := "bots"
@@ -47,7 +47,12 @@ func (b *Builder) Starters() string {
 
 // OffersPeopleOnly reports whether the page has the checkbox. A state trigger can't see who changed the card.
 func (b *Builder) OffersPeopleOnly() bool {
-	return b.Shows("on.actors") && b.allows(phrasebook.Named(phrasebook.Person))
+	return b.Shows("on.actors") && b.allows(phrasebook.Named(phrasebook.Person)) && !b.impliesPerson()
+}
+
+// impliesPerson reports whether only people start the trigger without a condition for that, as with "someone comments".
+func (b *Builder) impliesPerson() bool {
+	return b.Event == eventCommented && len(b.Spec.On.Actors) == 0 && !exprtext.ReadsAny(b.Spec.When, "actor", "event.command")
 }
 
 // PeopleOnly reports whether the checkbox is checked.
@@ -60,29 +65,6 @@ func (d *Draft) setPeopleOnly(checked bool) {
 	if checked {
 		d.Phrases = append(d.Phrases, phrase{ID: phrasebook.Person})
 	}
-}
-
-// suggestPerson makes "someone comments" mean a person, unless the trigger says who may comment. Other triggers'
-// comments would fire it otherwise. Once the visitor has cleared the checkbox, the phrase does not return.
-func (b *Builder) suggestPerson() {
-	d := &b.Draft
-	person := phrase{ID: phrasebook.Person}
-	if d.PersonSuggested {
-		d.PersonDeclined = !slices.Contains(d.Phrases, person)
-		d.setPeopleOnly(false)
-	}
-	namesWho := len(d.Chosen.Actors) > 0 || exprtext.ReadsAny(d.Code, "actor") ||
-		slices.ContainsFunc(d.Phrases, func(p phrase) bool { return p.row().Topic == person.row().Topic })
-	d.PersonSuggested = d.Event == eventCommented && d.Opened != eventCommented && !namesWho && !d.PersonDeclined
-	if d.PersonSuggested {
-		d.setPeopleOnly(true)
-	}
-	b.apply()
-}
-
-// saysSomeone reports whether the start of the sentence already says a phrase, which then has no line.
-func (b *Builder) saysSomeone(p phrase) bool {
-	return b.Event == eventCommented && p.ID == phrasebook.Person && !p.Not
 }
 
 // planner returns a planner that knows which labels stand for columns.
