@@ -259,6 +259,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 			t.botChanges = append(t.botChanges, c)
 		case *trigger.Subscription:
+			if was == nil {
+				t.refuseTwin(path, v)
+			}
 			t.planTimer(c, any(was).(*trigger.Subscription), v)
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)

@@ -132,13 +132,16 @@ func TestReplicasRenameTogether(t *testing.T) {
 func TestLeftoversAreNoChange(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
+	otherRulesFile := func(policy, name string) string {
+		return strings.Replace(rulesFile(policy, name), "name: "+name, "name: "+name+`, when: 'card.title == "`+name+`"'`, 1)
+	}
 	b.mustApply(t, rulesFile("", "kept", "left"))
 	b.mustApply(t, strings.Replace(rulesFile("", "off"), "name: off", `name: "off", disabled: true`, 1))
-	require.Empty(t, b.mustApply(t, rulesFile("tidy", "owned")).Leftovers)
+	require.Empty(t, b.mustApply(t, otherRulesFile("tidy", "owned")).Leftovers)
 	b.params.Getenv = func(string) (string, bool) { return hookSecret, true }
 	b.mustApply(t, `tenants: [{id: acme, bots: [{name: app, url: "http://app/", secret: {env: SECRET}}], triggers: [{name: sync, feed: true, bot: app}]}]`)
 	b.params.Unmanaged = true
-	b.mustApply(t, rulesFile("", "by-hand"))
+	b.mustApply(t, otherRulesFile("", "by-hand"))
 	b.params.Unmanaged = false
 	result := b.mustApply(t, rulesFile("", "kept"))
 	require.False(t, result.Changed())
@@ -155,7 +158,7 @@ func TestPreviewNeedsNoSecrets(t *testing.T) {
 	require.NoError(t, err)
 	result, err := Preview(t.Context(), file, Params{Store: b.Store, Clock: b.Store})
 	require.NoError(t, err)
-	require.Regexp(t, `^note: new: counts from zero.*title$`, strings.Join(result.Notices(), "\n"))
+	require.Regexp(t, `^note: new: is a new timer.*separate applies$`, strings.Join(result.Notices(), "\n"))
 	saved, err := b.Subscriptions().List(t.Context(), "acme")
 	require.NoError(t, err)
 	require.Len(t, saved, 2)
