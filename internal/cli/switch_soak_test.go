@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	waiting "github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // TestLive is `make live`. No part of the soak runs it.
@@ -94,6 +95,7 @@ func TestSoakGiteaSwitchFromActions(t *testing.T) {
 
 	r.editRules("idle: 7d", "idle: 30s")
 	require.NotContains(t, r.follow("apply"), "warning")
+	graceEnds := time.After(trigger.SaveGrace)
 	pull.Push(t, "help/guide.md")
 	r.sweep("hello-stale-warn-issues")
 	warned := itemState{labels: "stale", warnings: 1}
@@ -101,6 +103,7 @@ func TestSoakGiteaSwitchFromActions(t *testing.T) {
 	answered.Comment(t, giteatest.Outsider, "Yes.")
 	closed := itemState{closed: true, labels: "stale", warnings: 1}
 	s.await("closed", quiet.Number, closed)
+	<-graceEnds // its warning was already old at the apply
 	s.await("closed", warnedBefore.Number, closed)
 	s.await("cleared", answeredBefore.Number, itemState{warnings: 1})
 	s.await("labeled", pull.Number, itemState{labels: "docs"})

@@ -53,7 +53,7 @@ func (w *world) requirePlanComesTrue(text string, steps int) {
 	want := slices.Concat(w.results(), planned)
 	w.apply(text)
 	w.resumePolicy(false)
-	w.runTimers()
+	w.runOverdueTimers()
 	require.ElementsMatch(w.t, want, w.results())
 	require.Len(w.t, planned, steps)
 }

@@ -29,6 +29,14 @@ func (w *world) runTimers() {
 	stop()
 }
 
+// runOverdueTimers is runTimers, followed by the timers that an apply has made due.
+func (w *world) runOverdueTimers() {
+	w.t.Helper()
+	w.runTimers()
+	time.Sleep(trigger.SaveGrace)
+	w.runTimers()
+}
+
 // timerBacklog leaves one card whose timer has fired, one whose timer runs, and one that the tail has not seen.
 func (w *world) timerBacklog() {
 	w.t.Helper()

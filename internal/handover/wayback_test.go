@@ -105,7 +105,7 @@ func TestA6_ARestoredTimerOutlastsItsRows(t *testing.T) {
 		w.runTimers()
 		w.Replica = enginetest.NewReplica(expired{w.Store, w.Store.Now()}, "r1", enginetest.AcceptsAll)
 		w.apply(tidy(nudges("a", delay)))
-		w.runTimers()
+		w.runOverdueTimers()
 		w.requireServed("Anyone", "Other")
 	})
 }

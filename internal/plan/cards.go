@@ -107,7 +107,7 @@ func (t *tenant) readSeeds(ctx context.Context, listed []tracker.Card) (map[stri
 
 // mayStart reports whether a timer or a sweep may act on a card. t may be nil.
 func (t *tenant) mayStart(card *tracker.Card) bool {
-	return t != nil && slices.ContainsFunc(t.rules, func(r *rule) bool { return r.startsByItself() && t.mayHold(r, card) })
+	return t != nil && slices.ContainsFunc(t.rules, func(r *rule) bool { return r.startsByItself() && r.m.MayHold(card) })
 }
 
 // hasTrigger reports whether a row's trigger is enabled or leaving. t may be nil.

@@ -22,6 +22,8 @@ const firingRoundsMax = 20
 type Firing struct {
 	engine.Selected
 	DueAt time.Time
+	// Overdue is set if the timer's duration had passed when its trigger was saved, and it waits for trigger.SaveGrace.
+	Overdue bool
 	// Skipped is set if a members' sweep leaves out the card, because the action would not change it.
 	Skipped bool
 
@@ -172,6 +174,7 @@ func (p *play) timer(r *rule) *Firing {
 		}
 		timer := &Firing{Selected: engine.Selected{Card: p.card, Event: row.Event}, play: p, row: row}
 		timer.DueAt = duration.Later(row.DueAt, trigger.IdleAt(p.card, row.Idle))
+		timer.Overdue = !failed && timer.DueAt.After(p.now) && isOverdue(row, r.played, p.card)
 		timer.Event.After = p.card.Snapshot()
 		timer.Undecided = r.m.Undecided(new(trigger.TimerEvent(r.played, p.card)))
 		if failed {
@@ -181,4 +184,11 @@ func (p *play) timer(r *rule) *Firing {
 		return timer
 	}
 	return nil
+}
+
+// isOverdue reports whether the row's time is the end of the grace period that follows a save.
+func isOverdue(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) bool {
+	delay, _ := s.Delay() // it was validated when it was saved
+	end := duration.Later(row.TimerStart(s).Add(delay), trigger.IdleAt(card, row.Idle))
+	return !end.After(s.Timer.Since) && row.DueAt.Sub(s.Timer.DueAt(end)).Abs() < time.Millisecond
 }

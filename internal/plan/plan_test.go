@@ -31,8 +31,8 @@ func TestA7_AStalePolicyComesTrue(t *testing.T) {
 		before := w.head()
 		p := w.plan(20, warn, closeStale, lock)
 		require.Equal(w, []string{
+			"4: Mar 20 closes* · Mar 30 locks",
 			"1: Mar 20 +Stale, comment · Mar 27 closes · Apr 7 locks",
-			"4: Mar 27 closes* · Apr 6 locks",
 			"2: Mar 30 +Stale, comment · Apr 6 closes",
 		}, lines(p))
 		require.Equal(w, "In 20 days: 3 cards change, 3 issues close, 2 are locked, 0 launches.", p.Summary())

@@ -66,8 +66,8 @@ func (t *tenant) newPlay(s *seed, until time.Time) *play {
 		t.box.insert(row)
 	}
 	for _, r := range t.rules {
-		if r.hadTimer != nil && t.mayHold(r, s.card) && !r.hadTimer(s.card) {
-			t.box.emit(trigger.TimerEvent(r.played, s.card))
+		if r.hadTimer != nil && r.m.MayHold(s.card) && !r.hadTimer(s.card) {
+			t.box.emit(r.m.TimerEvent(s.card))
 		}
 	}
 	return &play{tenant: t, seed: s, until: until}

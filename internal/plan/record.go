@@ -220,7 +220,7 @@ func (p *play) addGaps(gaps *Gaps) {
 		if reason == "" || slices.Contains(lacks, reason) || (!r.startsByItself() && !reacts) {
 			continue
 		}
-		if p.mayHold(r, p.card) || p.mayHold(r, p.box.card) {
+		if r.m.MayHold(p.card) || r.m.MayHold(p.box.card) {
 			lacks = append(lacks, reason)
 			gaps.Add(reason, "", 1)
 		}

@@ -155,14 +155,6 @@ func (r *rule) startsByItself() bool {
 	return r.saved.Timed() || r.schedule != nil || r.saved.Schedule.Sweep.Active()
 }
 
-// mayHold is Matcher.MayHold, except that `for` includes finished cards.
-func (t *tenant) mayHold(r *rule, card *tracker.Card) bool {
-	if r.schedule == nil && !r.saved.IdleTimed() {
-		return t.Matchers.Of(r.played).MayHold(card)
-	}
-	return r.m.MayHold(card)
-}
-
 // describe adds what applies to all cards.
 func (t *tenant) describe(ctx context.Context, out *Plan) error {
 	for _, r := range t.rules {

@@ -157,7 +157,7 @@ func TestATimerThatTheChainOnlyInterruptedStays(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		w.action("sweep", closeStale)
 		w.rule("relabel", trigger.SubscriptionSpec{If: having("stale"), Do: adding("bug")})
-		w.rule("remind", trigger.SubscriptionSpec{If: having("bug"), For: "1d"})
+		w.rule("remind", trigger.SubscriptionSpec{If: having("bug"), When: "card.finished || !card.finished", For: "1d"})
 		w.apply("sweep", "c1")
 		w.undoWith(Options{Reactions: true})
 		w.Drain(t, tenant)

@@ -50,6 +50,7 @@ func TestNoAbandonedCardDeploys(t *testing.T) {
 	c.open("mona").CloseAs("mona", "duplicate")
 	c.open("mona").CloseAs("mona", "not_planned")
 	c.tick()
+	servertest.SkipSaveGrace(t, c.Mem, "acme")
 	for _, s := range gallery.Named("stale").Fill(&gallery.Values{Board: board}) {
 		if s.Idle != "" {
 			s.Idle = "1s"

@@ -60,9 +60,32 @@ func (c *Card) LastActive() time.Time {
 	return c.ActiveAt
 }
 
-// TrackActivity updates ActiveAt. Each write of a card must call it, with Rev and UpdatedAt set to those of the
-// write. was is the card before the write; it and e may be nil.
+// LastActedOn returns the time of the card's latest change by an action; zero if it has had none. Earlier versions don't
+// record that, so any of their writes counts, except the card's creation.
+func (c *Card) LastActedOn() time.Time {
+	if c.ActedRev != c.Rev && c.Rev > 1 {
+		return c.UpdatedAt
+	}
+	return c.ActedAt
+}
+
+// trackActions updates ActedAt. Its arguments are those of TrackActivity.
+func (c *Card) trackActions(was *Card, e *BoardEvent) {
+	switch {
+	case was == nil:
+		c.ActedAt = time.Time{}
+	case e != nil && e.Action != nil:
+		c.ActedAt = c.UpdatedAt
+	default:
+		c.ActedAt = was.LastActedOn()
+	}
+	c.ActedRev = c.Rev
+}
+
+// TrackActivity updates ActiveAt and ActedAt. Each write of a card must call it, with Rev and UpdatedAt set to those of
+// the write. was is the card before the write; it and e may be nil.
 func (c *Card) TrackActivity(was *Card, e *BoardEvent) {
+	c.trackActions(was, e)
 	now := c.UpdatedAt
 	c.ActiveRev = c.Rev
 	var imported time.Time

@@ -38,3 +38,24 @@ func TestTrackActivity(t *testing.T) {
 		require.Equal(t, day(c.want), card.LastActive(), name)
 	}
 }
+
+func TestLastActedOn(t *testing.T) {
+	t.Parallel()
+	day := func(n int) time.Time { return time.Date(2027, 1, n, 0, 0, 0, 0, time.UTC) }
+	byBot := &BoardEvent{Kind: KindLabeled, Actor: Actor{Kind: ActorBot}}
+	for name, c := range map[string]struct {
+		was   *Card
+		event *BoardEvent
+		want  time.Time
+	}{
+		"a creation":                    {nil, byBot, time.Time{}},
+		"an action":                     {&Card{Rev: 2, ActedRev: 2}, &BoardEvent{Kind: KindLabeled, Action: &ActionRef{}}, day(9)},
+		"another change":                {&Card{Rev: 2, ActedRev: 2, ActedAt: day(1), UpdatedAt: day(5)}, byBot, day(1)},
+		"an earlier version's change":   {&Card{Rev: 2, UpdatedAt: day(5)}, byBot, day(5)},
+		"an earlier version's creation": {&Card{Rev: 1, UpdatedAt: day(5)}, byBot, time.Time{}},
+	} {
+		card := &Card{Rev: 3, UpdatedAt: day(9)}
+		card.TrackActivity(c.was, c.event)
+		require.Equal(t, c.want, card.LastActedOn(), name)
+	}
+}

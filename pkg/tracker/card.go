@@ -68,6 +68,10 @@ type Card struct {
 	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
 	// ActiveRev is the Rev up to which ActiveAt was kept. Read both through LastActive.
 	ActiveRev int64 `json:"active_rev,omitempty"`
+	// ActedAt is the time of the latest change by an action, and ActedRev the Rev up to which that was kept. Read both
+	// through LastActedOn.
+	ActedAt  time.Time `json:"acted_at,omitempty,omitzero"`
+	ActedRev int64     `json:"acted_rev,omitempty"`
 	// ImportedClosed is set by MakeDormant. Read it through IsDormant.
 	ImportedClosed bool `json:"imported_closed,omitempty"`
 	// BulkAt is when bulk work last changed a card that follows an issue. Only then can a bulk write be pending.

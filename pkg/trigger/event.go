@@ -33,6 +33,8 @@ type Event struct {
 	// Fires is set if the event fires one subscription alone, whatever that asks for. It is the
 	// subscription's id.
 	Fires string `json:"fires,omitempty"`
+	// StartedAt is set on an event of KindTimerStarted whose timer does not count from the event's own time.
+	StartedAt time.Time `json:"started_at,omitempty,omitzero"`
 	// LoggedAt is when the event entered the log. The store sets it, in database
 	// time; retention counts from it.
 	LoggedAt time.Time `json:"logged_at,omitempty,omitzero"`

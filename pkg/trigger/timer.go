@@ -35,6 +35,27 @@ func (t Timer) next(digest string, revision int64, now time.Time) Timer {
 	return Timer{ID: fmt.Sprintf("%d-%d", now.UnixMilli(), revision), Digest: digest, Since: now, First: cmp.Or(t.First, t.ID), Previous: t.Previous}
 }
 
+// SaveGrace is how long a timer waits if saving its trigger has made it due. A person can correct a mistake meanwhile.
+const SaveGrace = 10 * time.Minute
+
+// DueAt returns when a row of the timer is due, given the time at which its duration ends.
+func (t Timer) DueAt(end time.Time) time.Time {
+	if end.After(t.Since) {
+		return end
+	}
+	return t.Since.Add(SaveGrace)
+}
+
+// TimerStart returns the time from which the duration of a timer's row counts, unless activity postpones the row.
+func (e *Effect) TimerStart(s *Subscription) time.Time {
+	event := &e.Event
+	importedIdle := s.Idle != "" && event.Before == nil && !event.Change.ActiveAt.IsZero()
+	if importedIdle && event.Change.ActiveAt.Before(event.At) {
+		return event.Change.ActiveAt
+	}
+	return cmp.Or(event.StartedAt, event.At)
+}
+
 // Owns reports whether a row belongs to this timer, or to one that this timer takes over.
 func (t Timer) Owns(row *Effect) bool {
 	if t.First == "" || row.Timer == "" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/story"
 )
 
@@ -90,6 +91,7 @@ func TestSoakGiteaConvertedWorkflow(t *testing.T) {
 
 	g := startOnGitea(t, gitea, false, gitea.Token(t, giteatest.Owner, giteatest.Scopes...))
 	s := g.story
+	servertest.SkipSaveGrace(t, g.store, story.Tenant)
 	bystander := g.repo.Open(t, giteatest.Outsider, "In another repository of the board")
 	bystander.Label(t, giteatest.Owner, "Stale")
 	for _, it := range items {

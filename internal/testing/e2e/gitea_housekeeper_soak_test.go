@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -56,6 +57,7 @@ func newHousekeeper(t *testing.T, gitea *giteatest.Server) *housekeeper {
 		"HOOK_SECRET="+seal.NewKey(), "GITEA_TOKEN="+gitea.Token(t, giteatest.Robot, giteatest.Scopes...))
 	h.start()
 	h.run("tenants", "create", "home")
+	servertest.SkipSaveGrace(t, store, "home")
 	h.apply(fmt.Sprintf(housekeeperBoard, gitea.URL, h.repo.Name))
 	return h
 }

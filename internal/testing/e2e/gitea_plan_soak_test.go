@@ -34,7 +34,7 @@ func TestSoakGiteaPlanComesTrue(t *testing.T) {
 	items = append(items, repo.OpenPull(t, giteatest.Writer, "Quiet", ""), repo.OpenPull(t, giteatest.Writer, "WIP: Draft", ""))
 	g := startOnGitea(t, gitea, false, gitea.Token(t, giteatest.Owner, giteatest.Scopes...))
 	s := g.story
-	s.Patience = 5 * time.Minute
+	s.Patience = 15 * time.Minute // the issue that was warned before waits for the grace period of the apply
 	for _, item := range items {
 		item.Backdate(t, time.Now().AddDate(0, 0, -90))
 	}

@@ -50,7 +50,7 @@ func TestAFiringIsJudgedAlikeWithAndWithoutATrace(t *testing.T) {
 		"left long before":           {timer: "for", commits: []Commit{move(11, "done")}, firesAt: 30, fault: "had left"},
 		"left during an outage":      {timer: "for", commits: []Commit{move(11, "done")}, recovered: 12, firesAt: 13, fault: "had left"},
 		"active during an outage":    {timer: "idle", commits: []Commit{comment(11)}, recovered: 12, firesAt: 13, fault: "was due"},
-		"back after its whole delay": {timer: "for", commits: []Commit{move(11, "done"), move(12, "todo")}, recovered: 13, firesAt: 14},
+		"back after its whole delay": {timer: "for", commits: []Commit{move(11, "done"), move(12, "todo")}, recovered: 13, firesAt: 14, fault: "although"},
 		"back too soon":              {timer: "for", commits: []Commit{move(5, "done"), move(6, "todo")}, firesAt: 14, fault: "although"},
 	} {
 		t.Run(name, func(t *testing.T) {

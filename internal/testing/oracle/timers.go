@@ -96,8 +96,9 @@ func (h *History) follow(f Firing, next int, due time.Time) (time.Time, error) {
 		if wasDue && !c.At.Before(lookFrom) {
 			break
 		}
-		// A timer that has run its whole time still fires for a card that has left and is back (docs/reference/timers.md).
-		isBack := wasDue && h.isBackAfter(f, i)
+		// A due timer ends when its card leaves, unless triggerd never got that commit, and finds the card back.
+		isMissed := c.IsUnapplied || c.Excuse != ""
+		isBack := wasDue && isMissed && h.isBackAfter(f, i)
 		left = timer.endedBy(c) && !isBack
 		if left && !isDiscarded {
 			return due, fmt.Errorf("the card had left with %v", c)

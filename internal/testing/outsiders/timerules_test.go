@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -120,6 +121,7 @@ func TestW15_ActivityOnEveryTracker(t *testing.T) {
 	for provider, newIssue := range providers {
 		check := func(t *testing.T) {
 			w := newWorld(t, newIssue)
+			servertest.SkipSaveGrace(t, w.Mem, tenantID)
 			w.Open(eve, "todo")
 			w.trigger("idle", `"bot":"agent","outsiders":"hold","on":{"board":"work"},"idle":"1s"`)
 			require.Equal(t, unapproved, w.result("idle"))
@@ -147,6 +149,7 @@ func TestW15_ATimerKeepsTheOutsiderWhoMetItsConditions(t *testing.T) {
 	t.Parallel()
 	const idle = `"on":{"board":"work","to":"ready"},"idle":"1s"`
 	w := newWorld(t, newGitea)
+	servertest.SkipSaveGrace(t, w.Mem, tenantID)
 	w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"outsiders":"allow","do":{"move":"ready"}`)
 	w.Open(mona, "todo")
 	w.Comment(eve, "Ready now")

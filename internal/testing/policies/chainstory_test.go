@@ -40,7 +40,7 @@ func chainOf(seed int) chain {
 	rule("thanks", "on: {board: team, to: done}", "add_labels: [confirmed], comment: "+reactionText)
 	added := []string{"confirmed", "stale"}
 	for _, label := range []string{"high", "low", "waiting"}[:1+r.IntN(3)] {
-		conditions := "on: {board: team}, if: {labels_all: [" + pick(r, added...) + "]}" + pick(r, "", "", ", for: 3s")
+		conditions := "on: {board: team}, if: {labels_all: [" + pick(r, added...) + "]}" + pick(r, "", "", ", for: 3s, when: card.finished")
 		also := pick(r, "move: dropped", "remove_labels: [stale]", "remove_labels: [bug, urgent]", "assign: [writer]", `due: "2032-03-04"`, "comment: "+reactionText)
 		rule(label, conditions, "add_labels: ["+label+"], "+also)
 		added = append(added, label)

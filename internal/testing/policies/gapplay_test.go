@@ -31,6 +31,7 @@ triggers:
   - {name: close, %s: %s, if: {labels_all: [stale]}, outsiders: allow, do: {move: done}}
   - name: log
     on: {board: team, cards: all, kinds: [card.created, card.commented, card.labeled, card.unlabeled, pull_request.pushed, pull_request.approved]}
+    when: actor.kind != "bot"
     outsiders: allow
     max_per_card: 0
     bot: log

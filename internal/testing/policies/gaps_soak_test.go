@@ -34,7 +34,7 @@ triggers:
     when: $REPO && actor.kind == "human" && actor.login == card.author
     outsiders: allow
     do: {remove_labels: [needs info]}
-  - {name: no-reply, on: {board: team}, if: {labels_all: [needs info]}, when: $REPO && !card.finished, for: 1h, outsiders: allow, do: {move: dropped}}
+  - {name: no-reply, on: {board: team}, if: {labels_all: [needs info]}, when: $REPO, for: 1h, outsiders: allow, do: {move: dropped}}
   - {name: lock, on: {board: team}, when: card.finished && !card.locked, idle: 1h, outsiders: allow, do: {lock: true}}
 `
 

@@ -72,7 +72,7 @@ triggers:
 triggers:
   - name: claim
     on: {board: work, kinds: [card.commented]}
-    when: actor.kind == "human" && event.comment.text.trim() == "mine"
+    when: event.comment.text.trim() == "mine"
     outsiders: ignore # after a warning
     do: {assign: ["${actor.login}"]}`, func(w *world) {
 		w.open("Crash").comment(ann, "Not mine").comment(bo, "mine").is("todo @bo")

@@ -62,7 +62,6 @@ triggers:
   - name: fresh
     on: {board: work, kinds: [card.commented, card.edited]}
     if: {labels_all: [stale]}
-    when: actor.kind == "human" # after a warning
     outsiders: allow # after a warning
     do: {remove_labels: [stale]}`, func(w *world) {
 		w.open("Answered", "stale").is("todo +stale").comment(eve, "Still a problem").is("todo")

@@ -14,7 +14,7 @@ triggers:
   - name: due-soon
     on: {board: work, schedule: "0 9 * * *"}
     if: {columns: [todo]}
-    when: has(card.due) && card.due <= date(event.at + duration("48h"), "%F")
+    when: card.due <= date(event.at + duration("48h"), "%F")
     do: {move: doing}`, func(w *world) {
 		near, far, undated := w.open("Near").dueIn(2), w.open("Far").dueIn(4), w.open("Undated")
 		w.run("due-soon")
@@ -121,7 +121,7 @@ triggers:
   - name: overdue
     on: {board: work, schedule: "0 9 * * *"}
     if: {labels_none: [overdue]}
-    when: has(card.due) && card.due < date(event.at, "%F")
+    when: card.due < date(event.at, "%F")
     do: {add_labels: [overdue], comment: "This was due on ${card.due}"}`, func(w *world) {
 		late, early, undated := w.open("Late").dueIn(-1), w.open("Early").dueIn(1), w.open("Undated")
 		finished := w.open("Finished").dueIn(-1).close(mona)

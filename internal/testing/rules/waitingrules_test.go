@@ -69,9 +69,11 @@ triggers:
     for: 7d
     outsiders: allow # after a warning
     do: {move: done, comment: Closed as stale}`, func(w *world) {
+		finished := w.open("Fixed", "stale").close(mona)
 		c := w.open("Crash", "stale").is("todo +stale")
 		w.shorten(time.Second)
 		c.becomes("done +stale").wasTold("Closed as stale")
+		finished.wasTold()
 	}},
 
 	{28, "an issue that waits too long for information is closed", issues, `

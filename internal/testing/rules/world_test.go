@@ -20,7 +20,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/lineartest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -285,12 +284,33 @@ func (w *world) applyRule(file string) []match.Warning {
 	return warnings[1:]
 }
 
-var days = lazyregexp.MustCompile(`(for|idle): \d+d`)
-
-// shorten replaces the days that the rule waits. Until then, a story can prepare its cards without a race.
+// shorten replaces the days that the rule waits. Until then, a story can prepare its cards without a race. The edit is
+// backdated, so that the timers that it makes due have had their grace period.
 func (w *world) shorten(to time.Duration) {
 	w.t.Helper()
-	require.Empty(w.t, w.apply(days.ReplaceAllString(w.file, "$1: "+to.String())))
+	ctx := w.t.Context()
+	wait.Until(w.t, "the edit", func() bool {
+		subs, err := w.store.Subscriptions().List(ctx, w.tenant)
+		require.NoError(w.t, err)
+		for _, was := range subs {
+			next := was
+			delay := &next.For
+			if was.Idle != "" {
+				delay = &next.Idle
+			}
+			if *delay == "" || *delay == to.String() {
+				continue
+			}
+			*delay = to.String()
+			next.Replaces(&was)
+			next.Edited(w.store.Now().Add(-trigger.SaveGrace))
+			if err := w.store.Subscriptions().Save(ctx, &next); err != nil {
+				require.ErrorIs(w.t, err, tracker.ErrConflict)
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // pass waits until the database's clock has advanced.

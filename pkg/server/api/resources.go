@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // Status is what triggerd keeps about every resource.
@@ -253,6 +254,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	if err := k.roomFor(all, nil, v); err != nil {
 		return nil, k.refuse(err)
 	}
+	overdue := k.overdue(ctx, nil, v)
 	_, err = k.write(ctx, nil, v)
 	if errors.Is(err, tracker.ErrConflict) {
 		have, err := k.created(ctx, in.Tenant, id)
@@ -270,6 +272,9 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	out := answer(v)
 	noteChange(ctx, k.kind.Name, id, nil, out.Body)
 	k.addWarnings(ctx, v, &out.Body)
+	if body, ok := any(&out.Body).(*Subscription); ok {
+		body.Notes = overdue
+	}
 	if generated != "" {
 		_, _, secret := k.parts(&out.Body)
 		*secret = generated
@@ -340,7 +345,7 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 				return k.refuse(err)
 			}
 		}
-		notes := k.notes(ctx, was, &next)
+		notes := append(k.notes(ctx, was, &next), k.overdue(ctx, was, &next)...)
 		broken, err := k.write(ctx, was, &next)
 		if errors.Is(err, tracker.ErrConflict) {
 			return err
@@ -369,6 +374,15 @@ func (k *resource[T, V]) notes(ctx context.Context, was, next *T) []string {
 		return nil
 	}
 	return k.foresee(ctx, was, next)
+}
+
+// overdue says how many timers the saving of a trigger makes due. was is nil if the resource is new.
+func (k *resource[T, V]) overdue(ctx context.Context, was, next *T) []string {
+	s, isTrigger := any(next).(*trigger.Subscription)
+	if !isTrigger {
+		return nil
+	}
+	return ops.ForeseeOverdue(ctx, k.Store, any(was).(*trigger.Subscription), s)
 }
 
 // drop deletes a resource.

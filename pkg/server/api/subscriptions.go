@@ -49,7 +49,7 @@ type SubscriptionStatus struct {
 	Skipped  trigger.Skipped `json:"skipped,omitempty,omitzero" doc:"the most recently skipped scheduled times"`
 	Requires []string        `json:"requires,omitempty" doc:"features that a replica must support to serve it"`
 	Warnings []match.Warning `json:"warnings,omitempty" doc:"conditions that can never hold; omitted in lists"`
-	Notes    []string        `json:"notes,omitempty" doc:"in the response to an edit: what the edit does to unfinished launches"`
+	Notes    []string        `json:"notes,omitempty" doc:"in the response to a save: what it does to unfinished launches, and how many timers it makes due"`
 }
 
 // showSubscription is newSubscription with the times of the schedule.

@@ -25,9 +25,9 @@ func (t *tenantPlan) planTimer(c *Change, was, next *trigger.Subscription) {
 	switch starts := was == nil || was.Disabled; {
 	case starts && former >= 0:
 		next.Schedule.Backfill.Done = true
-		c.notef("replaces %s, whose running timers count from zero again. To rename a timer without that, change only its title", p.dropped[former].Name())
+		c.notef("replaces %s, and takes over its running timers", p.dropped[former].Name())
 	case starts && slices.ContainsFunc(p.dropped, isRunning):
-		c.notef("counts from zero, and also fires for matching cards on which a dropped timer has fired. To rename a timer without that, change only its title")
+		c.notef("is a new timer, which also fires for matching cards on which a dropped timer has fired. To avoid that, rename and edit a timer in separate applies")
 	case !starts && former < 0 && slices.ContainsFunc(slices.Concat(p.dropped, p.relisted), hasUnfinishedHandover):
 		// The file has changed since an interrupted rename, so the handover may not recognize the timer.
 		next.Schedule.Backfill = trigger.Backfill{}

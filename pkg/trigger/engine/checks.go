@@ -71,7 +71,9 @@ var checks = []check{
 	{run: (*candidate).checkTimer},
 	// With a timer: the card's board is not retired, and has not returned since the timer began.
 	{run: (*candidate).checkSwitch},
-	// With idle: the card has had no activity since its timer was due.
+	// With a timer: the card has not left and returned since the timer was due.
+	{run: (*candidate).checkBreak},
+	// With a timer: the card is not finished. With idle, it has had no activity since its timer was due.
 	{run: (*candidate).checkIdle},
 	// In a sweep: the card's earlier launch has ended, and the card still matches.
 	{run: (*candidate).checkOverlap},

@@ -96,17 +96,19 @@ func (c *candidate) checkConnection(ctx context.Context) (*rows.Obstacle, error)
 	return nil, nil
 }
 
-// checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It
-// ends the timer of a card that was finished meanwhile.
+// checkIdle lets an idle timer wait again if its card has had activity since the timer was due, as during a pause. It
+// ends any timer of a card that was finished meanwhile.
 func (c *candidate) checkIdle(ctx context.Context) (*rows.Obstacle, error) {
-	if c.Row.Idle == "" || c.skipsTimeChecks() {
+	if c.Row.Timer == "" || c.Card == nil || c.skipsTimeChecks() {
 		return nil, nil
 	}
 	boards, err := c.v.boards(ctx, c.Row.TenantID, c.Card.BoardID)
 	switch {
 	case err != nil:
 		return nil, rows.Lookup(err)
-	case !c.Matcher.WithBoards(boards).MayHold(c.Card):
+	case c.Matcher.WithBoards(boards).Finished(c.Card.Snapshot()):
+		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
+	case c.Row.Idle != "" && !c.Matcher.WithBoards(boards).MayHold(c.Card):
 		return rows.EndAs(trigger.OutcomeNoLongerMatches), nil
 	case trigger.IdleAt(c.Card, c.Row.Idle).After(c.Row.DueAt):
 		return rows.Suspend(trigger.ReasonNotDue), nil

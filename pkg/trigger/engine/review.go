@@ -53,7 +53,13 @@ func (t *Tail) review(ctx context.Context, batch *tailBatch) error {
 	if err != nil {
 		return fmt.Errorf("end needless rounds: %w", err)
 	}
-	return t.waits.Review(ctx, tenantID, events, waiting)
+	if err := t.waits.Review(ctx, tenantID, events, waiting); err != nil {
+		return err
+	}
+	if err := t.endDueTimers(ctx, tenantID, events, waiting); err != nil {
+		return fmt.Errorf("end the due timers of cards that have left: %w", err)
+	}
+	return nil
 }
 
 // leaveEvents returns the events to which on_leave must still be applied. If that was done for a comment, only

@@ -35,10 +35,8 @@ type compiledSet struct {
 	createsLinks bool
 	// usesLocks is set if a subscription requires trigger.FeatureLocks.
 	usesLocks bool
-	// needsBoards is set if a subscription has idle timers, or reads card.finished.
+	// needsBoards is set if a subscription has timers, or reads card.finished.
 	needsBoards bool
-	// hasTimers is set if a subscription has timers, which a retired board lacks.
-	hasTimers bool
 	// hasMembers is set if a subscription is the members'.
 	hasMembers bool
 	// idle has those with idle timers, by id.
@@ -87,8 +85,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		}
 		c.createsLinks = c.createsLinks || m.CreatesLinks()
 		c.usesLocks = c.usesLocks || slices.Contains(s.Requires, trigger.FeatureLocks)
-		c.needsBoards = c.needsBoards || s.IdleTimed() || m.ReadsFinished()
-		c.hasTimers = c.hasTimers || s.Timed()
+		c.needsBoards = c.needsBoards || s.Timed() || m.ReadsFinished()
 		c.hasMembers = c.hasMembers || s.ByMember
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
@@ -276,12 +273,11 @@ func (c *compiledSet) has(ref trigger.SubscriptionRef) bool {
 
 // boardsFor returns the ids of the boards that matching some events needs.
 func (c *compiledSet) boardsFor(events []trigger.Event) (ids []string) {
+	if !c.needsBoards {
+		return nil
+	}
 	for i := range events {
-		e := &events[i]
-		mayBeRetired := e.After != nil && e.After.AppKey != ""
-		if c.needsBoards || (c.hasTimers && mayBeRetired) {
-			ids = rows.AddBoardIDs(ids, &e.BoardEvent)
-		}
+		ids = rows.AddBoardIDs(ids, &events[i].BoardEvent)
 	}
 	return ids
 }

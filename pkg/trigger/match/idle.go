@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/text/display"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -57,14 +58,29 @@ func (m *Matcher) namesLabel(id string) bool {
 // holdsPlace reports whether the card is where the subscription requires it to be. For an event trigger, on.board and
 // on.to describe the event instead.
 func (m *Matcher) holdsPlace(s *tracker.Snapshot) bool {
-	if m.sub.IdleTimed() && m.Finished(s) {
-		return false
-	}
 	if m.sub.Timed() {
-		return m.inPlace(s) && !m.onRetiredBoard(s)
+		return m.inPlace(s) && !m.Finished(s) && !m.onRetiredBoard(s)
 	}
 	boardIsState := !m.onEvent || m.sub.Type().SelectsCards()
 	return !boardIsState || m.isOwnBoard(s.BoardID)
+}
+
+// TimerEvent is trigger.TimerEvent for a card that a save of the subscription finds in place. With idle, the timer
+// counts from the card's last activity or action, so that an action's warning keeps its grace period. It also counts
+// from a bot's later move or label, with which the conditions may have become true (W17, waits).
+func (m *Matcher) TimerEvent(card *tracker.Card) trigger.Event {
+	e := trigger.TimerEvent(m.sub, card)
+	if !m.sub.IdleTimed() {
+		return e
+	}
+	start := duration.Later(m.activeOrRelabeled(card), card.LastActedOn())
+	if n := len(card.Moves); n > 0 {
+		start = duration.Later(start, card.Moves[n-1].At)
+	}
+	if start.Before(e.At) {
+		e.StartedAt = start
+	}
+	return e
 }
 
 // Restarts reports whether the event starts an idle timer for its card, provided that none is waiting.

@@ -89,3 +89,12 @@ func (m *Matcher) Breaks(e *trigger.Event) bool {
 	is, _ := m.HoldsFor(e, e.After)
 	return was != (is && e.Kind != tracker.KindDeleted)
 }
+
+// Leaves reports whether the event Breaks conditions that held before it.
+func (m *Matcher) Leaves(e *trigger.Event) bool {
+	if !m.Breaks(e) {
+		return false
+	}
+	held, _ := m.HoldsFor(e, e.Before)
+	return held
+}

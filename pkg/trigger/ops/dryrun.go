@@ -61,6 +61,8 @@ type DryRun struct {
 	Notes []string `json:"notes"`
 	// Matching is about the cards as they are now, and not about past events.
 	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
+	// Overdue is Matching.Overdue, also for a trigger with `for`.
+	Overdue int `json:"overdue,omitempty" doc:"how many timers the save makes due. They wait for ten minutes"`
 	// Forecast is what apply and the editor show.
 	Forecast   []string `json:"forecast,omitempty" doc:"what the trigger would do, in a few lines"`
 	Caveats    []string `json:"caveats,omitempty" doc:"those parts of the forecast that say which cards, fields or events it lacks"`
@@ -196,7 +198,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return out, nil
 	}
 	if draft.IdleTimed() {
-		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. Cards that already match, and have no timer yet, count from when the trigger is saved.")
+		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. A card that already matches counts from its last activity, or from its last change by an action.")
 	}
 	if draft.Type().Scheduled() {
 		out.Notes = append(out.Notes, "It runs on its cron schedule, and for no other event.")
@@ -253,6 +255,7 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 		if s.IdleTimed() {
 			out.Matching = found
 		}
+		out.Overdue = found.Overdue
 		line = timerLine(found, t)
 	case slices.Contains(s.On.Kinds, tracker.KindPushed): // its past events say little
 		found = &Matching{}
@@ -276,7 +279,7 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 	if line == "" {
 		return slices.Concat(runAll, out.Caveats), err
 	}
-	return slices.Concat([]string{line}, out.Caveats, runAll), err
+	return slices.Concat([]string{line}, overdueLines(found.Overdue, false), out.Caveats, runAll), err
 }
 
 // dryRunEvents returns up to dryRunPage events before a seq, newest first, and the seq

@@ -104,9 +104,6 @@ func sweepTime(at, now time.Time) string {
 
 func withChanges(lead string, t *changeCount) string {
 	parts := append([]string{lead, t.String()}, t.stateChanges()...)
-	if t.finished > 0 {
-		parts = append(parts, "this includes "+wording.Plural(t.finished, "finished card"))
-	}
 	if t.m.Subscription().Approve && t.acting > 0 {
 		parts = append(parts, "each after an approval")
 	}

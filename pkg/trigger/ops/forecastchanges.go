@@ -63,9 +63,7 @@ type changeCount struct {
 	// acting is how many cards would get a change or a launch, and issues how many of those each hook serves, by its id.
 	acting int
 	issues map[string]int
-	// finished is how many of the acting cards are in a terminal column that the trigger does not name.
-	finished int
-	states   map[stateChange]int
+	states map[stateChange]int
 	// undecided is how many of the cards match only if the tracker confirms that (engine.Selected.Undecided).
 	undecided int
 	// until is the time after which cards are no longer played, and unplayed the number of those cards.
@@ -140,9 +138,6 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	}
 	if changes[0].rank != rankNothing {
 		t.acting++
-		if t.m.WithBoards(t.boards).Finished(c.Card.Snapshot()) {
-			t.finished++
-		}
 		if hook := editplan.HookOf(t.planner.Hooks, c.Card.Snapshot()); hook != nil {
 			t.issues[hook.ID]++
 		}

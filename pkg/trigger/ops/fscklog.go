@@ -62,7 +62,7 @@ func (l *fsckLook) firings(ctx context.Context, tenantID string, subs []trigger.
 		m := match.Stored(s).WithBoards(boards)
 		edited := s.UpdatedAt
 		for _, board := range boards {
-			if s.IdleTimed() && board.UpdatedAt.After(edited) { // a column may have been terminal
+			if s.Timed() && board.UpdatedAt.After(edited) { // a column may have been terminal
 				edited = board.UpdatedAt
 			}
 		}

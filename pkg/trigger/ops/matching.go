@@ -26,6 +26,7 @@ type Matching struct {
 	At       time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
 	Total    int            `json:"total" doc:"how many cards the trigger would fire for"`
 	DueNow   int            `json:"due_now,omitempty" doc:"for timers: how many of these cards are due now"`
+	Overdue  int            `json:"overdue,omitempty" doc:"for timers: how many of these cards the save makes due. They wait for ten minutes"`
 	Busy     int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
 	Errors   int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
 	Cards    []MatchingCard `json:"cards" doc:"the first 50, or with all the first 10,000"`
@@ -137,6 +138,9 @@ func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID
 		out.count(&card.Selected)
 		if card.Err == nil && !card.DueAt.After(store.Now()) {
 			out.DueNow++
+		}
+		if card.Overdue {
+			out.Overdue++
 		}
 		card.unchanged = t.add(ctx, &card)
 		if at := sort.Search(len(out.Cards), func(i int) bool { return out.Cards[i].DueAt.After(card.DueAt) }); at < t.listMax {

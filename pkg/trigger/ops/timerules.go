@@ -55,10 +55,14 @@ func (q *question) byRetiredBoard(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// byIdle answers for an idle timer that is not waiting, with the card's latest row or with the fact that the card
-// is finished. It reports whether it has answered.
+// byIdle answers for an idle timer that is not waiting, with the card's latest row and for any timer with the fact
+// that the card is finished. It reports whether it has answered.
 func (q *question) byIdle(ctx context.Context) (bool, error) {
-	if !q.sub.IdleTimed() || q.h.card == nil || q.sub.Disabled {
+	if !q.sub.Timed() || q.h.card == nil || q.sub.Disabled {
+		return false, nil
+	}
+	finished := q.sim.m.Finished(q.h.card.Snapshot())
+	if !q.sub.IdleTimed() && !finished {
 		return false, nil
 	}
 	if e := q.deciding(); e != nil && (e.Seq == 0 || e.Seq > q.h.head.Cursor) {
@@ -68,12 +72,14 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 	switch {
 	case err != nil:
 		return false, err
+	case row != nil && !q.sub.IdleTimed():
+		return false, nil
 	case row != nil:
 		q.see(&row.Event)
 		q.note("The time starts again when the conditions next become true, or at the next activity while they hold.")
 		return true, q.byRow(ctx, row)
-	case q.sim.m.Finished(q.h.card.Snapshot()):
-		q.say(AnswerCondition, "The card is finished. A trigger with idle skips it, unless the trigger names its column.")
+	case finished:
+		q.say(AnswerCondition, "The card is finished. A timer skips it, unless the trigger names its column.")
 		q.out.Short = "the card is finished"
 		return true, nil
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -36,6 +38,8 @@ func (r *Resource) forecast(ctx context.Context, a *call.APIClient, path string,
 	if _, err := a.Do(ctx, request, &dry); err != nil {
 		return forecast{"no forecast: see `triggerd triggers dry-run`"}
 	}
+	// The response to the save has this line among its notes.
+	dry.Forecast = slices.DeleteFunc(dry.Forecast, func(line string) bool { return line == wording.Overdue(dry.Overdue) })
 	if dry.Difference != "" {
 		return append(dry.Forecast, dry.Difference)
 	}

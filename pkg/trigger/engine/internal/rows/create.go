@@ -1,10 +1,10 @@
 package rows
 
 import (
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -54,11 +54,9 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 // SetFate sets the state of a new row: pending, held, waiting or discarded, as its subscription says.
 func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 	if timed(row, s) { // a discard depends on the due time
-		delay, _ := s.Delay() // it was validated when it was saved
 		row.Timer = s.Timer.ID
 		row.Idle = s.Idle
-		row.DueAt = slices.MaxFunc([]time.Time{row.Event.At, s.Timer.Since}, time.Time.Compare).Add(delay)
-		row.DueAt = row.DueAt.Add(-min(IdleAtImport(row), delay))
+		row.DueAt = firstDueAt(row, s)
 	}
 	fate := row.Fate(s)
 	row.State = fate.State
@@ -72,13 +70,14 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 	startWait(row, s)
 }
 
-// IdleAtImport returns how long the card of an idle timer had been idle in its application, if an import created it.
-func IdleAtImport(row *trigger.Effect) time.Duration {
-	e := &row.Event
-	if row.Idle == "" || e.Before != nil || e.Change.ActiveAt.IsZero() {
-		return 0
+// firstDueAt returns when the new row of a timer is due.
+func firstDueAt(row *trigger.Effect, s *trigger.Subscription) time.Time {
+	delay, _ := s.Delay() // it was validated when it was saved
+	if start := row.Event.StartedAt; !start.IsZero() {
+		return s.Timer.DueAt(start.Add(delay))
 	}
-	return max(e.At.Sub(e.Change.ActiveAt), 0)
+	idleAtImport := row.Event.At.Sub(row.TimerStart(s))
+	return duration.Later(row.Event.At, s.Timer.Since).Add(max(delay-idleAtImport, 0))
 }
 
 func timed(row *trigger.Effect, s *trigger.Subscription) bool {

@@ -4,7 +4,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -22,14 +21,12 @@ func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tra
 		return ended(trigger.OutcomeNoLongerMatches)
 	}
 	delay, _ := sub.Delay() // it was validated when it was saved
-	if sub.Idle != "" {
-		delay -= min(rows.IdleAtImport(row), delay)
+	end := duration.Later(row.TimerStart(sub).Add(delay), trigger.IdleAt(card, sub.Idle))
+	result := trigger.WaitResult{Fate: notDue, CheckAt: sub.Timer.DueAt(end), Postponed: true, Timer: sub.Timer.ID, Idle: sub.Idle}
+	if wasDue := !duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle)).After(sub.Timer.Since); wasDue {
+		result.CheckAt = duration.Later(end, sub.Timer.Since) // the edit has not made it due
 	}
-	result := trigger.WaitResult{
-		Fate:    notDue,
-		CheckAt: duration.Later(row.Event.At.Add(delay), sub.Timer.Since), Postponed: true, Timer: sub.Timer.ID, Idle: sub.Idle,
-	}
-	if !row.Event.At.Add(delay).After(row.FiredAt) { // the new duration had passed too
+	if !end.After(row.FiredAt) { // the new duration had passed too
 		result.FiredAt = row.FiredAt
 	}
 	return result

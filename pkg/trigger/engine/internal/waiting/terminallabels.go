@@ -16,9 +16,6 @@ func (s boardSwitch) followLabels(ctx context.Context, sub *trigger.Subscription
 	onBoard := *sub
 	onBoard.On.BoardID = s.on.ID
 	m := match.Stored(&onBoard)
-	if !sub.IdleTimed() && !m.ReadsFinished() {
-		return nil
-	}
 	former := *s.on
 	former.Declared = new(*s.on.Declared)
 	former.Declared.TerminalLabels = Toggled(s.on.Declared.TerminalLabels, s.on.Declared.PendingLabels)

@@ -86,10 +86,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription, turn pa
 	if err != nil {
 		return trigger.Backfill{}, err
 	}
-	m := w.Matchers.Of(sub)
-	if sub.IdleTimed() || m.ReadsFinished() { // with boards, the list would lack the finished cards that `for` includes
-		m = m.WithBoards(boards)
-	}
+	m := w.Matchers.Of(sub).WithBoards(boards)
 	had := HadTimer(sub, boards)
 	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill, turn.size)
 	if err != nil {
@@ -104,7 +101,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription, turn pa
 		if had(card) {
 			continue
 		}
-		e := trigger.TimerEvent(sub, card)
+		e := m.TimerEvent(card)
 		// If the evaluation fails, the tail reports that.
 		if fires, err := m.Match(&e); fires || err != nil || undecided(&e) {
 			fired, err := timers.FiredBeforeDrop(ctx, w.Store, m, card)

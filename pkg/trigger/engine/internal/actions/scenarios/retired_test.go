@@ -215,14 +215,15 @@ func TestW17_FinishedCardsOfADeclaredBoard(t *testing.T) { //nolint:tparallel //
 			enginetest.Pass(time.Minute)
 			assert.Equal(t, []string{"Seen"}, w.card("T-2").Labels)
 		},
-		"a new trigger with for includes a finished card": func(t *testing.T, w *appWorld) {
+		"a new trigger with for skips a finished card": func(t *testing.T, w *appWorld) {
 			w.create("T-1")
 			w.send("T-1", tracker.CardChange{Actor: "mona", Move: "done"})
 			w.Drain(t, tenant)
 			w.rules("name: rule, on: {board: work}, if: {labels_none: [bug]}, for: 1h, do: {add_labels: [Seen]}")
 			w.StartAll(t)
 			w.StartScheduler(t)
-			w.requireFiresAfter(time.Hour)
+			enginetest.Pass(2 * time.Hour)
+			assert.Empty(t, w.card("T-1").Labels)
 		},
 		"idle skips such a card": func(t *testing.T, w *appWorld) {
 			w.rules("name: rule, on: {board: work}, idle: 1h, do: {add_labels: [Seen]}")

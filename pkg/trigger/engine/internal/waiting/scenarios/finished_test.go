@@ -53,8 +53,8 @@ func TestAForecastCountsClosedAndReopenedIssues(t *testing.T) {
 			return card, event, err
 		})
 		w.create("local", "b1", "open")
-		for column, want := range map[string]string{"done": "nothing on 1; closes 1 issue$", "ready": "; reopens 1 issue; this includes 1 finished card$"} {
-			draft := trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: "b1"}, When: "!has(card.labels)", For: "1d", Do: &trigger.CardAction{Move: column}}
+		for column, want := range map[string]string{"done": "nothing on 1; closes 1 issue$", "ready": "; reopens 1 issue$"} {
+			draft := trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: "b1"}, When: "card.finished || !has(card.labels)", For: "1d", Do: &trigger.CardAction{Move: column}}
 			require.Regexp(t, want, w.forecast(&trigger.Subscription{TenantID: enginetest.Tenant, ID: "s", SubscriptionSpec: draft})[0])
 		}
 	}})

@@ -34,7 +34,8 @@ func TestForecast(t *testing.T) {
 			w.create("c", "b1", "ready")
 			w.after(0)
 			draft.For = "2h"
-			require.Contains(t, w.forecast(draft)[0], "timers: 3 cards wait, 2 due now and 1 later")
+			require.Contains(t, w.forecast(draft)[0], "timers: 3 cards wait, the first are due Sat 2000-01-01 03:11 UTC")
+			require.Contains(t, w.forecast(draft)[1], "2 cards have already waited long enough")
 		},
 		"cards of 0.6.0 may match a condition on their milestone": func(t *testing.T, w *waitWorld) {
 			enginetest.CreateHook(t, w.Store)

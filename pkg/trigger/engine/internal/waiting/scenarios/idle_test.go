@@ -150,12 +150,12 @@ func TestW17_Idle(t *testing.T) {
 			w.after(waitDay)
 			w.are("a launched", "a pending")
 		},
-		"existing cards count from the save": func(t *testing.T, w *waitWorld) {
+		"a card that has long been idle waits for the grace period": func(t *testing.T, w *waitWorld) {
 			w.create("a", "b1", "ready")
 			w.after(300 * waitDay)
 			w.save(func(s *trigger.Subscription) { s.Idle = "3d" })
-			require.Equal(t, w.Store.Now().Add(3*waitDay), w.dryRun().Cards[0].DueAt)
-			w.after(3*waitDay - time.Second)
+			require.Equal(t, w.Store.Now().Add(trigger.SaveGrace), w.dryRun().Cards[0].DueAt)
+			w.after(trigger.SaveGrace - time.Second)
 			w.are("a not_due")
 			w.after(time.Second)
 			w.are("a pending")

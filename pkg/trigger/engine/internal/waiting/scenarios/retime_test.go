@@ -35,21 +35,22 @@ func idleFor(duration string) func(*trigger.Subscription) {
 func TestW17_AnEditKeepsTimers(t *testing.T) {
 	t.Parallel()
 	playAll(t, map[string]func(*testing.T, *waitWorld){
-		"only a card that failed the previous conditions counts from the save": func(t *testing.T, w *waitWorld) {
+		"only a card that failed the previous conditions gets a new timer": func(t *testing.T, w *waitWorld) {
 			w.save(exempting("x"))
 			w.idleCard()
 			w.create("b", "b1", "done")
-			w.do("b", tracker.Edit{Column: "ready", AddLabels: []string{"x"}})
 			w.create("c", "b1", "ready")
 			w.do("c", tracker.Edit{AddLabels: []string{"y"}})
-			w.after(2 * waitDay)
+			w.after(waitDay)
+			w.do("b", tracker.Edit{Column: "ready", AddLabels: []string{"x"}})
+			w.after(waitDay)
 			w.revise(exempting("y"))
 			w.are("a not_due", "c no_longer_matches", "b not_due")
 			w.after(waitDay)
 			w.work()
 			w.are("a launched", "c no_longer_matches", "b not_due")
 			require.Equal(t, enginetest.Mona, w.Rows(t, enginetest.Tenant)[0].Event.Actor)
-			w.after(2 * waitDay)
+			w.after(waitDay)
 			w.are("a launched", "c no_longer_matches", "b pending")
 		},
 		"another duration counts from the same start": func(t *testing.T, w *waitWorld) {
@@ -63,6 +64,8 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			w.after(4 * waitDay)
 			w.are("a not_due")
 			w.revise(idleFor("4d"))
+			w.after(trigger.SaveGrace - time.Second)
+			w.are("a not_due")
 			w.after(time.Second)
 			w.are("a pending")
 		},
@@ -122,7 +125,7 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			w.after(4 * waitDay)
 			w.are("a no_longer_matches", "a pending")
 		},
-		"a finished card keeps the timer of for": func(_ *testing.T, w *waitWorld) {
+		"a finished card gets no timer": func(_ *testing.T, w *waitWorld) {
 			w.save(forDays(3))
 			w.save(func(s *trigger.Subscription) {
 				s.On.To = ""
@@ -134,16 +137,18 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			w.revise(forDays(4))
 			w.after(0)
 			w.after(3 * waitDay)
-			w.are("a pending")
+			w.are()
 		},
-		"enabling starts again, however soon": func(_ *testing.T, w *waitWorld) {
+		"enabling starts a new timer, however soon": func(_ *testing.T, w *waitWorld) {
 			w.idleCard()
 			w.after(2 * waitDay)
 			w.revise(func(s *trigger.Subscription) { s.Disabled = true })
 			w.revise(func(s *trigger.Subscription) { s.Disabled = false })
 			w.revise(exempting("x"))
-			w.after(2 * waitDay)
+			w.after(waitDay - time.Second)
 			w.are("a no_longer_matches", "a not_due")
+			w.after(time.Second)
+			w.are("a no_longer_matches", "a pending")
 		},
 		"a reopened card's timer fires": func(_ *testing.T, w *waitWorld) {
 			w.idleCard()
