@@ -3498,6 +3498,10 @@ components:
           items:
             type: string
           type: array
+        overdue:
+          description: how many timers the save makes due. They wait for ten minutes
+          format: int64
+          type: integer
         sample:
           $ref: "#/components/schemas/Sample"
         verdicts:
@@ -4224,6 +4228,9 @@ components:
           type: integer
         source:
           type: string
+        started_at:
+          format: date-time
+          type: string
         tenant_id:
           type: string
         to_column:
@@ -4316,7 +4323,7 @@ components:
           maxLength: 1000
           type: string
         zone:
-          description: the time zone of the schedule and of an action's due, such as Europe/Berlin
+          description: the time zone of the schedule, of an action's due and of dates in expressions, such as Europe/Berlin
           maxLength: 63
           type: string
       type: object
@@ -5358,7 +5365,7 @@ components:
           maxLength: 4096
           type: string
         id:
-          description: the event's id, such as ${data.build.id}. By default the sender's id with auth standard and slack, and otherwise a hash of the body
+          description: the event's id, such as ${data.build.id}. By default the sender's id with auth standard and slack, and otherwise a hash of the body, which counts for ten minutes
           maxLength: 4096
           type: string
         kind:
@@ -6022,6 +6029,9 @@ components:
           type: integer
         source:
           type: string
+        started_at:
+          format: date-time
+          type: string
         story:
           $ref: "#/components/schemas/ProtocolStory"
         tenant_id:
@@ -6546,6 +6556,10 @@ components:
           items:
             type: string
           type: array
+        overdue:
+          description: "for timers: how many of these cards the save makes due. They wait for ten minutes"
+          format: int64
+          type: integer
         total:
           description: how many cards the trigger would fire for
           format: int64
@@ -10367,7 +10381,7 @@ components:
           maxItems: 1000
           type: array
         notes:
-          description: "in the response to an edit: what the edit does to unfinished launches"
+          description: "in the response to a save: what it does to unfinished launches, and how many timers it makes due"
           items:
             maxLength: 1000
             type: string
