@@ -50,6 +50,8 @@ type templatePage struct {
 
 	words *editor.Vocabulary
 	form  url.Values
+	// overdue is how many timers adding the triggers makes due.
+	overdue int
 	// typing has the questions whose answers end in the part of a name.
 	typing []string
 	// hooks are the board's connections.
@@ -337,7 +339,7 @@ func (d *templatePage) unfinished() string {
 	return ""
 }
 
-// check sets Errors, Warnings and StartedBy.
+// check sets Errors, Warnings, StartedBy and overdue.
 func (d *templatePage) check(c *call) error {
 	var starters []string
 	for i := range d.Triggers {
@@ -348,6 +350,7 @@ func (d *templatePage) check(c *call) error {
 		} else if err != nil {
 			return err
 		}
+		d.overdue += dry.Overdue
 		d.Warnings = slices.Compact(append(d.Warnings, editor.WarningWords(dry.Warnings)...))
 		starters = append(starters, d.words.StartedBy(d.Triggers[i].Name, &d.Triggers[i].SubscriptionSpec)...)
 	}
@@ -420,6 +423,9 @@ func (d *templatePage) add(c *call) (string, error) {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "nothing was added. " + strings.Join(d.Errors, " ")}
 	}
 	if err := c.checkRoom(d.words.Triggers, len(d.Triggers)); err != nil {
+		return "", err
+	}
+	if err := c.askAboutOverdue(d.overdue); err != nil {
 		return "", err
 	}
 	if err := d.NotPlanned.apply(c, d.Board); err != nil {

@@ -71,7 +71,7 @@ func (c *call) switchTrigger(s *api.Subscription, change string) (string, error)
 	case s.Paused:
 		c.say("The trigger is on, but it is still paused.")
 	case s.Timed():
-		c.say("The trigger is on. Its timers start again.")
+		c.say("The trigger is on. Its timers start again." + asSentences(changed.Notes))
 	default:
 		c.say("The trigger is on. It runs for changes from now on.")
 	}

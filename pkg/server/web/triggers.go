@@ -305,7 +305,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		}
 		fromNow := "It fires for changes from now on."
 		if s.Timed() {
-			fromNow = "All its timers start again."
+			fromNow = "All its timers start again." + asSentences(changed.Notes)
 		}
 		c.say(map[string]string{
 			"pause":   "Paused " + shown + ". Its launches are held until you resume it.",
