@@ -91,3 +91,16 @@ func TestW15_AMaintainersEditBringsNoHTMLCommentsOfAnOutsider(t *testing.T) {
 	w.Edit(mona, "A crash", "It crashes on Linux."+hiddenText)
 	require.Equal(t, "It crashes on Linux.", editAfterReport().Body)
 }
+
+func TestW15_ACopyHasNoHTMLCommentsOfAnOutsider(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newGitea)
+	w.trigger("copy", `"if":{"labels_all":["agent"]},"on":{"board":"work"},"do":{"create":{"board":"mirror","title":"${card.title}","body":"${card.body}"}}`)
+	w.trigger("ship", `"on":{"board":"mirror","kinds":["card.created"]},"bot":"agent"`)
+	w.Open(eve, "todo")
+	w.Edit(eve, "Crash", "It crashes."+hiddenText)
+	w.Label(mona, "agent")
+	require.Equal(t, launched, w.result("ship"))
+	require.Contains(t, *w.sent.Load(), "It crashes.")
+	require.NotContains(t, *w.sent.Load(), "dependency")
+}

@@ -277,6 +277,7 @@ func (x *Executor) planCreate(ctx context.Context, row *trigger.Effect, sub *tri
 	w.event.Cause = w.event.Cause.With(row.SubscriptionID, id) // the new card must not fire the same trigger
 	if source != nil {
 		outsiders.PassOn(row, x.Evaluator.Matcher(sub), source, w.card)
+		outsiders.KeepVisible(source, w.card)
 	}
 	return w, nil
 }

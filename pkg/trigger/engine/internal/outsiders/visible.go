@@ -1,6 +1,7 @@
 package outsiders
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -32,6 +33,15 @@ func (s Screen) Visible(ctx context.Context, event *trigger.Event, card *tracker
 	visible.Title = author.Visible(card.Title)
 	visible.Body = author.Visible(card.Body)
 	return &seen, visible
+}
+
+// KeepVisible removes the HTML comments from a card that an action creates, if the action may have copied them from an
+// outsider's card. The copy of an approved text has no author, so Visible would keep them.
+func KeepVisible(source, created *tracker.Card) {
+	if source.TextAuthor().Presumed == tracker.Outsider && hidesText(&trigger.Event{}, source) {
+		created.Title = cmp.Or(tracker.WithoutHTMLComments(created.Title), source.Name())
+		created.Body = tracker.WithoutHTMLComments(created.Body)
+	}
 }
 
 // hidesText reports whether the card's text has an HTML comment, now or at the time of the event.
