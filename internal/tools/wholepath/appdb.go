@@ -103,19 +103,25 @@ func (db *appDatabase) move(ctx context.Context, moves []cardChange) error {
 	return nil
 }
 
-// receive is the handler of the feed. The only result is a comment.
-func (db *appDatabase) receive(ctx context.Context, tenant string, launch []byte) error {
-	return pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
-		var result struct {
-			Key     string
-			Comment *struct{ Text string }
+// receive is the application's handler, and returns the text of the comment that it has stored. That is the only kind of
+// result. tenant is empty for a ticket.
+func (db *appDatabase) receive(ctx context.Context, tenant string, body []byte) (comment string, _ error) {
+	var result struct {
+		Key     string
+		Comment struct{ Text string }
+	}
+	err := pgx.BeginFunc(ctx, db, func(tx pgx.Tx) (err error) {
+		if tenant == "" {
+			err = tx.QueryRow(ctx, "select coalesce(triggerd.receive($1), '{}')", string(body)).Scan(&result)
+		} else {
+			err = tx.QueryRow(ctx, "select coalesce(triggerd.receive($1, $2), '{}')", tenant, body).Scan(&result)
 		}
-		err := tx.QueryRow(ctx, "select coalesce(triggerd.receive($1, $2), '{}')", tenant, launch).Scan(&result)
-		if err == nil && result.Comment != nil {
+		if err == nil && result.Comment.Text != "" {
 			_, err = tx.Exec(ctx, "insert into comment values ($1, $2)", result.Key, result.Comment.Text)
 		}
 		return err
 	})
+	return result.Comment.Text, err
 }
 
 // awaitReader waits until triggerd has applied all changes.

@@ -48,7 +48,7 @@ func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if a.db != nil {
-		if err := a.db.receive(r.Context(), launch.Tenant, body); err != nil {
+		if launch.Comment.Text, err = a.db.receive(r.Context(), launch.Tenant, body); err != nil {
 			log.Printf("the feed's handler has failed: %v", err)
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return

@@ -21,6 +21,7 @@ const (
 	plainOutbox    = "plain"
 	riverQueue     = "river"
 	postgresReader = "postgres"
+	oldPostgres    = "old-postgres"
 	twoShards      = "two-shards"
 	fourShards     = "four-shards"
 )
@@ -35,6 +36,7 @@ func outboxSystems() []siteSpec {
 		{plainOutbox, "outbox", *tenants, false},
 		{riverQueue, "river", *tenants, false},
 		{postgresReader, "triggerd", *tenants, true},
+		{oldPostgres, "triggerd=" + *previous, *tenants, true},
 		{twoShards, "triggerd", *tenants, true},
 		{fourShards, "triggerd", *tenants, true},
 	}

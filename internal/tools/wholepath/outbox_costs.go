@@ -16,7 +16,7 @@ const (
 
 func idleScene() outboxScene {
 	return outboxScene{
-		name: "idle", systems: []string{newOutbox, oldOutbox, postgresReader, twoShards, fourShards}, play: playIdle,
+		name: "idle", systems: []string{newOutbox, oldOutbox, postgresReader, oldPostgres, twoShards, fourShards}, play: playIdle,
 		ratios: []ratio{{commandsMeasure, newOutbox, oldOutbox}, {cpuMeasure, newOutbox, oldOutbox}},
 	}
 }
@@ -41,7 +41,7 @@ func unprepared(work func() error) func() (func() error, error) {
 func trickleScene(insertCost *float64) outboxScene {
 	return outboxScene{
 		name:    "trickle",
-		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, twoShards, fourShards},
+		systems: []string{newOutbox, oldOutbox, manyTenants, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, oldPostgres, twoShards, fourShards},
 		play:    func(ctx context.Context, s *site) ([]reading, error) { return playTrickle(ctx, s, *insertCost) },
 		ratios: append([]ratio{
 			{cpuMeasure, newOutbox, newAPI},
@@ -54,6 +54,7 @@ func trickleScene(insertCost *float64) outboxScene {
 			{commandsMeasure, manyTenants, newOutbox},
 			{cpuMeasure, postgresReader, newOutbox},
 			{commandsMeasure, postgresReader, newOutbox},
+			{cpuMeasure, postgresReader, oldPostgres},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
 		}, shardRatios...),
@@ -86,7 +87,7 @@ func playTrickle(ctx context.Context, s *site, insertCost float64) ([]reading, e
 func backlogScene() outboxScene {
 	return outboxScene{
 		name:    "backlog",
-		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, twoShards, fourShards},
+		systems: []string{newOutbox, oldOutbox, newAPI, oldAPI, plainOutbox, riverQueue, postgresReader, oldPostgres, twoShards, fourShards},
 		play: func(ctx context.Context, s *site) ([]reading, error) {
 			return s.drainCost(ctx, "backlog", func() (func() error, error) { return s.stageBacklog(ctx, *moves) })
 		},
@@ -97,6 +98,7 @@ func backlogScene() outboxScene {
 			{cpuMeasure, newOutbox, oldOutbox},
 			{cpuMeasure, postgresReader, newOutbox},
 			{commandsMeasure, postgresReader, newOutbox},
+			{cpuMeasure, postgresReader, oldPostgres},
 			{cpuMeasure, newAPI, oldAPI},
 			{commandsMeasure, newAPI, oldAPI},
 		}, shardRatios...),

@@ -35,7 +35,7 @@ const (
 	// feedAndRules has five rules. Only the first one fires.
 	feedAndRules = `tenants:
   - id: %s
-    bots: [{name: app, url: %q, secret: {env: SECRET}}]
+    bots: [{name: app, %s}]
     triggers:
       - {name: sync, feed: true, bot: app, %s}
       - {name: finished, on: {board: work, kinds: [card.moved], to: done}, do: {comment: "` + resultPrefix + `${actor.login}"}}
@@ -53,9 +53,14 @@ type siteSpec struct {
 	viaOutbox bool   // card_outbox, or that of PostgreSQL; or else by requests that move cards
 }
 
+// isOnPostgres reports whether the application is on PostgreSQL. It gets tickets, or with the previous binary a signed feed.
+func (spec siteSpec) isOnPostgres() bool {
+	return spec.label == postgresReader || spec.label == oldPostgres
+}
+
 // withBoard gives the first tenant's board its id in a text that calls the board work.
 func (spec siteSpec) withBoard(text string) string {
-	if spec.label != postgresReader {
+	if !spec.isOnPostgres() {
 		return text
 	}
 	return strings.ReplaceAll(text, "work", appBoard(tenantID(0)))
@@ -101,7 +106,7 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 		return nil, err
 	}
 	s := &site{siteSpec: spec, stage: &stage{system: sys, plainBot: plainBot}, app: newApplication()}
-	if spec.label == postgresReader {
+	if spec.isOnPostgres() {
 		if s.appDB, err = newAppDatabase(ctx, sys); err != nil {
 			sys.remove()
 			return nil, err
@@ -110,6 +115,9 @@ func newSite(ctx context.Context, spec siteSpec, n int, plainBot *bot) (*site, e
 		s.serveFlags = []string{"--application-postgres", s.appDB.url}
 	}
 	s.feed = httptest.NewServer(s.app)
+	if spec.label == postgresReader {
+		s.serveFlags = append(s.serveFlags, "--application-handler", s.feed.URL)
+	}
 	if err := s.provision(ctx); err != nil {
 		defer s.close()
 		return nil, fmt.Errorf("%w\n%s", err, s.logTail())
@@ -193,7 +201,11 @@ func (s *site) addRules(ctx context.Context) error {
 	if s.knowsState {
 		feedFields = "compact: true"
 	}
-	return s.apply(ctx, fmt.Sprintf(s.withBoard(feedAndRules), tenantID(0), s.feed.URL, feedFields))
+	botFields := fmt.Sprintf("url: %q, secret: {env: SECRET}", s.feed.URL)
+	if s.label == postgresReader {
+		botFields = "handler: true"
+	}
+	return s.apply(ctx, fmt.Sprintf(s.withBoard(feedAndRules), tenantID(0), botFields, feedFields))
 }
 
 // addRulesAndKeyedCards sets up the first tenant, and lists its cards with their future copies.

@@ -131,7 +131,8 @@ func postgresTroubles(r *pgoutbox.Report, unset []string) (out []Trouble) {
 	if len(r.Unknown) > 0 {
 		out = append(out, Trouble{
 			Kind: troublePostgresUnknown, Count: len(r.Unknown), AtLeast: len(r.Unknown) == pgoutbox.TenantsMax, Cause: firstNames(r.Unknown),
-			Next: "Create each tenant in triggerd, or end its copying in PostgreSQL with `select triggerd.forget('ID')`.",
+			Next: "Create each tenant in triggerd: with --application-handler, `triggerd postgres import --all` does that. " +
+				"Or end its copying in PostgreSQL with `select triggerd.forget('ID')`.",
 		})
 	}
 	return slices.Concat(out, notImportedTroubles(r.NotImported), stuckInPostgres(r), leftOutTroubles(r.LeftOut))
