@@ -62,7 +62,11 @@ func describeCause(c *listing.Cause, wide bool) string {
 		what = "members: " + what
 	}
 	needsExample := c.Status == 0 && !c.Outage.Busy
-	if needsExample && c.Error != "" && !wide {
+	switch {
+	case c.Error == "" || wide:
+	case c.Status/100 == 2: // only the whole error says what is wrong with a success
+		what += ", such as: " + c.Error
+	case needsExample:
 		what += ", such as: " + tracker.Clip(c.Error, exampleBytes)
 	}
 	return output.Plain(what)
