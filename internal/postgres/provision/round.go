@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,7 +19,7 @@ const (
 	// A round handles at most this many requests, and this many tenants whose offers are outdated.
 	requestsPerRound = 100
 	updatesPerRound  = 200
-	tenantsAtOnce    = 8
+	tenantsAtOnce    = 16
 	tenantsPage      = 500
 	// A pass that has changed something is repeated soon, because a link may meanwhile have created a tenant with
 	// the former offers.
@@ -36,20 +37,27 @@ type offersPass struct {
 }
 
 // Round stores the public address, carries out some of the application's requests, and updates some tenants' offers. It
-// reports whether more work is waiting. One tenant's error stops no other tenant.
+// reports whether more work may be waiting. One tenant's error stops no other tenant.
 func (p *Provisioner) Round(ctx context.Context) (more bool, _ error) {
 	setup, err := p.Database.Setup(ctx, p.PublicURL, requestsPerRound)
 	if err != nil {
 		return false, err
 	}
 	offered := newOffers(setup.Offers)
-	requestsErr := forEach(setup.Requests, func(r pgoutbox.Request) error { return p.carryOut(ctx, r, offered) })
+	var hasAdvanced atomic.Bool
+	requestsErr := forEach(setup.Requests, func(r pgoutbox.Request) error {
+		isDone, err := p.carryOut(ctx, r, offered)
+		if isDone {
+			hasAdvanced.Store(true)
+		}
+		return err
+	})
 	more, err = p.spreadOffers(ctx, offered)
-	return more || (p.HasHandler && len(setup.Requests) == requestsPerRound), errors.Join(requestsErr, err)
+	return more || hasAdvanced.Load(), errors.Join(requestsErr, err)
 }
 
 // carryOut leaves a request for a later round if its tenant can't be created yet.
-func (p *Provisioner) carryOut(ctx context.Context, r pgoutbox.Request, offered offers) (err error) {
+func (p *Provisioner) carryOut(ctx context.Context, r pgoutbox.Request, offered offers) (isDone bool, err error) {
 	switch {
 	case r.IsDeletion:
 		err = p.deleteTenant(ctx, r.TenantID)
@@ -61,12 +69,12 @@ func (p *Provisioner) carryOut(ctx context.Context, r pgoutbox.Request, offered 
 		_, err = p.Store.Tenants().Get(ctx, "", r.TenantID)
 	}
 	if errors.Is(err, errDeleting) || errors.Is(err, tracker.ErrNotFound) {
-		return nil
+		return false, nil
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = p.Database.RequestDone(ctx, r)
 	}
-	return p.Database.RequestDone(ctx, r)
+	return err == nil, err
 }
 
 // spreadOffers continues the pass over the provisioned tenants, or begins one if it is due.

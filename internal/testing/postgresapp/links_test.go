@@ -173,7 +173,9 @@ func TestT13_OnlyAFreshLinkSignsSomebodyIn(t *testing.T) {
 		rejects("opened, and expired since", opened)
 
 		member.call("GET /v1/me", "")
-		time.Sleep(time.Hour)
+		w.Stop() // an hour of polls would only cost time
+		time.Sleep(55 * time.Minute)
+		member.client.Transport = w.start("later").client.Transport
 		require.Equal(t, http.StatusUnauthorized, member.request("GET /v1/me", "").status)
 		require.NotContains(t, w.logs.String(), "link_")
 	})

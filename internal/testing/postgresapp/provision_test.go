@@ -30,6 +30,7 @@ func (w *world) botTitles(tenantID string) map[string]string {
 func TestAnOfferReachesAllTenantsWithinAMinute(t *testing.T) {
 	withHandler(t, func(t *testing.T, w *world, _ *appHandler) {
 		const tenants = 250 // more than one round updates
+		w.postgres.setupLasts.Store(int64(2 * time.Second))
 		w.app.Do("select triggerd.import('t' || n) from generate_series(1, $1::int) n", tenants)
 		w.call("POST /v1/tenants", `{"id": "staff", "name": "Staff"}`)
 		time.Sleep(time.Minute)
@@ -113,7 +114,11 @@ func TestForgetDeletesATenantThatALaterImportCreatesAnew(t *testing.T) {
 		w.app.Do("select triggerd.forget($1, and_delete => true), triggerd.import($1)", team.ID)
 		require.Equal(t, http.StatusConflict, w.newVisitor(w.replica).open(w.link(team, team.People[0])).status)
 		w.call("DELETE /v1/tenants/"+deleted.ID, "")
-		time.Sleep(30 * time.Minute)
+		wait.Until(t, "both deletions", func() bool {
+			time.Sleep(time.Minute)
+			return w.tenant(deleted.ID) == nil && w.tenant(team.ID) != nil && w.tenant(team.ID).DeletingAt.IsZero()
+		})
+		time.Sleep(4 * settles)
 
 		require.Nil(t, w.tenant(deleted.ID), "a tenant that an operator has deleted has come back by itself")
 		require.NotContains(t, w.call("GET /v1/tenants/"+team.ID+"/subscriptions", ""), `"comment"`)

@@ -171,7 +171,7 @@ func TestW40_AFailingCardOrTenantBlocksNoOther(t *testing.T) {
 					w.moveAs("bad", team.Cards[0], team.Doing)
 					w.moveAs("bad", team.Cards[0], team.Todo)
 				}
-				time.Sleep(20 * time.Minute)
+				time.Sleep(5 * time.Minute)
 				w.moveAs("ann", hanging.Cards[0], hanging.Doing)
 				time.Sleep(settles)
 				w.moveAs("ann", team.Cards[1], team.Doing)
@@ -192,7 +192,7 @@ func TestStatusNamesAFailingHandlerOnce(t *testing.T) {
 			w.moveAs("ann", team.Cards[0], team.Doing)
 			w.moveAs("ann", team.Cards[1], team.Review)
 		}
-		time.Sleep(5 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		report := w.status("/v1")
 		require.Len(t, report.Outages.Causes, 1)
 		outage := report.Outages.Causes[0]
@@ -260,7 +260,7 @@ func playMishaps(t *testing.T, w *world, h *appHandler, r *rand.Rand) {
 			replicas[victim] = w.start("replica-" + strconv.Itoa(i))
 		}
 	}
-	time.Sleep(10 * time.Minute)
+	time.Sleep(3 * time.Minute)
 	h.always(noMishap)
 
 	w.awaitDelivered(teams[0], "sync", "note")

@@ -386,6 +386,8 @@ type spy struct {
 	beforeDone atomic.Pointer[func()]
 	// isDead ends the replica's tickets and results, as a kill does.
 	isDead atomic.Bool
+	// setupLasts is the virtual time of each round of provisioning.
+	setupLasts atomic.Int64
 	// largestRead is in bytes.
 	largestRead atomic.Int64
 }
@@ -428,6 +430,7 @@ func (s *spy) Survey(ctx context.Context, stuckPerTenant int) (pgoutbox.Survey, 
 
 func (s *spy) Setup(ctx context.Context, publicURL string, maxRequests int) (pgoutbox.Setup, error) {
 	s.queries.Add(1)
+	time.Sleep(time.Duration(s.setupLasts.Load()))
 	return s.Database.Setup(ctx, publicURL, maxRequests)
 }
 

@@ -77,6 +77,7 @@ func (r *Reader) keepLease(ctx context.Context) error {
 	if began {
 		r.reading.Wake()
 		r.surveying.Wake()
+		r.provisioning.Wake()
 	}
 	return nil
 }

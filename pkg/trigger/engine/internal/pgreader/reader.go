@@ -37,10 +37,10 @@ type Reader struct {
 	Params
 	// Timers is the same replica's, if that runs an engine.
 	Timers *Timers
-	// Provision, if set, precedes each survey. It creates and deletes tenants, and reports whether it has more to do.
+	// Provision, if set, creates and deletes some tenants, and reports whether it has more to do.
 	Provision func(ctx context.Context) (more bool, _ error)
 
-	leasing, reading, surveying, verifying *loop.Loop
+	leasing, reading, surveying, verifying, provisioning *loop.Loop
 
 	pages  pages
 	waits  tenantWaits
@@ -64,6 +64,7 @@ func New(p Params) *Reader {
 	r.reading = loop.New(loop.Config{Logger: p.Logger, Interval: pollEvery, Failed: failed, Last: r.finishPages}, r.poll)
 	r.surveying = loop.New(loop.Config{Logger: p.Logger, Interval: surveyGapMin, Failed: failed, Rests: true}, r.surveyIfDue)
 	r.verifying = loop.New(loop.Config{Logger: p.Logger, Interval: verifyEvery, Failed: failed, Rests: true}, r.verify)
+	r.provisioning = loop.New(loop.Config{Logger: p.Logger, Interval: provisionEvery, Failed: "postgres: a tenant could not be provisioned; will retry"}, r.provision)
 	return r
 }
 
@@ -72,11 +73,12 @@ func (r *Reader) Start(ctx context.Context) error {
 	if r.Database == nil {
 		return nil
 	}
-	return errors.Join(r.reading.Start(ctx), r.surveying.Start(ctx), r.verifying.Start(ctx), r.leasing.Start(ctx))
+	return errors.Join(r.reading.Start(ctx), r.surveying.Start(ctx), r.verifying.Start(ctx), r.provisioning.Start(ctx), r.leasing.Start(ctx))
 }
 
 // Stop ends the work in progress, and releases the lease.
 func (r *Reader) Stop() {
+	r.provisioning.Stop()
 	r.verifying.Stop()
 	r.surveying.Stop()
 	r.reading.Stop()

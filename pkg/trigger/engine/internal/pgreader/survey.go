@@ -50,7 +50,6 @@ func (r *Reader) surveyIfDue(ctx context.Context) error {
 		return nil
 	}
 	r.survey.at = time.Now()
-	r.provision(ctx)
 	receipt, err := r.readReceipt(ctx, pgoutbox.ReportID)
 	if err != nil {
 		return fmt.Errorf("read the report: %w", err)
@@ -75,20 +74,6 @@ func (r *Reader) surveyIfDue(ctx context.Context) error {
 		return fmt.Errorf("save the report: %w", err)
 	}
 	return nil
-}
-
-// provision leaves a failure of the database to the survey, which reports it.
-func (r *Reader) provision(ctx context.Context) {
-	if failure, _ := r.failure(); r.Provision == nil || failure != nil {
-		return
-	}
-	more, err := r.Provision(ctx)
-	if more {
-		r.survey.outdated.Store(true)
-	}
-	if err != nil && !isOfDatabase(err) && ctx.Err() == nil {
-		r.Logger.Warn().Err(err).Msg("postgres: a tenant could not be provisioned; will retry")
-	}
 }
 
 // nextReport returns the present report. While the database fails, it keeps the earlier findings, which may still apply.

@@ -1,6 +1,7 @@
 package pgreader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ const (
 	// fedLasts is how long the reader trusts its list of the tenants that PostgreSQL feeds.
 	fedLasts    = 10 * time.Minute
 	tenantsPage = 500
+	// provisionEvery is how often the reader looks for new offers and requests. A change of a missing tenant makes it look at once.
+	provisionEvery = 5 * time.Second
 )
 
 var errNoTenant = errors.New("triggerd lacks the tenant")
@@ -53,10 +56,23 @@ func (r *Reader) noteEnd(p *page) {
 	wait.isMissing = errors.Is(p.err, errNoTenant)
 	r.waits[p.tenantID] = wait
 	if wait.isMissing {
+		r.provisioning.Wake()
 		r.survey.outdated.Store(true)
 	} else if !errors.Is(p.err, context.Canceled) {
 		r.Logger.Warn().Err(p.err).Str("tenant", p.tenantID).Msg("postgres: a tenant's changes could not be applied; will retry")
 	}
+}
+
+// provision works until nothing is left. It leaves a failure of the database to the reading loop, which reports it.
+func (r *Reader) provision(ctx context.Context) (err error) {
+	for more := r.Provision != nil; more && r.holdsLease(); {
+		var failed error
+		if more, failed = r.Provision(ctx); isOfDatabase(failed) {
+			break
+		}
+		err = cmp.Or(err, failed)
+	}
+	return err
 }
 
 // waitingTenants returns the tenants to skip. It looks for the missing ones in the store, so their rows are not read in vain.
