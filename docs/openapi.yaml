@@ -884,7 +884,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that reads a comment's text
           enum:
             - hold
             - allow
@@ -998,6 +998,9 @@ components:
         github:
           $ref: "#/components/schemas/GitHubSpec"
           description: the workflow that a bot of the kind github starts
+        handler:
+          description: "with the kind http, in place of url and secret: launches go to the server's --application-handler, as tickets through the application's PostgreSQL"
+          type: boolean
         headers:
           additionalProperties:
             format: multiline
@@ -1258,6 +1261,9 @@ components:
         github:
           $ref: "#/components/schemas/GitHubSpec"
           description: the workflow that a bot of the kind github starts
+        handler:
+          description: "with the kind http, in place of url and secret: launches go to the server's --application-handler, as tickets through the application's PostgreSQL"
+          type: boolean
         headers:
           additionalProperties:
             format: multiline
@@ -4285,7 +4291,7 @@ components:
           maxLength: 1000
           type: string
         cards:
-          description: which cards the trigger sees; a local card counts as an issue. By default it sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones
+          description: which cards the trigger sees; a local card counts as an issue. By default issues. A trigger that reads a pull_request field, or names an event of a pull request, a launch or another system, sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones
           enum:
             - issues
             - pull_requests
@@ -5190,7 +5196,7 @@ components:
           maxLength: 100
           type: string
         blockers:
-          description: the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook
+          description: the issues that block an issue on the tracker become its card's blockers. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged
           type: boolean
         board:
           description: the board that receives the cards. Required, except with provider webhook
@@ -5207,10 +5213,10 @@ components:
           $ref: "#/components/schemas/HookColumns"
           description: columns of that board. Required with it
         commands:
-          description: trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection
+          description: trusted people can comment /triggerd why, stop, approve or retry. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged
           type: boolean
         comments:
-          description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
+          description: the issues' comments appear on the cards, fire card.commented, and answer questions. If omitted, true for a new connection to a tracker or Slack, and otherwise unchanged
           type: boolean
         event:
           $ref: "#/components/schemas/HookEvent"
@@ -5298,11 +5304,11 @@ components:
       additionalProperties: false
       properties:
         closed:
-          description: the column for closed issues
+          description: the column for closed issues. Saving makes it terminal
           maxLength: 1000
           type: string
         not_planned:
-          description: a second terminal column, for issues that are closed as not planned or as duplicates
+          description: a second terminal column, for issues that are closed as not planned or as duplicates, and pull requests that are closed without a merge. A new connection takes the board's column Dropped or Canceled, and a file that omits the field keeps it
           maxLength: 1000
           type: string
         open:
@@ -5462,7 +5468,7 @@ components:
           maxLength: 100
           type: string
         blockers:
-          description: the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook
+          description: the issues that block an issue on the tracker become its card's blockers. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged
           type: boolean
         board:
           description: the board that receives the cards. Required, except with provider webhook
@@ -5479,10 +5485,10 @@ components:
           $ref: "#/components/schemas/HookColumns"
           description: columns of that board. Required with it
         commands:
-          description: trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection
+          description: trusted people can comment /triggerd why, stop, approve or retry. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged
           type: boolean
         comments:
-          description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
+          description: the issues' comments appear on the cards, fire card.commented, and answer questions. If omitted, true for a new connection to a tracker or Slack, and otherwise unchanged
           type: boolean
         event:
           $ref: "#/components/schemas/HookEvent"
@@ -5598,7 +5604,7 @@ components:
           maxLength: 1000
           type: string
         warnings:
-          description: the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards. The response to an edit also warns of a changed server
+          description: "in the response to an edit: a warning if the server has changed"
           items:
             $ref: "#/components/schemas/Warning"
           maxItems: 1000
@@ -9874,7 +9880,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that reads a comment's text
           enum:
             - hold
             - allow
@@ -10078,7 +10084,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that reads a comment's text
           enum:
             - hold
             - allow
@@ -10225,7 +10231,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that reads a comment's text
           enum:
             - hold
             - allow
@@ -17756,7 +17762,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Make the application's PostgreSQL send all of the tenant's boards and cards. For admins.
+      summary: Make the application's PostgreSQL send all of the tenant's boards and cards. With --application-handler, that creates the tenant. For admins.
       tags:
         - postgres
       x-roles:

@@ -10,4 +10,4 @@ tenants:
     connections:
       - {name: github, provider: github, board: issues, columns: {open: open, closed: done}, secret: {env: GITHUB_WEBHOOK_SECRET}}
     triggers:
-      - {name: fix-bugs-once, on: {board: issues}, if: {columns: [open], labels_all: [ship-it]}, bot: implementer, consume: [ship-it], outsiders: hold}
+      - {name: fix-bugs-once, on: {board: issues}, if: {columns: [open], labels_all: [ship-it]}, bot: implementer, consume: [ship-it]}

@@ -117,7 +117,6 @@ triggers:
     if: {labels_none: [Stale]}
     when: fold(card.external.repo) == "octo/hello" && !card.locked
     idle: 60d
-    outsiders: allow
     do:
       add_labels: [Stale]
       comment: |-
@@ -130,7 +129,6 @@ triggers:
     on: {kinds: [card.activity], board: work, cards: all}
     if: {labels_all: [Stale]}
     when: fold(card.external.repo) == "octo/hello" && !card.finished && !card.locked
-    outsiders: allow
     do: {remove_labels: [Stale]}
 
   # From 1.yml:5, actions/stale v9
@@ -140,7 +138,6 @@ triggers:
     if: {labels_all: [Stale]}
     when: fold(card.external.repo) == "octo/hello" && !card.locked
     idle: 7d
-    outsiders: allow
     do: {move: dropped}
 `, o.text)
 }

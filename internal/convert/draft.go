@@ -104,10 +104,12 @@ func (c *converter) complete(d *draft) {
 	const idleMax = 999 * duration.Day
 	d.spec.On.BoardID = c.target.Board
 	d.spec.When = d.wholeWhen().String()
-	d.spec.Outsiders = trigger.OutsidersAllow
 	d.spec.Do = d.do.Clone()
 	for _, text := range d.spec.Do.Texts() {
 		*text = template(*text)
+	}
+	if d.spec.OutsidersPolicy("") != trigger.OutsidersAllow { // a workflow runs for anyone
+		d.spec.Outsiders = trigger.OutsidersAllow
 	}
 	if d.idle > idleMax {
 		d.doubts.addf("The source waits %s, but idle is at most %s.", durationText(d.idle), durationText(idleMax))

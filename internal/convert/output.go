@@ -20,7 +20,7 @@ type entry struct {
 	If        trigger.Conditions  `json:"if,omitzero"`
 	When      string              `json:"when"`
 	Idle      string              `json:"idle,omitempty"`
-	Outsiders trigger.Outsiders   `json:"outsiders"`
+	Outsiders trigger.Outsiders   `json:"outsiders,omitempty"`
 	Do        *trigger.CardAction `json:"do"`
 }
 

@@ -2,7 +2,7 @@ package editplan
 
 import (
 	"cmp"
-	"fmt"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
@@ -61,24 +61,20 @@ func IsClosingColumn(hook *trigger.Hook, columnID string) bool {
 	return columnID != "" && (columnID == hook.Columns.Closed || columnID == hook.Columns.NotPlanned)
 }
 
-// ColumnWarnings has a sentence for each column whose issues are closed, although triggers take its cards for open.
-func (n Connection) ColumnWarnings() (warnings []string) {
-	if n.Board == nil {
-		return nil
-	}
+// WithTerminals returns the board's columns, of which each that has closed issues is terminal. Otherwise sweeps and
+// timers would treat those issues as open. The board must be known.
+func (n Connection) WithTerminals() []tracker.Column {
 	m := n.mapping(&tracker.Column{})
 	byStatus := trackercap.Of(n.Hook.Provider).StatusCloses
-	for _, column := range n.Board.Columns {
-		closes := m.Closes(column.ID)
+	columns := slices.Clone(n.Board.Columns)
+	for i, column := range columns {
+		closes := m.Closes(column.ID) && column.ID != m.OpenColumn
 		if byStatus && m.statusFor(column.ID) != nil {
 			closes = m.stateWithStatusOf(column.ID) == StateClosed
 		}
-		if closes && !column.Terminal {
-			warnings = append(warnings, fmt.Sprintf("the column %s has closed issues of the connection %s, but is not terminal, "+
-				"so sweeps and timers treat those issues as open. Mark the column as terminal", column.Title(), n.Hook.Name()))
-		}
+		columns[i].Terminal = column.Terminal || closes
 	}
-	return warnings
+	return columns
 }
 
 // column returns nil if the board or the column is unknown.

@@ -34,6 +34,9 @@ func StoreFact(up *tracker.Upstream, key string, f tracker.Fact) {
 	if closesIssue { // a comparison skips finished cards, so it would never remove the mark
 		retired.Forget(up)
 	}
+	if key == FactState && f.Value == "" {
+		up.NotPlanned = false
+	}
 	switch {
 	case key != FactState:
 	case f.Value == StateNotPlanned:

@@ -87,10 +87,12 @@ func TestAClosingStatusNeedsATerminalColumn(t *testing.T) {
 	t.Parallel()
 	planner, _ := connected("linear")
 	n := planner.Connections("work")[0]
-	require.Empty(t, n.ColumnWarnings())
+	require.Equal(t, n.Board.Columns, n.WithTerminals())
 	n.Follow = &trigger.HookFollow{Statuses: []trigger.HookStatus{{ID: "1", Column: "todo", Reopens: true}, {ID: "2", Column: "doing"}}}
-	require.Len(t, n.ColumnWarnings(), 1)
-	require.Regexp(t, "(?i)^the column doing ", n.ColumnWarnings()[0])
+	marked := &tracker.Board{BoardSpec: tracker.BoardSpec{Columns: n.WithTerminals()}}
+	require.True(t, marked.IsTerminal("doing"))
+	require.False(t, marked.IsTerminal("todo"))
+	require.False(t, n.Board.IsTerminal("doing"), "the board is not changed")
 }
 
 func TestACardsHookServesItsRepository(t *testing.T) {

@@ -30,27 +30,23 @@ triggers:
     on: {board: ` + Board + `}
     if: {labels_none: [stale, pinned, question]}
     idle: 14d
-    outsiders: allow
     do: {add_labels: [stale], comment: Inactive for two weeks. Reply within a week to keep it open.}
   - name: example-warn-questions
     title: Warn questions after three quiet days
     on: {board: ` + Board + `}
     if: {labels_all: [question], labels_none: [stale, pinned]}
     idle: 3d
-    outsiders: allow
     do: {add_labels: [stale], comment: Inactive for three days. Reply within a week to keep it open.}
   - name: example-clear
     title: Clear the warning after a reply
     on: {board: ` + Board + `, kinds: [card.activity]}
     if: {labels_all: [stale]}
-    outsiders: allow
     do: {remove_labels: [stale]}
   - name: ` + LastTrigger + `
     title: Close a week after the warning
     on: {board: ` + Board + `}
     if: {labels_all: [stale], labels_none: [pinned]}
     idle: 7d
-    outsiders: allow
     do: {move: closed}
 `
 

@@ -112,9 +112,6 @@ func (t *Template) Fill(v *Values) []apply.Subscription {
 
 // fitDeclared adapts a trigger to a declared board.
 func (t *Template) fitDeclared(s *trigger.SubscriptionSpec) {
-	if s.On.Cards == trigger.CardsIssues {
-		s.On.Cards = ""
-	}
 	for _, text := range slices.Sorted(maps.Keys(t.OnDeclared)) {
 		replaceText(s, text, t.OnDeclared[text])
 	}

@@ -13,9 +13,8 @@
       - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
     triggers:
       - name: urgent
-        on: {board: team, cards: issues, kinds: [card.created, card.labeled]}
+        on: {board: team, kinds: [card.created, card.labeled]}
         if: {labels_all: [urgent]}
-        outsiders: allow
         bot: slack
         args: {text: "Urgent: ${card.title} ${card.url}"}
 - name: approved
@@ -27,7 +26,7 @@
   file: |
     triggers:
       - name: approved
-        on: {board: team, cards: issues}
+        on: {board: team}
         if: {labels_all: [approved]}
         when: "!card.finished"
         outsiders: hold
@@ -41,9 +40,8 @@
   file: |
     triggers:
       - name: crashes
-        on: {board: team, cards: issues, kinds: [card.created]}
+        on: {board: team, kinds: [card.created]}
         when: fold(card.title).contains("crash")
-        outsiders: allow
         do: {add_labels: [bug]}
 - name: take-turns
   title: Spread among
@@ -53,9 +51,8 @@
   file: |
     triggers:
       - name: take-turns
-        on: {board: team, cards: issues, kinds: [card.created]}
+        on: {board: team, kinds: [card.created]}
         when: "!has(card.assignees)"
-        outsiders: allow
         do: {assign: ["${['ana', 'bo'][card.number * 618 % 1000 * 2 / 1000]}"]}
 - name: review
   title: Ask for a review
@@ -67,8 +64,7 @@
   file: |
     triggers:
       - name: review
-        on: {board: team, cards: issues, to: review}
-        outsiders: allow
+        on: {board: team, to: review}
         do: {assign: [octocat], comment: "Does ${card.name} have tests and docs?"}
 - name: needs-info
   title: Close unanswered cards
@@ -81,39 +77,33 @@
   file: |
     triggers:
       - name: needs-info
-        on: {board: team, cards: issues, kinds: [card.commented]}
+        on: {board: team, kinds: [card.commented]}
         when: actor.kind == "human" && actor.login == card.author
-        outsiders: allow
         do: {remove_labels: [needs info]}
       - name: needs-info-edited
-        on: {board: team, cards: issues, kinds: [card.edited]}
+        on: {board: team, kinds: [card.edited]}
         when: "!card.finished"
-        outsiders: allow
         do: {remove_labels: [needs info]}
       - name: needs-info-close
-        on: {board: team, cards: issues}
+        on: {board: team}
         if: {labels_all: [needs info]}
         when: "!card.finished && !has(card.assignees)"
         for: 14d
-        outsiders: allow
         do: {move: dropped}
       - name: needs-info-late
-        on: {board: team, cards: issues, kinds: [card.commented]}
+        on: {board: team, kinds: [card.commented]}
         if: {labels_all: [needs info], columns: [dropped]}
         when: actor.kind == "human" && actor.login == card.author
-        outsiders: allow
         do: {move: todo}
       - name: needs-info-reopened
-        on: {board: team, cards: issues, from: dropped}
+        on: {board: team, from: dropped}
         if: {labels_all: [needs info]}
         when: "!card.finished"
-        outsiders: allow
         do: {remove_labels: [needs info]}
       - name: needs-info-amended
-        on: {board: team, cards: issues, kinds: [card.activity]}
+        on: {board: team, kinds: [card.activity]}
         if: {labels_all: [needs info]}
         when: '!card.finished && event.notice.name == "edited comment" && actor.kind == "human" && actor.login == card.author'
-        outsiders: allow
         do: {remove_labels: [needs info]}
 - name: stale
   title: Close stale cards
@@ -128,23 +118,20 @@
   file: |
     triggers:
       - name: stale
-        on: {board: team, cards: issues}
+        on: {board: team}
         if: {labels_none: [stale, pinned]}
         when: card.open_pull_requests == 0 && !has(card.milestone) && !card.locked
         idle: 60d
-        outsiders: allow
         do: {add_labels: [stale], comment: Inactive for 60 days. Reply within a week to keep it open.}
       - name: stale-clear
-        on: {board: team, cards: issues, kinds: [card.activity]}
+        on: {board: team, kinds: [card.activity]}
         if: {labels_all: [stale]}
-        outsiders: allow
         do: {remove_labels: [stale]}
       - name: stale-close
-        on: {board: team, cards: issues}
+        on: {board: team}
         if: {labels_all: [stale], labels_none: [pinned]}
         when: card.open_pull_requests == 0 && !has(card.milestone) && !card.locked
         idle: 7d
-        outsiders: allow
         do: {move: dropped}
 - name: label-paths
   title: Label pull requests by path
@@ -157,13 +144,11 @@
       - name: label-paths
         on: {board: team, cards: pull_requests, kinds: [pull_request.pushed]}
         when: card.pull_request.files.exists(f, glob(f, "docs/**"))
-        outsiders: allow
         do: {add_labels: [docs]}
       - name: label-paths-clear
         on: {board: team, cards: pull_requests, kinds: [pull_request.pushed]}
         if: {labels_all: [docs]}
         when: '!card.pull_request.files.exists(f, glob(f, "docs/**"))'
-        outsiders: allow
         do: {remove_labels: [docs]}
 - name: stale-pulls
   title: Close stale pull requests
@@ -181,19 +166,16 @@
         if: {labels_none: [stale, pinned]}
         when: "!card.pull_request.draft && !card.locked"
         idle: 30d
-        outsiders: allow
         do: {add_labels: [stale], comment: Inactive for 30 days. Push or reply within a week to keep it open.}
       - name: stale-pulls-clear
         on: {board: team, cards: pull_requests, kinds: [card.activity]}
         if: {labels_all: [stale]}
-        outsiders: allow
         do: {remove_labels: [stale]}
       - name: stale-pulls-close
         on: {board: team, cards: pull_requests}
         if: {labels_all: [stale], labels_none: [pinned]}
         when: "!card.pull_request.draft && !card.locked"
         idle: 7d
-        outsiders: allow
         do: {move: dropped}
 - name: lock
   title: Lock old issues
@@ -203,10 +185,9 @@
   file: |
     triggers:
       - name: lock
-        on: {board: team, cards: issues}
+        on: {board: team}
         when: card.finished && !card.locked
         idle: 30d
-        outsiders: allow
         do: {lock: true, lock_reason: resolved}
 - name: due-tomorrow
   title: Remind of due dates
@@ -217,9 +198,8 @@
   file: |
     triggers:
       - name: due-tomorrow
-        on: {board: team, cards: issues, schedule: "0 9 * * *", zone: Europe/Berlin}
+        on: {board: team, schedule: "0 9 * * *", zone: Europe/Berlin}
         when: card.due == date(event.at + duration("24h"), "%F", "Europe/Berlin")
-        outsiders: allow
         do: {comment: This is due tomorrow.}
 - name: digest
   title: Send a digest
@@ -231,10 +211,9 @@
       - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
     triggers:
       - name: digest
-        on: {board: team, cards: issues, schedule: "0 9 * * 1-5", zone: Europe/Berlin}
+        on: {board: team, schedule: "0 9 * * 1-5", zone: Europe/Berlin}
         if: {columns: [review]}
         digest: true
-        outsiders: allow
         bot: slack
 - name: weekly
   title: Open a weekly issue
@@ -257,8 +236,7 @@
       - {name: deploy, url: "https://ci.example.com/deploy", secret: {env: DEPLOY_SECRET}}
     triggers:
       - name: deploy
-        on: {board: team, cards: issues, to: done}
-        outsiders: hold
+        on: {board: team, to: done}
         bot: deploy
 - name: notify
   title: Report what needs attention
@@ -272,5 +250,4 @@
         bot: slack
       - name: tell-us
         on: {kinds: [run.needs_input, effect.held]}
-        outsiders: allow
         bot: slack

@@ -52,7 +52,7 @@ func (all Connections) AddGaps(gaps *Gaps, s *trigger.Subscription) {
 		case !c.fills(s.On.BoardID):
 		case c.Follow.Import.EndedAt.IsZero(), slices.ContainsFunc(c.Repositories, c.lacks):
 			gaps.Add(GapIssues, c.Name(), 0)
-		case c.PullRequests && s.On.Cards != trigger.CardsIssues && c.lacksPulls():
+		case c.PullRequests && s.CardsSeen() != trigger.CardsIssues && c.lacksPulls():
 			gaps.Add(GapPulls, c.Name(), 0)
 		case s.SeesDormant() && c.Follow.AwaitsClosed(&c.HookSpec):
 			gaps.Add(GapClosed, c.Name(), 0)

@@ -209,7 +209,8 @@ func TestA7_MissingDataIsNoZero(t *testing.T) {
 			require.NoError(w, w.store.Hooks().Save(w.Context(), hook))
 		}
 		editHook(func(h *trigger.Hook) { h.PullRequests = true })
-		bothSay(`!card.locked`, "^incomplete: pull requests of connection forge .*$")
+		bothSay(`!card.locked`, "^$")
+		bothSay(`has(card.pull_request)`, "^incomplete: pull requests of connection forge .*\n")
 		editHook(func(h *trigger.Hook) { h.Repositories = append(h.Repositories, "octo/second") })
 		bothSay(`!card.locked`, "^incomplete: issues of connection forge .*$")
 	})

@@ -61,7 +61,7 @@ func newWorld(tb testing.TB) *world {
 	columns := []tracker.Column{{ID: "todo"}, {ID: "ready"}, {ID: "done", Terminal: true}, {ID: "dropped", Terminal: true}, {ID: "archive", Terminal: true}}
 	hook := &trigger.Hook{TenantID: tenant, ID: "forge", Revision: 1}
 	hook.HookSpec = trigger.HookSpec{
-		Provider: "gitea", Server: "https://git.example.com", Repositories: []string{repo}, BoardID: "team", StatusLabels: "status", Comments: true,
+		Provider: "gitea", Server: "https://git.example.com", Repositories: []string{repo}, BoardID: "team", StatusLabels: "status", Comments: new(true),
 		Columns: trigger.HookColumns{Open: "todo", Closed: "done", NotPlanned: "dropped"},
 	}
 	*hook.TokenField() = "sealed"

@@ -76,7 +76,7 @@ func (p *polled) connect() {
 	require.NoError(t, p.store.Boards().Save(t.Context(), &tracker.Board{TenantID: "acme", ID: "work", Revision: 1, BoardSpec: columns}))
 	p.hook = &trigger.Hook{TenantID: "acme", ID: "work", Revision: 1, UpdatedAt: p.store.Now(), HookSpec: trigger.HookSpec{
 		Provider: "gitea", Server: p.URL, Repositories: []string{p.Name}, BoardID: "work", Columns: trigger.HookColumns{Open: "backlog", Closed: "done"},
-		StatusLabels: "status", Comments: true, Blockers: true, LinkPullRequests: true,
+		StatusLabels: "status", Comments: new(true), Blockers: new(true), LinkPullRequests: true,
 	}}
 	p.hook.Credential, err = sealer.Seal(p.hook.Owner(), []byte(p.Token(t, giteatest.Robot, giteatest.Scopes...)))
 	require.NoError(t, err)

@@ -107,7 +107,7 @@ func TestAnyBoard(t *testing.T) {
 		require.Equal(t, 3, h.trigger("revise").Rounds)
 		require.True(t, h.trigger("start").WaitForBlockers)
 		for _, name := range []string{"start", "fix", "revise"} {
-			require.Equal(t, trigger.OutsidersHold, h.trigger(name).Outsiders)
+			require.Equal(t, trigger.OutsidersHold, new(h.trigger(name)).OutsidersPolicy(trigger.BotPull))
 		}
 	}
 }

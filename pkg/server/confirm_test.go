@@ -47,7 +47,7 @@ func (b *talk) onGitea(t *testing.T, ahead time.Duration) (*giteatest.Issue, pul
 	b.post(t, "subscriptions", `{"name":"ship","bot":"local","on":{"command":"ship"}}`)
 	hook := &trigger.Hook{TenantID: "acme", ID: "gitea", Revision: 1, UpdatedAt: b.Mem.Now(), HookSpec: trigger.HookSpec{
 		Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, BoardID: "issues",
-		Columns: trigger.HookColumns{Open: "todo", Closed: "done"}, Comments: true,
+		Columns: trigger.HookColumns{Open: "todo", Closed: "done"}, Comments: new(true),
 	}}
 	var err error
 	hook.Secret, err = b.Sealer.Seal(hook.Owner(), []byte(servertest.HookSecret))

@@ -52,7 +52,7 @@ func TestACommentThatCannotBeStoredIsRejected(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)
 	b := setup(t, withGitHub(t))
-	b.connect(t, gh, func(h *trigger.Hook) { h.Comments = true })
+	b.connect(t, gh, func(h *trigger.Hook) { h.Comments = new(true) })
 	gh.Hold()
 	issue := gh.Repo("octo/hello").Open("mona", githubtest.IssueSpec{})
 	issue.Comment("mona", "one")
@@ -74,7 +74,7 @@ func startConversing(t *testing.T, withToken bool) *linking {
 	b.repo = b.gh.Repo("octo/hello")
 	b.repo.Grant("eve", "none")
 	b.connect(t, b.gh, func(h *trigger.Hook) {
-		h.Comments = true
+		h.Comments = new(true)
 		if !withToken {
 			h.Token = ""
 		}
@@ -128,7 +128,7 @@ func TestRealPayloadsWithCommentsAndLinks(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.editHook(t, func(h *trigger.Hook) {
-		h.Comments = true
+		h.Comments = new(true)
 		h.LinkPullRequests = true
 	})
 	used := []string{"issue_comment", "pull_request", "pull_request_review", "check_run", "workflow_run"}

@@ -23,8 +23,8 @@ func newTalk(t *testing.T, noToken bool) *community {
 	accept := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) { return trigger.Launched{}, nil }
 	c := newCommunity(t, communityParams{spec: trigger.SubscriptionSpec{On: trigger.EventFilter{Command: "fix"}}, noToken: noToken, launch: accept})
 	c.editHook(t, func(h *trigger.Hook) {
-		h.Comments = true
-		h.Blockers = true
+		h.Comments = new(true)
+		h.Blockers = new(true)
 	})
 	return c
 }
@@ -64,7 +64,7 @@ func TestCommentWebhooksCountOnceInAnyOrder(t *testing.T) {
 		require.Equal(ct, map[string]trigger.Outcome{"mona": trigger.OutcomeLaunched, "eve": trigger.OutcomeOutsiderIgnored}, outcomes)
 	}, servertest.Wait, servertest.Tick)
 
-	c.editHook(t, func(h *trigger.Hook) { h.Comments = false })
+	c.editHook(t, func(h *trigger.Hook) { h.Comments = new(false) })
 	issue.Comment("mona", "/fix more")
 	require.Equal(t, http.StatusAccepted, c.gh.Held()[0].Send())
 	require.Len(t, c.heard(), 3)
@@ -153,8 +153,8 @@ func TestConnectSubscribesToCommentsAndDependencies(t *testing.T) {
 			b.Hidden = append(b.Hidden, githubtest.Token)
 			body := `{"board":"talk","follow":["` + gh.URL + `/octo/hello"],"token":"` + githubtest.Token + `"}`
 			hook := as[api.Connected](t, 200, b.send(t, b.token(t, ""), "POST", "/v1/tenants/acme/github", "", body)).Hook
-			require.True(t, hook.Comments)
-			require.True(t, hook.Blockers)
+			require.True(t, hook.SyncsComments())
+			require.True(t, hook.SyncsBlockers())
 			gh.Hold()
 			issue := repo.Open("mona", githubtest.IssueSpec{})
 			issue.Comment("mona", "hello")

@@ -39,7 +39,7 @@ func TestWebhooksBringThePullRequestsFeedback(t *testing.T) {
 	b := setupWithWorker(t)
 	b.connect(t, gh, func(h *trigger.Hook) {
 		h.LinkPullRequests = true
-		h.Comments = true
+		h.Comments = new(true)
 	})
 	polled := &trigger.HookFollow{PullsSince: b.Mem.Now()}
 	require.NoError(t, b.Mem.HookStates().Save(t.Context(), &trigger.HookState{TenantID: "acme", ID: trigger.HookFollowID(servertest.HookID), Revision: 1, At: b.Mem.Now(), Follow: polled}))

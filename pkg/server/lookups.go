@@ -52,7 +52,7 @@ func (o *outward) ReadBlockers(ctx context.Context, card *tracker.Card) (cardles
 	if err != nil {
 		return nil, err
 	}
-	if hook != nil && hook.Blockers {
+	if hook != nil && hook.SyncsBlockers() {
 		return o.webhooks.ReadBlockers(ctx, hook, card)
 	}
 	known := mirror.TrackerBlockers(card)

@@ -23,7 +23,7 @@ import (
 func (c *community) addNotPlanned() (boardID string) {
 	c.editHook(c.t, func(h *trigger.Hook) {
 		h.Columns.NotPlanned = "dropped"
-		h.Blockers = true
+		h.Blockers = new(true)
 		h.Writes.Comments = trigger.Off // GitHub limits their rate
 		boardID = h.BoardID
 	})

@@ -30,7 +30,7 @@ func TestW15_WhatAnOutsidersEventCausesIsHeld(t *testing.T) {
 	labeled := oneShot().If
 	for name, tc := range map[string]struct{ first, then trigger.SubscriptionSpec }{
 		"a promotion": {
-			trigger.SubscriptionSpec{Mode: trigger.ModePromote, ToColumn: "done"},
+			trigger.SubscriptionSpec{Mode: trigger.ModePromote, ToColumn: "done", Outsiders: trigger.OutsidersAllow},
 			trigger.SubscriptionSpec{On: moved, If: labeled},
 		},
 		"a consumed label": {
@@ -38,7 +38,7 @@ func TestW15_WhatAnOutsidersEventCausesIsHeld(t *testing.T) {
 			trigger.SubscriptionSpec{On: byBot, If: trigger.Conditions{LabelsAll: []string{"agent"}, LabelsNone: []string{"new"}}},
 		},
 		"the end of a run": {
-			trigger.SubscriptionSpec{},
+			trigger.SubscriptionSpec{Outsiders: trigger.OutsidersAllow},
 			trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{trigger.KindRunSucceeded}}, If: labeled, When: `event.effect.subscription == "first"`},
 		},
 	} {

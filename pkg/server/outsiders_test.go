@@ -348,7 +348,7 @@ func TestW15_Policies(t *testing.T) {
 		"allow":            {trigger.SubscriptionSpec{If: labeled, Outsiders: trigger.OutsidersAllow}, "", "launched"},
 		"ignore":           {trigger.SubscriptionSpec{If: labeled, Outsiders: trigger.OutsidersIgnore, Approve: true}, "", "outsider_ignored"},
 		"promote":          {trigger.SubscriptionSpec{If: labeled, Mode: trigger.ModePromote}, "", "outsider"},
-		"any issue":        {trigger.SubscriptionSpec{On: created}, "", "launched"},
+		"any issue":        {trigger.SubscriptionSpec{On: created}, "", "outsider"},
 		"any issue, hold":  {trigger.SubscriptionSpec{On: created, Outsiders: trigger.OutsidersHold}, "", "outsider"},
 		"a Slack message":  {trigger.SubscriptionSpec{If: labeled}, trigger.BotSlack, "launched"},
 		"Slack, with hold": {trigger.SubscriptionSpec{If: labeled, Outsiders: trigger.OutsidersHold}, trigger.BotSlack, "outsider"},
@@ -428,6 +428,7 @@ func TestW15_WhichEditsHold(t *testing.T) {
 	}
 	allow := oneShot()
 	allow.Outsiders = trigger.OutsidersAllow
+	allowNew := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated}}, Outsiders: trigger.OutsidersAllow}
 	for name, tc := range map[string]struct {
 		communityParams
 		story func(*community, *githubtest.Issue)
@@ -435,7 +436,7 @@ func TestW15_WhichEditsHold(t *testing.T) {
 	}{
 		"reader of a private repository": {communityParams{spec: oneShot(), private: true}, labelThenEdit, true},
 		"allow":                          {communityParams{spec: allow}, labelThenEdit, false},
-		"the outsider's own event":       {communityParams{spec: trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated}}}}, labelThenEdit, false},
+		"the outsider's own event":       {communityParams{spec: allowNew}, labelThenEdit, false},
 		"a maintainer's move": {communityParams{spec: trigger.SubscriptionSpec{On: trigger.EventFilter{To: "done"}}}, func(c *community, issue *githubtest.Issue) {
 			issue.Close("mona")
 			c.tick()

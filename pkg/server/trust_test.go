@@ -58,7 +58,7 @@ func TestOutsidersTextIsNotPassedOnAsTrusted(t *testing.T) {
 			b.repo.Open(author, githubtest.IssueSpec{})
 		},
 		"an edit after a member's command": func(t *testing.T, b *linking, author string) {
-			b.editHook(t, func(h *trigger.Hook) { h.Comments = true })
+			b.editHook(t, func(h *trigger.Hook) { h.Comments = new(true) })
 			b.post(t, "subscriptions", onLabel)
 			b.post(t, "subscriptions", `{"name":"first","bot":"coder","on":{"command":"fix"},"then":{"succeeded":`+copyOf+`}}`)
 			issue := b.repo.Open(author, githubtest.IssueSpec{})
@@ -70,7 +70,7 @@ func TestOutsidersTextIsNotPassedOnAsTrusted(t *testing.T) {
 		},
 		"a run's move": func(t *testing.T, b *linking, author string) {
 			b.post(t, "subscriptions", `{"name":"next","bot":"coder","on":{"board":"issues","to":"done"},"for":"1s"}`)
-			b.post(t, "subscriptions", `{"name":"first","bot":"coder","on":{"kinds":["card.created"]}}`)
+			b.post(t, "subscriptions", `{"name":"first","bot":"coder","outsiders":"allow","on":{"kinds":["card.created"]}}`)
 			b.repo.Open(author, githubtest.IssueSpec{})
 			moveByRun(t, b, b.launched(t))
 		},

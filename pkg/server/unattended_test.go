@@ -119,7 +119,7 @@ func startOnGitea(t *testing.T) (*talk, *giteatest.Issue, trigger.LaunchBody) {
 	run.end <- botkit.ErrGoesOn
 	hook, err := b.Mem.Hooks().Get(t.Context(), "acme", "gitea")
 	require.NoError(t, err)
-	hook.Commands = true
+	hook.Commands = new(true)
 	hook.Revision++
 	require.NoError(t, b.Mem.Hooks().Save(t.Context(), hook))
 	return b, issue, run.LaunchBody

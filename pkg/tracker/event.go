@@ -209,6 +209,9 @@ type BoardEvent struct {
 	// NamesPulls is set if a pull request's card was moved by the action of a trigger whose on.cards includes pull
 	// requests, or by its undo.
 	NamesPulls bool `json:"-" bson:"names_pulls,omitempty"`
+	// NotPlanned is set if the card has entered the column for closed issues although its work was abandoned, because its
+	// connection has no column for that. The move fires no trigger that names the column.
+	NotPlanned bool `json:"-" bson:"not_planned,omitempty"`
 	// FollowsMinor is set if MinorActivity has led to the change, and no timer was in between. A review or a push
 	// from before the card's connection has it too.
 	FollowsMinor bool `json:"-" bson:"follows_minor,omitempty"`

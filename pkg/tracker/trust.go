@@ -22,7 +22,8 @@ type Account struct {
 	// Presumed is what the tracker reported together with the change. It applies if the tracker
 	// can't be asked.
 	Presumed Trust `json:"presumed,omitempty"`
-	// ChoosesColumn is set if the tracker lets outsiders choose the column of an issue.
+	// ChoosesColumn is set if the tracker lets outsiders choose the column of an issue. Only the replicas of
+	// 0.12.0 act on it.
 	ChoosesColumn bool `json:"chooses_column,omitempty"`
 }
 

@@ -24,6 +24,8 @@ type Upstream struct {
 	Confirmed Confirmed `json:"confirmed,omitempty,omitzero"`
 	// UnexplainedAt is the latest update of the issue that has counted as activity because nothing explained it.
 	UnexplainedAt time.Time `json:"unexplained_at,omitempty,omitzero"`
+	// NotPlanned is set while the issue is closed as not planned, if its connection had no column for that.
+	NotPlanned bool `json:"not_planned,omitempty"`
 	// EarlyEdits are the latest edits of comments that the card lacks so far. Their Account is the editor's.
 	EarlyEdits []Comment `json:"early_edits,omitempty"`
 }

@@ -244,9 +244,9 @@ type HookSpec struct {
 
 	Repositories []string   `json:"repositories,omitempty" maxItems:"1000" doc:"the repositories whose issues become cards, such as octo/hello, or octo/* for all of an owner's. By default, every repository that sends webhooks here; with a project, only the issues on it"`
 	PullRequests bool       `json:"pull_requests,omitempty" doc:"pull requests become cards, too"`
-	Comments     bool       `json:"comments,omitempty" doc:"the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook"`
-	Commands     bool       `json:"commands,omitempty" doc:"trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection"`
-	Blockers     bool       `json:"blockers,omitempty" doc:"the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook"`
+	Comments     *bool      `json:"comments,omitempty" doc:"the issues' comments appear on the cards, fire card.commented, and answer questions. If omitted, true for a new connection to a tracker or Slack, and otherwise unchanged"`
+	Commands     *bool      `json:"commands,omitempty" doc:"trusted people can comment /triggerd why, stop, approve or retry. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged"`
+	Blockers     *bool      `json:"blockers,omitempty" doc:"the issues that block an issue on the tracker become its card's blockers. If omitted, true for a new connection to a tracker other than Jira, and otherwise unchanged"`
 	Payload      bool       `json:"payload,omitempty" doc:"an event that a webhook caused has that webhook's JSON as event.data"`
 	Project      string     `json:"project,omitempty" maxLength:"255" doc:"the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"`
 	AppID        int64      `json:"app_id,omitempty" minimum:"1" doc:"the id of a GitHub App, whose private key is the token"`
@@ -377,9 +377,9 @@ func HostOf(link string) string { return address.Host(link) }
 // HookColumns are the columns of a hook's board for open and closed issues.
 type HookColumns struct {
 	Open   string `json:"open" doc:"the column for open issues"`
-	Closed string `json:"closed" doc:"the column for closed issues"`
+	Closed string `json:"closed" doc:"the column for closed issues. Saving makes it terminal"`
 
-	NotPlanned string `json:"not_planned,omitempty" doc:"a second terminal column, for issues that are closed as not planned or as duplicates"`
+	NotPlanned string `json:"not_planned,omitempty" doc:"a second terminal column, for issues that are closed as not planned or as duplicates, and pull requests that are closed without a merge. A new connection takes the board's column Dropped or Canceled, and a file that omits the field keeps it"`
 }
 
 // Name returns the hook's name.

@@ -5,13 +5,16 @@ import (
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 )
 
-// SuggestedOutsiders returns the value of `outsiders` that the editor preselects and that warnings suggest. bot is
-// the kind of the subscription's bot, or "" if it has none.
+// OutsidersPolicy returns `outsiders`, or its default. bot is the kind of the subscription's bot, or "" if it has none.
 //
-// An action or a Slack message starts no agent, so it may react to anyone. The exception is a comment that gives an
-// order: with `allow`, any stranger could use /close.
-func (s *SubscriptionSpec) SuggestedOutsiders(bot BotKind) Outsiders {
+// The default depends on the effect. An action or a Slack message starts no agent, so it may react to anyone. The
+// exception is a comment that gives an order: with `allow`, any stranger could use /close.
+func (s *SubscriptionSpec) OutsidersPolicy(bot BotKind) Outsiders {
 	switch {
+	case s.Outsiders != "":
+		return s.Outsiders
+	case s.Feed: // it has to send every change
+		return OutsidersAllow
 	case s.Do == nil && bot != BotSlack:
 		return OutsidersHold
 	case s.Type() == ruletype.Command:

@@ -1,6 +1,8 @@
 package trigger
 
 import (
+	"slices"
+
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -10,7 +12,7 @@ const (
 	FeatureLocks = "locks"
 )
 
-// Cards says which cards a subscription sees. The zero value sees all.
+// Cards says which cards a subscription sees. The zero value sees all: see SubscriptionSpec.CardsSeen for the default.
 type Cards string
 
 // These are the values of on.cards.
@@ -31,6 +33,26 @@ func (c Cards) Sees(x *tracker.External) bool {
 // NamesPulls reports whether the filter asks for pull requests. Only such a subscription closes one, and gets its
 // reviews, its close and its merge on its own card.
 func (c Cards) NamesPulls() bool { return c == CardsPullRequests || c == CardsAll }
+
+// CardsSeen returns on.cards, or its default: issues. It returns the zero value for a subscription that may be meant for
+// pull requests too, because of its events or its expressions.
+func (s *SubscriptionSpec) CardsSeen() Cards {
+	if s.On.Cards != "" || slices.ContainsFunc(s.On.Kinds, reachesPulls) {
+		return s.On.Cards
+	}
+	for _, source := range s.Expressions() {
+		if slices.ContainsFunc(exprtext.Scan(source), func(t exprtext.Token) bool { return t.Text == "pull_request" }) {
+			return ""
+		}
+	}
+	return CardsIssues
+}
+
+// reachesPulls reports whether a kind of event is about a pull request, or about something other than its card: a
+// launch that has failed needs attention on any card, and a custom event chooses its card.
+func reachesPulls(k tracker.Kind) bool {
+	return k != tracker.KindActivity && !slices.Contains(tracker.Kinds(), k)
+}
 
 // ReadsFiles reports whether the subscription needs the paths that a pull request changes. Only `when` can read them.
 func (s *SubscriptionSpec) ReadsFiles() bool { return exprtext.ReadsAny(s.When, exprtext.PullFiles) }

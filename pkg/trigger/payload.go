@@ -85,7 +85,7 @@ func (e *Effect) EventFor(s *Subscription, card *tracker.Card) *Event {
 		seen = seen.forCommand(s.On.Command)
 	}
 	w := e.Event.Webhook
-	if w == nil || w.Omitted != "" || card == nil || card.TextAuthor().IsZero() || s.Outsiders == OutsidersAllow || e.Event.Decides() {
+	if w == nil || w.Omitted != "" || card == nil || card.TextAuthor().IsZero() || s.OutsidersPolicy("") == OutsidersAllow || e.Event.Decides() {
 		return seen
 	}
 	if e.Approval() == nil && len(card.Approvals) == 0 || w.Text == tracker.TextDigest(card.Title, card.Body) {

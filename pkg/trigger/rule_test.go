@@ -38,6 +38,6 @@ func TestAnActionThatReadsACommentIgnoresOutsidersByDefault(t *testing.T) {
 		`card.title == "comment.text"`:                          OutsidersAllow,
 	} {
 		s := SubscriptionSpec{When: when, Do: &CardAction{Move: "done"}}
-		assert.Equal(t, want, s.SuggestedOutsiders(""), when)
+		assert.Equal(t, want, s.OutsidersPolicy(""), when)
 	}
 }

@@ -113,8 +113,8 @@ type SubscriptionSpec struct {
 	Order Order `json:"order,omitempty" enum:"card,trigger" doc:"send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"`
 	// OnLeave has no fixed default: see LeavePolicy.
 	OnLeave OnLeave `json:"on_leave,omitempty" enum:"keep,cancel,stop" doc:"what happens if the card is taken back. keep: nothing; cancel: an unsent launch ends; stop: a run is stopped, too. By default stop with then, and otherwise keep"`
-	// Outsiders has no fixed default: see Matcher.Outsiders in package match.
-	Outsiders Outsiders `json:"outsiders,omitempty" enum:"hold,allow,ignore" doc:"what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose"`
+	// Outsiders has no fixed default: see OutsidersPolicy.
+	Outsiders Outsiders `json:"outsiders,omitempty" enum:"hold,allow,ignore" doc:"what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that reads a comment's text"`
 	// Args are sent to the bot. Expressions in ${…} are evaluated first.
 	Args map[string]string `json:"args,omitempty" maxProperties:"50" private:"true" doc:"string arguments that are sent to the bot"`
 	// Vars are evaluated like Args, and sent in the launch's field vars.
@@ -139,7 +139,7 @@ const (
 type EventFilter struct {
 	Kinds   []tracker.Kind `json:"kinds,omitempty" maxItems:"100" doc:"the event is of one of these kinds, which may be custom ones such as ci.failed"`
 	BoardID string         `json:"board,omitempty" ref:"board" doc:"the board that the card is on, and whose columns the trigger names, by name or id"`
-	Cards   Cards          `json:"cards,omitempty" enum:"issues,pull_requests,all" doc:"which cards the trigger sees; a local card counts as an issue. By default it sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones"`
+	Cards   Cards          `json:"cards,omitempty" enum:"issues,pull_requests,all" doc:"which cards the trigger sees; a local card counts as an issue. By default issues. A trigger that reads a pull_request field, or names an event of a pull request, a launch or another system, sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones"`
 	From    string         `json:"from,omitempty" doc:"the column that the card leaves"`
 	To      string         `json:"to,omitempty" doc:"the column that the card enters"`
 	Sources []Source       `json:"sources,omitempty" maxItems:"100" doc:"the event is from one of these sources"`

@@ -72,7 +72,7 @@ type Wait struct {
 	Next string `json:"next_step,omitempty" doc:"details, and what ends the wait"`
 }
 
-// ReasonNotPlanned rows are held, because a blocker of their card has ended in HookColumns.NotPlanned.
+// ReasonNotPlanned rows are held, because a blocker of their card has ended as not planned.
 const ReasonNotPlanned Reason = "not_planned"
 
 // KindTimerStarted events report that a card already met the conditions of a subscription with

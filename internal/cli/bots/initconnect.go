@@ -98,7 +98,7 @@ func keptConnection(h *api.Hook, tenantHint string) []string {
 	for _, field := range []struct {
 		set  bool
 		flag string
-	}{{h.Comments, "comments"}, {h.Commands, "commands"}, {h.Blockers, "blockers"}, {h.LinkPullRequests, "link-pull-requests"}} {
+	}{{h.SyncsComments(), "comments"}, {h.TakesCommands(), "commands"}, {h.SyncsBlockers(), "blockers"}, {h.LinkPullRequests, "link-pull-requests"}} {
 		if !field.set {
 			flags = append(flags, "--"+field.flag)
 		}

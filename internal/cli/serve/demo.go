@@ -155,7 +155,6 @@ func (d *demo) configure(ctx context.Context) error {
         if: {columns: [open], labels_all: [ship-it]}
         bot: implementer
         consume: [ship-it]
-        outsiders: hold
 `, d.tenant, d.bot.url)
 	d.say("A board, a bot, a connection and two triggers, in the format of triggerd apply:\n")
 	d.say("%s", indent(text))

@@ -25,7 +25,7 @@ type ConvertCmd struct {
 	Repository []string `env:"-" help:"A repository whose issues and pull requests the triggers change, such as octo/hello; by default that of origin. Repeat the flag for repositories that share the triggers." placeholder:"REPO"`
 	Policy     string   `env:"-" help:"The name of the file's policy. With it, apply disables the triggers that a later version of the file lacks." placeholder:"NAME"`
 	Closed     string   `env:"-" help:"The connection's column for closed issues." default:"done" placeholder:"COLUMN"`
-	NotPlanned string   `env:"-" help:"Its column for issues that are closed as not planned. Without it, stale issues close as completed." placeholder:"COLUMN"`
+	NotPlanned string   `env:"-" help:"Its column for issues that are closed as not planned. If it is empty, stale issues close as completed." default:"dropped" placeholder:"COLUMN"`
 }
 
 // Run prints the triggers, and reports on standard error. It fails if a file is broken, after converting the others.

@@ -57,7 +57,7 @@ type subscriptionFlags struct {
 	Blockers  *bool             `field:"wait_for_blockers" env:"-" name:"wait-for-blockers" negatable:"" help:"Wait until the card's blockers are finished."`
 	Order     *string           `field:"order" env:"-" help:"Send launches in the order of their events: card for those of each card, trigger for all. Empty for no order." placeholder:"SCOPE"`
 	OnLeave   string            `field:"on_leave" env:"-" help:"What happens if the card is taken back: keep, cancel an unsent launch, or also stop a run. By default stop with --then, and otherwise keep." placeholder:"POLICY"`
-	Outsiders string            `field:"outsiders" env:"-" help:"What to do with an event from someone without triage access on the tracker: hold, allow or ignore. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose." placeholder:"POLICY"`
+	Outsiders string            `field:"outsiders" env:"-" help:"What to do with an event from someone without triage access on the tracker: hold, allow or ignore. By default a bot is held, an action or a Slack message is allowed, and a command is ignored." placeholder:"POLICY"`
 	Arg       map[string]string `field:"args" env:"-" mapsep:"none" help:"Arguments that are sent to the bot." placeholder:"NAME=TEXT"`
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -91,20 +90,8 @@ func (c *Checker) Address(hook *trigger.Hook, base string) string {
 func (c *Checker) Check(ctx context.Context, hook *trigger.Hook) ([]provider.Step, error) {
 	k, inspector := c.begin(hook, "")
 	k.askCached(ctx, inspector)
-	err := errors.Join(k.addDenials(ctx), k.addColumns(ctx), inspector.Activity(ctx))
+	err := errors.Join(k.addDenials(ctx), inspector.Activity(ctx))
 	return k.steps, err
-}
-
-// addColumns adds a warning for each column of closed issues that is not terminal.
-func (k *Check) addColumns(ctx context.Context) error {
-	if k.Hook.BoardID == "" {
-		return nil
-	}
-	n, err := writestate.NewReader(k.Store, k.Hook.TenantID).Connection(ctx, k.Hook)
-	for _, text := range n.ColumnWarnings() {
-		k.Add("columns", provider.Waits, "Warning: "+text, "", "")
-	}
-	return err
 }
 
 // Connect is Check, and also creates or corrects the hook's webhooks if its token may. Without a PublicURL it

@@ -94,6 +94,10 @@ func (k *generic) clientSteps(ctx context.Context, t provider.Tracker, hook *tri
 			columns = append(columns, c.Title())
 		}
 	}
+	// A board without stages leaves the repository as it is. The first move to that column creates its label.
+	if len(columns) == 1 && board.Column(hook.Columns.NotPlanned) != nil {
+		columns = nil
+	}
 	return append(steps, creator.ConnectStatuses(ctx, columns, k.Fix)...), nil
 }
 

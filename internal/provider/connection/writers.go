@@ -66,7 +66,7 @@ func newWriter(hook *trigger.Hook, s *trigger.Subscription, bots []trigger.Bot) 
 	if s.On.Cards != trigger.CardsPullRequests {
 		w.issues = w.issues || edits || moves
 	}
-	if hook.PullRequests && s.On.Cards != trigger.CardsIssues {
+	if hook.PullRequests && s.CardsSeen() != trigger.CardsIssues {
 		closesPulls := hook.Writes.ClosePullRequests == trigger.On && s.On.Cards.NamesPulls()
 		w.pulls = edits || (moves && (closesPulls || hook.StatusLabels != ""))
 	}

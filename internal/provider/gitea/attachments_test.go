@@ -12,7 +12,7 @@ import (
 
 func testAttachments(t *testing.T, f *fixture) {
 	t.Helper()
-	f.hook.Comments = true
+	f.hook.Comments = new(true)
 	issue := f.Open(t, outsider, "It crashes")
 	log := issue.Attach(t, outsider, "crash.log")
 	shot := issue.CommentWithFile(t, writer, "Here too", "shot.png")

@@ -73,7 +73,7 @@ func newFixture(t *testing.T, s *giteatest.Server) *fixture {
 	t.Helper()
 	f := &fixture{Repo: s.Repo(t), token: s.Token(t, mona, giteatest.Scopes...), webhooks: make(chan webhook, 100)}
 	f.hook = &trigger.Hook{TenantID: "acme", ID: "gitea", HookSpec: trigger.HookSpec{
-		Provider: "gitea", Repositories: []string{f.Page()}, StatusLabels: "status", Blockers: true, LinkPullRequests: true,
+		Provider: "gitea", Repositories: []string{f.Page()}, StatusLabels: "status", Blockers: new(true), LinkPullRequests: true,
 	}}
 	require.Empty(t, gitea.Gitea.Check(&f.hook.HookSpec))
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -278,7 +278,7 @@ func testPolling(t *testing.T, f *fixture) {
 
 // An issue that is closed moves the older ones to earlier pages.
 func testClosedDuringImport(t *testing.T, f *fixture) {
-	f.hook.Blockers = false
+	f.hook.Blockers = new(false)
 	var issues []*giteatest.Issue
 	for n := range 45 {
 		issues = append(issues, f.Open(t, mona, strconv.Itoa(n)))

@@ -94,8 +94,8 @@ func follow(t *testing.T, s *giteatest.Server, store trigger.Store) *following {
 	require.NoError(t, store.Boards().Save(ctx, &tracker.Board{TenantID: "acme", ID: "work", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))
 	hook.BoardID = "work"
 	hook.Columns = trigger.HookColumns{Open: "open", Closed: "done"}
-	hook.Comments = true
-	hook.Blockers = false
+	hook.Comments = new(true)
+	hook.Blockers = new(false)
 	hook.UpdatedAt = store.Now().Add(-time.Minute)
 	for field, text := range map[*trigger.Sealed]string{&hook.Secret: secret, hook.TokenField(): f.token} {
 		var err error

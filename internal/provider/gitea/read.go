@@ -249,7 +249,7 @@ func (c *client) readReport(ctx context.Context, repo string, i *issue, since ti
 	if several {
 		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, h.timeline), r.Issue.Status.Named)
 	}
-	if c.Hook.Blockers && !r.Partial { // so that a launch never starts before its blockers are known
+	if c.Hook.SyncsBlockers() && !r.Partial { // so that a launch never starts before its blockers are known
 		r.Blockers, err = c.blockers(ctx, &r.Issue.External)
 	}
 	return &r, h, cmp.Or(accessErr, err)

@@ -206,7 +206,7 @@ func (t translator) attachments(assets []asset) (files []tracker.Attachment) {
 // addAttachments adds the files of trusted people's comments to the report of an issue.
 func (t translator) addAttachments(r *provider.Report, comments ...entry) {
 	for _, e := range comments {
-		if !r.Partial && t.hook.Comments && (len(e.Assets) == 0 || t.person(e.User).Presumed == tracker.Trusted) {
+		if !r.Partial && t.hook.SyncsComments() && (len(e.Assets) == 0 || t.person(e.User).Presumed == tracker.Trusted) {
 			r.Issue.Attachments[t.hook.Provider+"-"+decimal(e.ID)] = t.attachments(e.Assets)
 		}
 	}

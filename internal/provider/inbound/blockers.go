@@ -31,7 +31,7 @@ func (a *applier) applyBlockers(ctx context.Context, card *tracker.Card) error {
 
 // SetBlockers gives a card the blockers that the tracker listed when it was asked, unless they are unknown.
 func (c *Cards) SetBlockers(ctx context.Context, hook *trigger.Hook, card *tracker.Card, cardIDs []string, asked time.Time) error {
-	if !hook.Blockers || cardIDs == nil {
+	if !hook.SyncsBlockers() || cardIDs == nil {
 		return nil
 	}
 	set := mirror.ListBlockers(hook.ID, cardIDs, cmp.Or(asked, c.Store.Now()))

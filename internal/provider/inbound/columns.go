@@ -208,6 +208,9 @@ func columnsFor(have []trigger.HookStatus, statuses []provider.Status, columns [
 		} else if free().Column(columnID(s)) != nil {
 			out[i].Column = columnID(s)
 		}
+		if out[i].Column != "" && s.Terminal {
+			columns[index(out[i].Column)].Terminal = true
+		}
 	}
 	for i, s := range statuses {
 		if out[i].Column != "" {

@@ -125,7 +125,7 @@ func (comment Comment) AddTo(ctx context.Context, c *Cards, card *tracker.Card) 
 		if err != nil {
 			return tracker.Changed{}, fmt.Errorf("read the connection of a command: %w", err)
 		}
-		comment.Commands = hook.Commands
+		comment.Commands = hook.TakesCommands()
 	}
 	if comment.BeforeEdit {
 		ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Text = cmp.Or(w.Text, unknownText) })

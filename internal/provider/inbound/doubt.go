@@ -69,7 +69,7 @@ func (a *applier) mayHaveNeighbours(now *mirror.Change, card *tracker.Card, comm
 	switch {
 	case r.Partial: // without a snapshot, nothing tells what came before a comment
 		return commented
-	case !r.Single && a.Hook.Blockers && len(mirror.TrackerBlockers(card)) > 0: // the removal of a blocker has no webhook
+	case !r.Single && a.Hook.SyncsBlockers() && len(mirror.TrackerBlockers(card)) > 0: // the removal of a blocker has no webhook
 		return true
 	case a.Hook.Payload, changesBlocker(r): // the other changes would lose their payloads
 		return false

@@ -241,7 +241,7 @@ func pullTriggersOf(ctx context.Context, store trigger.Tables, hook *trigger.Hoo
 	subs, err := store.Subscriptions().List(ctx, hook.TenantID)
 	return slices.DeleteFunc(subs, func(s trigger.Subscription) bool {
 		otherBoard := s.On.BoardID != "" && s.On.BoardID != hook.BoardID
-		return s.Disabled || otherBoard || s.On.Cards == trigger.CardsIssues
+		return s.Disabled || otherBoard || s.CardsSeen() == trigger.CardsIssues
 	}), err
 }
 

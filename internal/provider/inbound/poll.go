@@ -313,7 +313,7 @@ func (t *Turn) countChanges(events int64, at time.Time) {
 
 // readBlockers compares the next cards in unfinished columns with their issues' blockers.
 func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
-	if !t.Hook.Blockers {
+	if !t.Hook.SyncsBlockers() {
 		return nil
 	}
 	if _, ok := t.client.(provider.BlockerReporter); ok && t.began.Sub(t.Memory.blockersAt) < reportedBlockersEvery {

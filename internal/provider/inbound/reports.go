@@ -261,7 +261,7 @@ func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirr
 			return nil, err
 		}
 		d.Polled = a.polled
-		if a.Hook.Blockers {
+		if a.Hook.SyncsBlockers() {
 			d.FirstBlockers = a.report.Blockers
 		}
 		changed, err := a.Apply(ctx, a.Hook.TenantID, a.scope().ID, a.m, d)

@@ -22,7 +22,7 @@ func (h *Handler) ReadWhole(ctx context.Context, hook *trigger.Hook, card *track
 // ReadHistory is ReadWhole, and also returns the history. What is no news is not applied, and so fires nothing.
 func (h *Handler) ReadHistory(ctx context.Context, q closing.Query) (*closing.History, error) {
 	withoutBlockers := *q.Hook
-	withoutBlockers.Blockers = false
+	withoutBlockers.Blockers = nil
 	f, err := h.readingFeed(&withoutBlockers)
 	if err != nil {
 		return nil, err

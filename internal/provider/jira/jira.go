@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -93,6 +94,7 @@ type payload struct {
 			Labels                      provider.Field[[]string]
 			Assignee, Creator, Reporter provider.Field[user]
 			IssueType, Priority         provider.Field[struct{ Name string }]
+			Resolution                  struct{ Name string }
 			Created, Updated            timestamp
 			Security                    *struct{}
 			Status                      struct {
@@ -262,7 +264,8 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 	if f.DueDate.Present {
 		i.Due = new(duedate.OfTracker(f.DueDate.Value))
 	}
-	i.Status = provider.Status{Named: status(f.Status.Name), Terminal: i.Closed}
+	i.NotPlanned = i.Closed && editplan.MeansNotPlanned(f.Resolution.Name)
+	i.Status = provider.Status{Named: status(f.Status.Name), Terminal: i.Closed, Abandoned: i.Closed && editplan.MeansNotPlanned(f.Status.Name)}
 	if event == eventCreated {
 		return provider.Report{Issue: i, Actions: []provider.Action{{Kind: provider.Opened, By: i.Author}}}
 	}
@@ -301,6 +304,9 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 				moves = append(moves, provider.Action{Kind: provider.Moved, Value: to, From: from.ID})
 			}
 		}
+	}
+	if i.NotPlanned && len(moves) > 0 { // before the move, which would otherwise count as a completion
+		actions = append(actions, provider.Action{Kind: provider.Closed})
 	}
 	actions = append(actions, moves...) // last, so that the move's event has the new labels
 	for n := range actions {

@@ -19,7 +19,7 @@ import (
 const pullURL = "https://github.com/octo/hello/pull/7"
 
 func newHook(server string, teams ...string) *trigger.Hook {
-	spec := trigger.HookSpec{Provider: "linear", Server: server, Repositories: teams, Comments: true, Blockers: true, LinkPullRequests: true}
+	spec := trigger.HookSpec{Provider: "linear", Server: server, Repositories: teams, Comments: new(true), Blockers: new(true), LinkPullRequests: true}
 	return &trigger.Hook{TenantID: "acme", ID: "linear", HookSpec: spec}
 }
 

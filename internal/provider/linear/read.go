@@ -241,7 +241,7 @@ func (c *client) report(ctx context.Context, i *issue, since time.Time) (_ *prov
 		}
 	}
 	var err error
-	if c.Hook.Blockers {
+	if c.Hook.SyncsBlockers() {
 		report.Blockers, err = c.blockers(ctx, i)
 	}
 	return &report, cmp.Or(err, failed)

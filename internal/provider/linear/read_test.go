@@ -56,8 +56,8 @@ func TestOneIssueOrPartFailsNoPage(t *testing.T) {
 
 func TestAPartThatTheHookDoesNotUseIsNoFailure(t *testing.T) {
 	s, c := newClient(t, "ENG")
-	c.Hook.Comments = false
-	c.Hook.Blockers = false
+	c.Hook.Comments = new(false)
+	c.Hook.Blockers = new(false)
 	c.Hook.LinkPullRequests = false
 	issue := s.Open("ENG", "x")
 	for _, field := range []string{"comments", "inverseRelations", "attachments"} {

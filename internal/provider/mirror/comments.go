@@ -55,7 +55,7 @@ func (r Reviser) Revise(card *tracker.Card, stored []tracker.Comment) (_ []track
 func (r Reviser) onCard(c provider.Comment) tracker.Comment {
 	out := c.OnCard(r.Hook.ID, &r.Report.Issue.External)
 	_, addressed := tracker.OwnCommand(c.Body)
-	out.Command = r.Hook.Commands && addressed
+	out.Command = r.Hook.TakesCommands() && addressed
 	out.Excerpt = len(c.Body) > tracker.CommentMaxBytes
 	out.Body = storedText(c.Body)
 	return out

@@ -46,7 +46,7 @@ func (r *revising) text(body string, second int) provider.Comment {
 // revise returns the texts of the card's comments. Only eve is an outsider.
 func (r *revising) revise(revisions *provider.Revisions, asked time.Time) string {
 	r.report.Revisions = revisions
-	reviser := Reviser{Hook: &trigger.Hook{HookSpec: trigger.HookSpec{Comments: true}}, Report: &r.report, Asked: asked, ClockLag: r.lag}
+	reviser := Reviser{Hook: &trigger.Hook{HookSpec: trigger.HookSpec{Comments: new(true)}}, Report: &r.report, Asked: asked, ClockLag: r.lag}
 	reviser.IsOutsider = func(a tracker.Account) (bool, error) { return a.Login == "eve", nil }
 	var err error
 	r.stored, _, err = reviser.Revise(&r.card, r.stored)

@@ -56,6 +56,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 			return nil, nil, ErrNoCard
 		case card == nil:
 			event := g.create()
+			g.noteAbandoned(nil, event)
 			g.attribute(nil, event)
 			event.OccurredAt = g.occurredAt(nil)
 			event.Entry = d.entry()
@@ -70,6 +71,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		}
 		was := card.Clone()
 		event := g.update()
+		g.noteAbandoned(was, event)
 		g.attribute(was, event)
 		g.noteEditor(was)
 		switch {

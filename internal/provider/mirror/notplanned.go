@@ -22,6 +22,30 @@ func (m *Mapping) closedState(card *tracker.Card, d *Change) string {
 	return stateClosed
 }
 
+// noteAbandoned records on the card and on its event that the issue is closed as not planned, if no column shows that.
+// was is the card before the delivery; it and e may be nil.
+func (g *merge) noteAbandoned(was *tracker.Card, e *tracker.BoardEvent) {
+	card, d := g.card, g.d
+	if g.NotPlannedColumn != "" || editplan.IsOpen(card) {
+		return
+	}
+	justClosed := was == nil || editplan.IsOpen(was)
+	reportsClose := d.Action == provider.Closed || (d.Issue.Closed && !d.Partial)
+	switch up := &card.Upstream; {
+	case card.PullRequest.Merged:
+		up.NotPlanned = false
+	case !reportsClose:
+	case card.External.IsPullRequest() && justClosed:
+		up.NotPlanned = g.firstPullState(card, d) == stateNotPlanned
+	case card.External.IsPullRequest():
+	case justClosed || !g.issueTime().Before(up.Seen):
+		up.NotPlanned = d.Issue.NotPlanned
+	}
+	if e != nil {
+		e.NotPlanned = card.Upstream.NotPlanned && e.ToColumn != "" && e.ToColumn == g.ClosedColumn
+	}
+}
+
 func storeFact(up *tracker.Upstream, key string, f tracker.Fact) { editplan.StoreFact(up, key, f) }
 
 // sentOf returns a write as a card notes it.

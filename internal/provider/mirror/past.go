@@ -211,7 +211,7 @@ func (p *Past) comments() (entries []closing.Entry) {
 			continue
 		}
 		event := tracker.BoardEvent{Kind: tracker.KindCommented, Comment: &tracker.CommentText{Text: storedText(c.Body), URL: c.URL}}
-		if _, addressed := tracker.OwnCommand(c.Body); addressed && p.Hook.Commands {
+		if _, addressed := tracker.OwnCommand(c.Body); addressed && p.Hook.TakesCommands() {
 			event = tracker.BoardEvent{Kind: tracker.KindCommand}
 		}
 		written := p.newEntry(tracker.Entry{At: c.At, Seq: c.Seq}, c.By)

@@ -15,6 +15,11 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 	if state := m.stateOf(card); state != "" {
 		return state
 	}
+	return m.firstPullState(card, d)
+}
+
+// firstPullState returns the state of a pull request that has just been closed, and is not known to be merged.
+func (m *Mapping) firstPullState(card *tracker.Card, d *Change) string {
 	for _, state := range []string{stateClosed, stateNotPlanned} {
 		if findSent(&card.Upstream, writeOf(fieldState, "", state), d.changedAt(), true) != nil {
 			return state
@@ -23,7 +28,7 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 	// Only a report says whether a close was a merge. A merge is final, so a later report also rules one out, even if
 	// the pull request is open again.
 	isKnownUnmerged := card.OwnPull.Ended || card.OwnPull.UpdatedAt.After(d.changedAt())
-	if m.ClosesPulls && isKnownUnmerged {
+	if isKnownUnmerged {
 		return stateNotPlanned
 	}
 	return stateClosed

@@ -63,7 +63,7 @@ func (cs *Commands) Apply(ctx context.Context, row *trigger.Effect) (trigger.Out
 	switch outcome, err := a.Begin(ctx); {
 	case outcome != "" || err != nil:
 		return outcome, err
-	case !a.Hook.Commands:
+	case !a.Hook.TakesCommands():
 		return trigger.OutcomeHookChanged, nil
 	case a.Card == nil || a.Card.Incarnation != row.Event.After.Incarnation:
 		return trigger.OutcomeCardGone, nil

@@ -99,7 +99,7 @@ func addQuestion(post *wording.Post, launch *trigger.Effect, bot *trigger.Bot, h
 	}
 	post.Quote = launch.Question()
 	post.Next = wording.AnswerOnCard
-	if hook.Comments {
+	if hook.SyncsComments() {
 		post.Next = wording.AnswerHere
 	}
 	return true

@@ -31,7 +31,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	case onlyNotifies(bot) && a.Row.Posted.At.IsZero():
 		return trigger.OutcomeUpToDate, 0, nil
 	}
-	post, err := postOf(ctx, a.Store, launch, a.Hook.Commands)
+	post, err := postOf(ctx, a.Store, launch, a.Hook.TakesCommands())
 	if err != nil {
 		return "", 0, err
 	}
@@ -214,7 +214,7 @@ func gone(err error) bool {
 // because an edit notifies nobody.
 func (r *report) comments(asks bool) []Part {
 	posted, steps := &r.Row.Posted, r.launch.LatestRun().Steps
-	if !asks || !r.Hook.Comments || len(steps) == 0 {
+	if !asks || !r.Hook.SyncsComments() || len(steps) == 0 {
 		return append(r.answer(&posted.Question), r.comment(&posted.Comment, r.key(), r.text))
 	}
 	var earlier []Part

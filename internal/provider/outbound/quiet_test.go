@@ -56,7 +56,7 @@ func TestCommandsWorkWithoutComments(t *testing.T) {
 	w := newWorld(t, true)
 	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "gitea")
 	require.NoError(t, err)
-	hook.Comments = false
+	hook.Comments = new(false)
 	hook.Revision++
 	require.NoError(t, w.Mem.Hooks().Save(t.Context(), hook))
 	w.trigger("ship", onLabel+`,"bot":"asker"`)

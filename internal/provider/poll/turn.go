@@ -191,7 +191,7 @@ func (t *Turn) poll(ctx context.Context) error {
 
 // pollTracker is the Poller of each provider.Tracker.
 func (t *Turn) pollTracker(ctx context.Context) error {
-	if t.Hook.Blockers {
+	if t.Hook.SyncsBlockers() {
 		t.FastMin = blockersEvery
 	}
 	turn := &inbound.Turn{

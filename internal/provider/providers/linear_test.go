@@ -34,7 +34,7 @@ func TestLinearConforms(t *testing.T) {
 	providertest.Run(t, func(t *testing.T) providertest.Subject {
 		s := lineartest.New(t)
 		return providertest.Subject{
-			Spec:     trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: true, LinkPullRequests: true},
+			Spec:     trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: new(true), LinkPullRequests: true},
 			Token:    lineartest.Token,
 			Open:     func(title string) providertest.Issue { return linearIssue{s.Open("ENG", title)} },
 			Webhooks: func() []providertest.Webhook { return linearWebhooks(s) },

@@ -44,7 +44,7 @@ func newReceiver(t *testing.T, spec trigger.HookSpec, pending func() []providert
 	hook := &trigger.Hook{TenantID: "acme", ID: "work", HookSpec: spec, Revision: 1}
 	hook.BoardID = "work"
 	hook.Columns = trigger.HookColumns{Open: "to-do", Closed: "done"}
-	hook.Comments = true
+	hook.Comments = new(true)
 	var err error
 	hook.Secret, err = r.Sealer.Seal(hook.Owner(), []byte(providertest.Secret))
 	require.NoError(t, err)

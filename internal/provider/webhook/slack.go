@@ -73,7 +73,7 @@ func parseSlack(hook *trigger.Hook, d *provider.Delivery) (err error) {
 		}
 		// A reply that mentions the app also arrives as app_mention. Other subtypes are edits and notices.
 		isReply := e.Type == "message" && e.ThreadTS != "" && slices.Contains([]string{"", "thread_broadcast", "file_share"}, e.Subtype)
-		if hook.Comments && isReply {
+		if hook.SyncsComments() && isReply {
 			c.Comment = e.Text
 		}
 	}

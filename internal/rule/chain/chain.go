@@ -3,6 +3,7 @@
 package chain
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -174,7 +175,7 @@ func (f *Finder) matcher(v variant) *match.Matcher {
 	}
 	s := *v.trigger
 	if v.beforeAction {
-		s.SubscriptionSpec = trigger.SubscriptionSpec{On: trigger.EventFilter{Cards: s.On.Cards}, If: s.If}
+		s.SubscriptionSpec = trigger.SubscriptionSpec{On: trigger.EventFilter{Cards: cmp.Or(s.CardsSeen(), trigger.CardsAll)}, If: s.If}
 		s.If.Columns = columnsBeforeAction(v.trigger)
 	}
 	if s.When = v.when; s.When != "" {

@@ -4,29 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/base/trackercap"
 	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
-
-// ColumnsField is the field of a connection's warnings about its board's columns.
-const ColumnsField = "columns"
-
-// HookWarnings returns the warnings of a connection.
-func (r *Tenant) HookWarnings(h *trigger.Hook) []match.Warning {
-	w := warnings{list: r.warningsOfPulls(h)}
-	n := editplan.Connection{Hook: h, Board: r.board(h.BoardID)}
-	if trackercap.Of(h.Provider).StatusCloses {
-		n.Follow = r.follow(h)
-	}
-	for _, text := range n.ColumnWarnings() {
-		w.add(ColumnsField, "%s", text)
-	}
-	return w.list
-}
 
 // warnOfMove warns of a move that the connection may write, but that does less to an open issue than it suggests.
 func warnOfMove(w *warnings, s *trigger.Subscription, field string, action editplan.Rewritten, n editplan.Connection) {
@@ -55,14 +37,11 @@ func warnOfMove(w *warnings, s *trigger.Subscription, field string, action editp
 
 // warnOfOpenPull warns if a move to a closing column doesn't close a pull request that the trigger sees.
 func warnOfOpenPull(w *warnings, s *trigger.Subscription, field string, hook *trigger.Hook) {
-	seesPulls := hook.PullRequests && s.On.Cards != trigger.CardsIssues
+	seesPulls := hook.PullRequests && s.CardsSeen() != trigger.CardsIssues
 	pull := editplan.Pull{Meant: s.On.Cards.NamesPulls() && s.Mode != trigger.ModePromote}
 	why := pull.WhyStateStays(hook)
 	if !seesPulls || why == "" {
 		return
-	}
-	if s.On.Cards == "" {
-		why += ". To leave pull requests alone, set on.cards: issues"
 	}
 	w.add(field, "leaves a pull request open on %s: %s", hook.Title(), why)
 }

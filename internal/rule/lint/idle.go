@@ -16,7 +16,7 @@ func (r *Tenant) LacksComments(s *trigger.Subscription) string {
 		return ""
 	}
 	trackers, _ := r.TrackersOf(s.On.BoardID)
-	i := slices.IndexFunc(trackers, func(t BoardTracker) bool { return !t.Comments })
+	i := slices.IndexFunc(trackers, func(t BoardTracker) bool { return !t.SyncsComments() })
 	if i < 0 {
 		return ""
 	}

@@ -6,10 +6,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/text/exprsource"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 const needsPullCards = "a connection to GitHub, Gitea or Forgejo with pull_requests: true"
@@ -87,39 +85,4 @@ func (r *Tenant) warnOfLinksOnly(w *warnings, s *trigger.Subscription) {
 	if withCards, _ := r.pullTrackers(s); hasLinks && len(withCards) > 0 {
 		w.add("on.cards", "is not set, so %s fires only on the cards that link the pull request: set it to pull_requests for its own card, or to issues", s.On.Kinds[0])
 	}
-}
-
-// unscopedNamesMax limits the triggers that a warning names.
-const unscopedNamesMax = 50
-
-// warningsOfPulls names the triggers that act on a connection's pull requests only because they lack on.cards.
-func (r *Tenant) warningsOfPulls(h *trigger.Hook) []match.Warning {
-	if !h.PullRequests {
-		return nil
-	}
-	var names []string
-	for _, s := range r.Triggers() {
-		onBoard := s.On.BoardID == "" || s.On.BoardID == h.BoardID
-		if onBoard && !s.Disabled && seesPullsUnasked(s) {
-			names = append(names, s.Name())
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	if more := len(names) - unscopedNamesMax; more > 0 {
-		names = append(names[:unscopedNamesMax], "and "+wording.Plural(more, "other"))
-	}
-	var w warnings
-	w.add("pull_requests", "these triggers also fire for pull requests, because they lack on.cards: %s. To prevent that, set it to issues", strings.Join(names, ", "))
-	return w.list
-}
-
-// seesPullsUnasked reports whether a subscription without on.cards can fire for a pull request's card.
-func seesPullsUnasked(s *trigger.Subscription) bool {
-	if s.On.Cards != "" || rule.MissesOwnCards(&s.On) {
-		return false
-	}
-	kinds := match.KindsOf(s)
-	return s.Sweeps() || len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard)
 }

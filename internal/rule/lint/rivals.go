@@ -31,7 +31,7 @@ func scopesOverlap(a, b *trigger.Subscription) bool {
 	if a.On.BoardID != "" && b.On.BoardID != "" && a.On.BoardID != b.On.BoardID {
 		return false
 	}
-	cards := []trigger.Cards{a.On.Cards, b.On.Cards}
+	cards := []trigger.Cards{a.CardsSeen(), b.CardsSeen()}
 	return !slices.Contains(cards, trigger.CardsIssues) || !slices.Contains(cards, trigger.CardsPullRequests)
 }
 

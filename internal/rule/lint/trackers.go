@@ -56,7 +56,7 @@ func (r *Tenant) warnOfTrackers(w *warnings, s *trigger.Subscription) {
 		r.warnOfWrites(w, s, t)
 		r.warnOfUnseenKinds(w, s, t)
 		r.warnOfStatusLabels(w, s, t)
-		if s.Type() == ruletype.Command && !t.Comments {
+		if s.Type() == ruletype.Command && !t.SyncsComments() {
 			w.add("on.command", "%s", t.unseenComments())
 		}
 		if why := t.withoutBlockers(); s.WaitForBlockers && why != "" {
@@ -77,7 +77,7 @@ func (t BoardTracker) withoutBlockers() string {
 	if why := t.withoutAPI(); why != "" && !t.info.BlockerWebhooks {
 		return why
 	}
-	if !t.Blockers {
+	if !t.SyncsBlockers() {
 		return "set blockers: true on the connection " + t.Name()
 	}
 	return ""
@@ -89,7 +89,7 @@ func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t Board
 		field := fmt.Sprintf("on.kinds[%d]", i)
 		notice := t.info.Notices && slices.Contains(tracker.NoticeKinds(), kind)
 		switch {
-		case (kind == tracker.KindCommented || kind == tracker.KindActivity) && !t.Comments && s.Type() != ruletype.Command:
+		case (kind == tracker.KindCommented || kind == tracker.KindActivity) && !t.SyncsComments() && s.Type() != ruletype.Command:
 			w.add(field, "%s", t.unseenComments())
 		case kind == tracker.KindReordered:
 			w.add(field, "%s fires only for changes in triggerd: the order of issues on %s is not followed", kind, t.Title())

@@ -103,7 +103,6 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfVariables(&w, s)
 	r.warnOfRivals(&w, s)
 	r.warnOfColumnRivals(&w, s)
-	r.warnOfOutsiders(&w, s)
 	r.warnOfFinished(&w, s)
 	r.warnOfMissingBlockers(&w, s)
 	return w

@@ -41,7 +41,7 @@ func (is *Issue) StartsAgent(s *trigger.Subscription) bool {
 	if !is.launchesAgent(s) || !r.Type.HasCard() || !slices.ContainsFunc(is.Board.Columns, isOpen) {
 		return false
 	}
-	if !s.On.Cards.Sees(is.Card.External) {
+	if !s.CardsSeen().Sees(is.Card.External) {
 		return false
 	}
 	isChange := func(k tracker.Kind) bool { return k != tracker.KindDeleted && slices.Contains(tracker.Kinds(), k) }
@@ -110,7 +110,7 @@ func (r *Rule) plans(unmet []match.Condition) []Plan {
 func (is *Issue) try(m *match.Matcher, plan Plan) (taken Plan) {
 	card := is.Card.Clone()
 	for _, step := range plan {
-		if step.Verb == Comment && !is.Hook.Comments {
+		if step.Verb == Comment && !is.Hook.SyncsComments() {
 			return nil
 		}
 		e := is.change(card, step.edit(), is.Asker)

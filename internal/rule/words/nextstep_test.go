@@ -16,7 +16,7 @@ func testIssue(t *testing.T, triggers ...string) *Issue {
 	is := &Issue{
 		Card:  &tracker.Card{TenantID: "acme", ID: "c", BoardID: "plan", ColumnID: "todo", Title: "Crash", Labels: []string{"blocked"}},
 		Board: testBoard,
-		Hook:  &trigger.Hook{HookSpec: trigger.HookSpec{Comments: true, Columns: trigger.HookColumns{Closed: "closed"}}},
+		Hook:  &trigger.Hook{HookSpec: trigger.HookSpec{Comments: new(true), Columns: trigger.HookColumns{Closed: "closed"}}},
 		Asker: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"},
 		Bots:  map[string]*trigger.Bot{"fixer": {BotSpec: trigger.BotSpec{Reports: true}}, "deploy": {}},
 	}
@@ -64,7 +64,7 @@ func TestNextStepFitsTheConnection(t *testing.T) {
 	is := testIssue(t, `"on":{"command":"go"},"if":{"columns":["ready"]}`)
 	is.Hook.StatusLabels = "status"
 	require.Equal(t, "add the label status/Ready to the issue, then comment /go", firstAdvice(t, is))
-	is.Hook.Comments = false
+	is.Hook.Comments = new(false)
 	require.Empty(t, firstAdvice(t, is))
 }
 

@@ -28,7 +28,6 @@ func newScene() *scene {
 	s.closer.Idle = "7d"
 	s.closer.If.LabelsAll = []string{"stale", "bug"}
 	s.clearer.On.Kinds = []tracker.Kind{tracker.KindActivity}
-	s.clearer.Outsiders = trigger.OutsidersAllow
 	s.clearer.Do = &trigger.CardAction{RemoveLabels: []string{"stale"}}
 	s.entry = Entry{
 		Entry:   tracker.Entry{At: warnedAt.Add(time.Hour)},
@@ -66,7 +65,7 @@ func TestW33_WhatAnswersAWarning(t *testing.T) {
 		"a disabled trigger":        {func(s *scene) { s.clearer.Disabled = true }, "closes"},
 		"a paused trigger":          {func(s *scene) { s.clearer.Paused = true }, "waits"},
 		"a trigger with approve":    {func(s *scene) { s.clearer.Approve = true }, "waits"},
-		"an ignored outsider":       {func(s *scene) { s.clearer.Outsiders = "" }, "closes"},
+		"an ignored outsider":       {func(s *scene) { s.clearer.Outsiders = trigger.OutsidersIgnore }, "closes"},
 		"a held outsider":           {func(s *scene) { s.clearer.Outsiders = trigger.OutsidersHold }, "waits"},
 		"only the author":           {func(s *scene) { s.clearer.When = "actor.login == card.author" }, "clears Stale"},
 		"only trusted people":       {func(s *scene) { s.clearer.When = "actor.trusted" }, "closes"},

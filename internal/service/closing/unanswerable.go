@@ -13,7 +13,7 @@ import (
 func ClearedBy(closer, other *trigger.Subscription) []string {
 	a, b := &closer.On, &other.On
 	otherBoard := a.BoardID != "" && b.BoardID != "" && a.BoardID != b.BoardID
-	cards := []trigger.Cards{a.Cards, b.Cards}
+	cards := []trigger.Cards{closer.CardsSeen(), other.CardsSeen()}
 	otherCards := slices.Contains(cards, trigger.CardsIssues) && slices.Contains(cards, trigger.CardsPullRequests)
 	if otherBoard || otherCards {
 		return nil

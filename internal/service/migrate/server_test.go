@@ -209,7 +209,7 @@ func (r *replica) checkImport(t *testing.T) {
 	require.NoError(t, err)
 	hook.Server = gh.URL
 	hook.Repositories = []string{"octo/hello"}
-	hook.Blockers = true
+	hook.Blockers = new(true)
 	hook.UpdatedAt = time.Now().Add(time.Second)
 	hook.Revision++
 	require.NoError(t, r.store.Hooks().Save(ctx, hook))

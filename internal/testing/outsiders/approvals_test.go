@@ -96,8 +96,9 @@ var approvers = map[string]struct {
 	}, true},
 	"a manual run": {func(w *world) { w.post("subscriptions/hold/run", `{"card":%q}`, w.card().ID) }, true},
 	"a rerun": {func(w *world) {
+		w.trigger("first", onFailure+`,"outsiders":"allow"`)
 		w.send("ci.failed")
-		w.decide(w.latest("unset"), "rerun")
+		w.decide(w.latest("first"), "rerun")
 	}, true},
 	"a label that only a Slack message follows": {func(w *world) {
 		w.post("bots", `{"name":"channel","kind":"slack","url":"https://hooks.slack.invalid/services/T0/B0/x"}`)
@@ -142,7 +143,7 @@ func TestW15_WhatApprovesAText(t *testing.T) {
 				pass(w)
 				require.Equal(t, map[bool]string{true: launched, false: unapproved}[tc.approves], w.failure("hold"))
 				w.Edit(eve, "Title", "Another body")
-				require.Equal(t, map[bool]string{true: edited, false: launched}[tc.approves], w.failure("unset"))
+				require.Equal(t, map[bool]string{true: edited, false: unapproved}[tc.approves], w.failure("unset"))
 			})
 		}
 	}

@@ -12,7 +12,7 @@ func newHeld(t *testing.T, newIssue func(*world) issue) *world {
 	w := newReport(t, newIssue)
 	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "tracker")
 	require.NoError(t, err)
-	hook.Commands = true
+	hook.Commands = new(true)
 	hook.Revision++
 	require.NoError(t, w.Mem.Hooks().Save(t.Context(), hook))
 	require.Equal(t, unapproved, w.failure("hold"))
@@ -70,7 +70,7 @@ func TestApproveOnAPullRequestApprovesNoText(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newHeld(t, providers[name])
-			w.trigger("ask", onFailure+`,"approve":true`)
+			w.trigger("ask", onFailure+`,"approve":true,"outsiders":"allow"`)
 			require.Equal(t, "approval", w.failure("ask"))
 			w.issue.(pulls).OpenPull()
 			w.issue.(forge).CommentOnPull(mona, "/triggerd approve")

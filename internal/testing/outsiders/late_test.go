@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // The webhook of an outsider's change is the first that arrives of a member's new issue.
@@ -101,21 +99,6 @@ func TestW15_AMirrorSharesALaterApproval(t *testing.T) {
 			tc.story(w)
 			acting("push", `{"move":"review"}`)(w)
 			require.Equal(t, tc.want, w.result("check"))
-		})
-	}
-}
-
-// Cards of 0.3.0 don't record that their author could choose the column.
-func TestW15_AFormsColumnOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	for _, provider := range withStatus {
-		t.Run(provider, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, providers[provider])
-			w.Open(eve, "ready")
-			w.downgrade(w.card(), func(c *tracker.Card) { c.Author.ChoosesColumn = false })
-			w.trigger("stale", `"bot":"agent","for":"1s","on":{"board":"work","to":"ready"}`)
-			require.Equal(t, unapproved, w.result("stale"))
 		})
 	}
 }

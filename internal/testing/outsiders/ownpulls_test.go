@@ -16,8 +16,6 @@ import (
 type pullStep struct {
 	name, kinds, when string
 	cause             func(*testing.T, *giteatest.Pull)
-	// unset is what becomes of a launch on an outsider's pull request, if its trigger leaves outsiders unset.
-	unset string
 }
 
 func pushing(paths ...string) func(*testing.T, *giteatest.Pull) {
@@ -33,20 +31,20 @@ func editing(field, value string) func(*testing.T, *giteatest.Pull) {
 }
 
 var pullSteps = []pullStep{
-	{"pushed", `"pull_request.pushed"`, "", pushing("b"), launched},
-	{"files", `"pull_request.pushed"`, "'c' in card.pull_request.files", pushing("c"), unapproved},
-	{"head", `"pull_request.pushed"`, "card.pull_request.head == 'fix'", pushing("d"), unapproved},
-	{"size", "", "card.pull_request.additions > 1", pushing("d", "e"), unapproved},
-	{"base", "", "card.pull_request.base == 'release'", func(t *testing.T, p *giteatest.Pull) { p.Retarget(t, "release") }, unapproved},
-	{"ready", "", "!card.pull_request.draft", editing("title", "Title"), unapproved},
-	{"reviewed", `"pull_request.reviewed"`, "", reviewing(giteatest.Commented), launched},
-	{"rejected", `"pull_request.changes_requested"`, "", reviewing(giteatest.RequestChanges), launched},
-	{"approved", `"pull_request.approved"`, "", reviewing(giteatest.Approved), launched},
-	{"closed", `"pull_request.closed"`, "card.pull_request.head == 'fix'", editing("state", "closed"), unapproved},
+	{"pushed", `"pull_request.pushed"`, "", pushing("b")},
+	{"files", `"pull_request.pushed"`, "'c' in card.pull_request.files", pushing("c")},
+	{"head", `"pull_request.pushed"`, "card.pull_request.head == 'fix'", pushing("d")},
+	{"size", "", "card.pull_request.additions > 1", pushing("d", "e")},
+	{"base", "", "card.pull_request.base == 'release'", func(t *testing.T, p *giteatest.Pull) { p.Retarget(t, "release") }},
+	{"ready", "", "!card.pull_request.draft", editing("title", "Title")},
+	{"reviewed", `"pull_request.reviewed"`, "", reviewing(giteatest.Commented)},
+	{"rejected", `"pull_request.changes_requested"`, "", reviewing(giteatest.RequestChanges)},
+	{"approved", `"pull_request.approved"`, "", reviewing(giteatest.Approved)},
+	{"closed", `"pull_request.closed"`, "card.pull_request.head == 'fix'", editing("state", "closed")},
 	{"merged", `"pull_request.merged"`, "", func(t *testing.T, p *giteatest.Pull) {
 		editing("state", "open")(t, p)
 		p.Merge(t, mona)
-	}, launched},
+	}},
 }
 
 // Each event and field of a pull request's own card, for an outsider's fork and for a member's branch.
@@ -74,7 +72,7 @@ func (s pullStep) check(w *world, pull *giteatest.Pull) {
 	w.trigger(s.name+"-unset", fields)
 	w.trigger(s.name+"-allow", fields+`,"outsiders":"allow"`)
 	s.cause(w.t, pull)
-	for policy, want := range map[string]string{"hold": unapproved, "unset": s.unset, "allow": launched} {
+	for policy, want := range map[string]string{"hold": unapproved, "unset": unapproved, "allow": launched} {
 		if pull.Author != giteatest.Outsider {
 			want = launched
 		}

@@ -20,8 +20,8 @@ type deed struct {
 	play func(*world)
 	// direct is what becomes of the triggers that it fires, which leave outsiders unset.
 	direct map[string]string
-	// hold and unset are what becomes of later launches, by their triggers' field outsiders.
-	hold, unset string
+	// later is what becomes of later launches, with outsiders unset or hold.
+	later string
 }
 
 // approve opens the outsider's issue, which a maintainer then labels.
@@ -38,45 +38,45 @@ var (
 )
 
 var deeds = map[string]deed{
-	"opens an issue":           {nil, func(w *world) { w.Open(eve, "todo") }, nil, unapproved, launched},
-	"sets a label in the form": {nil, func(w *world) { w.Open(eve, "todo", "agent") }, map[string]string{"labeled": unapproved}, unapproved, launched},
+	"opens an issue":           {nil, func(w *world) { w.Open(eve, "todo") }, nil, unapproved},
+	"sets a label in the form": {nil, func(w *world) { w.Open(eve, "todo", "agent") }, map[string]string{"labeled": unapproved}, unapproved},
 	"sets a column in the form": {
-		withStatus, func(w *world) { w.Open(eve, "ready") }, map[string]string{"moved": unapproved}, unapproved, launched,
+		withStatus, func(w *world) { w.Open(eve, "ready") }, map[string]string{"moved": unapproved}, unapproved,
 	},
-	"does nothing after the approval": {nil, approve, approvedRun, launched, launched},
+	"does nothing after the approval": {nil, approve, approvedRun, launched},
 	"edits before the approval": {nil, func(w *world) {
 		w.Open(eve, "todo")
 		w.Edit(eve, "Title", "Another body")
 		w.Label(mona, "agent")
-	}, approvedRun, launched, launched},
+	}, approvedRun, launched},
 	"edits the body after the approval": {nil, func(w *world) {
 		approve(w)
 		w.Edit(eve, "Title", "Another body")
-	}, approvedRun, edited, edited},
+	}, approvedRun, edited},
 	"edits the title after the approval": {nil, func(w *world) {
 		approve(w)
 		w.Edit(eve, "Another title", "Body")
-	}, approvedRun, edited, edited},
+	}, approvedRun, edited},
 	"writes a command": {nil, func(w *world) {
 		w.Open(eve, "todo")
 		w.Comment(eve, "/fix it")
-	}, map[string]string{"commanded": "outsider_ignored"}, unapproved, launched},
+	}, map[string]string{"commanded": "outsider_ignored"}, unapproved},
 	"closes after the approval": {nil, func(w *world) {
 		approve(w)
 		w.Move(eve, "done")
-	}, approvedRun, launched, launched},
+	}, approvedRun, launched},
 	"labels a member's issue": {openToAll, func(w *world) {
 		w.Open(mona, "todo")
 		w.Label(eve, "agent")
-	}, map[string]string{"labeled": unapproved}, launched, launched},
+	}, map[string]string{"labeled": unapproved}, launched},
 	"moves a member's issue": {openToAll, func(w *world) {
 		w.Open(mona, "todo")
 		w.Move(eve, "ready")
-	}, map[string]string{"moved": unapproved}, launched, launched},
+	}, map[string]string{"moved": unapproved}, launched},
 	"edits a member's issue": {openToAll, func(w *world) {
 		w.Open(mona, "todo")
 		w.Edit(eve, "Title", "Another body")
-	}, nil, edited, edited},
+	}, nil, edited},
 }
 
 // follower is an event that approves nothing.
@@ -181,8 +181,8 @@ func (d deed) check(w *world, provider string) {
 		f.cause(w)
 	}
 	for _, f := range possible {
-		assert.Equal(w.t, d.hold, w.result(f.name+"-hold"), "%s, with hold", f.name)
-		assert.Equal(w.t, d.unset, w.result(f.name+"-unset"), "%s, unset", f.name)
+		assert.Equal(w.t, d.later, w.result(f.name+"-hold"), "%s, with hold", f.name)
+		assert.Equal(w.t, d.later, w.result(f.name+"-unset"), "%s, unset", f.name)
 		assert.Equal(w.t, launched, w.result(f.name+"-allow"), "%s, with allow", f.name)
 	}
 

@@ -25,9 +25,10 @@ func (d deed) checkSweeps(w *world) {
 	if w.card().ColumnID == "done" {
 		return
 	}
-	want := map[string]string{"hold": d.hold, "unset": d.unset, "allow": launched}
+	want := map[string]string{"hold": d.later, "unset": d.later, "allow": launched}
 	if w.card().Author.Presumed == tracker.Outsider {
 		want["hold"] = unapproved
+		want["unset"] = unapproved
 	}
 	fields := map[string]string{"hold": `,"outsiders":"hold"`, "allow": `,"outsiders":"allow"`}
 	sweeps := map[string]string{"sweep-": leapDay, "all-": `"on":{"board":"work","kinds":["card.created"]}`}
@@ -62,7 +63,7 @@ func TestW15_TheCauseOfASweep(t *testing.T) {
 		"a move of a member's":      {deeds["moves a member's issue"], column, unapproved},
 		"a move that is not needed": {deeds["moves a member's issue"], `,"outsiders":"hold"`, launched},
 		"a move through an action": {deed{play: func(w *world) {
-			w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"outsiders":"allow","do":{"move":"ready"}`)
+			w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"do":{"move":"ready"}`)
 			w.Open(mona, "todo")
 			w.Comment(eve, "Ready now")
 		}}, column, unapproved},
@@ -150,7 +151,7 @@ func TestW15_ATimerKeepsTheOutsiderWhoMetItsConditions(t *testing.T) {
 	const idle = `"on":{"board":"work","to":"ready"},"idle":"1s"`
 	w := newWorld(t, newGitea)
 	servertest.SkipSaveGrace(t, w.Mem, tenantID)
-	w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"outsiders":"allow","do":{"move":"ready"}`)
+	w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"do":{"move":"ready"}`)
 	w.Open(mona, "todo")
 	w.Comment(eve, "Ready now")
 	require.Equal(t, "applied", w.result("reply"))
@@ -160,7 +161,7 @@ func TestW15_ATimerKeepsTheOutsiderWhoMetItsConditions(t *testing.T) {
 	w.Comment(eve, "Please start")
 	w.trigger("later", `"bot":"agent","outsiders":"hold",`+idle)
 	w.trigger("labeled", `"bot":"agent","if":{"labels_all":["agent"]}`)
-	w.trigger("label", `"outsiders":"allow","do":{"add_labels":["agent"]},`+idle)
+	w.trigger("label", `"do":{"add_labels":["agent"]},`+idle)
 	w.trigger("anywhere", `"bot":"agent","outsiders":"hold","on":{"board":"work"},"idle":"1s"`)
 	for name, want := range map[string]string{"idle": unapproved, "later": unapproved, "labeled": unapproved, "anywhere": launched} {
 		assert.Equal(t, want, w.result(name), name)

@@ -82,8 +82,9 @@ func (i *gitHubIssue) Merge()                      { i.do(func() { i.pull.Merge(
 func (i *gitHubIssue) CommentOnPull(by, text string) { i.do(func() { i.pull.Comment(by, text) }) }
 
 func (i *gitHubIssue) Move(by, status string) {
-	require.Equal(i.t, "done", status, "without a project, an issue is only open or closed")
-	i.do(func() { i.issue.Close(by) })
+	require.Contains(i.t, []string{"todo", "done"}, status, "without a project, an issue is only open or closed")
+	change := map[string]func(string){"todo": i.issue.Reopen, "done": i.issue.Close}[status]
+	i.do(func() { change(by) })
 }
 
 func (i *gitHubIssue) OpenPull() {
@@ -181,6 +182,8 @@ func newGitea(w *world) issue {
 			payload["changes"] = object{"body": object{"from": was.body}}
 		case was.status != i.status && i.status == "done":
 			payload["action"] = "closed"
+		case was.status != i.status && was.status == "done":
+			payload["action"] = "reopened"
 		}
 		i.send("issues", by, payload)
 	}

@@ -105,7 +105,7 @@ func (w *world) connect(spec trigger.HookSpec) string {
 	hook := &trigger.Hook{TenantID: tenantID, ID: "tracker", HookSpec: spec, Revision: 1}
 	hook.BoardID = board.ID
 	hook.Columns = trigger.HookColumns{Open: "todo", Closed: "done"}
-	hook.Comments = true
+	hook.Comments = new(true)
 	hook.BotAccounts = []string{planner}
 	hook.LinkPullRequests = spec.Provider != "jira"
 	hook.Secret, err = w.Sealer.Seal(hook.Owner(), []byte(hookSecret))

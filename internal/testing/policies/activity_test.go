@@ -16,13 +16,13 @@ bots:
   - {name: log, url: "https://log.example.com", secret: {env: SECRET}}
 triggers:
   - name: active
-    on: {board: team, kinds: [card.activity]}
+    on: {board: team, cards: all, kinds: [card.activity]}
     outsiders: allow
     max_per_card: 0
     max_per_minute: 0
     bot: log
   - name: paused
-    on: {board: team}
+    on: {board: team, cards: all}
     if: {columns: [todo, done]}
     idle: ` + pauseAfter.String() + `
     outsiders: allow

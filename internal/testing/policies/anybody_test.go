@@ -50,7 +50,7 @@ bots:
   - {name: log, url: "https://log.example.com", secret: {env: SECRET}}
 triggers:
   - {name: active, on: {board: team, cards: all, kinds: [card.activity]}, outsiders: allow, bot: log}
-  - {name: trusted, on: {board: team, cards: all, kinds: [card.activity]}, do: {add_labels: [high]}}
+  - {name: trusted, on: {board: team, cards: all, kinds: [card.activity]}, outsiders: ignore, do: {add_labels: [high]}}
 `
 
 func TestW17_AStrangersEntryIsMinorActivity(t *testing.T) {

@@ -45,9 +45,9 @@ func TestW17_MinorActivityFiresOnceAndLaunchesNothing(t *testing.T) {
 	t.Parallel()
 	onWarnedPull(t, func(t *testing.T, s *stage, item *taleItem) {
 		s.apply(activityFile + `
-  - {name: chained, on: {board: team, kinds: [card.unlabeled]}, outsiders: allow, bot: log}
-  - {name: each, on: {board: team, kinds: [card.activity]}, outsiders: allow, do: {add_labels: [bug]}}
-  - {name: trusted, on: {board: team, kinds: [card.activity]}, do: {add_labels: [high]}}`)
+  - {name: chained, on: {board: team, cards: all, kinds: [card.unlabeled]}, outsiders: allow, bot: log}
+  - {name: each, on: {board: team, cards: all, kinds: [card.activity]}, outsiders: allow, do: {add_labels: [bug]}}
+  - {name: trusted, on: {board: team, cards: all, kinds: [card.activity]}, outsiders: ignore, do: {add_labels: [high]}}`)
 		time.Sleep(time.Minute)
 		require.Equal(t, 2, s.rowCounts()["paused"], "the pull request and the issue beside it")
 
@@ -93,8 +93,8 @@ func TestW17_OwnWritesAreNoActivity(t *testing.T) {
 	t.Parallel()
 	onWarnedPull(t, func(t *testing.T, s *stage, item *taleItem) {
 		s.apply(`triggers:
-  - {name: add, on: {board: team}, if: {labels_all: [stale]}, for: 5s, outsiders: allow, do: {add_labels: [bug]}}
-  - {name: remove, on: {board: team}, if: {labels_all: [bug]}, for: 1s, outsiders: allow, do: {remove_labels: [bug]}}`)
+  - {name: add, on: {board: team, cards: all}, if: {labels_all: [stale]}, for: 5s, outsiders: allow, do: {add_labels: [bug]}}
+  - {name: remove, on: {board: team, cards: all}, if: {labels_all: [bug]}, for: 1s, outsiders: allow, do: {remove_labels: [bug]}}`)
 		time.Sleep(time.Minute)
 		require.Equal(t, 1, s.rowCounts()["remove"])
 		require.True(t, item.read()["stale"])
@@ -104,7 +104,7 @@ func TestW17_OwnWritesAreNoActivity(t *testing.T) {
 func TestW17_RereadEntriesFireOnce(t *testing.T) {
 	t.Parallel()
 	onWarnedPull(t, func(t *testing.T, s *stage, item *taleItem) {
-		s.apply(`triggers: [{name: each, on: {board: team, kinds: [card.activity]}, do: {add_labels: [bug]}}]`)
+		s.apply(`triggers: [{name: each, on: {board: team, cards: all, kinds: [card.activity]}, do: {add_labels: [bug]}}]`)
 		const entries = 10
 		for range entries {
 			item.record(mona, "add_time_manual")

@@ -26,11 +26,11 @@ import (
 const pausePolicy = `
 policy: tidy
 triggers:
-  - {name: ask, on: {board: team, command: needinfo}, outsiders: allow, do: {add_labels: [stale]}}
+  - {name: ask, on: {board: team, cards: all, command: needinfo}, outsiders: allow, do: {add_labels: [stale]}}
   - {name: clear, on: {board: team, cards: all, kinds: [card.activity]}, if: {labels_all: [stale]}, outsiders: allow, do: {remove_labels: [stale]}}
   - {name: close, %s: %s, if: {labels_all: [stale]}, outsiders: allow, do: {move: done}}
-  - {name: author, on: {board: team, command: author}, outsiders: allow, do: {add_labels: [waiting]}}
-  - {name: ready, on: {board: team, command: ready}, outsiders: allow, do: {remove_labels: [waiting]}}
+  - {name: author, on: {board: team, cards: all, command: author}, outsiders: allow, do: {add_labels: [waiting]}}
+  - {name: ready, on: {board: team, cards: all, command: ready}, outsiders: allow, do: {remove_labels: [waiting]}}
   - {name: remind, on: {board: team, cards: all}, if: {labels_all: [feature]}, for: 150s, outsiders: allow, do: {add_labels: [pinned]}}
 `
 

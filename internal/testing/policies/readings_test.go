@@ -38,23 +38,23 @@ triggers:
     on: {board: team, cards: all, kinds: [pull_request.changes_requested]}
     outsiders: allow
     do: {add_labels: [waiting], remove_labels: [attention], unassign: [mona]}
-  - {<<: *author, name: author, on: {board: team, command: author}}
+  - {<<: *author, name: author, on: {board: team, cards: all, command: author}}
   - &reviewer
     name: ready
-    on: {board: team, command: ready}
+    on: {board: team, cards: all, command: ready}
     outsiders: allow
     do: {add_labels: [attention], remove_labels: [waiting], assign: [mona]}
-  - {<<: *reviewer, name: urgent, on: {board: team, kinds: [card.labeled]}, if: {labels_all: [urgent]}}
+  - {<<: *reviewer, name: urgent, on: {board: team, cards: all, kinds: [card.labeled]}, if: {labels_all: [urgent]}}
   - name: pushed
     on: {board: team, cards: all, kinds: [pull_request.pushed]}
     outsiders: allow
     do: {add_labels: [attention], remove_labels: [waiting, approved]}
   - {name: approved, on: {board: team, cards: all, kinds: [pull_request.approved]}, outsiders: allow, do: {add_labels: [approved]}}
-  - {name: lgtm, on: {board: team, command: lgtm}, outsiders: allow, do: {add_labels: [approved]}}
-  - {name: escalate, rank: 1, on: {board: team, command: triage}, outsiders: allow, do: {add_labels: [high], remove_labels: [confirmed]}}
-  - {name: triage, on: {board: team, command: triage}, outsiders: allow, do: {add_labels: [confirmed], remove_labels: [high]}}
+  - {name: lgtm, on: {board: team, cards: all, command: lgtm}, outsiders: allow, do: {add_labels: [approved]}}
+  - {name: escalate, rank: 1, on: {board: team, cards: all, command: triage}, outsiders: allow, do: {add_labels: [high], remove_labels: [confirmed]}}
+  - {name: triage, on: {board: team, cards: all, command: triage}, outsiders: allow, do: {add_labels: [confirmed], remove_labels: [high]}}
   - {name: pin, on: {board: team, cards: all}, if: {labels_all: [high]}, outsiders: allow, do: {add_labels: [pinned]}}
-  - {name: ask, on: {board: team, command: needinfo}, outsiders: allow, do: {add_labels: [stale]}}
+  - {name: ask, on: {board: team, cards: all, command: needinfo}, outsiders: allow, do: {add_labels: [stale]}}
   - {name: clear, on: {board: team, cards: all, kinds: [card.activity]}, if: {labels_all: [stale]}, outsiders: allow, do: {remove_labels: [stale]}}
 `}}
 

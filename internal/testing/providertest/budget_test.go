@@ -56,7 +56,7 @@ type organization struct {
 func gitHubPullWorld(t *testing.T) (*pullWorld, *githubtest.GitHub) {
 	t.Helper()
 	w := newVirtualWorld(t, gitHubStandIn, byPolls)
-	w.Spec.Blockers = false
+	w.Spec.Blockers = new(false)
 	gh, ok := w.transport.(*githubtest.GitHub)
 	require.True(t, ok)
 	return pullWorldOf(w), gh

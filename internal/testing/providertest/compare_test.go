@@ -81,7 +81,7 @@ func TestTheComparisonRemovesGoneIssues(t *testing.T) { eachBacklog(t, removesGo
 
 func removesGoneIssues(t *testing.T, b backlog) {
 	t.Helper()
-	b.Spec.Blockers = true
+	b.Spec.Blockers = new(true)
 	blocker, transferred := b.open("blocker"), b.open("transferred")
 	b.open("blocked")
 	b.block("blocked", "blocker")

@@ -159,7 +159,7 @@ func TestTheNewestIssueCostsIdlePollsNothing(t *testing.T) {
 					time.Sleep(5 * time.Minute)
 					return requests.Load()
 				}
-				w.Spec.Blockers = false // they are compared for each card
+				w.Spec.Blockers = new(false) // they are compared for each card
 				w.connect()
 				empty := idleCost()
 				for n := range 25 { // more than a page

@@ -2,9 +2,7 @@ package providertest
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,7 +15,7 @@ import (
 var editStories = map[string]housekeepingStory{
 	"a status label closes and reopens":    movesByLabel,
 	"a column that can't be shown reopens": reopensWithoutColumn,
-	"the closed column is not terminal":    warnsOfClosedColumn,
+	"the closed column is not terminal":    keepsClosedColumnTerminal,
 }
 
 func TestW32_WhatAnEditDoesIsSaidBeforeAndAfter(t *testing.T) {
@@ -78,22 +76,15 @@ func reopensWithoutColumn(t *testing.T, h *housekeeping) {
 	require.False(t, issue.closed())
 }
 
-func warnsOfClosedColumn(t *testing.T, h *housekeeping) {
-	const warning = "the column Done has closed issues of the connection conformance, but is not terminal"
+func keepsClosedColumnTerminal(t *testing.T, h *housekeeping) {
 	issue := h.issue("one")
 	h.untilIn("one", "backlog")
 	issue.finish()
 	h.untilIn("one", "done")
-	for _, terminal := range []bool{false, true} {
-		const board = "boards: [{name: conformance, columns: [{id: backlog}, {id: ready}, {id: done, name: Done, terminal: %t}, {id: dropped, terminal: true}]}]"
-		body, err := json.Marshal(api.ApplyBody{File: fmt.Sprintf(board, terminal)})
-		require.NoError(t, err)
-		for _, said := range []string{
-			h.call(http.MethodPost, "apply", string(body)), h.call(http.MethodGet, "hooks/"+hookID, ""), h.call(http.MethodGet, "hooks/"+hookID+"/check", ""),
-		} {
-			require.Equal(t, !terminal, strings.Contains(said, warning), said)
-		}
-	}
+	const board = "boards: [{name: conformance, columns: [{id: backlog}, {id: ready}, {id: done, name: Done}, {id: dropped, terminal: true}]}]"
+	body, err := json.Marshal(api.ApplyBody{File: board})
+	require.NoError(t, err)
+	h.call(http.MethodPost, "apply", string(body))
 	require.Contains(t, h.sweep(trigger.CardsIssues, "{comment: Hello.}"), "0 of 0 open cards")
 	require.Empty(t, issue.comments())
 }

@@ -125,7 +125,7 @@ func newEditWorld(t *testing.T, newSite newEditSite) *editWorld {
 	}, byWebhooks)
 	w.virtual.timing.GitHubEvery = time.Hour
 	w.world = w.virtual.world
-	w.Spec.Blockers = false
+	w.Spec.Blockers = new(false)
 	return w
 }
 

@@ -35,7 +35,7 @@ func newGiteaWorld(t *testing.T, posts bool) giteaWorld {
 		repo.Label(t, name)
 	}
 	return giteaWorld{repo: repo, world: newWorld(t, Subject{
-		Spec:  trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status", Blockers: true},
+		Spec:  trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status", Blockers: new(true)},
 		Token: repo.Token(t, giteatest.Robot, giteatest.Scopes...),
 	}, posts)}
 }

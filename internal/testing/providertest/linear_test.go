@@ -17,7 +17,7 @@ func newLinearWorld(t *testing.T) (*lineartest.Server, giteaWorld) {
 	t.Helper()
 	s := lineartest.New(t)
 	s.Age = time.Hour
-	spec := trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: true, LinkPullRequests: true}
+	spec := trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: new(true), LinkPullRequests: true}
 	return s, giteaWorld{world: newWorld(t, Subject{Spec: spec, Token: lineartest.Token}, false)}
 }
 

@@ -114,7 +114,7 @@ func idleHourWith(t *testing.T, forge string, f feed, open func(*pullWorld)) (re
 	synctest.Test(t, func(t *testing.T) {
 		w := newPullWorld(t, forge, f)
 		w.Spec.LinkPullRequests = true
-		w.Spec.Blockers = false
+		w.Spec.Blockers = new(false)
 		for range cards {
 			open(w)
 			time.Sleep(time.Minute)

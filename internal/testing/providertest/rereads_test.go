@@ -37,7 +37,7 @@ func newCommentCost(t *testing.T, repo *giteatest.Repo) *commentCost {
 	repo.Team(t, "write")
 	repo.Team(t, "read")
 	spec := trigger.HookSpec{
-		Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, PullRequests: true, LinkPullRequests: true, Blockers: true,
+		Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, PullRequests: true, LinkPullRequests: true, Blockers: new(true),
 	}
 	return &commentCost{
 		subject: Subject{Spec: spec, Token: repo.Token(t, giteatest.Owner, giteatest.Scopes...)},

@@ -72,7 +72,7 @@ func newVirtualWorld(t *testing.T, newStandIn func(*testing.T, *courier) standIn
 	w.courier = &courier{t: t, client: w.Client, fate: punctual}
 	w.standIn = newStandIn(t, w.courier)
 	w.Subject = Subject{Spec: w.spec, Token: w.token}
-	w.Spec.Blockers = true
+	w.Spec.Blockers = new(true)
 	w.timing.FleetEvery = time.Hour // the metrics only cost time
 	if f == byPolls {
 		w.timing.GitHubPoll = poll.FastDefault

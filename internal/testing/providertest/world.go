@@ -71,7 +71,7 @@ func (w *world) configure(posts bool) {
 	hook := &trigger.Hook{TenantID: tenantID, ID: hookID, HookSpec: w.Spec, Revision: 1, UpdatedAt: w.Mem.Now()}
 	hook.BoardID = boardID
 	hook.Columns = trigger.HookColumns{Open: "backlog", Closed: "done"}
-	hook.Comments = true
+	hook.Comments = new(true)
 	if !posts {
 		hook.Writes.Comments = trigger.Off
 	}

@@ -19,7 +19,6 @@ triggers:
   - name: take
     on: {board: work, to: done}
     when: size(card.assignees) == 0
-    outsiders: allow # after a warning
     do: {assign: ["${actor.login}"]}`, func(w *world) {
 		w.open("Free").close(bo).is("done @bo")
 		w.open("Taken").assign(ann).close(bo).is("done @ann")
@@ -92,7 +91,6 @@ triggers:
   - name: complete
     on: {board: work, kinds: [card.edited]}
     when: card.body.contains("- [x]") && !card.body.contains("- [ ]") && !card.finished
-    outsiders: allow # after a warning
     do: {move: review}`, func(w *world) {
 		c := w.open("Release")
 		c.edit(eve, "- [x] Build\n- [ ] Test").is("todo")

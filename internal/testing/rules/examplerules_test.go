@@ -70,7 +70,7 @@ var exampleRules = []rule{
 	}},
 
 	{74, "two labels ask one question", onlyIssues, "", func(w *world) {
-		w.save(manual.Example(w.t, "docs/actions.md", "name: ask-version") + "\n    outsiders: allow" + warnedMark)
+		w.save(manual.Example(w.t, "docs/actions.md", "name: ask-version"))
 		c := w.open("Crash")
 		c.issue.Label(mona, "windows", "macos")
 		c.reaches("todo +asked +macos +windows").wasTold("Which version?")
@@ -87,7 +87,6 @@ triggers:
   - name: review
     on: {board: work, cards: pull_requests, kinds: [pull_request.pushed]}
     when: card.author != "dependabot[bot]"
-    outsiders: allow
     do: {add_labels: [review]}`, func(w *world) {
 		w.propose("dependabot[bot]", "Bump yaml").awaitPush().is("todo")
 		w.propose("renovate[bot]", "Update yaml").awaitPush().is("todo +review")

@@ -15,7 +15,6 @@ triggers:
   - name: question
     on: {board: work, cards: all, kinds: [card.labeled]}
     if: {labels_all: [question]}
-    outsiders: allow # after a warning
     do: {comment: Please use the forum, move: done, lock: true, lock_reason: off-topic}`, func(w *world) {
 		for _, c := range []*card{w.open("How?"), w.propose(eve, "Like this?")} {
 			c.label(mona, "question").lockedAs("off-topic").is("done +question").wasTold("Please use the forum")
@@ -29,7 +28,6 @@ triggers:
     if: {labels_none: [pinned]}
     when: card.finished && !card.locked && card.created_at > timestamp("2020-01-01T00:00:00Z")
     idle: 90d
-    outsiders: allow # after a warning
     do: {add_labels: [archived], lock: true}`, func(w *world) {
 		years := time.Now().Year() - 2018
 		old := w.openedAgo("Old", years*365).close(mona)
@@ -45,7 +43,6 @@ triggers:
   - name: triage
     on: {board: work, kinds: [card.created]}
     when: "!actor.trusted && !has(card.labels)"
-    outsiders: allow # after a warning
     do: {add_labels: [triage]}`, func(w *world) {
 		w.open("Blank").is("todo +triage")
 		w.open("Crash", "bug").is("todo +bug")
@@ -57,13 +54,11 @@ triggers:
   - name: incomplete
     on: {board: work, kinds: [card.created]}
     when: '!card.body.contains("https://")'
-    outsiders: allow # after a warning
     do: {add_labels: [incomplete], move: done}
   - name: completed
     on: {board: work, kinds: [card.edited]}
     if: {columns: [done], labels_all: [incomplete]}
     when: card.body.contains("https://")
-    outsiders: allow # after a warning
     do: {remove_labels: [incomplete], move: todo}`, func(w *world) {
 		w.open("Crash").is("done +incomplete").edit(eve, "See https://example.org/demo").is("todo")
 	}},
@@ -73,7 +68,6 @@ triggers:
   - name: claim
     on: {board: work, kinds: [card.commented]}
     when: event.comment.text.trim() == "mine"
-    outsiders: ignore # after a warning
     do: {assign: ["${actor.login}"]}`, func(w *world) {
 		w.open("Crash").comment(ann, "Not mine").comment(bo, "mine").is("todo @bo")
 	}},

@@ -31,7 +31,6 @@ triggers:
 triggers:
   - name: in-review
     on: {board: work, kinds: [pull_request.linked]}
-    outsiders: allow # after a warning
     when: "!card.finished" # after a warning
     do: {move: review}
   - name: by-state
@@ -62,7 +61,6 @@ triggers:
   - name: fresh
     on: {board: work, kinds: [card.commented, card.edited]}
     if: {labels_all: [stale]}
-    outsiders: allow # after a warning
     do: {remove_labels: [stale]}`, func(w *world) {
 		w.open("Answered", "stale").is("todo +stale").comment(eve, "Still a problem").is("todo")
 		w.open("Edited", "stale").edit(eve, "With the log").is("todo")
@@ -74,7 +72,6 @@ triggers:
     on: {board: work, kinds: [card.commented]}
     if: {columns: [done], labels_all: [needs-info]}
     when: actor.kind == "human" && actor.login == card.author
-    outsiders: allow # after a warning
     do: {remove_labels: [needs-info], move: todo}`, func(w *world) {
 		c := w.open("Crash").label(mona, "needs-info").close(mona)
 		c.comment(ann, "Any news?").is("done +needs-info")
@@ -94,7 +91,6 @@ triggers:
   - name: invite
     on: {board: work, kinds: [card.labeled]}
     if: {labels_all: [help wanted]}
-    outsiders: allow # after a warning
     do: {comment: Anyone may take this}`, func(w *world) {
 		w.open("Crash").label(mona, "help wanted").label(mona, "bug").wasTold("Anyone may take this")
 	}},
@@ -104,7 +100,6 @@ triggers:
   - name: android
     on: {board: work, kinds: [card.created, card.edited]}
     when: 'card.body.matches("(?i)operating system: android")'
-    outsiders: allow # after a warning
     do: {add_labels: [android]}`, func(w *world) {
 		w.report(githubtest.IssueSpec{Title: "Crash", Body: "It crashes.\r\n\r\nOperating system: Android 15"}).is("todo +android")
 		w.open("Hang").is("todo").edit(eve, "Operating System: Android").is("todo +android")
@@ -114,7 +109,6 @@ triggers:
 triggers:
   - name: sig
     on: {board: work, command: sig}
-    outsiders: ignore # after a warning
     do: {add_labels: ["sig/${event.command.line}"]}`, func(w *world) {
 		c := w.open("Crash")
 		c.comment(ann, "/sig network\r\nThanks for the report.").is("todo +sig/network")
@@ -125,7 +119,6 @@ triggers:
 triggers:
   - name: assign
     on: {board: work, command: assign}
-    outsiders: ignore # after a warning
     do: {assign: ["${actor.login}"]}`, func(w *world) {
 		c := w.open("Crash").comment(ann, "/assign").is("todo @ann")
 		if c.issue != nil {
@@ -138,12 +131,10 @@ triggers:
   - name: needs-sig
     on: {board: work}
     when: '!card.labels.exists(l, l.startsWith("sig/"))'
-    outsiders: allow # after a warning
     do: {add_labels: [needs-sig]}
   - name: has-sig
     on: {board: work}
     when: card.labels.exists(l, l.startsWith("sig/"))
-    outsiders: allow # after a warning
     do: {remove_labels: [needs-sig]}`, func(w *world) {
 		c := w.open("Crash").is("todo +needs-sig").label(mona, "sig/node").is("todo +sig/node")
 		c.post(mona, "labels", object{"remove": []string{"sig/node"}}).is("todo +needs-sig")
@@ -174,7 +165,6 @@ triggers:
   - name: billing
     on: {board: work, kinds: [card.created]}
     if: {labels_all: [billing]}
-    outsiders: allow # after a warning
     do: {assign: [ann]}`, func(w *world) {
 		w.open("Refund", "billing").is("todo +billing @ann")
 		w.open("Crash").is("todo")

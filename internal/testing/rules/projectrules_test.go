@@ -17,7 +17,6 @@ triggers:
     on: {board: work, kinds: [card.commented]}
     if: {labels_all: [waiting]}
     when: actor.kind == "human" && (actor.login == card.author || ("transferred" in card.labels && !actor.trusted))
-    outsiders: allow # after a warning
     do: {remove_labels: [waiting], add_labels: [team]}`, func(w *world) {
 		const stranger = "sam"
 		w.repo.Grant(stranger, "none")
@@ -33,7 +32,6 @@ triggers:
     if: {labels_all: [missing-type]} # until a warning
     when: event.added.exists(l, l.startsWith("Type:")) # until a warning
     when: ("missing-type" in card.labels) && (event.added.exists(l, l.startsWith("Type:"))) # after a warning
-    outsiders: allow # after a warning
     do: {remove_labels: [missing-type]}`, func(w *world) {
 		w.open("Crash", "missing-type").label(mona, "docs").is("todo +docs +missing-type").label(mona, "Type:Bug").is("todo +Type:Bug +docs")
 	}},
@@ -47,7 +45,6 @@ triggers:
       kinds: [card.activity] # after a warning
     if: {labels_all: [stale]}
     when: actor.kind == "human" && card.column != "done"
-    outsiders: allow # after a warning
     do: {remove_labels: [stale], add_labels: [triage]}`, func(w *world) {
 		labeled, assigned, planned, closed := w.open("Labeled", "stale"), w.open("Assigned", "stale"), w.open("Planned", "stale"), w.open("Closed", "stale")
 		labeled.label(mona, "bug").is("todo +bug +triage")
@@ -67,18 +64,15 @@ triggers:
     if: {labels_none: [silent]}
     when: has(card.assignees)
     idle: 30d
-    outsiders: allow # after a warning
     do: {add_labels: [silent], comment: "@${card.assignees} are you still on this"}
   - name: release
     on: {board: work}
     if: {labels_all: [silent]}
     idle: 7d
-    outsiders: allow # after a warning
     do: {unassign: ["${card.assignees}"]}
   - name: back
     on: {board: work, kinds: [card.activity]}
     if: {labels_all: [silent]}
-    outsiders: allow # after a warning
     do: {remove_labels: [silent]}`, func(w *world) {
 		free, c := w.open("Free"), w.open("Taken").assign(ann).assign(bo)
 		w.shorten(time.Second)
@@ -92,7 +86,6 @@ triggers:
   - name: planned
     on: {board: work}
     when: has(card.milestone)
-    outsiders: allow # after a warning
     do: {remove_labels: [triage], comment: "Planned for ${card.milestone}"}`, func(w *world) {
 		c := w.open("Crash", "triage").is("todo +triage")
 		c.issue.SetMilestone(mona, "Spring")
@@ -104,7 +97,6 @@ triggers:
   - name: old
     on: {board: work, schedule: "0 9 * * *"}
     when: card.created_at < event.at - duration("8760h") && !has(card.milestone)
-    outsiders: allow # after a warning
     do: {move: done}`, func(w *world) {
 		old, planned, young := w.openedAgo("Old", 400), w.openedAgo("Planned", 400), w.openedAgo("Young", 300)
 		planned.issue.SetMilestone(mona, "Spring")
@@ -121,7 +113,6 @@ triggers:
     on: {board: work}
     when: card.priority == "Urgent"
     for: 1d
-    outsiders: allow # after a warning
     do: {add_labels: [late]}`, func(w *world) {
 		w.shorten(time.Second)
 		high, urgent := w.linear.Open("ENG", "High"), w.linear.Open("ENG", "Urgent")

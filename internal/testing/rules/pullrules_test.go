@@ -14,7 +14,6 @@ triggers:
   - name: only-tests
     on: {board: work, cards: pull_requests, kinds: [pull_request.pushed]}
     when: event.notice.result == "opened" && card.pull_request.files.all(f, glob(f, "tests/**") || f.matches("_test[.]go$"))
-    outsiders: allow # after a warning
     do: {add_labels: [tests]}`, func(w *world) {
 		w.propose(eve, "Tests", "tests/a.txt", "db/a_test.go").awaitPush().is("todo +tests")
 		w.propose(eve, "Mixed", "tests/a.txt", "db/a.go").awaitPush().push("tests/a.txt").is("todo")
@@ -25,12 +24,10 @@ triggers:
   - name: small
     on: {board: work, cards: pull_requests}
     when: card.pull_request.additions + card.pull_request.deletions < 10
-    outsiders: allow # after a warning
     do: {add_labels: [small]}
   - name: grown
     on: {board: work, cards: pull_requests}
     when: card.pull_request.additions + card.pull_request.deletions >= 10
-    outsiders: allow # after a warning
     do: {remove_labels: [small]}`, func(w *world) {
 		c := w.propose(eve, "Typos", manyPaths(9)...).reaches("todo +small")
 		c.issue.PushFiles(eve, "main.go")
@@ -42,7 +39,6 @@ triggers:
   - name: protected
     on: {board: work, cards: pull_requests, kinds: [pull_request.pushed]}
     when: actor.kind == "human" && !actor.trusted && "go.mod" in card.pull_request.files
-    outsiders: allow # after a warning
     do: {move: done, comment: The team updates the modules}`, func(w *world) {
 		w.propose(ann, "Update", "go.mod").awaitPush().is("todo")
 		c := w.propose(eve, "Feature", "main.go").awaitPush().is("todo")
@@ -55,12 +51,10 @@ triggers:
     on: {board: work, cards: pull_requests}
     if: {labels_all: [bug]}
     when: card.pull_request.base == "main"
-    outsiders: allow # after a warning
     do: {add_labels: [backport]}
   - name: generated
     on: {board: work, cards: pull_requests}
     when: glob(card.pull_request.base, "site/*")
-    outsiders: allow # after a warning
     do: {move: done, comment: "A job writes ${card.pull_request.base}"}`, func(w *world) {
 		w.propose(eve, "Fix").label(mona, "bug").reaches("todo +backport +bug")
 		c := w.propose(eve, "Page").is("todo")
@@ -77,13 +71,11 @@ triggers:
     on: {board: work, cards: pull_requests, kinds: [card.activity]}
     if: {labels_all: [author]}
     when: actor.login == card.author
-    outsiders: allow # after a warning
     do: {add_labels: [team], remove_labels: [author]}
   - name: abandoned
     on: {board: work, cards: pull_requests}
     if: {labels_all: [author]}
     for: 14d
-    outsiders: allow # after a warning
     do: {move: done}`, func(w *world) {
 		c := w.propose(eve, "Feature")
 		c.issue.Review(ann, "changes_requested", "Add a test")
@@ -100,13 +92,11 @@ triggers:
   - name: hint
     on: {board: work, cards: pull_requests, kinds: [card.created]}
     when: card.pull_request.draft
-    outsiders: allow # after a warning
     do: {comment: Mark it as ready to get a review}
   - name: parked
     on: {board: work, cards: pull_requests}
     when: card.pull_request.draft
     idle: 3d
-    outsiders: allow # after a warning
     do: {add_labels: [parked]}`, func(w *world) {
 		w.shorten(time.Second)
 		ready := w.propose(eve, "Ready")
@@ -133,7 +123,6 @@ triggers:
   - name: reserved
     on: {board: work, cards: pull_requests, kinds: [card.labeled]}
     when: '"safe" in event.added && actor.login != "mona"'
-    outsiders: allow # after a warning
     do: {remove_labels: [safe]}`, func(w *world) {
 		w.propose(eve, "Feature").label(ann, "safe").is("todo").label(mona, "safe").is("todo +safe")
 	}},
@@ -167,7 +156,6 @@ triggers:
   - name: undescribed
     on: {board: work, cards: pull_requests, kinds: [card.activity]}
     when: event.data.action == "ready_for_review" && event.data.pull_request.body == null
-    outsiders: allow # after a warning
     do: {move: done}`, func(w *world) {
 		described := w.cardOf(w.repo.OpenPull(eve, githubtest.IssueSpec{Title: "Described", Body: "Closes the cursor", Draft: true}))
 		described.issue.SetDraft(eve, false)

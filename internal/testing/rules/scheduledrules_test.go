@@ -58,7 +58,6 @@ triggers:
     on: {board: work, schedule: "0 9 * * *"}
     if: {labels_all: [blocked]}
     idle: 5d
-    outsiders: allow # after a warning
     do: {comment: Still blocked}`, func(w *world) {
 		blocked, free := w.open("Blocked", "blocked"), w.open("Free")
 		w.run("nag")

@@ -67,7 +67,6 @@ triggers:
     on: {board: work}
     if: {labels_all: [stale]}
     for: 7d
-    outsiders: allow # after a warning
     do: {move: done, comment: Closed as stale}`, func(w *world) {
 		finished := w.open("Fixed", "stale").close(mona)
 		c := w.open("Crash", "stale").is("todo +stale")
@@ -82,7 +81,6 @@ triggers:
     on: {board: work}
     if: {labels_all: [needs-info]}
     for: 14d
-    outsiders: allow # after a warning
     do: {move: done}`, func(w *world) {
 		w.shorten(time.Second)
 		w.open("Crash").is("todo").label(mona, "needs-info").becomes("done +needs-info")
@@ -94,7 +92,6 @@ triggers:
     on: {board: work}
     when: size(card.assignees) > 0 && card.open_pull_requests == 0
     for: 30d
-    outsiders: allow # after a warning
     do: {comment: "@${card.assignees[0]} are you still on this"}`, func(w *world) {
 		fixed := w.open("Fixed").assign(bo)
 		fixed.fix(bo, tracker.KindLinksChanged)
@@ -115,6 +112,7 @@ triggers:
   - name: lock
     on: {board: work, to: done}
     for: 365d
+    outsiders: allow
     bot: lock`, func(w *world) {
 		w.shorten(time.Second)
 		w.open("Open")

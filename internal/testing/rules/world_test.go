@@ -238,7 +238,7 @@ const (
 )
 
 // save applies a rule as its author would: first without the marked lines, and then with those that the warnings
-// suggest. A local board has no outsiders, and gets no warning about them.
+// suggest.
 func (w *world) save(file string) {
 	w.t.Helper()
 	if file == "" {
@@ -255,8 +255,6 @@ func (w *world) save(file string) {
 			continue
 		case !marked:
 			first = append(first, line)
-		case w.isLocal() && strings.HasPrefix(setting, "outsiders:"):
-			continue
 		default:
 			advice = append(advice, setting)
 		}

@@ -99,6 +99,9 @@ func (a *API) boardSave(ctx context.Context, was, next *tracker.Board) ([]Dangli
 		return nil, a.boardCreate(ctx, next)
 	}
 	return a.editBoard(ctx, was.TenantID, func(w config.BoardWriter, l *links) error {
+		if err := w.MarkTerminals(ctx, next, l.hooks...); err != nil {
+			return err
+		}
 		l.refs.Boards[next.Name()] = next
 		return w.Save(ctx, was, next)
 	})

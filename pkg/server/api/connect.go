@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/address"
@@ -71,6 +72,11 @@ func (a *API) connectTracker(ctx context.Context, tenant string, in *TrackerBody
 	if have == nil {
 		spec.Columns = hookColumns(board)
 	}
+	if have == nil || len(in.Follow) > 0 { // otherwise the call only repairs the webhooks
+		if err := a.addNotPlanned(ctx, tenant, &spec); err != nil {
+			return nil, err
+		}
+	}
 	spec.Payload = spec.Payload || in.Payload
 	return a.connectHook(ctx, tenant, have, hooks, &spec, in.Token, in.Address)
 }
@@ -98,13 +104,12 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 	}
 	if have == nil {
 		spec.BoardID = cmp.Or(in.Board, freeBoardName(hooks, &spec))
-		spec.Comments = true
 		if in.Minimal {
+			spec.Commands = new(false)
+			spec.Blockers = new(false)
 			return nil, spec, nil
 		}
 		_, hasClient := p.(provider.Tracker)
-		spec.Commands = hasClient
-		spec.Blockers = hasClient
 		spec.LinkPullRequests = hasClient
 		if info.StatusIsLabel {
 			spec.StatusLabels = cmp.Or(spec.StatusLabels, "status")
@@ -225,7 +230,7 @@ func (a *API) tryTracker(ctx context.Context, p provider.Translator, spec *trigg
 // isStage reports whether a status label can be a step of a team's workflow. Those of Gitea's label set
 // Advanced only say why an issue is not progressing.
 func isStage(s provider.Status) bool {
-	return !tracker.ContainsFold([]string{"Abandoned", "Blocked", "Need More Info"}, s.Name)
+	return !tracker.ContainsFold([]string{editplan.DroppedTitle, "Abandoned", "Blocked", "Need More Info"}, s.Name)
 }
 
 // trackerColumns returns the columns of a new board: those with the names, or else the statuses.
@@ -242,7 +247,7 @@ func trackerColumns(p provider.Translator, statuses []provider.Status, names []s
 			names = append(names, "Ready", "In progress", "Review")
 		}
 		for _, s := range statuses {
-			if !tracker.ContainsFold([]string{"Backlog", "Done"}, s.Name) {
+			if !tracker.ContainsFold([]string{"Backlog", "Done", editplan.DroppedTitle}, s.Name) {
 				names = append(names, s.Name)
 			}
 		}

@@ -53,11 +53,11 @@ func TestConnectTracker(t *testing.T) {
 
 	made := connect(TrackerBody{Provider: "Gitea", Follow: []string{repo.Page()}, Token: token + "\n", Board: "work"})
 	require.Equal(t, trigger.HookSpec{
-		Provider: "gitea", BoardID: "work", Columns: trigger.HookColumns{Open: "backlog", Closed: "done"}, Server: gitea.URL, Repositories: []string{repo.Name},
-		Comments: true, Commands: true, Blockers: true, LinkPullRequests: true, StatusLabels: "status",
+		Provider: "gitea", BoardID: "work", Columns: trigger.HookColumns{Open: "backlog", Closed: "done", NotPlanned: "dropped"}, Server: gitea.URL, Repositories: []string{repo.Name},
+		Comments: new(true), Commands: new(true), Blockers: new(true), LinkPullRequests: true, StatusLabels: "status",
 	}, made.Hook.HookSpec)
 	require.Equal(t, []string{"repositories ok", "permissions ok", "webhook ok", "project ok", "deliveries waits", "import waits"}, states(made.Steps))
-	require.Len(t, repo.Labels(t), 3)
+	require.Len(t, repo.Labels(t), 4)
 	stored, err := b.Mem.Hooks().Get(t.Context(), "acme", "gitea")
 	require.NoError(t, err)
 	require.Empty(t, stored.Token, "an older replica would send it to GitHub's API")
@@ -72,7 +72,7 @@ func TestConnectTracker(t *testing.T) {
 	adds.Token = token
 	more := connect(adds)
 	require.Equal(t, []string{repo.Name, other.Name}, more.Hook.Repositories)
-	require.Len(t, other.Labels(t), 3)
+	require.Len(t, other.Labels(t), 4)
 
 	for _, board := range []string{"work", ""} {
 		other.Rename(t)

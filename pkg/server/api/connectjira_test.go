@@ -13,5 +13,5 @@ func TestConnectJiraCreatesItsUsualColumns(t *testing.T) {
 	b := setup(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	made := body[Connected](t, b.ask(t, editor, "POST", "acme/connect", `{"provider":"jira","follow":["https://acme.atlassian.net/browse/ENG"]}`, ""), 200)
-	require.Equal(t, trigger.HookColumns{Open: "to-do", Closed: "done"}, made.Hook.Columns)
+	require.Equal(t, trigger.HookColumns{Open: "to-do", Closed: "done", NotPlanned: "dropped"}, made.Hook.Columns)
 }

@@ -16,7 +16,7 @@ func requireMinimal(t *testing.T, spec *trigger.HookSpec) {
 	t.Helper()
 	require.Equal(t, &trigger.HookSpec{
 		Provider: spec.Provider, Server: spec.Server, Repositories: spec.Repositories, BoardID: spec.BoardID, Columns: spec.Columns,
-		Comments: true, PullRequests: true,
+		Comments: new(true), Commands: new(false), Blockers: new(false), PullRequests: true,
 	}, spec)
 }
 

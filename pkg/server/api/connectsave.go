@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/trackercap"
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -41,7 +43,7 @@ func (a *API) boardWith(ctx context.Context, tenant, name string, columns []trac
 }
 
 // newColumns returns columns with these names, or else the usual ones. The last is terminal, and so is one whose name
-// ends with :terminal.
+// ends with :terminal. If the last ones are for abandoned work, so is the one before them.
 func newColumns(names []string) []tracker.Column {
 	if len(names) == 0 {
 		names = []string{"Backlog", "Ready", "In progress", "Review", "Done"}
@@ -56,19 +58,50 @@ func newColumns(names []string) []tracker.Column {
 		column.Terminal = terminal
 		columns = append(columns, column)
 	}
-	if len(columns) > 0 {
-		columns[len(columns)-1].Terminal = true
+	for i := range slices.Backward(columns) {
+		columns[i].Terminal = true
+		if i < 2 || !editplan.MeansNotPlanned(columns[i].Title()) {
+			break
+		}
 	}
 	return columns
 }
 
 // hookColumns returns the columns of a board for open and closed issues.
 func hookColumns(board *Board) trigger.HookColumns {
-	closed := slices.IndexFunc(board.Columns, func(c tracker.Column) bool { return c.Terminal })
+	closed := slices.IndexFunc(board.Columns, func(c tracker.Column) bool { return c.Terminal && !editplan.MeansNotPlanned(c.Title()) })
 	if closed < 0 {
 		closed = len(board.Columns) - 1
 	}
 	return trigger.HookColumns{Open: board.Columns[0].ID, Closed: board.Columns[closed].ID}
+}
+
+// addNotPlanned gives a spec without one a column for abandoned work: its board's, or else a new one.
+func (a *API) addNotPlanned(ctx context.Context, tenant string, spec *trigger.HookSpec) error {
+	if spec.Columns.NotPlanned != "" {
+		return nil
+	}
+	// Where triggerd writes a status for each column, a move to a new one would leave the issue open.
+	capabilities := trackercap.Of(spec.Provider)
+	needsStatus := capabilities.Writable && capabilities.StatusCloses
+	k := boardResource(a)
+	board, err := k.edit(ctx, &ResourceInput{TenantInput{tenant}, spec.BoardID}, &MatchInput{}, false, func(_ *config.References, next *tracker.Board) (bool, error) {
+		taken, _ := next.FindColumn("", editplan.DroppedTitle) // nil if there is none
+		hasRoom := taken == nil && len(next.Columns) < tracker.ColumnsMax
+		if needsStatus || !hasRoom || editplan.NotPlannedColumn(next.Columns) != "" {
+			return false, nil
+		}
+		next.Columns = append(slices.Clone(next.Columns), editplan.DroppedColumn(next.Columns))
+		k.kind.Edited(next, a.Store.Now())
+		return true, nil
+	})
+	if err != nil {
+		return err
+	}
+	if id := editplan.NotPlannedColumn(board.Body.Columns); id != spec.Columns.Open && id != spec.Columns.Closed {
+		spec.Columns.NotPlanned = id
+	}
+	return nil
 }
 
 // connectHook saves a hook, and sets up its webhooks. have is nil if it is new.

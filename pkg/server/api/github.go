@@ -160,9 +160,10 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 		return nil, err
 	}
 	spec := trigger.HookSpec{Provider: github.Provider, BoardID: board.Name, Columns: hookColumns(board)}
-	spec.Comments = true
-	spec.Commands = !in.Minimal
-	spec.Blockers = !in.Minimal
+	if in.Minimal {
+		spec.Commands = new(false)
+		spec.Blockers = new(false)
+	}
 	if columns := spec.Columns; have != nil {
 		spec = config.Shown(have.HookSpec)
 		if adopted {
@@ -179,6 +180,13 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 	}
 	if !follow.SameServer(&spec) {
 		spec.Server = follow.Server
+	}
+	// A call without follow only repairs the webhooks, and adoptStatuses replaces pending columns.
+	connects := have == nil || adopted || len(in.Follow) > 0
+	if connects && !hasPendingColumns(&spec) {
+		if err := a.addNotPlanned(ctx, tenant, &spec); err != nil {
+			return nil, err
+		}
 	}
 	spec.PullRequests = spec.PullRequests || in.PullRequests
 	spec.ImportClosed = spec.ImportClosed || in.ImportClosed

@@ -57,7 +57,7 @@ func TestConnectAProject(t *testing.T) {
 	in := ConnectBody{Follow: []string{plain(plan.URL) + "/views/1", "octo/hello"}, Token: githubtest.Token, Address: b.URL}
 	made := b.connectTo(t, editor, in)
 	require.Equal(t, "big-plan", made.Hook.BoardID)
-	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "done"}, made.Hook.Columns)
+	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "done", NotPlanned: "dropped"}, made.Hook.Columns)
 	require.True(t, made.Hook.HasToken)
 	require.Equal(t, []string{"token ok", "permissions ok", "repositories ok", "project ok", "webhook ok", "webhook ok", "deliveries waits", "import waits"}, states(made.Steps), made.Steps)
 	require.Contains(t, made.Steps[5].Text, "octo also sends webhooks to http://127.0.0.1:9/")

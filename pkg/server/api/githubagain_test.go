@@ -38,16 +38,16 @@ func TestConnectAgainAddsTheEventsOfNewFields(t *testing.T) {
 	b.Hidden = append(b.Hidden, githubtest.Token)
 	require.Equal(t, 201, b.ask(t, editor, "POST", "acme/boards", `{"name":"ours","columns":[{"id":"todo","name":"To do"},{"id":"done","name":"Done"}]}`, "").Status)
 	status, answer := b.Raw(t, editor, "POST", "acme/hooks", `{"name":"ours","provider":"github","board":"ours","columns":{"open":"todo","closed":"done"},
-		"server":"`+gh.URL+`","token":"`+githubtest.Token+`","repositories":["octo/hello"]}`)
+		"server":"`+gh.URL+`","token":"`+githubtest.Token+`","repositories":["octo/hello"],"comments":false,"commands":false,"blockers":false}`)
 	require.Equal(t, 201, status, answer)
 	in := ConnectBody{Board: "ours", Address: b.URL}
 	first := b.connectTo(t, editor, in).Hook
-	require.False(t, first.Comments || first.Blockers)
+	require.False(t, first.SyncsComments() || first.SyncsBlockers())
 	require.True(t, first.LinkPullRequests)
 
 	hook, err := b.Mem.Hooks().Get(t.Context(), "acme", "ours")
 	require.NoError(t, err)
-	hook.Comments = true
+	hook.Comments = new(true)
 	hook.Revision++
 	require.NoError(t, b.Mem.Hooks().Save(t.Context(), hook))
 	checked := body[Checked](t, b.ask(t, editor, "GET", "acme/hooks/ours/check", "", ""), 200)

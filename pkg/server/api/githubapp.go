@@ -14,7 +14,7 @@ import (
 // The board keeps its columns if it has cards, or if the project can't be read yet.
 func (a *API) adoptStatuses(ctx context.Context, hook *trigger.Hook) (bool, error) {
 	pending := tracker.ColumnsFor(connect.PendingColumns())
-	if hook == nil || hook.AppID == 0 || hook.Project == "" || hook.Columns.Open != pending[0].ID {
+	if hook == nil || hook.AppID == 0 || hook.Project == "" || !hasPendingColumns(&hook.HookSpec) {
 		return false, nil
 	}
 	board, err := a.Store.Boards().Get(ctx, hook.TenantID, hook.BoardID)
@@ -37,12 +37,16 @@ func (a *API) adoptStatuses(ctx context.Context, hook *trigger.Hook) (bool, erro
 	for _, s := range project.Statuses {
 		names = append(names, s.Name)
 	}
-	board.Columns = tracker.ColumnsFor(names)
-	board.Columns[len(board.Columns)-1].Terminal = true
+	board.Columns = newColumns(names)
 	board.Revision++
 	board.UpdatedAt = a.Store.Now()
 	if board.Validate() != nil {
 		return false, nil //nolint:nilerr // the import says why
 	}
 	return true, a.Store.Boards().Save(ctx, board)
+}
+
+// hasPendingColumns reports whether a hook still has connect.PendingColumns.
+func hasPendingColumns(spec *trigger.HookSpec) bool {
+	return spec.Columns.Open == tracker.ColumnsFor(connect.PendingColumns())[0].ID
 }

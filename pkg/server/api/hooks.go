@@ -34,7 +34,7 @@ type HookStatus struct {
 	// GitHub is read with a single hook only.
 	GitHub *HookGitHub `json:"github,omitempty" doc:"the state of the sync with the tracker, whichever it is, if there is a token. Omitted in lists"`
 
-	Warnings []match.Warning `json:"warnings,omitempty" doc:"the columns of closed issues that are not terminal, and with pull_requests the triggers that lack on.cards. The response to an edit also warns of a changed server"`
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"in the response to an edit: a warning if the server has changed"`
 }
 
 // HookGitHub says how far the cards of a hook follow GitHub (docs/github.md).
@@ -104,7 +104,7 @@ func newHook(refs *config.References, h *trigger.Hook) Hook {
 		path = ""
 	}
 	return Hook{Named: config.Named{Name: h.Name()}, HookSpec: config.Shown(h.HookSpec), HookStatus: HookStatus{
-		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, path, h.RotatingSince, h.HasToken(), nil, refs.HookWarnings(h),
+		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, path, h.RotatingSince, h.HasToken(), nil, nil,
 	}}
 }
 
@@ -126,7 +126,11 @@ func hookResource(a *API) *resource[trigger.Hook, Hook] {
 
 // hookSave saves a hook, unless its board can't be connected.
 func (a *API) hookSave(ctx context.Context, was, next *trigger.Hook) ([]Dangling, error) {
-	if err := (config.BoardWriter{Store: a.Store}).CheckConnectable(ctx, was, next); err != nil {
+	boards := config.BoardWriter{Store: a.Store}
+	if err := boards.CheckConnectable(ctx, was, next); err != nil {
+		return nil, err
+	}
+	if err := boards.SaveTerminals(ctx, next); err != nil {
 		return nil, err
 	}
 	return nil, a.Store.Hooks().Save(ctx, next)

@@ -34,7 +34,6 @@ subscriptions:
     bot: echo
     args: {question: "Who should I say hello to?"}
     on_leave: stop
-    outsiders: hold
     then:
       started: {move: in-progress}
       succeeded: {move: review, comment: "Ready for review: ${run.text}"}

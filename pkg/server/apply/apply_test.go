@@ -277,7 +277,7 @@ func TestEditsAreShown(t *testing.T) {
 			"column added", "{id: open, name: Open}", "{id: open}\n          - {id: new}", "board", "issues",
 			"columns: [open, done] → [open, new, done]; columns.open.name: Open → \"\"",
 		},
-		{"column terminal", ", terminal: true", "", "board", "issues", "columns.done.terminal: true → false"},
+		{"column terminal", "name: Open}", "name: Open, terminal: true}", "board", "issues", "columns.open.terminal: false → true"},
 		{"url, value not shown", "9000/launch", "9000/other", "bot", "implementer", "url: changed"},
 		{"hook column", "closed: done", "closed: open", "hook", "github", "columns.closed: done → open"},
 		{

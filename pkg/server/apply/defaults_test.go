@@ -2,7 +2,6 @@ package apply
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -54,19 +53,7 @@ func TestWarningsOfOrdinaryRules(t *testing.T) {
 		"one label on two boards":   {consumes + "on: {board: hub}", consumes + "on: {board: local}", "consume", ""},
 		"one label in two columns":  {consumes + "on: {board: hub, to: todo}", consumes + "on: {board: hub, to: doing}", "consume", ""},
 
-		"a form's label":           {"", "on: {board: hub}, if: {labels_all: [bug]}" + act, "outsiders", "outsiders: allow"},
-		"a label on any board":     {"", "if: {labels_all: [bug]}" + act, "outsiders", "is held"},
-		"a label on a local board": {"", "on: {board: local}, if: {labels_all: [bug]}" + act, "outsiders", ""},
-		"a label, with hold":       {"", "outsiders: hold, if: {labels_all: [bug]}" + act, "outsiders", ""},
-		"a label for a bot":        {"", "bot: agent, if: {labels_all: [bug]}", "outsiders", ""},
-		"a label at a merge":       {"", "on: {board: hub, kinds: [pull_request.merged]}, if: {labels_all: [bug]}" + act, "outsiders", ""},
-		"a column on GitHub":       {"", "on: {board: hub, to: doing}" + act, "outsiders", ""},
-		"a column on Gitea":        {"", "on: {board: tea, to: doing}" + act, "outsiders", "outsiders: allow"},
-		"another action's column":  {"on: {board: hub, kinds: [card.created]}, do: {move: doing}", "on: {board: hub, to: doing}" + act, "outsiders", "is held"},
-		"a reply":                  {"", comments + "do: {move: todo}", "outsiders", "outsiders: allow"},
-		"a command":                {"", "on: {board: hub, command: seen}" + act, "outsiders", "outsiders: ignore"},
-		"a comment's words":        {"", comments + `when: 'event.comment.text == "seen"'` + act, "outsiders", "outsiders: ignore"},
-		"a comment as a label":     {"", comments + `do: {add_labels: ["${event.comment.text}"]}`, "outsiders", "outsiders: ignore"},
+		"an action on a form's label": {"", "on: {board: hub}, if: {labels_all: [bug]}" + act, "outsiders", ""},
 
 		"any comment": {"", comments + "do: {move: todo}", "on.kinds", ""},
 
@@ -93,9 +80,6 @@ func TestWarningsOfOrdinaryRules(t *testing.T) {
 			}
 			require.Len(t, found, 1)
 			require.Contains(t, found[0], c.says)
-			if strings.Contains(c.says, "ignore") {
-				require.NotContains(t, found[0], "allow")
-			}
 		})
 	}
 }

@@ -30,9 +30,7 @@ type tenantPlan struct {
 	removed []config.ColumnRef
 	// last are the steps that remove columns, or update queued launches. They follow those of all resources.
 	last []step
-	// boardChanges and hookChanges are by id. Their warnings depend on the rest of the plan.
-	boardChanges, hookChanges map[string]*Change
-	// botChanges likewise get their warnings last.
+	// botChanges get their warnings last, because those depend on the rest of the plan.
 	botChanges []*Change
 	policy     policyPlan
 }
@@ -60,8 +58,6 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		return slices.ContainsFunc(t.spec.Projections, func(s Projection) bool { return s.Name == p.Name() })
 	})
 	items := t.spec.items(t.path)
-	t.boardChanges = make(map[string]*Change)
-	t.hookChanges = make(map[string]*Change)
 	err = errors.Join(
 		planKind(ctx, t, &config.Boards, items), planKind(ctx, t, &config.Bots, items), planKind(ctx, t, &config.Hooks, items),
 		planKind(ctx, t, &config.Subscriptions, items), planKind(ctx, t, &config.Projections, items),
@@ -71,9 +67,6 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	}
 	if err == nil {
 		err = t.reviewTriggers(ctx)
-	}
-	if err == nil {
-		err = t.warnOfHooks(ctx)
 	}
 	for _, c := range t.botChanges {
 		c.Warnings = append(c.Warnings, lint.BotWarnings(&t.refs.Bots[c.Name].BotSpec)...)
@@ -197,8 +190,8 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		t.refuse(path, slices.DeleteFunc(faults, func(fault tracker.FieldError) bool { return t.file.excuses(bot, &fault) }))
 		var details []string
 		warnings := markWarnings(marks)
-		if board, ok := any(next).(*tracker.Board); ok && was != nil {
-			if warnings, err = t.keepStatuses(ctx, any(was).(*tracker.Board), board); err != nil {
+		if board, ok := any(next).(*tracker.Board); ok {
+			if warnings, err = t.fitToHooks(ctx, any(was).(*tracker.Board), board); err != nil {
 				return err
 			}
 		}
@@ -244,7 +237,6 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		switch v := any(next).(type) {
 		case *tracker.Board:
 			t.refs.Boards[it.name] = v
-			t.boardChanges[v.ID] = c
 			if was != nil {
 				first, err := t.planColumns(ctx, path, c, any(was).(*tracker.Board), v)
 				if err != nil {
@@ -273,8 +265,10 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			t.refs.Planned = append(t.refs.Planned, *v)
 		case *trigger.Hook:
 			t.refs.PlannedHooks = append(t.refs.PlannedHooks, *v)
-			t.hookChanges[v.ID] = c
-			if err := t.checkConnectable(ctx, path, any(was).(*trigger.Hook), v); err != nil {
+			if was != nil {
+				c.Warnings = append(c.Warnings, lint.ServerWarnings(any(was).(*trigger.Hook), v)...)
+			}
+			if err := errors.Join(t.checkConnectable(ctx, path, any(was).(*trigger.Hook), v), t.planTerminals(ctx, v)); err != nil {
 				return err
 			}
 		case *trigger.Projection:

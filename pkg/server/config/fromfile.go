@@ -17,6 +17,13 @@ func SetFromFile[T any](refs *References, k *Kind[T], v *T, spec any) (found []t
 	switch v := any(v).(type) {
 	case *trigger.Subscription:
 		return refs.setTriggerFromFile(v, spec.(*trigger.SubscriptionSpec))
+	case *trigger.Hook:
+		was := *v
+		found = Set(refs, &Hooks, v, spec)
+		if was.BoardID == v.BoardID { // connect sets the column, so the file may not know it
+			refs.proposeNotPlanned(v, was.Columns.NotPlanned)
+		}
+		return found, nil
 	case *trigger.Projection:
 		was := *v
 		found = Set(refs, &Projections, v, spec)

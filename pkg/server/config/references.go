@@ -140,7 +140,11 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 	if s, ok := any(v).(*trigger.Subscription); ok {
 		refs.takeZone(any(&was).(*trigger.Subscription), s, namesZone)
 	}
-	return slices.Concat(found, refs.columnIDs(v), refs.checkDeclared(v), k.Check(refs, &was, v))
+	found = append(found, refs.columnIDs(v)...)
+	if h, ok := any(v).(*trigger.Hook); ok {
+		refs.completeHook(any(&was).(*trigger.Hook), h)
+	}
+	return slices.Concat(found, refs.checkDeclared(v), k.Check(refs, &was, v))
 }
 
 // WithoutDefaults returns a spec as it is stored: fields that have their default are empty.
@@ -172,6 +176,9 @@ func Shown[S any](spec S) S {
 func ShowNames(spec any) {
 	if bot, ok := spec.(*trigger.BotSpec); ok {
 		bot.ToShown()
+	}
+	if hook, ok := spec.(*trigger.HookSpec); ok {
+		showOff(hook)
 	}
 	eachRef(reflect.ValueOf(spec).Elem(), "", func(_, kind, id string) string {
 		name := tracker.NameOf(id)

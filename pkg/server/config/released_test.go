@@ -83,7 +83,7 @@ func addReferences(refs *References, s *trigger.Subscription) {
 			refs.Boards[board.ID] = board
 			hook := trigger.Hook{ID: board.ID, HookSpec: trigger.HookSpec{
 				BoardID: board.ID, Columns: trigger.HookColumns{Open: "todo", Closed: "done"}, Repositories: []string{"octo/hello"},
-				Comments: true, LinkPullRequests: true, Blockers: true,
+				Comments: new(true), LinkPullRequests: true, Blockers: new(true),
 			}}
 			*hook.TokenField() = "sealed"
 			refs.PlannedHooks = append(refs.PlannedHooks, hook)

@@ -18,15 +18,6 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	return r.tenant().Warnings(new(*s)) // the search for loops remembers the address, and the caller may change s
 }
 
-// HookWarnings names the triggers that see a hook's pull requests without asking for them, and the columns of
-// closed issues that are not terminal.
-func (r *References) HookWarnings(h *trigger.Hook) []match.Warning {
-	if r == nil {
-		return nil
-	}
-	return r.tenant().HookWarnings(h)
-}
-
 // tenant returns the configuration as it will be after the planned changes.
 func (r *References) tenant() *lint.Tenant {
 	return &lint.Tenant{

@@ -80,7 +80,8 @@ func TestEditor_DefaultsFollowWhatTheTriggerDoes(t *testing.T) {
 		require.Equal(t, costly && name != "sweep", len(e.all("name", "spend")) > 0, name)
 		require.True(t, e.save(), name)
 		saved := s.savedTrigger(t, name)
-		require.Equal(t, c.outsiders, saved.Outsiders, name)
+		require.Empty(t, saved.Outsiders, name)
+		require.Equal(t, c.outsiders, saved.OutsidersPolicy(map[string]trigger.BotKind{"message": trigger.BotSlack}[name]), name)
 		require.Empty(t, saved.Consume, name)
 	}
 	message := s.savedTrigger(t, "message")

@@ -309,7 +309,7 @@ func (p *Pages) connectMend(c *call) (string, error) {
 		return c.to("connect", hook.Name), c.api.Post(c.Context(), c.path("connect"), api.TrackerBody{Provider: hook.Provider, Board: hook.BoardID, Address: p.server(c)}, nil)
 	}
 	body := api.ConnectBody{Board: hook.BoardID, Address: p.server(c)}
-	body.Minimal = !hook.Commands && !hook.Blockers // or the call would turn on links
+	body.Minimal = !hook.TakesCommands() && !hook.SyncsBlockers() // or the call would turn on links
 	return c.to("connect", hook.Name), c.api.Post(c.Context(), c.path("github"), body, nil)
 }
 

@@ -23,9 +23,9 @@ func TestConnectingOffersAMinimalConnection(t *testing.T) {
 			editor.post(t, "/w/acme/connect/"+name) // which also follows the installation of an App
 			hook, err := s.Mem.Hooks().Get(t.Context(), "acme", name)
 			require.NoError(t, err)
-			require.True(t, hook.Comments)
-			require.False(t, hook.Blockers)
-			require.False(t, hook.Commands)
+			require.True(t, hook.SyncsComments())
+			require.False(t, hook.SyncsBlockers())
+			require.False(t, hook.TakesCommands())
 			require.False(t, hook.LinkPullRequests)
 			require.Empty(t, hook.StatusLabels)
 		})

@@ -10,9 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/checktext"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -35,6 +33,13 @@ func tickOption(name, label string, field *bool) hookOption {
 	if *field {
 		o.Value = trigger.On
 	}
+	return o
+}
+
+// optionalTick is a tick for a field that keeps its stored value if a request omits it.
+func optionalTick(name, label string, field **bool) hookOption {
+	o := tickOption(name, label, cmp.Or(*field, new(false)))
+	o.set = func(value string) { *field = new(value != "") }
 	return o
 }
 
@@ -87,7 +92,7 @@ func eventOptions(h *api.Hook) []hookOption {
 	}
 	if h.Auth == trigger.AuthSlack {
 		return append(options,
-			tickOption("comments", "Replies in a thread become comments of its card", &h.Comments),
+			optionalTick("comments", "Replies in a thread become comments of its card", &h.Comments),
 			tickOption("include_restricted", "Store every message, also of private channels, for all viewers of this workspace", &h.IncludeRestricted),
 			textOption("password", "token", "New app-level token", "For Socket Mode. It begins with xapp-", &h.Token),
 		)
@@ -123,9 +128,9 @@ func hookOptions(h *api.Hook) []hookOption {
 		options = append(options, listOption("bot_accounts", "Bot accounts", "Logins whose changes and comments count as a bot’s, with commas between them", &h.BotAccounts, columnNames))
 	}
 	options = append(options,
-		tickOption("comments", "Comments appear on cards, fire triggers and answer questions", &h.Comments),
-		tickOption("commands", "Trusted people can comment /triggerd why, stop, approve or retry", &h.Commands),
-		tickOption("blockers", "An issue’s dependencies block its card", &h.Blockers),
+		optionalTick("comments", "Comments appear on cards, fire triggers and answer questions", &h.Comments),
+		optionalTick("commands", "Trusted people can comment /triggerd why, stop, approve or retry", &h.Commands),
+		optionalTick("blockers", "An issue’s dependencies block its card", &h.Blockers),
 		tickOption("link_pull_requests", "Pull requests are linked to cards, and their reviews, checks and merges fire triggers", &h.LinkPullRequests),
 		tickOption("payload", "Triggers and bots get each webhook’s JSON as event.data", &h.Payload),
 	)
@@ -215,16 +220,11 @@ func (p *Pages) connectOptionsSave(c *call) (string, error) {
 		c.PostForm = url.Values{} // the other person's values are shown, rather than overwritten unseen
 		return "", formConflict("nothing was saved, because someone else changed this connection in the meantime. These are its options now")
 	}
-	hadPullCards := hook.PullRequests
 	for _, o := range hookOptions(&hook) {
 		o.set(c.PostForm.Get(o.Name))
 	}
-	var saved api.Hook
-	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, &saved)
+	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, nil)
 	c.say("Saved the options.")
-	if !hadPullCards && len(saved.Warnings) > 0 {
-		c.said.Text += " " + wording.Sentence(editor.FormWords("", saved.Warnings[0].Message))
-	}
 	return c.to("connect", hook.Name), err
 }
 

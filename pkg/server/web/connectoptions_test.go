@@ -21,7 +21,7 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	s.do(t, s.token(t, trigger.RoleEditor), "POST", "/hooks", `{"name":"git","provider":"gitea","server":"https://git.example.com","token":"t0ken",
-		"board":"issues","columns":{"open":"todo","closed":"done"},"repositories":["octo/a","octo/b"],"comments":true,"blockers":true,
+		"board":"issues","columns":{"open":"todo","closed":"done"},"repositories":["octo/a","octo/b"],"commands":false,
 		"status_labels":"status","bot_accounts":["ci"],"writes":{"labels":"off"}}`, nil)
 	const path = "/w/acme/connect/git/options"
 	v := s.as(t, trigger.RoleEditor)
@@ -41,8 +41,8 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	want.ReviewBots = []string{"critic"}
 	want.IgnoreChecks = []string{"size (web, min)", "cov/*"}
 	want.Repositories = []string{"octo/a"}
-	want.Commands = true
-	want.Blockers = false
+	want.Commands = new(true)
+	want.Blockers = nil
 	want.BotAccounts = nil
 	want.Writes = trigger.HookWrites{Moves: trigger.Off, ClosePullRequests: trigger.On}
 	want.Attribution = new(false)

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/editplan"
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/workflow"
@@ -16,9 +17,6 @@ import (
 
 // droppedColumn is the templates' example of a column for abandoned cards.
 const droppedColumn = "dropped"
-
-// notPlannedNames are the usual names of such a column, as tracker.NameFor writes them.
-var notPlannedNames = []string{droppedColumn, "not-planned", "canceled", "cancelled", "abandoned", "rejected", "wontfix"}
 
 // notPlannedSetup is what a template changes, besides adding triggers, so that they close cards as not planned.
 type notPlannedSetup struct {
@@ -37,12 +35,7 @@ func (d *templatePage) notPlannedColumn(columns []tracker.Column) string {
 			return id
 		}
 	}
-	for _, c := range columns {
-		if c.Terminal && (slices.Contains(notPlannedNames, c.ID) || slices.Contains(notPlannedNames, tracker.NameFor(c.Title()))) {
-			return c.ID
-		}
-	}
-	return ""
+	return editplan.NotPlannedColumn(columns)
 }
 
 // withoutNotPlanned returns the columns that the other templates offer, so that none takes an abandoned card for finished.
@@ -56,8 +49,7 @@ func (d *templatePage) withoutNotPlanned(columns []tracker.Column) []tracker.Col
 func (d *templatePage) chooseNotPlanned(ask gallery.Ask, board *api.Board) string {
 	question := editor.Control{Name: ask.Field(), Label: ask.Label, Value: d.notPlannedColumn(board.Columns)}
 	question.Options = d.words.ColumnOptions(d.Board, board.Columns)
-	added := tracker.NewColumn("Dropped", board.Columns)
-	added.Terminal = true
+	added := editplan.DroppedColumn(board.Columns)
 	if question.Value == "" && (d.words.ByMember || board.Declared) { // the visitor can't add a column
 		question.Value = workflow.StagesOf(board.Columns).Done
 	} else if question.Value == "" {

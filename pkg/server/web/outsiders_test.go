@@ -55,7 +55,7 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	require.Contains(t, servertest.Recv(t, s.Launched).Body, "second text")
 }
 
-func TestTheBuilderWritesOutsiders(t *testing.T) {
+func TestTheBuilderWritesOnlyChosenOutsiders(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	editorPage := s.as(t, trigger.RoleEditor)
@@ -65,13 +65,13 @@ func TestTheBuilderWritesOutsiders(t *testing.T) {
 		require.NoError(t, err)
 		return sub.Outsiders
 	}
-	for want, choice := range map[trigger.Outsiders][]string{
-		trigger.OutsidersHold:   {"bot", servertest.BotID, "outsiders", ""},
-		trigger.OutsidersAllow:  {"bot", "slack", "outsiders", ""},
-		trigger.OutsidersIgnore: {"bot", servertest.BotID, "outsiders", "ignore"},
+	for name, c := range map[string]struct{ bot, choice string }{
+		"agent":   {servertest.BotID, ""},
+		"message": {"slack", ""},
+		"chosen":  {servertest.BotID, "ignore"},
 	} {
-		editorPage.post(t, "/w/acme/triggers/new", append(choice, "shaped", "created", "event", "created", "name", string(want))...)
-		require.Equal(t, want, stored(string(want)))
+		editorPage.post(t, "/w/acme/triggers/new", "bot", c.bot, "outsiders", c.choice, "shaped", "created", "event", "created", "name", name)
+		require.EqualValues(t, c.choice, stored(name))
 	}
 
 	s.Subscribe(t)

@@ -18,7 +18,6 @@ func (p *Pages) slackNew(c *call) (*page, error) {
 func (p *Pages) slackCreate(c *call) (string, error) {
 	hook := api.Hook{Token: strings.TrimSpace(c.PostForm.Get("token")), HookSpec: trigger.HookSpec{
 		Provider: trigger.ProviderWebhook, Auth: trigger.AuthSlack, Server: strings.TrimSpace(c.PostForm.Get("server")),
-		Comments: true,
 	}}
 	if hook.Token == "" {
 		return "", wrong("token", "is required")

@@ -218,10 +218,6 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		if filled.Lacking != nil {
 			d.Draft.Bot = filled.Lacking.Placeholder()
 		}
-		// As the suggestion, the value follows if the visitor chooses an agent instead.
-		if d.Draft.Outsiders == d.Draft.SuggestedOutsiders(trigger.BotSlack) {
-			d.Draft.Outsiders = ""
-		}
 	case query.Has("column"):
 		d.Draft.Chosen.BoardID = board.Name
 		d.Draft.Columns = []string{query.Get("column")}

@@ -8,8 +8,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// readAbandoned returns each columns.not_planned of a tenant, and the columns of those hooks' other statuses for abandoned issues.
-// Their columns.closed have the value false.
+// readAbandoned returns each columns.not_planned of a tenant, and the columns of its trackers' statuses for abandoned issues.
+// Each columns.closed has the value false.
 func readAbandoned(ctx context.Context, store trigger.Tables, tenantID string) (map[columnKey]bool, error) {
 	hooks, err := store.Hooks().List(ctx, tenantID)
 	if err != nil {
@@ -18,13 +18,15 @@ func readAbandoned(ctx context.Context, store trigger.Tables, tenantID string) (
 	columns := make(map[columnKey]bool)
 	for i := range hooks {
 		hook := &hooks[i]
-		if hook.Columns.NotPlanned == "" {
+		if hook.BoardID == "" {
 			continue
 		}
 		if closed := (columnKey{tenantID, hook.BoardID, hook.Columns.Closed}); !columns[closed] {
 			columns[closed] = false
 		}
-		columns[columnKey{tenantID, hook.BoardID, hook.Columns.NotPlanned}] = true
+		if hook.Columns.NotPlanned != "" {
+			columns[columnKey{tenantID, hook.BoardID, hook.Columns.NotPlanned}] = true
+		}
 		state, err := trigger.HookStateOf(ctx, store, tenantID, trigger.HookFollowID(hook.ID))
 		if err != nil {
 			return nil, err
@@ -41,13 +43,16 @@ func readAbandoned(ctx context.Context, store trigger.Tables, tenantID string) (
 	return columns, nil
 }
 
-// NotPlanned reports whether one of a card's blockers has ended in a column for issues that are not planned.
+// NotPlanned reports whether one of a card's blockers has ended as not planned.
 func (b *Blockers) NotPlanned(card *tracker.Card) bool {
 	return slices.ContainsFunc(b.Of(card), b.isAbandoned)
 }
 
 // isAbandoned follows a card's moves back through the terminal columns that keep its reason, such as an archive.
 func (b *Blockers) isAbandoned(c *tracker.Card) bool {
+	if c.Upstream.NotPlanned {
+		return true
+	}
 	columns := []string{c.ColumnID}
 	for i := range slices.Backward(c.Moves) {
 		columns = append(columns, c.Moves[i].Column)

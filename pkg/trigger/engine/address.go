@@ -49,7 +49,7 @@ func (v *Evaluator) completeAddress(ctx context.Context, row *trigger.Effect, s 
 	}
 	s = cmp.Or(s, &trigger.Subscription{})
 	unapproved := card != nil && rows.EditedSinceDecision(row, card) && !card.Approved()
-	if unapproved && s.Outsiders != trigger.OutsidersAllow { // (W15, outsiders)
+	if unapproved && s.OutsidersPolicy(b.KindOf()) != trigger.OutsidersAllow { // (W15, outsiders)
 		return rows.Permanent("bot %s: url: has new expressions, and the card's author has edited its text since the first attempt: run the trigger again", b.Name())
 	}
 	values, err := v.urlValues(ctx, row, s, b, card, row.URLValues)

@@ -76,5 +76,5 @@ func ForeseeTextHold(ctx context.Context, store trigger.Store, m *match.Matcher,
 		return "", nil
 	}
 	row := &trigger.Effect{TenantID: card.TenantID, CardID: card.ID, CardRev: e.CardRev, Event: *e}
-	return NewChecker(store).v.screen().NewTextCheck(row, m, card).Hold(ctx, bot)
+	return NewChecker(store).v.screen().NewTextCheck(row, m, card).Hold(ctx, &trigger.Bot{BotSpec: trigger.BotSpec{Kind: bot}})
 }

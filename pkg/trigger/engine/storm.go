@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -135,6 +134,8 @@ type guarding struct {
 	// lead to actions or Slack messages.
 	limits      trigger.StormLimits
 	skipsTimers bool
+	// screens is set if it holds or ignores outsiders' events.
+	screens bool
 }
 
 // botOf returns a subscription's bot, or nil if it has none. known has the bots that the batch has read.
@@ -153,7 +154,12 @@ func (t *Tail) botOf(ctx context.Context, s *trigger.Subscription, known map[str
 // subscription and holds the rows from the first excess one on. bot may be nil.
 func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, bot *trigger.Bot, found []*trigger.Effect) error {
 	g.limits = s.StormLimits(bot)
-	g.skipsTimers = s.Do != nil || (bot != nil && bot.KindOf() == trigger.BotSlack)
+	var kind trigger.BotKind
+	if bot != nil {
+		kind = bot.KindOf()
+	}
+	g.skipsTimers = s.Do != nil || kind == trigger.BotSlack
+	g.screens = s.OutsidersPolicy(kind) != trigger.OutsidersAllow
 	inMinute, err := g.count(ctx, s, found)
 	if err != nil {
 		return err
@@ -186,15 +192,14 @@ func (g *guarding) counts(s *trigger.Subscription, row *trigger.Effect) bool {
 	if g.skipsTimers && row.Timer != "" {
 		return false
 	}
-	return row.Outcome != trigger.OutcomeLoopCut && row.Job() != trigger.JobThen && row.EventSeq > s.Guard.FromSeq && !isScreenedComment(s, &row.Event)
+	return row.Outcome != trigger.OutcomeLoopCut && row.Job() != trigger.JobThen && row.EventSeq > s.Guard.FromSeq && !g.isScreenedComment(&row.Event)
 }
 
 // isScreenedComment reports whether the event is an outsider's comment that the subscription holds or
 // ignores. It starts nothing, so it must not pause the subscription for trusted people.
-func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
-	screens := s.Outsiders != trigger.OutsidersAllow && (s.Outsiders != "" || s.Type() == ruletype.Command)
+func (g *guarding) isScreenedComment(e *trigger.Event) bool {
 	likeComment := e.Kind == tracker.KindCommented || e.Kind == tracker.KindActivity
-	return screens && likeComment && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
+	return g.screens && likeComment && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
 }
 
 // count counts the rows by minute. It returns the index of the first row above the limit, or the number of rows.

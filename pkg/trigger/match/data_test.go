@@ -36,7 +36,6 @@ func TestEventData(t *testing.T) {
 		fires, err := m.Match(e)
 		require.NoError(t, err, when)
 		require.Equal(t, want, fires, when)
-		require.Equal(t, trigger.OutsidersAllow, m.Outsiders(trigger.BotHTTP), "%s reads no card's labels", when)
 	}
 	_, err := match.Stored(spec(`event.data.missing == 1`, "")).Match(e)
 	require.ErrorContains(t, err, "missing")

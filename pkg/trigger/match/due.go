@@ -28,7 +28,3 @@ func (f *faults) checkDue(s *trigger.Subscription) {
 		f.add("on.zone", "%s", err)
 	}
 }
-
-// launchesByDue reports whether a due date decides about a bot's launch. A request form lets outsiders choose
-// that date, as they choose a label.
-func (m *Matcher) launchesByDue() bool { return m.sub.Do == nil && m.sub.DueField() == "when" }

@@ -20,6 +20,8 @@ type Matcher struct {
 	// needsCard is set if the subscription asks something of a card, or changes it. An event
 	// without a card does not fire it.
 	needsCard bool
+	// cards is the subscription's CardsSeen.
+	cards trigger.Cards
 	// Kinds lists the accepted kinds (KindsOf). If empty, all are accepted.
 	Kinds []tracker.Kind
 	// The conditions' texts, after tracker.Fold.
@@ -63,6 +65,7 @@ func Stored(s *trigger.Subscription) *Matcher {
 		vars:    sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars, s.On.Zone, false)) })),
 		actions: sync.OnceValues(restrictedFor(s, func() (map[string]template, error) { return firstFault(compileActions(s)) })),
 	}
+	m.cards = s.CardsSeen()
 	m.onActivity = slices.Contains(m.Kinds, tracker.KindActivity)
 	if s.When != "" {
 		m.when, m.broken = compileWhen(s.When, s.On.Zone, m.onEvent)
@@ -181,7 +184,7 @@ func (m *Matcher) acceptsCard(e *trigger.Event) bool {
 
 // accepts reports whether the event passes the event filters.
 func (m *Matcher) accepts(f *Facts) bool {
-	if !m.acceptsDormant(f.e) {
+	if !m.acceptsDormant(f.e) || !m.acceptsNotPlanned(f.e) {
 		return false
 	}
 	return m.acceptsKind(f.e) && m.acceptsFrom(f.e) && m.acceptsTo(f.e) && m.acceptsBoard(f.e) &&

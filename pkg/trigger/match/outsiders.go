@@ -3,56 +3,27 @@ package match
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Outsiders returns what the subscription does with an outsider's event, given the kind of its
-// bot. By default it holds the launch if it requires a label or an assignee, because an issue form
-// sets those for anyone.
-func (m *Matcher) Outsiders(bot trigger.BotKind) trigger.Outsiders {
-	switch {
-	case m.sub.Outsiders != "":
-		return m.sub.Outsiders
-	case bot != trigger.BotSlack && m.requiresTriage():
-		return trigger.OutsidersHold
-	}
-	return trigger.OutsidersAllow
-}
-
-// OutsidersFor is Outsiders for one event. By default an outsider's comment or card.activity starts nothing, and what
-// an outsider caused through an action or a run is held: it may have moved the card to where maintainers
-// put approved work. So is what an outsider's linked pull request fires: the card may be a maintainer's.
-// And so is a trigger that requires a column, where outsiders can choose that.
+// OutsidersFor returns what the subscription does with an outsider's event, given the kind of its bot. By default, a
+// bot ignores an outsider's comment or card.activity: a hold for each of those would bury the holds that matter.
 func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Outsiders {
-	switch {
-	case m.sub.Outsiders != "", bot == trigger.BotSlack && m.sub.Type() != ruletype.Command:
-	case e.Kind == tracker.KindActivity && e.ByRun == "":
+	policy := m.sub.OutsidersPolicy(bot)
+	if m.sub.Outsiders == "" && policy == trigger.OutsidersHold && isRemark(e) {
 		return trigger.OutsidersIgnore
-	case e.Action != nil && !e.IsUndo(), e.ByRun != "", isAboutLinkedPull(e):
-		return trigger.OutsidersHold
-	case e.Kind == tracker.KindCommented:
-		return trigger.OutsidersIgnore
-	case e.Account.ChoosesColumn && m.requiresColumn():
-		return trigger.OutsidersHold
 	}
-	return m.Outsiders(bot)
+	return policy
 }
 
-// requiresTriage reports whether the subscription requires a label or an assignee.
-func (m *Matcher) requiresTriage() bool {
-	otherKind := func(k tracker.Kind) bool { return k != tracker.KindLabeled && k != tracker.KindAssigned }
-	inConditions := len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0
-	inWhen := m.when != nil && m.when.triage
-	inKinds := len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
-	return inConditions || inWhen || inKinds || m.launchesByDue()
-}
-
-// requiresColumn reports whether the subscription requires a column.
-func (m *Matcher) requiresColumn() bool {
-	return m.sub.On.To != "" || len(m.sub.If.Columns) > 0 || m.when != nil && m.when.column ||
-		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, func(k tracker.Kind) bool { return k != tracker.KindMoved })
+// isRemark reports whether the event is a card.activity, or a person's own comment on the card.
+func isRemark(e *trigger.Event) bool {
+	if e.ByRun != "" {
+		return false
+	}
+	ownComment := e.Kind == tracker.KindCommented && e.Action == nil && !isAboutLinkedPull(e)
+	return ownComment || e.Kind == tracker.KindActivity
 }
 
 // Requires reports whether the subscription requires a setting of the event's card:

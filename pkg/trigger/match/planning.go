@@ -1,8 +1,6 @@
 package match
 
 import (
-	"slices"
-
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
@@ -34,9 +32,6 @@ func createdAtField() *types.FieldType {
 		return types.Timestamp{Time: c.planned().CreatedAt.UTC()}
 	}, isSet)
 }
-
-// isPlanningField reports whether a selection is card.milestone, card.type or card.priority, also of event.before.
-func isPlanningField(name string) bool { return slices.Contains(tracker.PlanningFields(), name) }
 
 // Undecided reports whether the event may fire the subscription, depending on fields that its snapshot lacks
 // (tracker.Snapshot.LacksPlanning). It then gets a row, whose attempt asks the tracker and matches again.

@@ -33,8 +33,6 @@ func TestPlanningInExpressions(t *testing.T) {
 func TestW15_APlanningFieldCountsLikeALabel(t *testing.T) {
 	t.Parallel()
 	m := Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{When: `card.priority == "High"`}})
-	require.Equal(t, trigger.OutsidersHold, m.Outsiders(trigger.BotPull))
-
 	eve := tracker.Account{Login: "eve", Presumed: tracker.Outsider}
 	card := &tracker.Card{}
 	causeAfter := func(by tracker.Account, planning tracker.Planning) tracker.Account {

@@ -36,16 +36,12 @@ func pullField(typeName string) *types.FieldType {
 	return field(types.NewObjectType(typeName), func(c *cardFacts) any { return c }, isSet)
 }
 
-// notePullField records the selection of a field of a pull request or of a lock. Like a label, an outsider may have
-// chosen such a value (W15, outsiders).
+// notePullField records the selection of a field of a pull request.
 func (x *expression) notePullField(object *types.Type, name string) {
-	switch {
-	case object.TypeName() == pullRequest, object.TypeName() == conditionPull:
+	if object.TypeName() == pullRequest || object.TypeName() == conditionPull {
 		x.pull = true
 		x.files = x.files || name == "files"
 		x.metered = true
-	case name == "locked", name == "pull_request" && !object.IsExactType(externalType):
-		x.triage = true
 	}
 }
 
@@ -62,7 +58,7 @@ func (m *Matcher) whyUnknown(e *trigger.Event, s *tracker.Snapshot) string {
 	return ""
 }
 
-func (m *Matcher) holdsCards(s *tracker.Snapshot) bool { return m.sub.On.Cards.Sees(s.External) }
+func (m *Matcher) holdsCards(s *tracker.Snapshot) bool { return m.cards.Sees(s.External) }
 
 // acceptsOwnPull accepts the reviews, the close and the merge on a pull request's own card only if the subscription
 // asks for pull requests. Other subscriptions were written for the card that links the pull request.
@@ -96,6 +92,8 @@ func (m *Matcher) describeCards(v *Verdict, f *Facts) {
 	switch {
 	case m.sub.On.Cards == trigger.CardsIssues:
 		v.add("on.cards", m.holdsCards(f.after.s), "an issue", found, "it is a pull request")
+	case !m.holdsCards(f.after.s) && m.sub.On.Cards == "":
+		v.add("on.cards", false, "an issue, because on.cards is not set", found, "it is a pull request")
 	case m.sub.On.Cards == trigger.CardsPullRequests:
 		v.add("on.cards", m.holdsCards(f.after.s), "a pull request", found, "it is no pull request")
 	case !m.acceptsOwnPull(f.e):

@@ -74,7 +74,6 @@ func TestPullRequestsInExpressions(t *testing.T) {
 		`event.before.pull_request.base != "main"`:                                       false,
 	} {
 		require.Equal(t, want, explainedMatch(t, pullRule("", when, tracker.KindPushed), e), when)
-		require.Equal(t, trigger.OutsidersHold, Stored(pullRule("", when, tracker.KindPushed)).OutsidersFor(e, trigger.BotPull), when)
 	}
 }
 

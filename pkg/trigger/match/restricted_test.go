@@ -39,6 +39,7 @@ func largestEdit(bodyBytes int) (*trigger.Event, *tracker.Card) {
 func onEdits(when string, restricted bool) *match.Matcher {
 	s := &trigger.Subscription{ByMember: restricted}
 	s.On.Kinds = []tracker.Kind{tracker.KindEdited}
+	s.On.Cards = trigger.CardsAll
 	s.When = when
 	return match.Stored(s)
 }

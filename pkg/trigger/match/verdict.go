@@ -166,6 +166,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, names display.Names) {
 	m.describeUndo(v, e)
 	m.describeMinor(v, e)
 	m.describeDormant(v, e)
+	m.describeNotPlanned(v, e)
 	if len(on.Kinds) > 0 || !m.acceptsKind(e) {
 		kinds := make([]string, len(m.Kinds))
 		for i, k := range m.Kinds {

@@ -58,8 +58,8 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
-	// triage is set if the expression reads labels, assignees, a field of the tracker or the body, and column if it reads the card's column.
-	triage, column bool
+	// labels is set if the expression reads labels, and column if it reads the card's column.
+	labels, column bool
 	// columnTexts are the strings that the expression tests that column against.
 	columnTexts []string
 	// labelTexts are the strings that the expression tests the card's labels against.
@@ -176,7 +176,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 	if x.column {
 		x.columnTexts = testedTexts(checked.NativeRep(), "card.column", "event.before.column", "event.to")
 	}
-	if x.triage {
+	if x.labels {
 		x.labelTexts = testedTexts(checked.NativeRep(), "card.labels")
 	}
 	estimate, err := e.EstimateCost(checked, exprCost{})
@@ -263,14 +263,10 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.body = x.body || e.AsSelect().FieldName() == "body"
 			x.metered = x.metered || meteredField(a.GetType(e.AsSelect().Operand().ID()), e.AsSelect().FieldName())
 			x.card = x.card || e.AsSelect().FieldName() == "before"
-			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed", "body"}, e.AsSelect().FieldName())
-			x.triage = x.triage || isPlanningField(e.AsSelect().FieldName())
+			x.labels = x.labels || e.AsSelect().FieldName() == "labels"
 			x.notePullField(a.GetType(e.AsSelect().Operand().ID()), e.AsSelect().FieldName())
 			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
-			if e.AsSelect().FieldName() == "finished" {
-				x.finished = true
-				x.column = x.column || !isNegated(e) // nobody has to choose a column for a card to be open
-			}
+			x.finished = x.finished || e.AsSelect().FieldName() == "finished"
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {
 			continue
@@ -280,11 +276,6 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 		}
 	}
 	return fault
-}
-
-func isNegated(e ast.NavigableExpr) bool {
-	parent, ok := e.Parent()
-	return ok && parent.AsCall().FunctionName() == operators.LogicalNot
 }
 
 // firstIssue returns the first error of the compiler.

@@ -242,7 +242,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		}
 		q.addRunLimit()
 		if out[i].Row == nil && h.card != nil {
-			out[i].Unrelated = !Concerns(s, h.card.BoardID) || !s.On.Cards.Sees(h.card.External)
+			out[i].Unrelated = !Concerns(s, h.card.BoardID) || !s.CardsSeen().Sees(h.card.External)
 		}
 		if s.Feed {
 			out[i].Unrelated = out[i].Row == nil || out[i].Row.State != trigger.StateFailed

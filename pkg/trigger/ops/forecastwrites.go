@@ -35,7 +35,7 @@ func actionLines(n editplan.Connection, s *trigger.Subscription, action editplan
 	ofPull.Pull = &editplan.Pull{Meant: s.On.Cards.NamesPulls()}
 	sources := chain.Sources(s, action, n.Board)
 	switch {
-	case !n.Hook.PullRequests, s.On.Cards == trigger.CardsIssues:
+	case !n.Hook.PullRequests, s.CardsSeen() == trigger.CardsIssues:
 		return notesFrom(n, &ofIssue, sources).lines()
 	case s.On.Cards == trigger.CardsPullRequests:
 		return notesFrom(n, &ofPull, sources).lines()

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/triggerd/triggerd/internal/base/task"
@@ -51,7 +52,7 @@ func simulatorOf(s *trigger.Subscription, compile, compileLoose func(*trigger.Su
 	loose := *s
 	loose.On.Actors = nil
 	if s.Type() == ruletype.State {
-		loose.On = trigger.EventFilter{Cards: s.On.Cards} // the conditions become true, whatever the filters of events say
+		loose.On = trigger.EventFilter{Cards: cmp.Or(s.CardsSeen(), trigger.CardsAll)} // the conditions become true, whatever the filters of events say
 	}
 	if sim.loose = compileLoose(&loose); sim.loose.Broken() != nil {
 		sim.loose = sim.m // `when` needs the filters

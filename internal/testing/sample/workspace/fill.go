@@ -51,16 +51,15 @@ tenants:
         if: {columns: [ready], labels_all: [ship-it], labels_none: [wip]}
         bot: implementer
         consume: [ship-it]
-        outsiders: hold
         wait_for_blockers: true
         then:
           started: {move: doing}
           succeeded: {move: review, comment: "Ready for review: ${run.url}"}
           failed: {move: backlog, add_labels: [agent-failed]}
-      - {name: plan, on: {board: hello-world}, if: {columns: [ready], labels_all: [plan]}, bot: planner, consume: [plan], outsiders: hold}
-      - {name: review, on: {board: hello-world, to: review}, bot: reviewer, outsiders: hold}
-      - {name: preview, on: {board: hello-world}, if: {columns: [review], labels_all: [preview]}, bot: deployer, consume: [preview], outsiders: hold}
-      - {name: write-docs, on: {board: hello-world, kinds: [card.labeled]}, if: {labels_all: [docs]}, bot: docs-writer, outsiders: hold}
+      - {name: plan, on: {board: hello-world}, if: {columns: [ready], labels_all: [plan]}, bot: planner, consume: [plan]}
+      - {name: review, on: {board: hello-world, to: review}, bot: reviewer}
+      - {name: preview, on: {board: hello-world}, if: {columns: [review], labels_all: [preview]}, bot: deployer, consume: [preview]}
+      - {name: write-docs, on: {board: hello-world, kinds: [card.labeled]}, if: {labels_all: [docs]}, bot: docs-writer}
       - {name: release-notes, on: {board: hello-world, from: review, to: done}, bot: release-notes}
       - {name: digest, on: {schedule: "0 7 * * 1-5", zone: Europe/Berlin}, bot: planner}
 `

@@ -54,7 +54,7 @@ func eventsFor(s *trigger.HookSpec, organization bool) []string {
 	if s.ReadsComments() {
 		events = append(events, "issue_comment")
 	}
-	if s.Blockers && s.Server == "" { // an Enterprise Server may lack it (setWebhook)
+	if s.SyncsBlockers() && s.Server == "" { // an Enterprise Server may lack it (setWebhook)
 		events = append(events, dependenciesEvent)
 	}
 	if s.PullRequests || s.LinkPullRequests {
@@ -99,7 +99,7 @@ func permissionsFor(s *trigger.HookSpec) map[string]string {
 		return read
 	}
 	w := s.Writes
-	issues := may(w.Moves != trigger.Off || w.Labels != trigger.Off || w.Comments != trigger.Off || s.Commands)
+	issues := may(w.Moves != trigger.Off || w.Labels != trigger.Off || w.Comments != trigger.Off || s.TakesCommands())
 	out := map[string]string{"metadata": read, "issues": issues, "actions": read}
 	if s.LinkPullRequests {
 		out["pull_requests"] = read
@@ -126,7 +126,7 @@ func addLocks(need map[string]string, s *trigger.HookSpec, subs []trigger.Subscr
 		if sub.On.Cards != trigger.CardsPullRequests {
 			need["issues"] = write
 		}
-		if s.PullRequests && sub.On.Cards != trigger.CardsIssues {
+		if s.PullRequests && sub.CardsSeen() != trigger.CardsIssues {
 			need["pull_requests"] = write
 		}
 	}

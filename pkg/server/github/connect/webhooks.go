@@ -125,7 +125,7 @@ func (k *check) webhook(ctx context.Context, place string) {
 
 // setWebhook changes a webhook, or makes it if it has no id. GitHub then sends a ping.
 func (k *check) setWebhook(ctx context.Context, c *githubapi.Client, place string, want githubapi.Webhook) error {
-	if k.Hook.Blockers && !slices.Contains(want.Events, dependenciesEvent) && !slices.Contains(want.Events, "*") {
+	if k.Hook.SyncsBlockers() && !slices.Contains(want.Events, dependenciesEvent) && !slices.Contains(want.Events, "*") {
 		all := want
 		all.Events = append(slices.Clone(want.Events), dependenciesEvent)
 		err := k.setWebhook(ctx, c, place, all)

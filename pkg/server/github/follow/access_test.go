@@ -41,8 +41,8 @@ func TestTheDocumentedPermissionsSuffice(t *testing.T) {
 			w.connect(func(h *trigger.HookSpec) {
 				h.Project = p.URL
 				h.PullRequests = c.pulls
-				h.Comments = true
-				h.Blockers = true
+				h.Comments = new(true)
+				h.Blockers = new(true)
 			})
 			r := w.poller().as(w.NewToken("robot", c.may...))
 			r.run(20 * time.Second)

@@ -20,7 +20,7 @@ type sweep struct {
 // compareBlockers compares the blockers of the next open issues with their cards. A dependency does not
 // change its issue's updated_at, so compareIssues finds it only with another change.
 func (t *turn) compareBlockers(ctx context.Context) error {
-	if !t.Hook.Blockers || len(t.repos) == 0 || t.quiet {
+	if !t.Hook.SyncsBlockers() || len(t.repos) == 0 || t.quiet {
 		return nil
 	}
 	pages := sweepPages

@@ -21,12 +21,12 @@ func (f *Poller) shared() *inbound.Cards {
 
 // details reads the comments and blockers of up to githubapi.RecentMax issues, as far as the hook uses them.
 func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []string, since time.Time) ([]githubapi.Details, error) {
-	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Blockers: t.Hook.Blockers, Since: since})
+	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Blockers: t.Hook.SyncsBlockers(), Since: since})
 }
 
 // importDetails gives up to githubapi.RecentMax imported cards their blockers and latest comments, which fire nothing.
 func (t *turn) importDetails(ctx context.Context, some []*github.Found) error {
-	if !t.Hook.ReadsComments() && !t.Hook.Blockers {
+	if !t.Hook.ReadsComments() && !t.Hook.SyncsBlockers() {
 		return nil
 	}
 	c, err := t.client(ctx, some[0].Repository.FullName)

@@ -17,8 +17,8 @@ import (
 // talking makes a hook read the comments and blockers of octo's repositories.
 func talking(h *trigger.HookSpec) {
 	h.Repositories = []string{"octo/*"}
-	h.Comments = true
-	h.Blockers = true
+	h.Comments = new(true)
+	h.Blockers = new(true)
 }
 
 func (w *world) cardOf(issue *githubtest.Issue) *tracker.Card {

@@ -128,7 +128,7 @@ func (t *turn) work(ctx context.Context) error {
 func (t *turn) idlePoints() int {
 	lists := 2 * len(t.repos) // issues and pull requests
 	points := (lists+99)/100 + (len(t.cursors)+githubapi.ProbePages-1)/githubapi.ProbePages
-	if t.Hook.Blockers {
+	if t.Hook.SyncsBlockers() {
 		points++
 	}
 	return points + t.stampRequests

@@ -39,7 +39,7 @@ func reviewingIn(w *world, token func(*githubtest.GitHub) string) *reviewing {
 	w.t.Helper()
 	v := &reviewing{world: w}
 	v.repo = v.connectLinking()
-	v.connect(func(h *trigger.HookSpec) { h.Comments = true })
+	v.connect(func(h *trigger.HookSpec) { h.Comments = new(true) })
 	v.repo.Grant("eve", "read")
 	v.r = v.poller()
 	client := githubapi.New(v.r, v.URL, token(v.GitHub))
@@ -306,7 +306,7 @@ func idlePulls(t testing.TB, token func(*githubtest.GitHub) string, n int) *revi
 	t.Helper()
 	v := newReviewing(t, token)
 	v.repo.MakePrivate()
-	v.connect(func(h *trigger.HookSpec) { h.Blockers = true })
+	v.connect(func(h *trigger.HookSpec) { h.Blockers = new(true) })
 	for range n - 1 {
 		v.pull = v.repo.OpenPull("mona", closing("Fixes "+v.repo.Open("mona", githubtest.IssueSpec{}).URL()))
 		v.pull.Review("lisa", "commented", "", githubtest.Inline{Path: "a.go", Line: 1, Text: "Fine"})

@@ -61,7 +61,7 @@ const togetherMax = 20
 func (t *turn) detailsWithPulls(ctx context.Context, c *githubapi.Client, gaps []*github.Found, since time.Time) ([]githubapi.Details, error) {
 	needsBoth := t.Hook.ReadsComments() && slices.ContainsFunc(gaps, isPull)
 	if needsBoth && t.failures == 0 && len(gaps) <= togetherMax {
-		q := githubapi.DetailsQuery{Comments: true, Blockers: t.Hook.Blockers, Since: since, PullsOf: &gaps[0].Repository}
+		q := githubapi.DetailsQuery{Comments: true, Blockers: t.Hook.SyncsBlockers(), Since: since, PullsOf: &gaps[0].Repository}
 		details, err := c.Details(ctx, idsOf(gaps), q)
 		for i := 0; err == nil && i < len(gaps); i++ {
 			if isPull(gaps[i]) {

@@ -32,7 +32,7 @@ func TestFiveRepositoriesShareAToken(t *testing.T) {
 			require.NoError(t, w.store.Hooks().Save(t.Context(), &trigger.Hook{
 				TenantID: tenant, ID: strings.Repeat("other-", n) + hookID, Revision: 1, UpdatedAt: w.now(), Token: "sealed", HookSpec: trigger.HookSpec{
 					Provider: "github", BoardID: "b~1", Columns: trigger.HookColumns{Open: "open", Closed: "done"}, Server: w.URL,
-					Repositories: names[n], Comments: true, Blockers: true, LinkPullRequests: true,
+					Repositories: names[n], Comments: new(true), Blockers: new(true), LinkPullRequests: true,
 				},
 			}))
 		}

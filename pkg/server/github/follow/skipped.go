@@ -248,7 +248,7 @@ var errHurried = &trigger.LaunchError{Message: "earlier requests took too long"}
 // detailsOf reads the details of some issues. For a single issue, it skips the part that GitHub fails to
 // list, and returns the other.
 func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []*github.Found, since time.Time) ([]githubapi.Details, error) {
-	if t.hurried() && (t.Hook.ReadsComments() || t.Hook.Blockers) {
+	if t.hurried() && (t.Hook.ReadsComments() || t.Hook.SyncsBlockers()) {
 		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, gaps...)
 	}
 	ids := idsOf(gaps)
@@ -263,7 +263,7 @@ func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []*githu
 		}
 		return details[0], nil
 	}
-	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.Hook.Blockers})
+	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.Hook.SyncsBlockers()})
 	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Since: since})
 	return []githubapi.Details{{Comments: comments.Comments, Blockers: blockers.Blockers}}, cmp.Or(blockersErr, commentsErr)
 }

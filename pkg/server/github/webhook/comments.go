@@ -61,7 +61,7 @@ func (h *Handler) commentOnLinked(ctx context.Context, d *delivery, issue *githu
 
 // dependency applies an `issue_dependencies` delivery to the card of the blocked issue.
 func (h *Handler) dependency(ctx context.Context, d *delivery) (*inbound.Answer, error) {
-	if !d.Hook.Blockers {
+	if !d.Hook.SyncsBlockers() {
 		return inbound.Ignored("the connection does not read dependencies: set blockers to enable that")
 	}
 	change, err := github.ParseDependency(d.Body)

@@ -23,8 +23,8 @@ func (h *Handler) FollowOpened(ctx context.Context, hook *trigger.Hook, draft *t
 		return "", err
 	}
 	withoutComments := *hook // they would cost a request, and webhooks and polls report them
-	withoutComments.Comments = false
-	withoutComments.Commands = false
+	withoutComments.Comments = nil
+	withoutComments.Commands = nil
 	asked := h.Store.Now()
 	report, err := h.reader(&withoutComments, draft.Began).Read(ctx, &tracker.External{Repo: draft.Repository, Number: draft.Opened.Number}, draft.Began)
 	if report == nil {

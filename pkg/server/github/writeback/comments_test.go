@@ -182,7 +182,7 @@ func TestAQuestionSaysHowToAnswer(t *testing.T) {
 	t.Parallel()
 	for hint, comments := range map[string]bool{"To answer, write a comment here.": true, "Answer on the card": false} {
 		t.Run(hint, func(t *testing.T) {
-			w := newWorld(t, func(w *world) { w.hook.Comments = comments })
+			w := newWorld(t, func(w *world) { w.hook.Comments = new(comments) })
 			require.NoError(t, w.store.Bots().Save(t.Context(), &trigger.Bot{TenantID: tenant, ID: "hubot~1", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotPull}}))
 			issue := w.repo.Open("mona", githubtest.IssueSpec{})
 			w.launch(t, issue).is(t, trigger.StateRunning, ran(trigger.RunNeedsInput, "Which branch?\n@main or dev"))

@@ -13,7 +13,7 @@ import (
 
 // GitHub notifies subscribers of a new comment, and not of an edit.
 func TestEachQuestionIsANewComment(t *testing.T) {
-	w := newWorld(t, func(w *world) { w.hook.Comments = true })
+	w := newWorld(t, func(w *world) { w.hook.Comments = new(true) })
 	require.NoError(t, w.store.Bots().Save(t.Context(), &trigger.Bot{TenantID: tenant, ID: "hubot~1", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotPull}}))
 	issue := w.repo.Open("mona", githubtest.IssueSpec{})
 	l := w.launch(t, issue)

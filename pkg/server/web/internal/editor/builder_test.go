@@ -161,7 +161,7 @@ func TestTheBuilderHasCommands(t *testing.T) {
 	b := &Builder{Vocabulary: testWords(), IsNew: true}
 	require.Empty(t, b.Read(url.Values{"event": {"command"}, "on.command": {" /Ship"}, "bot": {"fixer"}}))
 	require.Equal(t, "ship", b.Spec.On.Command)
-	require.Equal(t, trigger.OutsidersHold, b.Spec.Outsiders)
+	require.Equal(t, "Ignore it", b.OutsidersWords())
 	require.Empty(t, b.Kept())
 	require.Contains(t, b.Rule(&b.Spec).Sentence().String(), "gets the command /ship")
 	require.Contains(t, b.Rule(&b.Spec).Sentence(), words.Part{Style: words.Code, Text: "/ship"})

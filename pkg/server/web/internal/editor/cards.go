@@ -48,12 +48,11 @@ func (b *Builder) applyCards() {
 
 // mustChooseCards reports whether the trigger needs on.cards to do what its sentence says: without the field, a review
 // or a merge would not reach a pull request's own card. A stored trigger keeps its meaning until its event changes.
-// A trigger for events that may have no card is free too, because the field would exclude those events.
 func (b *Builder) mustChooseCards() bool {
 	d := &b.Draft
 	isNew := b.IsNew && d.CopyOf == ""
-	mayLackCard := cardless(d.Event) || slices.ContainsFunc(b.Spec.On.Kinds, trigger.IsEffectEvent)
-	return b.hasPullCards() && !mayLackCard && (isNew || d.Event != d.Opened)
+	ofLinks := rule.MissesOwnCards(&trigger.EventFilter{Kinds: b.Spec.On.Kinds})
+	return b.hasPullCards() && ofLinks && (isNew || d.Event != d.Opened)
 }
 
 // cardsLines returns the line that chooses between issues and pull requests, if there is a choice.
@@ -63,14 +62,18 @@ func (b *Builder) cardsLines(word string) []line {
 		return nil
 	}
 	var menu []Option
+	choices := []trigger.Cards{trigger.CardsIssues, trigger.CardsPullRequests, trigger.CardsAll}
 	switch {
 	case b.mustChooseCards():
 	case rule.MissesOwnCards(&trigger.EventFilter{Kinds: b.Spec.On.Kinds}):
 		menu = []Option{{"", "cards that link the pull request"}}
-	default:
+	case b.Spec.CardsSeen() == trigger.CardsIssues && cards == "":
+		menu = []Option{{"", words.NounFor(trigger.CardsIssues).Many}}
+		choices = choices[1:]
+	case cards == "":
 		menu = []Option{{"", "any card"}}
 	}
-	for _, choice := range []trigger.Cards{trigger.CardsIssues, trigger.CardsPullRequests, trigger.CardsAll} {
+	for _, choice := range choices {
 		menu = append(menu, Option{string(choice), words.NounFor(choice).Many})
 	}
 	control := Control{Name: cardsField, Label: FieldLabel(cardsField), Value: string(cards), Options: menu, Wrong: b.wrong(cardsField, 0)}

@@ -41,8 +41,10 @@ func TestSentencesAboutPullRequestsDoWhatTheySay(t *testing.T) {
 
 	b := &Builder{Vocabulary: words, IsNew: true, Draft: DraftFrom(trigger.SubscriptionSpec{BotID: "fixer", On: onEvents{BoardID: "plan"}})}
 	b.Read(nil)
-	require.False(t, Offers(b.cardsLines("For")[0].Parts[0].Options, ""))
+	require.Empty(t, b.Spec.On.Cards)
+	require.Equal(t, Option{"", "issues"}, b.cardsLines("For")[0].Parts[0].Options[0])
 	b.send(t, "event", "approved", "add", "phrase.base")
+	require.False(t, Offers(b.cardsLines("For")[0].Parts[0].Options, ""))
 	b.send(t, "phrase.0.text", "main, release/{1,2}.*", "add", "phrase.repository")
 	require.Empty(t, b.send(t, "phrase.1.text", "Octo/*, acme/app"))
 

@@ -22,14 +22,12 @@ func (b *Builder) Outsiders() trigger.Outsiders {
 	return b.Draft.Outsiders
 }
 
-// applyOutsiders decides for a new trigger that concerns people's cards, unless the visitor has.
+// applyOutsiders allows outsiders for a new trigger that is only for them, and would otherwise never fire.
 func (b *Builder) applyOutsiders() {
 	s := &b.Spec
 	undecided := s.Outsiders == "" && b.IsNew && b.Draft.CopyOf == ""
-	if undecided && b.Shows("outsiders") && ByPeople(s.On.Kinds) {
-		s.Outsiders = s.SuggestedOutsiders(b.kindOfBot(b.Draft.Bot))
-	}
-	if undecided && s.Outsiders == trigger.OutsidersIgnore && b.hasPhrase(phrasebook.Outsider, false) { // it would never fire
+	ignored := s.OutsidersPolicy(b.kindOfBot(b.Draft.Bot)) == trigger.OutsidersIgnore
+	if undecided && ignored && b.hasPhrase(phrasebook.Outsider, false) {
 		s.Outsiders = trigger.OutsidersAllow
 	}
 }
@@ -58,15 +56,7 @@ func (b *Builder) OutsidersWords() string {
 		event.Kind = tracker.KindCommented
 	}
 	m := match.Stored(&trigger.Subscription{SubscriptionSpec: b.Spec})
-	onGitHub := m.OutsidersFor(&event, kind)
-	event.Account.ChoosesColumn = true
-	if m.OutsidersFor(&event, kind) != onGitHub {
-		if b.ByMember {
-			return "Allow it on GitHub, and wait for approval on other trackers"
-		}
-		return "Launch on GitHub, and hold the launch on other trackers"
-	}
-	return b.outsidersText(onGitHub)
+	return b.outsidersText(m.OutsidersFor(&event, kind))
 }
 
 // onComments reports whether only comments fire the trigger.

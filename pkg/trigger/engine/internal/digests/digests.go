@@ -103,7 +103,7 @@ func (r Reader) Read(ctx context.Context, row *trigger.Effect, b *trigger.Bot) (
 // outsiders).
 func (r Reader) digestTitle(ctx context.Context, row *trigger.Effect, b *trigger.Bot, card *tracker.Card) (string, error) {
 	s := r.Matcher.Subscription()
-	if s.Outsiders == trigger.OutsidersAllow || (s.Outsiders == "" && b.KindOf() == trigger.BotSlack) {
+	if s.OutsidersPolicy(b.KindOf()) == trigger.OutsidersAllow {
 		return card.Title, nil
 	}
 	m := r.Matcher

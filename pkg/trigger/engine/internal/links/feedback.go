@@ -182,7 +182,7 @@ func (l Links) addCommands(ctx context.Context, card *tracker.Card, pr *tracker.
 			continue
 		}
 		var changed tracker.Changed
-		if changed, err = l.Board.AddTrackerComment(ctx, card.TenantID, card.ID, board.TrackerComment{Comment: commands[i], Commands: l.Hook != nil && l.Hook.Commands}); changed.Event != nil {
+		if changed, err = l.Board.AddTrackerComment(ctx, card.TenantID, card.ID, board.TrackerComment{Comment: commands[i], Commands: l.Hook != nil && l.Hook.TakesCommands()}); changed.Event != nil {
 			changes = append(changes, changed)
 		}
 	}

@@ -56,21 +56,18 @@ func (c *TextCheck) approved() bool {
 }
 
 // Hold returns the reason for which the launch is held; "" if it is not.
-func (c *TextCheck) Hold(ctx context.Context, bot trigger.BotKind) (trigger.Reason, error) {
+func (c *TextCheck) Hold(ctx context.Context, bot *trigger.Bot) (trigger.Reason, error) {
 	sub := c.m.Subscription()
-	strict := sub.Outsiders != ""
+	if c.approved() || sub.OutsidersPolicy(bot.KindOf()) == trigger.OutsidersAllow {
+		return "", nil
+	}
 	edited := rows.EditedSinceDecision(c.row, c.text)
-	switch {
-	case c.approved(), c.m.OutsidersFor(&c.row.Event, bot) == trigger.OutsidersAllow && rows.AllowsEdits(c.row, sub, bot, c.text):
+	notifiesOfHold := sub.Outsiders == "" && c.row.Event.Kind == trigger.KindEffectHeld && !bot.DoesWork()
+	if notifiesOfHold && !edited { // if it were held in turn, nobody would learn of either
 		return "", nil
-	case strict:
-		if err := c.findAuthor(ctx); err != nil {
-			return "", err
-		}
-	case c.row.Event.Kind == trigger.KindEffectHeld && !edited:
-		return "", nil // the notification of a hold must not be held in turn
-	case len(c.approvals) == 0 && c.text.AuthorEdit == tracker.TextEdit{}:
-		return "", nil
+	}
+	if err := c.findAuthor(ctx); err != nil {
+		return "", err
 	}
 	if outsider, err := c.screen.IsOutsider(ctx, c.row.TenantID, c.text.TextAuthor()); !outsider || err != nil {
 		return "", err
@@ -80,10 +77,8 @@ func (c *TextCheck) Hold(ctx context.Context, bot trigger.BotKind) (trigger.Reas
 		return "", err
 	case edited || len(c.approvals) > 0:
 		return trigger.ReasonOutsiderEdit, nil
-	case strict:
-		return trigger.ReasonOutsider, nil
 	}
-	return "", nil
+	return trigger.ReasonOutsider, nil
 }
 
 // Record stores the row's approval on its card for all triggers, because the card outlasts rows and events.

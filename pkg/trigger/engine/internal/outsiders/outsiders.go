@@ -41,7 +41,7 @@ func ScreenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matche
 		return
 	}
 	bot := readBot(botID)
-	if bot == nil || (!textMayHold && m.OutsidersFor(&row.Event, bot.KindOf()) == trigger.OutsidersAllow) {
+	if bot == nil || m.OutsidersFor(&row.Event, bot.KindOf()) == trigger.OutsidersAllow {
 		return
 	}
 	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
@@ -83,9 +83,6 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 	if setter, found := rows.OutsiderBehindTimer(row, c.Card, required); found {
 		event.Account = setter
 	}
-	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
-		event.Account.ChoosesColumn = true
-	}
 	policy := trigger.OutsidersAllow
 	if c.Sub != nil {
 		policy = c.Matcher.OutsidersFor(&event, bot.KindOf())
@@ -104,21 +101,15 @@ func (s Screen) Fate(ctx context.Context, c rows.Candidate, text *TextCheck) (tr
 	switch {
 	case text == nil:
 	case row.Job().ForBot():
-		if reason, err := text.Hold(ctx, bot.KindOf()); reason != "" || err != nil {
+		if reason, err := text.Hold(ctx, bot); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
-	case editConcernsAction(row, text.m.Subscription().Do, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.KindOf(), text.text)):
+	case text.m.Subscription().OutsidersPolicy(bot.KindOf()) != trigger.OutsidersAllow && editConcernsAction(row, text.m.Subscription().Do, text.text):
 		if outsider, err := s.IsOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
 		}
 	}
 	return trigger.Fate{State: trigger.StatePending}, nil
-}
-
-// authorChoosesColumn reports whether the card's tracker lets outsiders choose the column. Cards and events of
-// 0.3.0 don't record that, and of its trackers only GitHub does not.
-func authorChoosesColumn(card *tracker.Card) bool {
-	return card.Author.ChoosesColumn || (card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider))
 }
 
 // IsOutsider reports whether an account is an outsider's. It asks the tracker if it can.

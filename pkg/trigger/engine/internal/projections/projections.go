@@ -197,6 +197,7 @@ func (m *mirrorWrite) event(kind tracker.Kind, from, to string, seq int64) *trac
 		Cause: m.row.Event.Cause.Then(m.projection.ID, m.row.CardID), ProjectedSeq: seq, Account: m.row.Event.Account, OnBehalfOf: m.row.Event.Person(),
 		MirrorsDecision: to == m.column && m.row.Event.Decides() && !rows.EditedSinceDecision(m.row, m.source),
 	}
+	e.NotPlanned = m.row.Event.NotPlanned && to == m.column
 	rows.InheritOccurrence(e, m.row)
 	if origin := &m.row.Event; origin.IsUndo() {
 		e.MarkUndo(*origin.Action)

@@ -241,14 +241,6 @@ func InheritAuthor(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Car
 	}
 }
 
-// AllowsEdits reports whether a subscription that allows outsiders' events also allows their
-// edits. If it allows them only by default, a maintainer's decision, such as a move, still covers
-// only the text that the maintainer saw.
-func AllowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot trigger.BotKind, card *tracker.Card) bool {
-	own := !row.Event.Swept() && !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
-	return sub.Outsiders == trigger.OutsidersAllow || bot == trigger.BotSlack || own
-}
-
 // Attribute makes an event the consequence of a row: it continues the row's chain of causes, and
 // has the trust of the row's actor.
 func Attribute(e *tracker.BoardEvent, row *trigger.Effect, actor tracker.Actor) {

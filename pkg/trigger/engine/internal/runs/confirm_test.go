@@ -39,7 +39,7 @@ func TestW16_AConfirmationFollowsItsPost(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				ctx, store := t.Context(), boardmem.New()
-				require.NoError(t, store.Hooks().Save(ctx, &trigger.Hook{TenantID: "acme", ID: "hook", Revision: 1, HookSpec: trigger.HookSpec{Comments: true}}))
+				require.NoError(t, store.Hooks().Save(ctx, &trigger.Hook{TenantID: "acme", ID: "hook", Revision: 1, HookSpec: trigger.HookSpec{Comments: new(true)}}))
 				row := &trigger.Effect{
 					TenantID: "acme", ID: trigger.EffectID(trigger.EventID("acme", 1), "ship"), SubscriptionID: "ship", HookID: "hook",
 					Run: &trigger.Run{Confirm: true, Steps: []trigger.RunStep{{N: 4, At: asked}}},

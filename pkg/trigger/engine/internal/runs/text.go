@@ -10,7 +10,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // trustTimeout limits the look-up of an editor's access, which must not make a report time out.
@@ -134,8 +133,8 @@ func (r *Runs) withApprovedText(ctx context.Context, run *Credential, card *trac
 	if err != nil {
 		return nil, err
 	}
-	allowsEvents := sub != nil && match.Stored(sub).OutsidersFor(&row.Event, run.Bot.KindOf()) == trigger.OutsidersAllow
-	if (allowsEvents && rows.AllowsEdits(row, sub, run.Bot.KindOf(), card)) || !r.byOutsider(ctx, card) {
+	allowed := sub != nil && sub.OutsidersPolicy(run.Bot.KindOf()) == trigger.OutsidersAllow
+	if allowed || !r.byOutsider(ctx, card) {
 		return card, nil
 	}
 	known = cmp.Or(known, &trigger.RunText{Title: card.Name(), Body: withheldBody})

@@ -190,8 +190,8 @@ func TestW15_APresumedEditHoldsOnlyWhatUsesTheText(t *testing.T) {
 	found := func(w *policyWorld, then ...provider.Action) {
 		w.issue.Number++
 		w.rule("bot", trigger.SubscriptionSpec{If: having("go")})
-		w.rule("copies", trigger.SubscriptionSpec{If: having("go"), Do: &trigger.CardAction{Comment: "${card.title}"}})
-		w.rule("moves", trigger.SubscriptionSpec{If: having("go"), Do: &trigger.CardAction{Move: "doing"}})
+		w.rule("copies", trigger.SubscriptionSpec{If: having("go"), Outsiders: trigger.OutsidersHold, Do: &trigger.CardAction{Comment: "${card.title}"}})
+		w.rule("moves", trigger.SubscriptionSpec{If: having("go"), Outsiders: trigger.OutsidersHold, Do: &trigger.CardAction{Move: "doing"}})
 		w.history = nil
 		w.issue.CreatedAt = w.Store.Now()
 		time.Sleep(time.Minute)

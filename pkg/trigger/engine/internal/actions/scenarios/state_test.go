@@ -251,7 +251,7 @@ func TestCardActivity(t *testing.T) {
 			mark(w)
 			w.change(reporter, provider.Closed, "")()
 			link(w, tracker.PullRequest{Author: reporter.Account("hook", "octo/hello")})
-			w.ends("clear outsider_ignored", "clear outsider_ignored")
+			w.ends("clear no_longer_matches", "clear applied")
 		},
 	}.play(t)
 }
