@@ -87,6 +87,7 @@ func TestChaos(t *testing.T) {
 	c.decide(t)
 	events := c.fleet.Check(t, "acme", c.accepted, c.owed(t))
 	journal.check(t, events)
+	c.checkMessages(t)
 	t.Logf("%d actions, %d events, %d launches; all was done after %s", len(journal.entries), len(events), len(c.accepted()), time.Since(began).Round(time.Millisecond))
 }
 
@@ -210,6 +211,18 @@ func (c *chaosTest) owed(t *testing.T) func(e *trigger.Event) (keys []string) {
 			}
 		}
 		return keys
+	}
+}
+
+// checkMessages requires that no deletion has ended a launch of greet, which is a message, unless the card was an issue's.
+func (c *chaosTest) checkMessages(t *testing.T) {
+	t.Helper()
+	rows, err := c.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 1_000_000})
+	require.NoError(t, err)
+	for i := range rows {
+		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "greet" && row.Event.After.External == nil {
+			require.NotEqual(t, trigger.OutcomeCardGone, row.Outcome, row.ID)
+		}
 	}
 }
 

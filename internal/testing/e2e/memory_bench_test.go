@@ -84,7 +84,7 @@ func newMemoryScene(b *testing.B, triggers int) *memoryScene {
 	b.Helper()
 	rules := make([]string, triggers)
 	for i := range rules {
-		rules[i] = fmt.Sprintf("{name: rule-%d, on: {board: work, to: ready}, do: {comment: Please review}}", i)
+		rules[i] = fmt.Sprintf("{name: rule-%d, on: {board: work, to: ready}, max_per_minute: 100, do: {comment: Please review}}", i)
 	}
 	s := startProfiledWith(b, chaos.Binary, func(botURL string) [][]byte {
 		return [][]byte{fmt.Appendf(nil, memoryConfig, botURL, strings.Join(rules, ", "))}

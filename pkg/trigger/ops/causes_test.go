@@ -188,7 +188,7 @@ func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 		card := func(id string, labels ...string) {
 			require.NoError(t, w.CardsWrite(ctx, tracker.CardWrite{Next: &tracker.Card{TenantID: "acme", ID: id, Incarnation: "i", Rev: 1, LastWrite: id, Labels: labels}})[0])
 		}
-		require.NoError(t, w.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "fixer~aaaaaa", Revision: 1}))
+		require.NoError(t, w.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "fixer~aaaaaa", Revision: 1, Reports: true}))
 		fail := func(e *trigger.Effect) {
 			failedWith("connection refused", 0)(e)
 			e.Event.Source = trigger.SourceBoard

@@ -22,6 +22,8 @@ type launchCheck struct {
 	matching bool
 	// matchers has the subscriptions that were read, by id; nil if one was deleted.
 	matchers map[string]*match.Matcher
+	// bots is nil until the tenant's bots were read.
+	bots []trigger.Bot
 	// boards give columns their names.
 	boards map[string]*tracker.Board
 	names  tracker.NameSource
@@ -45,23 +47,31 @@ func (c *launchCheck) leftOut(ctx context.Context, rows []trigger.Effect) (map[s
 				continue
 			}
 			why := trigger.BulkLeftOut{ID: row.ID, CardID: row.CardID, Card: row.Event.Card, Title: row.Title()}
-			if c.obsolete(row, cards[row.CardID], &why) {
+			m, err := c.matcher(ctx, row.SubscriptionID)
+			if err != nil {
+				return nil, err
+			}
+			isMessage, err := c.isMessage(ctx, row, m)
+			if err != nil {
+				return nil, err
+			}
+			card := cards[row.CardID]
+			if isMessage {
+				card = nil
+			}
+			if c.obsolete(row, card, &why) {
 				out[row.ID] = why
 				continue
 			}
 			if !c.matching {
 				continue
 			}
-			m, err := c.matcher(ctx, row.SubscriptionID)
-			if err != nil {
-				return nil, err
-			}
-			if needsSnapshots(row, m, cards[row.CardID]) {
+			if needsSnapshots(row, m, card) {
 				if row, err = c.dl.Outbox.EffectGet(ctx, c.tenantID, row.ID); err != nil {
 					return nil, err
 				}
 			}
-			if c.refuses(row, m, cards[row.CardID], &why) {
+			if c.refuses(row, m, card, isMessage, &why) {
 				out[row.ID] = why
 			}
 		}
@@ -140,6 +150,21 @@ func (c *launchCheck) cards(ctx context.Context, rows []trigger.Effect) (map[str
 	return byID, err
 }
 
+// isMessage reports whether no change of its card ends a row. m is nil if the row's subscription was deleted.
+func (c *launchCheck) isMessage(ctx context.Context, row *trigger.Effect, m *match.Matcher) (_ bool, err error) {
+	if m == nil || row.Timer != "" || len(row.Consume) > 0 {
+		return false, nil
+	}
+	if c.bots == nil {
+		if c.bots, err = c.dl.Store.Bots().List(ctx, c.tenantID); err != nil {
+			return false, err
+		}
+	}
+	sub := m.Subscription()
+	i := slices.IndexFunc(c.bots, func(bot trigger.Bot) bool { return bot.ID == sub.BotID })
+	return i >= 0 && sub.SendsMessages(&c.bots[i]) && sub.LeavePolicy() == trigger.LeaveKeep, nil
+}
+
 func (c *launchCheck) matcher(ctx context.Context, id string) (*match.Matcher, error) {
 	if m, ok := c.matchers[id]; ok {
 		return m, nil
@@ -158,7 +183,7 @@ func (c *launchCheck) matcher(ctx context.Context, id string) (*match.Matcher, e
 
 // refuses reports whether the row would not launch, and says why. m is nil if the subscription was
 // deleted, and card if there is none.
-func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *tracker.Card, why *trigger.BulkLeftOut) bool {
+func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *tracker.Card, isMessage bool, why *trigger.BulkLeftOut) bool {
 	var sub *trigger.Subscription
 	if m != nil {
 		sub = m.Subscription()
@@ -170,7 +195,7 @@ func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *track
 		return true
 	}
 	switch {
-	case row.CardID == "" || row.Event.Kind == tracker.KindDeleted:
+	case isMessage || row.CardID == "" || row.Event.Kind == tracker.KindDeleted:
 		return false
 	case card == nil:
 		why.Outcome = trigger.OutcomeCardGone

@@ -27,17 +27,19 @@ func TestW6_PreviewAndWorkerAgreeOnTheCard(t *testing.T) {
 	for name, c := range map[string]struct {
 		usedRev int64
 		when    string
+		message bool
 		matches bool
 	}{
 		"the event's label was consumed": {usedRev: 5, matches: true},
 		"an earlier label was consumed":  {usedRev: 2},
+		"a message needs no label":       {usedRev: 2, message: true, matches: true},
 		"when reads the card before":     {usedRev: 5, when: `event.before.column == "todo"`, matches: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx := t.Context()
 			w := &waiting{Store: boardmem.New()}
-			require.NoError(t, w.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "fixer~aaaaaa", Revision: 1, BotSpec: trigger.BotSpec{Replay: trigger.ReplaySafe}}))
+			require.NoError(t, w.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: "fixer~aaaaaa", Revision: 1, BotSpec: trigger.BotSpec{ForMembers: !c.message}}))
 			require.NoError(t, w.Subscriptions().Save(ctx, &trigger.Subscription{
 				TenantID: "acme", ID: "ship~aaaaaa", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{
 					BotID: "fixer~aaaaaa", On: trigger.EventFilter{To: "ready"}, If: trigger.Conditions{LabelsAll: []string{"docs"}}, When: c.when,
