@@ -130,7 +130,7 @@ func TestW6_AMessageOutlastsItsReceiversOutage(t *testing.T) {
 
 func TestT11_ASweepsTwinTellsOfEachCard(t *testing.T) {
 	const late = `"on": {"board": "work", "schedule": "30 * * * *"}, "if": {"labels_none": ["late"]}`
-	const cards = 90
+	const cards = 300
 	for name, twin := range map[string]string{
 		"Slack":    `"bot": "slack"`,
 		"a digest": `"bot": "agent", "digest": true`,
@@ -140,11 +140,11 @@ func TestT11_ASweepsTwinTellsOfEachCard(t *testing.T) {
 				// With this limit, the members' sweeps take turns page by page.
 				w.call("PUT /v1/tenants/home", `{"member_limits": {"runs_per_month": 10000}}`)
 				w.call("POST bots", `{"name": "slack", "kind": "slack", "url": "https://slack.example/hook", "for_members": true}`)
-				w.call("POST subscriptions", `{"name": "label", `+late+`, "do": {"add_labels": ["late"]}}`)
 				owner := w.site
 				if name == "Slack" {
 					owner = w.asMember()
 				}
+				owner.call("POST subscriptions", `{"name": "label", `+late+`, "do": {"add_labels": ["late"]}}`)
 				owner.call("POST subscriptions", `{"name": "tell", `+late+`, `+twin+`}`)
 				w.call("PUT bots/agent/pause", "{}")
 				for i := range cards {
@@ -152,11 +152,11 @@ func TestT11_ASweepsTwinTellsOfEachCard(t *testing.T) {
 				}
 				w.after(40 * time.Minute)
 				w.call("DELETE bots/agent/pause", "")
-				w.after(10 * time.Minute)
+				w.after(15 * time.Minute)
 
-				assert.Equal(t, map[trigger.Outcome]int{trigger.OutcomeApplied: cards}, w.rowsOf("label"))
+				assert.Equal(t, map[string]int{"applied": cards}, w.statesOf("label"))
 				if name == "Slack" {
-					assert.Equal(t, map[trigger.Outcome]int{trigger.OutcomeLaunched: cards}, w.rowsOf("tell"))
+					assert.Equal(t, map[string]int{"launched": cards}, w.statesOf("tell"))
 					return
 				}
 				require.Len(t, w.agentLaunches(), 1)

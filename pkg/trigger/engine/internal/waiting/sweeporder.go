@@ -26,7 +26,11 @@ func (w *Waits) postponeForMessages(ctx context.Context, sub *trigger.Subscripti
 		return false, err
 	}
 	selecting := slices.DeleteFunc(all, func(other trigger.Subscription) bool {
-		return other.ID == sub.ID || other.On.BoardID != sub.On.BoardID || !other.Launches() || !hasYetToSelect(&other, sweep.At)
+		if other.ByMember && !sub.ByMember { // the members' pace must not delay the operator (W9, fair shares)
+			return true
+		}
+		isSibling := other.ID != sub.ID && other.On.BoardID == sub.On.BoardID
+		return !isSibling || !other.Launches() || !hasYetToSelect(&other, sweep.At)
 	})
 	if len(selecting) == 0 {
 		return false, nil
