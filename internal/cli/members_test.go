@@ -18,7 +18,7 @@ func TestTheCommandsOfAMemberAndTheirEditor(t *testing.T) {
 	invited := editor.run(t, "tokens", "invite", "bo", "--role", "member", "--session-ttl", "1h")
 	assert.Contains(t, invited.out, "/sign-in/invitation?code=")
 	assert.Contains(t, withoutWraps(invited.err), "can change any card")
-	assert.Regexp(t, `"all_boards": ?true`, s.cli.ok(t, "tokens", "ls", "-o", "json"))
+	assert.Regexp(t, `"all_boards": ?true`, with(s.token).ok(t, "tokens", "ls", "-o", "json"))
 	customer := with(editor.ok(t, "tokens", "create", "ada", "--role", "member"))
 
 	create := "triggers create mine --board issues --to done --bot implementer"
