@@ -151,6 +151,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/service/member
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$

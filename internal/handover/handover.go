@@ -33,7 +33,7 @@ type Handover struct {
 	boards       map[string]*tracker.Board
 	hooks        []trigger.Hook
 	matchers     map[*trigger.Subscription]*match.Matcher
-	waited       outboxwait.Reader
+	waited       *outboxwait.Reader
 	// rehearsed takes the place of the log during Rehearse. Its keys are eids.
 	rehearsed map[string]trigger.Event
 }
@@ -47,6 +47,7 @@ func Read(ctx context.Context, store trigger.Store, tenantID, policy string, lis
 		return nil, err
 	}
 	h := &Handover{store: store, tenantID: tenantID, listed: listed, hooks: hooks, boards: make(map[string]*tracker.Board)}
+	h.waited = new(outboxwait.Reader)
 	h.matchers = make(map[*trigger.Subscription]*match.Matcher)
 	for i := range boards {
 		h.boards[boards[i].ID] = &boards[i]

@@ -40,8 +40,8 @@ func TestWithoutALoggerWarningsGoToStandardError(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	require.NoError(t, err)
 	stderr := os.Stderr
-	os.Stderr = file                      //nolint:reassign // see above
-	defer func() { os.Stderr = stderr }() //nolint:reassign // see above
+	os.Stderr = file
+	defer func() { os.Stderr = stderr }()
 	p := minimalParams(t)
 	s, err := New(p)
 	require.NoError(t, err)
