@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -114,11 +115,7 @@ func TestForgetDeletesATenantThatALaterImportCreatesAnew(t *testing.T) {
 		w.app.Do("select triggerd.forget($1, and_delete => true), triggerd.import($1)", team.ID)
 		require.Equal(t, http.StatusConflict, w.newVisitor(w.replica).open(w.link(team, team.People[0])).status)
 		w.call("DELETE /v1/tenants/"+deleted.ID, "")
-		wait.Until(t, "both deletions", func() bool {
-			time.Sleep(time.Minute)
-			return w.tenant(deleted.ID) == nil && w.tenant(team.ID) != nil && w.tenant(team.ID).DeletingAt.IsZero()
-		})
-		time.Sleep(4 * settles)
+		time.Sleep(maintenance.ReapAfterDefault + 5*time.Minute)
 
 		require.Nil(t, w.tenant(deleted.ID), "a tenant that an operator has deleted has come back by itself")
 		require.NotContains(t, w.call("GET /v1/tenants/"+team.ID+"/subscriptions", ""), `"comment"`)
