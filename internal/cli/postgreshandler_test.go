@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -21,15 +22,17 @@ func TestDoctorTriesTheApplicationsHandler(t *testing.T) {
 	t.Parallel()
 	db := testpg.Kanban(t)
 	routes := http.NewServeMux()
-	routes.HandleFunc("POST /ends-with/{end}", func(_ http.ResponseWriter, r *http.Request) {
+	routes.HandleFunc("POST /transaction/{begin}/{end}", func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		conn, err := pgx.Connect(r.Context(), db.URL(testpg.App))
 		if !assert.NoError(t, err) {
 			return
 		}
 		defer func() { _ = conn.Close(r.Context()) }()
-		_, err = conn.Exec(r.Context(), "begin; select triggerd.receive($1); "+r.PathValue("end"), pgx.QueryExecModeSimpleProtocol, string(body))
-		assert.NoError(t, err)
+		_, began := conn.Exec(r.Context(), r.PathValue("begin"))
+		_, received := conn.Exec(r.Context(), "select triggerd.receive($1)", string(body))
+		_, ended := conn.Exec(r.Context(), r.PathValue("end"))
+		assert.NoError(t, errors.Join(began, received, ended))
 	})
 	routes.HandleFunc("/protected", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	routes.HandleFunc("/home", func(http.ResponseWriter, *http.Request) {})
@@ -38,20 +41,23 @@ func TestDoctorTriesTheApplicationsHandler(t *testing.T) {
 	defer app.Close()
 
 	for address, says := range map[string]string{
-		app.URL + "/ends-with/commit?key=s3cret":   "",
-		app.URL + "/ends-with/rollback?key=s3cret": "returned 200 OK, but didn't commit",
-		app.URL + "/protected":                     "CSRF",
-		app.URL + "/home":                          "didn't receive the ticket: check the address",
-		app.URL + "/private":                       "redirects are not followed",
-		app.URL + "/missing":                       "404 Not Found: check the address",
-		"http://" + freeport.Address(t):            "refused",
+		app.URL + "/transaction/begin/commit?key=s3cret":   "",
+		app.URL + "/transaction/begin/rollback?key=s3cret": "returned 200 OK, but didn't commit",
+		app.URL + "/protected":                             "CSRF",
+		app.URL + "/home":                                  "didn't receive the ticket: check the address",
+		app.URL + "/private":                               "redirects are not followed",
+		app.URL + "/missing":                               "404 Not Found: check the address",
+		"http://" + freeport.Address(t):                    "refused",
 	} {
 		r := command(t, "doctor", "--application-postgres", db.URL(testpg.Reader), "--application-handler", address)
 		text := strings.Join(strings.Fields(r.out+r.err), " ")
 		require.Contains(t, text, says)
 		require.NotContains(t, text, "s3cret")
 		require.Equal(t, says != "", r.code == exit.Troubles, text)
+		require.NotContains(t, text, "outside")
 	}
+	autocommit := command(t, "doctor", "--application-postgres", db.URL(testpg.Reader), "--application-handler", app.URL+"/transaction/select/select")
+	require.Contains(t, strings.Join(strings.Fields(autocommit.out), " "), "outside a transaction")
 	require.Zero(t, testpg.Value[int](db.Connect(t, testpg.Owner), "select count(*) from triggerd.tickets"))
 
 	require.Contains(t, command(t, "doctor", "--application-handler", app.URL).err, "--application-postgres: is required")

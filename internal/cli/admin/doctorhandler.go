@@ -2,9 +2,11 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/postgres/appdb"
+	"github.com/triggerd/triggerd/internal/postgres/handler"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
@@ -22,6 +24,9 @@ func (c *DoctorCmd) handlerProblems(ctx context.Context, db *appdb.DB) []boardmo
 	err := client.Probe(ctx)
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, handler.ErrAutocommit) {
+		return []boardmongo.Problem{{What: wording.Sentence(err.Error()), Do: "Begin a transaction before that call, and commit it after the handler's writes."}}
 	}
 	return []boardmongo.Problem{{
 		Severe: true, What: wording.Sentence(err.Error()),

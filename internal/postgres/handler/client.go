@@ -31,6 +31,9 @@ const (
 	closeTimeout = 3 * time.Second
 )
 
+// ErrAutocommit is the cause of a probe's error if the handler has committed, but with the call of receive itself.
+var ErrAutocommit = errors.New("the application's handler calls triggerd.receive outside a transaction, so it loses a result or an action if a later write fails")
+
 // Client posts tickets to the handler. It is safe for concurrent use.
 type Client struct {
 	Tickets pgoutbox.Tickets
@@ -56,6 +59,9 @@ func (c *Client) Probe(ctx context.Context) error {
 	done, err := c.deliver(ctx, &pgoutbox.Ticket{Key: "probe/" + rand.Text(), Launch: []byte("{}")}, "")
 	if err != nil {
 		return err
+	}
+	if done.Outcome == pgoutbox.Declined {
+		return &trigger.LaunchError{Message: ErrAutocommit.Error(), Cause: ErrAutocommit}
 	}
 	return done.failure()
 }

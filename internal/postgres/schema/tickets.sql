@@ -33,7 +33,7 @@ begin
                   when _row.id is not null and _row.launch is null then 'stored'
                   when _was_locked then 'rolled_back'
                   else 'unused' end;
-  if (_row.launch is not null and _row.ticket = coalesce(hash, _row.ticket)) or (outcome = 'stored' and _row.tenant is null) then
+  if (_row.launch is not null and _row.ticket = coalesce(hash, _row.ticket)) or (_row.launch is null and _row.id is not null and _row.tenant is null) then
     delete from triggerd.tickets t where t.id = launch_key;
   end if;
 end $$;
@@ -116,6 +116,8 @@ declare
 begin
   perform set_config('lock_timeout', _lock_timeout, true);
   if _row.tenant is null then
+    perform set_config('triggerd.probed_at', statement_timestamp()::text, true)
+    where _row.id is not null and current_query() ~* '^[[:space:]]*select[^;]*receive[^;]*;*[[:space:]]*$';
     return null;
   end if;
   if _row.launch ->> 'action' is null then
@@ -140,11 +142,14 @@ begin
 end $$;
 
 -- check_ticket aborts the handler's commit after the end of its attempt. That covers a replica that has died, and a handler
--- that has kept the ticket's row locked for too long.
-create or replace function triggerd.check_ticket() returns trigger language plpgsql as $$
+-- that has kept the ticket's row locked for too long. It declines a probe that is committed by the very call of receive.
+create or replace function triggerd.check_ticket() returns trigger language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
   if new.until <= clock_timestamp() then
     raise serialization_failure using message = 'triggerd: the handler has taken too long, and its ticket has expired. triggerd will retry';
+  end if;
+  if new.tenant is null and new.declined is null and triggerd.setting('triggerd.probed_at') = statement_timestamp()::text then
+    update triggerd.tickets set declined = 'autocommit' where id = new.id;
   end if;
   return null;
 end $$;

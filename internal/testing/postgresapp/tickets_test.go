@@ -110,6 +110,7 @@ func TestW40_ASignedFeedsSuccessNeedsItsCommit(t *testing.T) {
 		launches := w.launchesOf(team, "sync")
 		require.Len(t, launches, 2)
 		for i := range launches {
+			require.NotEmpty(t, launches[i].Errors)
 			require.Contains(t, launches[i].Errors[0].Message, "didn't commit the result")
 		}
 
