@@ -59,7 +59,7 @@ func TestGuaranteesHaveOneName(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^### ([AETRW]\d+)\n\n\*([^*]+)\.\* `).FindAllStringSubmatch(string(text), -1) {
 		names[m[1]] = strings.ToLower(m[2][:1]) + m[2][1:]
 	}
-	require.Len(t, names, 75)
+	require.Len(t, names, 76)
 	tests, err := os.ReadFile("../../../docs/dev/guarantee-tests.md")
 	require.NoError(t, err)
 	for id := range names {
