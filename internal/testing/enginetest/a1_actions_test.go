@@ -376,7 +376,7 @@ func TestW15_AnActionDoesNotVouchForAnOutsider(t *testing.T) {
 			Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 				require.NoError(t, r.Store.Boards().Save(t.Context(), WorkBoard()))
 				r.ReportingBot(t, "bot")
-				r.Subscribe(t, Tenant, "flow", "bot", "", WithAllActions)
+				r.Subscribe(t, Tenant, "flow", "bot", "", WithAllActions, func(s *trigger.Subscription) { s.Outsiders = trigger.OutsidersAllow })
 				r.Subscribe(t, Tenant, "reviewer", "bot", "", func(s *trigger.Subscription) { s.If, s.On = trigger.Conditions{}, trigger.EventFilter{To: "review"} })
 				r.StartAll(t)
 				r.Change(t, Tenant, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {

@@ -27,6 +27,13 @@ func openedBy(account tracker.Account) tracker.Changer {
 	}
 }
 
+// openedAndApproved is openedBy a trusted account, with an approval of the first text.
+func openedAndApproved(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	card, event, err := openedBy(trusted)(card, now)
+	card.Approvals = []tracker.Approval{{Rev: 1}}
+	return card, event, err
+}
+
 func authorEdits(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 	card.Title += "!"
 	card.AuthorEdit = tracker.TextEdit{Rev: card.Rev + 1, At: now}
@@ -62,7 +69,7 @@ func TestW15_AnEditDuringAnAttemptKeepsTheLabel(t *testing.T) {
 		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
 		r.Worker.Evaluator.Trust = onLookUp(sync.OnceFunc(func() { r.Change(t, Tenant, "c1", authorEdits) }))
 		r.StartCore(t)
-		r.Change(t, Tenant, "c1", openedBy(trusted))
+		r.Change(t, Tenant, "c1", openedAndApproved)
 		row := r.settled(t)
 		require.Equal(t, trigger.ReasonOutsiderEdit, row.Reason)
 		require.False(t, row.ConsumeMarked)
@@ -75,7 +82,7 @@ func TestW15_ApprovalIsRequestedAfterScreening(t *testing.T) {
 		r.ReportingBot(t, "bot", Pulls)
 		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Approve = true })
 		r.StartCore(t)
-		r.Change(t, Tenant, "c1", openedBy(trusted))
+		r.Change(t, Tenant, "c1", openedAndApproved)
 		require.Equal(t, trigger.ReasonApproval, r.settled(t).Reason)
 	})
 }
@@ -83,7 +90,7 @@ func TestW15_ApprovalIsRequestedAfterScreening(t *testing.T) {
 func TestW15_TheNotificationOfAHoldIsSent(t *testing.T) {
 	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 		r.ReportingBot(t, "bot", Pulls)
-		r.ReportingBot(t, "chat", SilentAfterAMinute)
+		r.ReportingBot(t, "chat", func(b *trigger.BotSpec) { b.Reports = false })
 		r.Subscribe(t, Tenant, "s1", "bot", "agent")
 		r.Subscribe(t, Tenant, "s2", "chat", "agent", func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{trigger.KindEffectHeld} })
 		r.StartCore(t)
@@ -95,7 +102,7 @@ func TestW15_TheNotificationOfAHoldIsSent(t *testing.T) {
 		Pass(time.Second)
 		rows := r.Rows(t, Tenant)
 		require.Len(t, rows, 2)
-		require.Equal(t, trigger.StateRunning, rows[1].State)
+		require.Equal(t, trigger.OutcomeLaunched, rows[1].Outcome)
 	})
 }
 

@@ -68,7 +68,10 @@ func TestW13_TheCardLimitWaitsForScreening(t *testing.T) {
 			t.Run(fmt.Sprint(outcome, "/", actual), func(t *testing.T) {
 				Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 					r.Bot(t, Tenant, "bot")
-					r.Subscribe(t, Tenant, "s1", "bot", "agent", effect, func(s *trigger.Subscription) { s.MaxPerCard = new(2) })
+					r.Subscribe(t, Tenant, "s1", "bot", "agent", effect, func(s *trigger.Subscription) {
+						s.MaxPerCard = new(2)
+						s.Outsiders = trigger.OutsidersHold
+					})
 					trust := &slowTrust{actual: actual}
 					trust.down.Store(true)
 					r.Worker.Evaluator.Trust = trust
