@@ -95,7 +95,7 @@ func TestW9_HangingReadsOfBlockersHoldNoSlots(t *testing.T) {
 		for i := range 70 { // more than the worker's slots
 			bot := &trigger.Bot{TenantID: tenantID, ID: fmt.Sprint("agent-", i), Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid/"}}
 			require.NoError(t, w.Mem.Bots().Save(t.Context(), bot))
-			w.subscribe(bot.ID, trigger.SubscriptionSpec{If: assignedToAna, WaitForBlockers: true, BotID: bot.ID})
+			w.subscribe(bot.ID, trigger.SubscriptionSpec{If: assignedToAna, WaitForBlockers: true, Outsiders: trigger.OutsidersAllow, BotID: bot.ID})
 		}
 		w.requirePromptAction()
 	})
