@@ -87,7 +87,7 @@
       - name: needs-info-close
         on: {board: team}
         if: {labels_all: [needs info]}
-        when: "!card.finished && !has(card.assignees)"
+        when: "!has(card.assignees)"
         for: 14d
         do: {move: dropped}
       - name: needs-info-late
