@@ -129,7 +129,7 @@ func playBotAuthor(t *testing.T, s *stage, missed bool) {
 	assert.Equal(t, missed, answered["+bug"].read()["stale"])
 	assert.Equal(t, ofPerson.read()["stale"], answered[editsComment].read()["stale"], "not each poll finds an edit")
 	s.call(mona, http.MethodPost, "subscriptions/clear/enable", object{})
-	s.apply(closeStale)
+	s.startClosing()
 	time.Sleep(2 * time.Minute)
 	for does, item := range answered {
 		assert.False(t, item.read()[closed], does)

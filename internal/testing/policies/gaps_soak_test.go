@@ -18,6 +18,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -72,7 +73,10 @@ func (r realGap) nameRepository() {
 	r.rules = strings.ReplaceAll(housekeeping, "$REPO", fmt.Sprintf("card.external.repo == %q", r.issueAt(0).Repo.Name))
 }
 
-func (r realGap) makeTimersDue() { r.apply(strings.ReplaceAll(r.rules, ": 1h", ": 5s")) }
+func (r realGap) makeTimersDue() {
+	servertest.SkipSaveGrace(r.t, r.Mem, tenant)
+	r.apply(strings.ReplaceAll(r.rules, ": 1h", ": 5s"))
+}
 
 // await checks rarely, because a check may ask Gitea.
 func (r realGap) await(what string, done func() bool) {

@@ -66,7 +66,7 @@ func TestW34_ARenamedBaseIsNoActivity(t *testing.T) {
 	t.Parallel()
 	onWarnedPull(t, func(t *testing.T, s *stage, item *taleItem) {
 		item.pull.(*giteaPull).RenameBase(t, "trunk")
-		s.apply(closeStale)
+		s.startClosing()
 		time.Sleep(time.Minute)
 
 		events := s.Events(t)
@@ -82,7 +82,7 @@ func TestW17_AnEntryThatWasReadBeforeFiresNothing(t *testing.T) {
 		item.record(otherBot, "pin")
 		time.Sleep(time.Minute)
 		s.apply(fmt.Sprintf(connection, strings.Replace(s.site.connection, "["+otherBot+"]", "[nobody]", 1)))
-		s.apply(closeStale)
+		s.startClosing()
 		time.Sleep(time.Minute)
 		require.Zero(t, s.rowCounts()["clear"])
 		require.Equal(t, facts{"attention": true}, item.read(), "only the check before closing finds the answer")

@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -63,10 +64,17 @@ func playDrill(t *testing.T, d drill) (harms []harm, injected map[incidentKind]i
 	return harms, injected
 }
 
+// idleTimer matches the idle of a drill's trigger that has no schedule.
+var idleTimer = lazyregexp.MustCompile(`(on: \{board: team\}\n    if: .*\n    )idle:`)
+
 // prepare opens and imports the issues, and saves the policy.
 func (r *drillRun) prepare() {
 	r.importIssues()
-	r.apply(r.drill.policyFile(r.times))
+	file := r.drill.policyFile(r.times)
+	// The incidents are timed for timers that count from now, as those of `for` do. The edit to idle keeps that start.
+	r.apply(idleTimer.ReplaceAllString(file, "${1}for:"))
+	time.Sleep(2 * time.Second)
+	r.apply(file)
 }
 
 func (r *drillRun) importIssues() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/listener"
 	"github.com/triggerd/triggerd/internal/testing/pipenet"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server"
 )
 
@@ -51,7 +52,7 @@ func readVirtual(t *testing.T, tracker trackerKind, how reading, all []tale) (en
 			s.startVirtualReplica()
 		}
 		time.Sleep(settle)
-		s.apply(closeStale)
+		s.startClosing()
 		time.Sleep(settle)
 		for _, item := range items {
 			endings = append(endings, item.read())
@@ -209,4 +210,12 @@ func (i *taleItem) setLock(by string, locked bool) {
 		on.SetLock(by, locked)
 		on.gh.Wait()
 	}
+}
+
+// startClosing saves closeStale. The items that have been idle for its time don't wait for the grace period.
+func (s *stage) startClosing() {
+	s.t.Helper()
+	s.apply(closeStale)
+	time.Sleep(10 * time.Second) // as long as any other item may have to wait
+	servertest.SkipSaveGrace(s.t, s.Mem, tenant)
 }

@@ -99,7 +99,7 @@ func TestSoakGiteaEntriesKeepItemsOpen(t *testing.T) {
 	// Neither of these is an answer.
 	items[2].pull.(*giteaPull).RenameBase(t, "trunk")
 	other.Comment(t, mona, fmt.Sprint("See #", on(7).Number))
-	s.apply(closeStale)
+	s.startClosing()
 
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		for n, item := range items {
