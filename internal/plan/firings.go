@@ -141,6 +141,15 @@ func (p *play) advance(ctx context.Context, row *trigger.Effect) (err error) {
 
 // Timers visits the timers that a trigger has once it is saved and enabled now. cardID, if set, selects one card.
 func Timers(ctx context.Context, store trigger.Store, s *trigger.Subscription, cardID string, visit func(*Firing)) error {
+	if s.Timer.ID == "" { // the events that await the tail precede the save, so they start no timer (T7, new triggers)
+		head, err := store.HeadGet(ctx, s.TenantID)
+		if err == nil {
+			s = new(*s)
+			s.ActiveFromSeq = head.Seq
+		} else if !errors.Is(err, tracker.ErrNotFound) {
+			return err
+		}
+	}
 	t, err := readAlone(ctx, store, s, cardID)
 	if err != nil {
 		return err
