@@ -289,6 +289,9 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 }
 
 func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
+	if err := c.askBeforeSaving(&b.Spec); err != nil {
+		return "", err
+	}
 	body := api.Subscription{SubscriptionSpec: b.Spec}
 	if body.Name = c.PathValue("name"); body.Name == "" {
 		return p.triggerCreate(c, &body, c.ownName(b.NameFrom(gallery.Named(c.PostForm.Get("template")))))
