@@ -84,7 +84,7 @@ func TestW31_TimersAndReactionsShareTheBound(t *testing.T) {
 		w := newWorld(t, boardmem.New(), gitHub(t, 40))
 		w.apply(strings.Replace(staleRule, "1h", "1m", 1) + `
   - {name: react, on: {board: team}, if: {labels_all: [stale]}, outsiders: allow, do: {add_labels: [seen]}}`)
-		time.Sleep(3 * time.Minute)
+		time.Sleep(trigger.SaveGrace + 2*time.Minute) // the issues are overdue at the save
 		writes := w.rows(trigger.JobWriteBack, trigger.StatePending)
 		require.NotEmpty(t, writes)
 		require.LessOrEqual(t, len(writes), 10)

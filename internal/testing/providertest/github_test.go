@@ -81,6 +81,7 @@ func TestIdleWaitsForWhatAnOwnersPollLeftOut(t *testing.T) {
 				}
 				return titles
 			}
+			time.Sleep(trigger.SaveGrace - 2*time.Minute) // both issues are overdue at the save
 			fail(gh, issue)
 			issue.comment("Still broken")
 			time.Sleep(3 * time.Minute)
