@@ -79,6 +79,7 @@ func TestW33_AnAnswerFromBeforeTheConnectionCounts(t *testing.T) {
 				on := trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindUnlabeled, tracker.KindActivity}}
 				w.subscribe("reacts", trigger.SubscriptionSpec{BotID: servertest.BotID, On: on})
 				w.addPolicy(rule)
+				time.Sleep(trigger.SaveGrace)
 				time.Sleep(3 * quietWait)
 
 				require.False(t, answered.closed())
@@ -146,7 +147,7 @@ func TestW33_OldWorkOnAPullRequestIsAnAnswer(t *testing.T) {
 		}
 		w.connectLate()
 		w.addPolicy(closingRules["idle"])
-		time.Sleep(3 * quietWait)
+		time.Sleep(trigger.SaveGrace + 3*quietWait)
 		for name, c := range cases {
 			require.Equal(w.t, c.answers, len(pulls[name].labels()) == 0, name)
 			require.Equal(w.t, c.answers, w.cardOf(pulls[name]).ColumnID != "done", name)
@@ -200,7 +201,7 @@ func TestW33_WhichEntriesAreAnswers(t *testing.T) {
 		}
 		w.connectLate()
 		w.addPolicy(closingRules["idle"])
-		time.Sleep(5 * quietWait)
+		time.Sleep(trigger.SaveGrace + 5*quietWait)
 		for name, c := range cases {
 			require.Equal(t, c.answers, !issues[name].Closed(), name)
 		}
