@@ -93,6 +93,7 @@ begin
   end if;
   -- After the attempt, this transaction can no longer commit. It then must not keep the tenant's other handlers waiting.
   perform triggerd.limit_setting('lock_timeout', _row.until), triggerd.limit_setting('idle_in_transaction_session_timeout', _row.until);
+  perform triggerd.limit_setting('statement_timeout', _row.until);
   -- The tenant comes first, so that a handler that waits here doesn't keep triggerd from closing its ticket.
   perform from triggerd.tenants where id = _row.tenant for no key update;
   if not found and _row.tenant is not null then
@@ -111,10 +112,8 @@ end $$;
 create or replace function triggerd.receive(body text) returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  _lock_timeout text := current_setting('lock_timeout');
   _row triggerd.tickets := triggerd.take_ticket(body);
 begin
-  perform set_config('lock_timeout', _lock_timeout, true);
   if _row.tenant is null then
     perform set_config('triggerd.probed_at', statement_timestamp()::text, true)
     where _row.id is not null and current_query() ~* '^[[:space:]]*select[^;]*receive[^;]*;*[[:space:]]*$';
@@ -123,6 +122,8 @@ begin
   if _row.launch ->> 'action' is null then
     return triggerd.receive(_row.tenant, _row.launch) || jsonb_build_object('tenant', _row.tenant);
   end if;
+  -- An action on a locked card gives way to the tenant's other cards.
+  perform triggerd.limit_setting('lock_timeout', clock_timestamp() + interval '2 seconds');
   perform set_config('triggerd.cause', _row.id, true), set_config('triggerd.actor', '', true), set_config('triggerd.action', 'on', true);
   return _row.launch || jsonb_build_object('tenant', _row.tenant);
 end $$;

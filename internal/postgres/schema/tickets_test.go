@@ -88,7 +88,6 @@ func TestW40_OnlyTheHandlersCommitLeavesAMark(t *testing.T) {
 		r.app.Do("begin")
 		require.NotEmpty(t, receiveBody(r.app, k.body))
 		require.Equal(t, end, testpg.Value[string](r.app, "select current_setting('triggerd.cause')"))
-		require.Equal(t, "0", testpg.Value[string](r.app, "show lock_timeout"))
 		require.Equal(t, "locked", k.end())
 		require.Equal(t, "locked", r.openTicket(end, r.team.ID, "1 minute", 0).outcome)
 		r.app.Do(end)
@@ -143,6 +142,21 @@ func TestW40_AHandlerLocksOnlyItsTenant(t *testing.T) {
 
 	_, err = r.app.Exec(t.Context(), "select triggerd.receive($1)", second.body)
 	require.ErrorContains(t, err, "a transaction of its own")
+}
+
+func TestW40_AHandlerThatWaitsInAStatementReleasesItsTenant(t *testing.T) {
+	t.Parallel()
+	r := newOfferingRig(t)
+	r.owner.Do("begin; select from task for update")
+	r.app.Do("begin")
+	require.NotEmpty(t, receiveBody(r.app, r.freshTicket("locked card").body))
+	require.True(t, testpg.Value[bool](r.app, "select current_setting('statement_timeout')::interval between '1 ms' and '10 minutes'"))
+	_, err := r.app.Exec(t.Context(), "update task set title = 'Claimed'")
+	require.ErrorContains(t, err, "lock timeout")
+	require.NotEmpty(t, receiveBody(r.owner, r.freshTicket("other card").body))
+
+	r.app.Do("rollback")
+	require.Equal(t, "00", testpg.Value[string](r.app, "select current_setting('lock_timeout') || current_setting('statement_timeout')"))
 }
 
 func TestDecline_StaysUntilAPersonRetries(t *testing.T) {
