@@ -23,7 +23,7 @@ type Launcher struct {
 	Provisioner *provision.Provisioner
 	Client      *Client
 
-	locks tenantLocks
+	turns turns
 }
 
 // Launch implements trigger.Launcher.
@@ -56,7 +56,7 @@ func (l *Launcher) sendTicket(ctx context.Context, r *trigger.LaunchRequest) err
 	if deadline, ok := ctx.Deadline(); ok { // the handler keeps its whole time
 		patience = time.Until(deadline) - l.Client.Timeout
 	}
-	unlock := l.locks.lock(ctx, r.TenantID, patience)
+	unlock := l.turns.take(ctx, r.TenantID, r.Attempt > 1, patience)
 	if unlock == nil {
 		return &trigger.LaunchError{Message: "the application's handler is busy with the tenant's earlier launches", Busy: true, Definite: true}
 	}

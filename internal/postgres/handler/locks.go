@@ -6,7 +6,34 @@ import (
 	"time"
 )
 
-// tenantLocks lets a replica send one request at a time for each tenant. Waiting requests keep their order.
+// turns lets a replica send one request at a time for each tenant. Retries queue apart, so that a first attempt
+// waits for at most one of them, however many cards make the handler hang.
+type turns struct {
+	requests, retries tenantLocks
+}
+
+// take waits for a request's turn, for at most some time. It returns nil if the turn has not come.
+func (t *turns) take(ctx context.Context, tenantID string, isRetry bool, patience time.Duration) (end func()) {
+	if !isRetry {
+		return t.requests.lock(ctx, tenantID, patience)
+	}
+	deadline := time.Now().Add(patience)
+	leaveRetries := t.retries.lock(ctx, tenantID, patience)
+	if leaveRetries == nil {
+		return nil
+	}
+	unlock := t.requests.lock(ctx, tenantID, time.Until(deadline))
+	if unlock == nil {
+		leaveRetries()
+		return nil
+	}
+	return func() {
+		unlock()
+		leaveRetries()
+	}
+}
+
+// tenantLocks has a lock for each tenant. Waiting requests keep their order.
 type tenantLocks struct {
 	mu       sync.Mutex
 	byTenant map[string]*tenantLock
