@@ -91,11 +91,23 @@ func TestW9_HangingReadsBeforeClosingsDelayNoOtherAction(t *testing.T) {
 
 func TestW9_HangingReadsOfBlockersHoldNoSlots(t *testing.T) {
 	t.Parallel()
+	requireFreeSlotsBeside(t, trigger.SubscriptionSpec{If: assignedToAna, WaitForBlockers: true, Outsiders: trigger.OutsidersAllow})
+}
+
+func TestW9_HangingLookUpsOfAccessHoldNoSlots(t *testing.T) {
+	t.Parallel()
+	requireFreeSlotsBeside(t, trigger.SubscriptionSpec{If: assignedToAna})
+}
+
+// requireFreeSlotsBeside gives many bots a trigger that asks the hanging tracker.
+func requireFreeSlotsBeside(t *testing.T, spec trigger.SubscriptionSpec) {
+	t.Helper()
 	withUnreadableIssues(t, func(t *testing.T, w *unreadableWorld) {
 		for i := range 70 { // more than the worker's slots
 			bot := &trigger.Bot{TenantID: tenantID, ID: fmt.Sprint("agent-", i), Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid/"}}
 			require.NoError(t, w.Mem.Bots().Save(t.Context(), bot))
-			w.subscribe(bot.ID, trigger.SubscriptionSpec{If: assignedToAna, WaitForBlockers: true, Outsiders: trigger.OutsidersAllow, BotID: bot.ID})
+			spec.BotID = bot.ID
+			w.subscribe(bot.ID, spec)
 		}
 		w.requirePromptAction()
 	})

@@ -12,7 +12,23 @@ import (
 )
 
 func (v *Evaluator) screen() outsiders.Screen {
-	return outsiders.Screen{Board: v.Board, Outbox: v.Store, Bots: v.Config.Bots(), Trust: v.root().Trust}
+	trust := v.root().Trust
+	if trust != nil && v.lender != nil {
+		trust = lendingTrust{trust, v.lender}
+	}
+	return outsiders.Screen{Board: v.Board, Outbox: v.Store, Bots: v.Config.Bots(), Trust: trust}
+}
+
+// lendingTrust lets others use the attempt's slot while a tracker is slow to look up an account (W9, fair shares).
+type lendingTrust struct {
+	next   trigger.TrustChecker
+	lender *lender
+}
+
+// Trust implements trigger.TrustChecker.
+func (l lendingTrust) Trust(ctx context.Context, tenantID string, account tracker.Account) (tracker.Trust, error) {
+	defer l.lender.pool.LendUntimed(l.lender.lane, 0, l.lender.onWait)()
+	return l.next.Trust(ctx, tenantID, account)
 }
 
 func (c *candidate) outsiderFate(ctx context.Context, text *outsiders.TextCheck) (trigger.Fate, error) {

@@ -268,9 +268,20 @@ func (p *Pool) Yield(lane rows.Lane, onFree func()) (done func()) {
 // Call done when the response has come. That takes a slot again, even if none is free, because the
 // attempt ends soon.
 func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) {
+	began := time.Now()
+	takeBack := p.LendUntimed(lane, bodyBytes, onWait)
+	return func() {
+		p.mu.Lock()
+		p.paceLocked(lane).recordRequest(time.Since(began))
+		p.mu.Unlock()
+		takeBack()
+	}
+}
+
+// LendUntimed is Lend for a look-up that a cache may answer. A quick response says nothing about the lane's pace.
+func (p *Pool) LendUntimed(lane rows.Lane, bodyBytes int, onWait func()) (done func()) {
 	places := 1 + bodyBytes/placeBytes
 	lent, over := false, false
-	began := time.Now()
 	p.mu.Lock()
 	pace := p.paceLocked(lane)
 	pace.bodyPlaces += places - 1
@@ -295,7 +306,6 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 		defer p.mu.Unlock()
 		p.addPlacesLocked(lane, 1-places)
 		pace.bodyPlaces -= places - 1
-		p.paceLocked(lane).recordRequest(time.Since(began))
 		if over = true; lent {
 			p.busy++
 			p.waiting -= places
