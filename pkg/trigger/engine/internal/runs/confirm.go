@@ -57,7 +57,7 @@ func (r *Runs) postingHook(ctx context.Context, row *trigger.Effect) (*trigger.H
 		return nil, nil
 	}
 	hook, err := r.links.Store.Hooks().Get(ctx, row.TenantID, row.HookID)
-	if errors.Is(err, tracker.ErrNotFound) || err == nil && (hook.Writes.Comments == trigger.Off || !hook.SyncsComments()) {
+	if errors.Is(err, tracker.ErrNotFound) || (err == nil && (hook.Writes.Comments == trigger.Off || !hook.SyncsComments())) {
 		return nil, nil
 	}
 	return hook, err
