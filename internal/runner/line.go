@@ -29,8 +29,8 @@ var reportKeys = []string{
 	"keep_comments", "confirm", "unattended", "card_rev", "shut_down", "red_base", "other_pull_request", "result", "message", "error",
 }
 
-// parseLine reads a line. A JSON object is a report if it has a text, or only reportKeys. Any other line is output
-// that the script happened to print, which must neither control the run nor reach the card's tracker.
+// parseLine reads a line. A JSON object is a report if it has only reportKeys. Any other line is output that the script
+// happened to print, such as an API's response. That must neither control the run nor reach the card's tracker.
 func parseLine(line string) (parsed scriptLine, isReport bool) {
 	var fields map[string]json.RawMessage
 	if !strings.HasPrefix(line, "{") || json.Unmarshal([]byte(line), &fields) != nil {
@@ -39,10 +39,11 @@ func parseLine(line string) (parsed scriptLine, isReport bool) {
 	_ = json.Unmarshal([]byte(line), &parsed) // a field of another type stays empty
 	for key := range fields {
 		if !slices.Contains(reportKeys, strings.ToLower(key)) {
-			return parsed, parsed.Text != ""
+			return parsed, false
 		}
 	}
-	return parsed, true
+	isAPIError := parsed.State == "" && parsed.Text == "" && parsed.message() != ""
+	return parsed, !isAPIError
 }
 
 // message returns the line's text for people; "" if it has none.

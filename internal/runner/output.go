@@ -28,7 +28,7 @@ type scriptOutput struct {
 		SetUsage(usage trigger.RunUsage)
 	}
 	log, terminal io.Writer
-	// ignored is called for a line that has a state or a URL, but is no report.
+	// ignored is called for a line that has a state, a text or a URL, but is no report.
 	ignored func()
 
 	rest     []byte // the incomplete last line
@@ -70,7 +70,7 @@ func (o *scriptOutput) flush() {
 func (o *scriptOutput) report(line string) {
 	if parsed, isReport := parseLine(line); isReport {
 		o.apply(&parsed)
-	} else if parsed.State != "" || parsed.URL != "" {
+	} else if parsed.State != "" || parsed.Text != "" || parsed.URL != "" {
 		o.ignored()
 	}
 }
