@@ -13,6 +13,8 @@ type Provisioning interface {
 	RequestDone(ctx context.Context, r Request) error
 	// HasBoards reports whether the application's query returns a board of a tenant.
 	HasBoards(ctx context.Context, tenantID string) (bool, error)
+	// DeletedTenants returns those of some tenants that the application has deleted, and not imported since.
+	DeletedTenants(ctx context.Context, tenantIDs []string) ([]string, error)
 	// ReadLink returns the link whose code has a SHA-256 hash, or nil if there is none that still works.
 	ReadLink(ctx context.Context, hash []byte) (*Link, error)
 	// UseLink deletes a link.

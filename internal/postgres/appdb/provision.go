@@ -21,6 +21,11 @@ func (db *DB) RequestDone(ctx context.Context, r pgoutbox.Request) error {
 	return db.exec(ctx, "select triggerd.request_done($1::text, $2::bigint)", r.TenantID, r.ID)
 }
 
+// DeletedTenants implements pgoutbox.Provisioning.
+func (db *DB) DeletedTenants(ctx context.Context, tenantIDs []string) ([]string, error) {
+	return call(ctx, db, pgx.RowTo[string], "select * from triggerd.deleted_tenants($1::text[])", array(tenantIDs))
+}
+
 // HasBoards implements pgoutbox.Provisioning.
 func (db *DB) HasBoards(ctx context.Context, tenantID string) (bool, error) {
 	return only(call(ctx, db, pgx.RowTo[bool], "select triggerd.has_boards($1::text)", tenantID))

@@ -24,7 +24,7 @@ end $$;
 create or replace function triggerd.reader_functions() returns text[] language sql immutable as $$
   select '{version,collect,read,done,repair,reject,mark,versions,pending,import,prune,imported_tenants,backlog,stuck_keys,left_out_values,
            unverified_tenants,verify,copied,probe,problems,advice,open_ticket,close_ticket,is_stored,has_boards,read_link,use_link,
-           import_once,setup,request_done,store_problems,waiting_cards}'::text[]
+           import_once,setup,request_done,store_problems,waiting_cards,deleted_tenants}'::text[]
 $$;
 
 create or replace function triggerd.application_functions() returns text[] language sql immutable as $$

@@ -200,6 +200,9 @@ if to_regclass('triggerd.tickets') is null then
   create table triggerd.requests (tenant text not null, id bigint not null default triggerd.clock(), is_deletion boolean not null);
   create index on triggerd.requests (tenant);
 
+  -- The tenants that the application has deleted, and not imported since. A backup of triggerd may still have them.
+  create table triggerd.deleted (tenant text primary key);
+
   -- The members' problems of each tenant.
   create table triggerd.banners (tenant text primary key, read_at timestamptz not null, problems jsonb not null);
 

@@ -17,6 +17,7 @@ begin
   insert into triggerd.journal (kind, key, tenant, lane, is_import, with_cards) values ('tenant', import.tenant, import.tenant, 'boards', true, true)
     returning id into _note;
   insert into triggerd.requests (tenant, is_deletion) values (import.tenant, false);
+  delete from triggerd.deleted d where d.tenant = import.tenant;
   insert into triggerd.tenants (id, first_note) values (tenant, _note) on conflict do nothing;
   if not found then
     return false;
@@ -88,9 +89,16 @@ begin
     delete from triggerd.links l where l.tenant = forget.tenant;
     delete from triggerd.tickets t where t.tenant = forget.tenant;
     insert into triggerd.requests (tenant, is_deletion) values (forget.tenant, true);
+    insert into triggerd.deleted values (forget.tenant) on conflict do nothing;
   end if;
   return _was_copied;
 end $$;
+
+-- deleted_tenants returns those of some tenants that the application has deleted.
+create or replace function triggerd.deleted_tenants(ids text[]) returns setof text
+language sql stable security definer set search_path = pg_catalog, pg_temp as $$
+  select tenant from triggerd.deleted where tenant = any (ids)
+$$;
 
 -- imported_tenants returns a page of the imported tenants, in the order of their bytes.
 create or replace function triggerd.imported_tenants(after text default '', max_rows integer default 1000) returns table (tenant text)

@@ -124,6 +124,20 @@ func TestForgetDeletesATenantThatALaterImportCreatesAnew(t *testing.T) {
 	})
 }
 
+func TestAnImportOfAllLeavesOutADeletedTenantOfABackup(t *testing.T) {
+	withHandler(t, func(t *testing.T, w *world, _ *appHandler) {
+		deleted, returned := w.imported(1), w.imported(1)
+		w.Stop()
+		w.app.Do("select triggerd.forget($1, and_delete => true), triggerd.forget($2, and_delete => true)", deleted.ID, returned.ID)
+		w.app.Do("select triggerd.import($1)", returned.ID)
+		w.db.Connect(t, testpg.Owner).Do("delete from triggerd.requests") // carried out after the backup
+		w.start("restored")
+
+		require.JSONEq(t, `{"items": [{"id": "`+returned.ID+`"}]}`, w.call("GET /v1/postgres/tenants", ""))
+		require.NotNil(t, w.tenant(deleted.ID))
+	})
+}
+
 func TestAnImportOrALinkBringsBackTheTenantsThatARestoreHasLost(t *testing.T) {
 	withHandler(t, func(t *testing.T, w *world, _ *appHandler) {
 		imported, linked := w.imported(2), w.imported(2)

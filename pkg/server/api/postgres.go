@@ -82,7 +82,7 @@ type postgresTenant struct {
 }
 
 // postgresTenants also lists the imported tenants that are not marked, because triggerd's backup may be older. If an import
-// creates its tenant, it also lists those that triggerd lacks.
+// creates its tenant, it also lists those that triggerd lacks. It omits a deleted customer whom a restore has brought back.
 func (a *API) postgresTenants(ctx context.Context, in *struct{ PageInput }) (*one[Page[postgresTenant]], error) {
 	const list = "postgres-tenants"
 	if a.Postgres == nil {
@@ -123,8 +123,12 @@ func (a *API) postgresTenants(ctx context.Context, in *struct{ PageInput }) (*on
 		ids = ids[:in.Limit]
 		page.Next = newCursor(list, ids[in.Limit-1])
 	}
+	deleted, err := a.Postgres.DeletedTenants(ctx, ids)
+	if err != nil {
+		return nil, a.failPostgres(err)
+	}
 	for _, id := range ids {
-		if isFed[id] {
+		if isFed[id] && !slices.Contains(deleted, id) {
 			page.Items = append(page.Items, postgresTenant{ID: id})
 		}
 	}
