@@ -32,8 +32,8 @@ func (r Receiver) Does() string {
 // ReceiverOf returns what members call a bot. The bot is nil if it was deleted.
 func ReceiverOf(bot *trigger.Bot) Receiver {
 	if bot == nil {
-		const deleted = "a deleted webhook"
-		return Receiver{deleted, plain(deleted), plain("call " + deleted)}
+		const deleted = "a removed action"
+		return Receiver{deleted, plain(deleted), plain("run " + deleted)}
 	}
 	isChannel := bot.KindOf() == trigger.BotSlack
 	name := bot.Name()
