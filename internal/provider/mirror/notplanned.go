@@ -89,12 +89,13 @@ func (g *merge) columnAfterStatus(c *tracker.Card, status string) string {
 	column := g.column(status, g.fact(fieldState).Value)
 	relabeled := g.d.Action == provider.Moved && g.d.Status != nil
 	afterClosing := relabeled && g.d.Seq > g.fact(fieldState).Seq // a closing's webhook can overtake earlier changes
+	vanished := !relabeled && g.d.Action != provider.Closed       // as when somebody deletes the label from the repository
 	wasNotPlanned := g.isNotPlanned(c.ColumnID) || (relabeled && g.isNotPlanned(g.statusColumn(g.d.Status.Was)))
 	switch {
 	case !g.StatusIsLabel || !wasNotPlanned:
 	case !g.d.Issue.Closed:
 		return g.column(status, "") // the reopening may be still to come, and the card must not pass the closed column
-	case afterClosing && column == g.ClosedColumn && g.statusColumn(status) != column:
+	case (afterClosing || vanished) && column == g.ClosedColumn && g.statusColumn(status) != column:
 		return c.ColumnID // people change the label before they reopen an issue, which completes nothing
 	}
 	return column

@@ -23,6 +23,7 @@ func TestRevivingAnAbandonedIssueDoesNotCompleteIt(t *testing.T) {
 		return provider.Action{Kind: provider.Moved, From: "dropped", Value: provider.Named{ID: status}}
 	}
 	reopen := provider.Action{Kind: provider.Reopened}
+	deleteLabel := provider.Action{} // the issue's history doesn't show it
 	finish := provider.Action{Kind: provider.Closed}
 	for name, c := range map[string]struct {
 		// column is the card's. It is todo after an undo that is not written back yet.
@@ -37,6 +38,7 @@ func TestRevivingAnAbandonedIssueDoesNotCompleteIt(t *testing.T) {
 		"closed again without the label": {"dropped", [][]provider.Action{{reopen, relabel(""), finish}}, []string{"done"}},
 		"unlabeled, and closed again":    {"dropped", [][]provider.Action{{relabel("")}, {reopen, finish}}, []string{"done"}},
 		"unlabeled during an undo":       {"todo", [][]provider.Action{{relabel(""), reopen}}, nil},
+		"the label is deleted":           {"dropped", [][]provider.Action{{deleteLabel}}, nil},
 		"reopened during an undo":        {"todo", [][]provider.Action{{reopen}}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -59,6 +61,10 @@ func TestRevivingAnAbandonedIssueDoesNotCompleteIt(t *testing.T) {
 				found := &Found{Since: issue.UpdatedAt}
 				for _, a := range actions {
 					issue.UpdatedAt = issue.UpdatedAt.Add(time.Minute)
+					if a.Kind == deleteLabel.Kind {
+						issue.Status.ID = ""
+						continue
+					}
 					a.By = maintainer
 					a.At = issue.UpdatedAt
 					a.Seq = a.At.Unix()
