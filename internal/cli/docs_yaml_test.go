@@ -27,7 +27,7 @@ import (
 const readersTenant = `tenants:
   - id: home
     boards:
-      - {name: work, columns: [{id: todo}, {id: ready}, {id: doing}, {id: done, terminal: true}]}
+      - {name: work, columns: [{id: todo}, {id: ready}, {id: doing}, {id: done, terminal: true}, {id: dropped, terminal: true}]}
       - {name: hello, columns: [{id: backlog}, {id: ready}, {id: in-progress}, {id: review}, {id: done, terminal: true}]}
     bots: [{name: agent, kind: pull}]
 `
