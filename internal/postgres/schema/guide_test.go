@@ -58,6 +58,7 @@ func TestTheGuidesSQL(t *testing.T) {
 
 	r.app.Do(block("forget"))
 	require.Equal(t, []string{"42"}, testpg.Values[string](r.owner, "delete from triggerd.requests where is_deletion returning tenant"))
+	require.Equal(t, []string{"42"}, testpg.Values[string](r.owner, "delete from triggerd.deleted returning tenant"))
 	r.requireNoRowsOf(r.team)
 	other := r.importTeam(1)
 	r.owner.Do(block("clone"))
