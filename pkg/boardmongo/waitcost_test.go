@@ -40,9 +40,15 @@ func newWaitingTenant(tb testing.TB, cards int) *waitingTenant {
 	}}))
 	w.subscribe("plain", trigger.SubscriptionSpec{})
 	w.create("todo", 1)
-	if cards == 0 {
-		return w
+	if cards > 0 {
+		w.addWaiting(cards)
 	}
+	return w
+}
+
+// addWaiting adds two triggers that wait, and some cards for which they do.
+func (w *waitingTenant) addWaiting(cards int) {
+	tb, ctx, store := w.tb, w.tb.Context(), w.store
 	w.create("timed", cards/2) // these exist before their trigger
 	w.subscribe("timed", trigger.SubscriptionSpec{For: "30d"})
 	w.subscribe("blocked", trigger.SubscriptionSpec{WaitForBlockers: true})
@@ -55,7 +61,6 @@ func newWaitingTenant(tb testing.TB, cards int) *waitingTenant {
 	w.Scheduler.Stop()
 	w.settle()
 	require.Equal(tb, cards, w.count(trigger.StateWaiting))
-	return w
 }
 
 func (w *waitingTenant) subscribe(column string, spec trigger.SubscriptionSpec) {
@@ -130,7 +135,9 @@ func TestW17_WaitingCardsCostNothing(t *testing.T) {
 	}
 	const cards = 40
 	w := newWaitingTenant(t, cards)
-	require.Equal(t, measure(newWaitingTenant(t, 0)), measure(w))
+	withoutCards := newWaitingTenant(t, 0)
+	withoutCards.addWaiting(0)
+	require.Equal(t, measure(withoutCards), measure(w))
 
 	w.sent.reset()
 	_, err := w.store.CardsBlockedBy(ctx, waiter, []string{"todo0", "plain0"})

@@ -259,7 +259,7 @@ func TestTraceThatWasStoredWrong(t *testing.T) {
 	row := trigger.LaunchRequest{
 		Key: "k", Bot: trigger.BotSpec{URL: bot.URL}, Secret: []byte("sixteen bytes !!"), Body: "{}", TraceParent: "00-" + strings.Repeat("é", 40),
 	}
-	_, err = b.server.p.Launcher.Launch(t.Context(), row)
+	_, err = b.server.newLauncher().Launch(t.Context(), row)
 	require.NoError(t, err)
 	span := collector.Await(t, "launch", 1)[0]
 	require.Empty(t, span.GetParentSpanId())

@@ -110,15 +110,15 @@ func TestT14_WhatDoesNothingIsFree(t *testing.T) {
 			member.call("POST subscriptions", `{"name": "off", "disabled": true, "on": {"board": "work", "kinds": ["card.labeled", "card.moved"]}, "do": {"comment": "Seen"}}`)
 
 			for i, loop := range []struct {
-				kind, do string
-				edit     change
+				kind, rule string
+				edit       change
 			}{
-				{"card.labeled", `"add_labels": ["high"]`, change{AddLabels: []string{"bug"}}},
-				{"card.moved", `"move": "review"`, change{Move: "ready"}},
-				{"card.commented", `"comment": "Thanks"`, change{Comment: "Hello"}},
+				{"card.labeled", `"do": {"add_labels": ["high"]}`, change{AddLabels: []string{"bug"}}},
+				{"card.moved", `"do": {"move": "review"}`, change{Move: "ready"}},
+				{"card.commented", `"when": "actor.kind != 'bot'", "do": {"comment": "Thanks"}`, change{Comment: "Hello"}},
 			} {
 				name := fmt.Sprint("loop", i)
-				member.call("POST subscriptions", fmt.Sprintf(`{"name": %q, "on": {"board": "work", "kinds": [%q]}, "do": {%s}}`, name, loop.kind, loop.do))
+				member.call("POST subscriptions", fmt.Sprintf(`{"name": %q, "on": {"board": "work", "kinds": [%q]}, %s}`, name, loop.kind, loop.rule))
 				changeAll(int64(i+2), loop.edit)
 				s.awaitRows(name, map[trigger.Outcome]int{trigger.OutcomeApplied: cards, trigger.OutcomeLoopCut: cards})
 				require.Equal(t, (i+1)*cards, s.memberRuns(), loop.kind)

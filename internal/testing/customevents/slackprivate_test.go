@@ -35,7 +35,7 @@ func TestSlackStoresOnlyWhatIsWanted(t *testing.T) {
 		"by default":         {file: slackByRequest(t)},
 		"a named kind":       {named("on: {kinds: [slack.reaction_added]}"), []string{"moneybag"}},
 		"a disabled trigger": {file: named("on: {kinds: [slack.message]}, disabled: true")},
-		"include_restricted": {strings.Replace(slackByRequest(t), "comments: true", "include_restricted: true", 1), []string{"salary", "bonus", "moneybag"}},
+		"include_restricted": {strings.Replace(slackByRequest(t), "auth: slack", "auth: slack\n        include_restricted: true", 1), []string{"salary", "bonus", "moneybag"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -299,7 +299,7 @@ func TestSocket_ADeadConnectionIsReplaced(t *testing.T) {
 func TestSocket_EditsTakeEffect(t *testing.T) {
 	t.Parallel()
 	w := startSocket(t, boardmem.New()).connect()
-	w.apply(slacktest.Token, "comments: true", "event: {when: has(data.event)}")
+	w.apply(slacktest.Token, "auth: slack", "auth: slack\n        event: {when: has(data.event)}")
 	require.Contains(t, w.app.Command("/task", "one").Await(), "Ignored")
 	require.Len(t, w.app.Opens(), 1, "the connection stays")
 

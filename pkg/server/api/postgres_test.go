@@ -24,6 +24,8 @@ func (quietPostgres) ImportedTenants(context.Context) ([]string, error) {
 	return []string{"acme"}, nil
 }
 
+func (quietPostgres) DeletedTenants(context.Context, []string) ([]string, error) { return nil, nil }
+
 func (quietPostgres) Pending(context.Context, string, *int64) (pgoutbox.Pending, error) {
 	return pgoutbox.Pending{TenantImported: true}, nil
 }
