@@ -46,15 +46,15 @@ func (b *Bot) DoesWork() bool {
 }
 
 // SendsMessages reports whether the subscription's launches report what has happened, so that no later change of a
-// card ends them. A launch that waits for time or blockers, consumes a label, or asks for an offered action, is about
-// the card as it is when the launch is sent. bot may be nil.
+// card ends them. A launch that waits for time or blockers, consumes a label, counts as a round, or asks for an offered
+// action, is about the card as it is when the launch is sent. bot may be nil.
 func (s *SubscriptionSpec) SendsMessages(bot *Bot) bool {
 	if !s.Launches() || s.Feed || bot.DoesWork() {
 		return false
 	}
 	isOffered := bot.ForMembers && bot.KindOf() != BotSlack
 	waits := s.Timed() || s.WaitForBlockers
-	return !isOffered && !waits && len(s.Consume) == 0
+	return !isOffered && !waits && len(s.Consume) == 0 && s.Rounds == 0
 }
 
 // The defaults of SubscriptionSpec.MaxPerCard.

@@ -115,8 +115,8 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 			return d.card == row.CardID && d.event.Kind == kind && d.event.Actor.Kind == tracker.ActorHuman
 		})
 	}
-	// No change of its card ends a message. The other triggers do work, act, or consume a label.
-	isMessage := row.SubscriptionID == "plain" || row.SubscriptionID == "revise"
+	// No change of its card ends a message. The other triggers do work, act, consume a label, or count rounds.
+	isMessage := row.SubscriptionID == "plain"
 	ok := false
 	switch row.State {
 	case trigger.StateReconcile:
