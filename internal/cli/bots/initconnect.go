@@ -46,18 +46,23 @@ func (c *InitCmd) connect(ctx context.Context, a *call.APIClient, r *repository)
 	if err != nil {
 		return "", err
 	}
-	// A stored token is replaced only if it does not work.
+	// A stored token is replaced if it does not work. Adding a repository requires a token too, unless an App signs in.
 	var made api.Connected
-	stored := slices.ContainsFunc(hooks, func(h api.Hook) bool { return h.BoardID == c.Board && h.HasToken })
-	if stored {
+	stored := slices.IndexFunc(hooks, func(h api.Hook) bool { return h.BoardID == c.Board && h.HasToken })
+	triesStored := stored >= 0 && (r.hook != nil || hooks[stored].AppID != 0)
+	if triesStored {
 		made, err = c.post(ctx, a, r, follow, "")
 	}
-	if err == nil && r.forge.Token().Value() != "" && (!stored || connecting.HasFailed(made.Steps, "token", "permissions", "repositories")) {
+	if err == nil && r.forge.Token().Value() != "" && (!triesStored || connecting.HasFailed(made.Steps, "token", "permissions", "repositories")) {
 		if follow == nil { // a token needs something to follow
 			follow = []string{cmp.Or(r.hook.Project, r.page)}
 		}
-		if made, err = c.post(ctx, a, r, follow, r.forge.Token().Value()); err == nil && stored {
+		switch made, err = c.post(ctx, a, r, follow, r.forge.Token().Value()); {
+		case err != nil:
+		case triesStored:
 			a.Note("The connection's token did not work, so it now has the one from %s.", r.forge.Token().Source())
+		case stored >= 0:
+			a.Note("The connection now has the token from %s, because adding a repository requires a token.", r.forge.Token().Source())
 		}
 	}
 	if err != nil {
