@@ -23,7 +23,9 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
@@ -229,6 +231,8 @@ func (h *history) loseCommitsInFailover() {
 	time.Sleep(collectedAfter)
 	if h.restartsAtFailover {
 		h.Stop()
+	} else {
+		h.awaitNoReleasedTimer()
 	}
 	synctest.Wait()
 	h.judge()
@@ -243,6 +247,18 @@ func (h *history) loseCommitsInFailover() {
 	}
 	h.work()
 	h.check()
+}
+
+// awaitNoReleasedTimer waits until no timer is between its look at the database and its firing. Such a timer would fire
+// after the failover for a commit that the oracle has forgotten.
+func (h *history) awaitNoReleasedTimer() {
+	isReleased := func(row trigger.Effect) bool {
+		return row.State == trigger.StatePending || row.State == trigger.StateClaimed
+	}
+	wait.Until(h.t, "a moment without a released timer", func() bool {
+		synctest.Wait()
+		return !slices.ContainsFunc(slices.Concat(h.launchesOf(h.team, "stale"), h.launchesOf(h.team, "remind"), h.launchesOf(h.team, "finish")), isReleased)
+	})
 }
 
 // restoreTriggerd does what `triggerd backup` and `triggerd restore` do.
