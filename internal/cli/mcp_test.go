@@ -76,7 +76,7 @@ func TestMCP_InARun(t *testing.T) {
 	s.card("Fix")
 	s.ok(t, "cards", "create", "Other", "--board", "work", "--column", "review")
 	dir := t.TempDir()
-	bot := begin(t, s.runner(`cd `+dir+`; mkfifo end; env | grep ^LAUNCH_ > env; echo started; cat end`)...)
+	bot := begin(t, s.runner(`cd `+dir+`; mkfifo end; env | grep ^LAUNCH_ > env; echo '{"text": "started"}'; cat end`)...)
 	s.await("started", "runs", "ls")
 	env, err := os.ReadFile(filepath.Join(dir, "env"))
 	require.NoError(t, err)

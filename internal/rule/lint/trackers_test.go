@@ -41,7 +41,7 @@ func setUp(t *testing.T, name string) *config.References {
 	}
 	h := trigger.Hook{TenantID: "acme", ID: provider, HookSpec: trigger.HookSpec{
 		Provider: provider, BoardID: "work", Columns: trigger.HookColumns{Open: "todo", Closed: "done"}, Repositories: []string{"octo/hello"},
-		Comments: lacks != "comments", LinkPullRequests: lacks != "links", Blockers: lacks != "blockers",
+		Comments: new(lacks != "comments"), LinkPullRequests: lacks != "links", Blockers: new(lacks != "blockers"),
 	}}
 	if provider == "gitea" {
 		h.StatusLabels = "status"

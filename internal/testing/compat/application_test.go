@@ -178,8 +178,11 @@ func (a *application) finish(left unsentResults) {
 	a.call(http.MethodPost, "card-changes", `{"key":"T-2","version":2,"actor":"u1","add_labels":["bug"]}`, nil)
 	a.awaitState("T-2", 2, "ready", "ada") // the member's trigger assigns
 	a.checkMember()
+	timers := []waitingLaunch{{ID: left.Timer.ID, DueAt: left.Timer.DueAt.UTC()}}
+	assert.Equal(t, timers, a.waiting(), "the only timer keeps its time")
 	if a.mongo != nil {
 		a.finishOutbox()
+		timers = []waitingLaunch{} // the outbox has finished the timer's card
 	}
 
 	assert.Equal(t, []string{"rate"}, a.causes("notify"), "the release has used the only request of this hour")
@@ -188,7 +191,7 @@ func (a *application) finish(left unsentResults) {
 	a.apply(editedCopy(t, "application.yaml", "http://application.example", a.url, "rate: 1/h", "rate: 5/s"))
 	wait.Until(t, "the launch that waited for the rate", func() bool { return len(a.limitedKeys()) > len(sent) })
 	assert.Equal(t, append(sent, "T-2"), a.limitedKeys())
-	assert.Equal(t, []waitingLaunch{{ID: left.Timer.ID, DueAt: left.Timer.DueAt.UTC()}}, a.waiting(), "the only timer keeps its time")
+	assert.Equal(t, timers, a.waiting())
 }
 
 // checkMember checks that the member's token still edits the member's trigger, and shows no URL of the operator's bots.

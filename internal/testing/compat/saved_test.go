@@ -105,6 +105,12 @@ func TestCompat_StoredExport(t *testing.T) {
 	assert.Equal(t, before.Subscriptions, after.Triggers)
 	assert.Empty(t, after.Subscriptions)
 	require.NotEmpty(t, after.Connections)
+	for _, hook := range before.Hooks {
+		if hook["provider"] == "github" { // the export omits them, so a new connection has the defaults
+			hook["commands"] = true
+			hook["blockers"] = true
+		}
+	}
 	assert.ElementsMatch(t, before.Hooks, append(after.Connections, after.Hooks...))
 }
 

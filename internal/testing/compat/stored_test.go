@@ -104,6 +104,9 @@ func lost(at string, was, is any, shift time.Duration) (out []string) {
 	case map[string]any:
 		fields, _ := is.(map[string]any)
 		for name, v := range was {
+			if name == "restricted" && fields["by_member"] == true { // each members' trigger is restricted
+				continue
+			}
 			out = append(out, lost(at+"."+name, v, fields[name], shift)...)
 		}
 		return out

@@ -217,7 +217,8 @@ func (c *chaosTest) owed(t *testing.T) func(e *trigger.Event) (keys []string) {
 // checkMessages requires that no deletion has ended a launch of greet, which is a message, unless the card was an issue's.
 func (c *chaosTest) checkMessages(t *testing.T) {
 	t.Helper()
-	rows, err := c.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 1_000_000})
+	fields := []string{"id", "subscription_id", "outcome", "event.after.title", "event.after.external"}
+	rows, err := c.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 1_000_000, Fields: fields})
 	require.NoError(t, err)
 	for i := range rows {
 		if row := &rows[i]; tracker.NameOf(row.SubscriptionID) == "greet" && row.Event.After.External == nil {

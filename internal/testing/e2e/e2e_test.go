@@ -117,7 +117,7 @@ const triggers = `tenants:
     bots:
       - {name: implementer, url: "%s", secret: {env: E2E_SECRET}}
     hooks:
-      - {name: github, provider: github, board: issues, columns: {open: open, closed: closed}, secret: {env: E2E_SECRET}}
+      - {name: github, provider: github, board: issues, comments: false, columns: {open: open, closed: closed}, secret: {env: E2E_SECRET}}
     subscriptions:
       - {name: greet, on: {kinds: [card.created], board: issues}, bot: implementer, max_per_minute: 0}
       - {name: fix-once, if: {labels_all: [bug]}, bot: implementer, consume: [bug], max_per_minute: 0}
