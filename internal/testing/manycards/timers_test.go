@@ -46,6 +46,7 @@ func (w *world) measureTimers(period time.Duration) {
 	requestsBefore, rejectedBefore := w.requests()
 
 	w.apply(fmt.Sprintf(timerRules, "1s"))
+	time.Sleep(trigger.SaveGrace)
 	began := time.Now()
 	slowest := w.command(last)
 	time.Sleep(2*time.Minute - time.Since(began))

@@ -138,9 +138,9 @@ func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 		s.transport.(*githubtest.GitHub).Repo("octo/hello").OpenPull("bob", githubtest.IssueSpec{Title: "Old"})
 		w := newWorld(t, boardmem.New(), s)
 		const stays = "the move is only on the board: the connection tracker has writes.close_pull_requests: off"
-		rule := strings.Replace(sweepRule, "add_labels: [stale]", "move: done", 1)
+		rule := strings.NewReplacer("add_labels: [stale]", "move: done", "on: {", "on: {cards: all, ").Replace(sweepRule)
 		require.Contains(t, w.call(http.MethodPost, "apply", api.ApplyBody{File: rule}), "for a pull request, "+stays)
-		onlyPulls := w.call(http.MethodPost, "apply", api.ApplyBody{File: strings.Replace(rule, "on: {", "on: {cards: pull_requests, ", 1)})
+		onlyPulls := w.call(http.MethodPost, "apply", api.ApplyBody{File: strings.Replace(rule, "cards: all", "cards: pull_requests", 1)})
 		require.Contains(t, onlyPulls, stays)
 		require.NotContains(t, onlyPulls, "for a pull request, ", "the trigger sees no issue")
 		w.apply(rule)

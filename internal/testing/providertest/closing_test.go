@@ -70,8 +70,8 @@ func newClosingWorld(v *virtualWorld, rule trigger.SubscriptionSpec) *closingWor
 	w.setWrites(trigger.HookWrites{})
 	w.subscribe("warn", trigger.SubscriptionSpec{
 		For: "1s", When: "card.finished || !card.finished", // a reopening does not warn again
-		If:  trigger.Conditions{LabelsAll: []string{"agent"}},
-		Do:  &trigger.CardAction{AddLabels: []string{"seen"}, Comment: warningText},
+		If: trigger.Conditions{LabelsAll: []string{"agent"}},
+		Do: &trigger.CardAction{AddLabels: []string{"seen"}, Comment: warningText},
 	})
 	rule.On.BoardID = boardID
 	rule.If.LabelsAll = []string{"seen"}

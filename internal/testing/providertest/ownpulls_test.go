@@ -150,7 +150,8 @@ func neverGoesStale(w *pullWorld) {
 	w.begin()
 	idle := 5 * w.pause
 	w.subscribe("stale", trigger.SubscriptionSpec{
-		On: trigger.EventFilter{BoardID: boardID}, If: trigger.Conditions{LabelsNone: []string{"seen"}}, Idle: fmt.Sprint(idle.Seconds(), "s"),
+		On: trigger.EventFilter{BoardID: boardID, Cards: trigger.CardsPullRequests},
+		If: trigger.Conditions{LabelsNone: []string{"seen"}}, Idle: fmt.Sprint(idle.Seconds(), "s"),
 		Do: &trigger.CardAction{AddLabels: []string{"seen"}}, Outsiders: trigger.OutsidersAllow,
 	})
 	p := w.propose(proposal{branch: "fix", paths: []string{"fix", "a"}, outsider: true})
