@@ -150,6 +150,14 @@ func BotLaneStep(botID string) Step { return SetField("lane", LaneBot(botID), St
 // RescreenStep moves a pending launch to LanePromotions, to be checked for outsiders again.
 func RescreenStep() Step { return SetField("lane", LanePromotions, StatePending) }
 
+// EndDueTimerStep ends the unsent row of a due timer whose card has left.
+func EndDueTimerStep(at time.Time) Step {
+	return Step{From: []State{StatePending, StateHeld}, Set: map[string]any{
+		"state": StateDone, "outcome": OutcomeNoLongerMatches, "reason": Reason(""),
+		"updated_at": at, "done_at": at, "announce_at": time.Time{}, "slot": "", "doubt_until": time.Time{},
+	}}
+}
+
 // DueStep sets the time of a pending row's next attempt.
 func DueStep(at time.Time) Step { return SetField("not_before", at, StatePending) }
 

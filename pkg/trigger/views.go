@@ -31,11 +31,14 @@ const (
 	ViewRepair
 	// ViewDelay has a row's job, its place in a line, and why its attempts have failed or were rejected.
 	ViewDelay
+	// ViewStorm is ViewSummary with the issue that the card follows.
+	ViewStorm
 )
 
 // viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus, ViewRecord,
 // ViewClaim and ViewDelay.
 var viewFields = sync.OnceValue(func() [][]string {
+	summary := withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes")
 	return [][]string{
 		ViewStatus: {
 			"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
@@ -53,7 +56,8 @@ var viewFields = sync.OnceValue(func() [][]string {
 			"order_key", "slot", "errors", "failing_since", "busy", "updated_at",
 		},
 		ViewClaim:   {"lane", "slot", "not_before"},
-		ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
+		ViewSummary: summary,
+		ViewStorm:   append(slices.Clone(summary), "event.after.external"),
 		ViewTile:    withoutLarge(),
 		ViewUndo:    append(withoutLarge(), "event.comment", "plan.bot_id"),
 		ViewWhole:   fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered", "exchanges"),

@@ -263,8 +263,7 @@ const stormLate = time.Minute
 func (g *guarding) earlier(ctx context.Context, subscriptionID string) iter.Seq2[*trigger.Effect, error] {
 	q := trigger.EffectQuery{
 		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-	}.Select(trigger.ViewSummary)
-	q.Fields = append(q.Fields, "event.after.external")
+	}.Select(trigger.ViewStorm)
 	return rows.Each(ctx, g.Outbox, q)
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -30,11 +29,7 @@ func endsByBreak(row *trigger.Effect) bool {
 // endDueTimers ends the pending and held timers whose cards the events have taken out of their state.
 func (t *Tail) endDueTimers(ctx context.Context, tenantID string, events []trigger.Event, subs []*match.Matcher) error {
 	leftAt := departuresFromTimers(events, subs)
-	now := t.Clock.Now()
-	end := &trigger.Step{From: []trigger.State{trigger.StatePending, trigger.StateHeld}, Set: map[string]any{
-		"state": trigger.StateDone, "outcome": trigger.OutcomeNoLongerMatches, "reason": trigger.Reason(""),
-		"updated_at": now, "done_at": now, "announce_at": time.Time{}, "slot": "", "doubt_until": time.Time{},
-	}}
+	end := new(trigger.EndDueTimerStep(t.Clock.Now()))
 	ended := make(map[string]trigger.Effect)
 	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(leftAt)), rows.PageSize) {
 		q := trigger.EffectQuery{TenantID: tenantID, CardIDs: cardIDs, States: end.From}
