@@ -135,7 +135,9 @@ func needsRightToClose(t *testing.T, h *housekeeping) {
 		require.False(t, pull.closed())
 		h.move("one", "backlog")
 	}
-	staysOpen("", "on.cards")
+	require.NotContains(t, h.sweep("", "{move: dropped}"), "closes 1")
+	require.Equal(t, "backlog", h.card("one").ColumnID, "a sweep without on.cards sees only issues")
+	require.False(t, pull.closed())
 	require.Contains(t, h.sweep(trigger.CardsAll, "{move: dropped}"), "closes 1 pull request")
 	for _, column := range []string{"dropped", "done", "dropped", "backlog"} {
 		h.move("one", column)

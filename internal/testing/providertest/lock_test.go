@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -141,6 +142,7 @@ func TestAnOlderCardLearnsItsLockWithoutFiring(t *testing.T) {
 			return card, nil, nil
 		})
 		require.NoError(t, err)
+		servertest.SkipSaveGrace(t, h.Mem, tenantID)
 		h.rule(`name: seen, on: {board: conformance}, when: card.locked, do: {comment: Seen.}`)
 		h.rule(lockOld + "3s")
 		time.Sleep(soon)
@@ -158,6 +160,7 @@ func needsAdminToLock(t *testing.T, h *housekeeping) {
 	issue := h.closedIssue()
 	h.grantRobot(t, "write")
 	h.editHook(func(*trigger.Hook) {})
+	servertest.SkipSaveGrace(t, h.Mem, tenantID)
 	require.Contains(t, h.rule(lockOld+"3s"), "an admin of "+h.gitea.Name)
 	require.Regexp(t, "^failed: .*an admin of", h.lastWrite("one"))
 	h.grantRobot(t, "admin")
@@ -172,6 +175,7 @@ func TestALockStaysOnTheBoardOfAServerWithoutTheAPI(t *testing.T) {
 		issue := h.closedIssue()
 		h.failing.Store(&failingRequests{path: "/lock", status: http.StatusNotFound})
 		h.editHook(func(*trigger.Hook) {})
+		servertest.SkipSaveGrace(t, h.Mem, tenantID)
 		const why = "this version of Gitea has no API for locking"
 		require.Contains(t, h.rule(lockOld+"3s"), "changes only the card: "+why)
 		require.Equal(t, "board_only: partly written to Gitea; the change of the lock is only on the board: "+why, h.lastWrite("one"))

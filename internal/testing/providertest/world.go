@@ -64,9 +64,10 @@ func (w *world) configure(posts bool) {
 	t := w.t
 	columns := tracker.ColumnsFor([]string{Backlog, Ready, Review, "Done"})
 	require.NoError(t, w.Mem.Boards().Save(t.Context(), &tracker.Board{TenantID: tenantID, ID: boardID, Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))
-	w.subscribe("labeled", trigger.SubscriptionSpec{BotID: servertest.BotID, If: trigger.Conditions{LabelsAll: []string{"agent"}}})
+	allCards := trigger.EventFilter{Cards: trigger.CardsAll}
+	w.subscribe("labeled", trigger.SubscriptionSpec{BotID: servertest.BotID, On: allCards, If: trigger.Conditions{LabelsAll: []string{"agent"}}})
 	w.subscribe("moved", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{BoardID: boardID, To: "ready"}})
-	w.subscribe("commented", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{Command: "fix"}})
+	w.subscribe("commented", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{Command: "fix", Cards: trigger.CardsAll}})
 
 	hook := &trigger.Hook{TenantID: tenantID, ID: hookID, HookSpec: w.Spec, Revision: 1, UpdatedAt: w.Mem.Now()}
 	hook.BoardID = boardID

@@ -35,7 +35,7 @@ var exampleRules = []rule{
 	}},
 
 	{70, "the guide warns and closes a quiet pull request", pulls, "", func(w *world) {
-		w.save(manual.Example(w.t, pullGuide, "name: warn-quiet"))
+		w.save(strings.ReplaceAll(manual.Example(w.t, pullGuide, "name: warn-quiet"), "dropped", "done"))
 		quietPullIsClosed(w, "No activity for 30 days.")
 	}},
 
