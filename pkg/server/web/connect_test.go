@@ -41,7 +41,7 @@ func TestConnectByWebhook(t *testing.T) {
 	require.Equal(t, "in-progress", board.Columns[1].ID)
 	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
 	require.NoError(t, err)
-	require.Equal(t, trigger.HookColumns{Open: "backlog", Closed: "done"}, hook.Columns)
+	require.Equal(t, trigger.HookColumns{Open: "backlog", Closed: "done", NotPlanned: "dropped"}, hook.Columns)
 	require.NotContains(t, v.get(t, "/w/acme/connect/github").Body, secret[1])
 	require.Contains(t, v.get(t, "/w/acme/connect/github/lately").Body, "No webhook has arrived yet")
 	require.Contains(t, v.get(t, "/w/acme/connect/github").Body, "Add the webhook on GitHub")
@@ -194,7 +194,10 @@ func TestAnAppOnALaptopFollowsAProject(t *testing.T) {
 
 	board, err := s.Mem.Boards().Get(t.Context(), "acme", "b")
 	require.NoError(t, err)
-	require.Equal(t, []tracker.Column{{ID: "todo", Name: "Todo"}, {ID: "ready", Name: "Ready"}, {ID: "shipped", Name: "Shipped", Terminal: true}}, board.Columns)
+	require.Equal(t, []tracker.Column{
+		{ID: "todo", Name: "Todo"}, {ID: "ready", Name: "Ready"},
+		{ID: "shipped", Name: "Shipped", Terminal: true}, {ID: "dropped", Name: "Dropped", Terminal: true},
+	}, board.Columns)
 	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
 	require.NoError(t, err)
 	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "shipped"}, hook.Columns)
