@@ -48,6 +48,7 @@ func (w *world) newVisitor(at *replica) *visitor {
 	return &visitor{w: w, client: &http.Client{Transport: at.client.Transport, Jar: jar}}
 }
 
+//nolint:testifylint // other goroutines than the test's call it, so it must not stop the test
 func (v *visitor) send(method, address string, header http.Header, body string) shownPage {
 	request, err := http.NewRequestWithContext(v.w.t.Context(), method, address, strings.NewReader(body))
 	if !assert.NoError(v.w.t, err) {

@@ -59,7 +59,7 @@ func TestT7_ANewTriggerFiresForNoNoteThatRemains(t *testing.T) {
 	})
 }
 
-func TestT7_TheClockDecidesIfPostgreSQLCannotBeAsked(t *testing.T) { //nolint:tparallel // virtual calls t.Parallel
+func TestT7_TheClockDecidesIfPostgreSQLCannotBeAsked(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(w *world) (restore func()){
 		"unreachable": (*world).cutReader,

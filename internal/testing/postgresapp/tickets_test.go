@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -68,7 +67,7 @@ func TestW40_AResultAndAnActionArriveAsTickets(t *testing.T) {
 	})
 }
 
-func TestW40_OnlyACommitDelivers(t *testing.T) {
+func TestW40_OnlyACommitDelivers(t *testing.T) { //nolint:tparallel // withHandler calls t.Parallel
 	t.Parallel()
 	for _, m := range mishaps {
 		t.Run(string(m), func(t *testing.T) {
@@ -155,7 +154,7 @@ func TestW40_AReplicaSendsOneRequestAtATimeForATenant(t *testing.T) {
 	})
 }
 
-func TestW40_AFailingCardOrTenantBlocksNoOther(t *testing.T) {
+func TestW40_AFailingCardOrTenantBlocksNoOther(t *testing.T) { //nolint:tparallel // withHandler calls t.Parallel
 	t.Parallel()
 	for _, m := range []mishap{rollsBack, dies} {
 		t.Run(string(m), func(t *testing.T) {
@@ -206,7 +205,7 @@ func TestStatusNamesAFailingHandlerOnce(t *testing.T) {
 }
 
 // Two replicas deliver to a handler that often fails, and are killed while they do.
-func TestW40_RandomMishapsLoseAndRepeatNothing(t *testing.T) {
+func TestW40_RandomMishapsLoseAndRepeatNothing(t *testing.T) { //nolint:tparallel // withHandler calls t.Parallel
 	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
@@ -274,7 +273,7 @@ func playMishaps(t *testing.T, w *world, h *appHandler, r *rand.Rand) {
 	}
 	assert.Len(t, happened, len(mishaps)+1)
 	assert.Empty(t, testpg.Values[string](w.app, "select launch::text from triggerd.tickets where launch is not null"))
-	assert.False(t, strings.Contains(w.logs.String(), `"ticket"`))
+	assert.NotContains(t, w.logs.String(), `"ticket"`)
 }
 
 // awaitNoHandlerOn waits while a hanging handler has a card's row locked. A person's write would stop the virtual clock.
