@@ -52,8 +52,7 @@ func TestColumnNamesInProjectionsAndBulkPreviews(t *testing.T) {
 	do("projections", "create", "up", "--from", "work", "--to", "plan", "--map", "wip=now")
 	require.Regexp(t, `In Progress.*This Week`, do("projections", "show", "up"))
 
-	do("bots", "edit", "fixer", "--replay", "unsafe") // a bulk retry skips no message
-	do("triggers", "create", "ship", "--bot", "fixer", "--board", "work", "--column", "wip")
+	do("triggers", "create", "ship", "--bot", "fixer", "--board", "work", "--column", "wip", "--wait-for-blockers") // so it sends no message
 	card := parsed[output.Item](t, do("cards", "create", "Fix it", "--board", "work", "--column", "fin", "-o", "json"))
 	sub, err := o.store.Subscriptions().Get(t.Context(), "acme", "ship")
 	require.NoError(t, err)

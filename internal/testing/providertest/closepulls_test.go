@@ -150,7 +150,7 @@ func needsRightToClose(t *testing.T, h *housekeeping) {
 	h.editHook(func(hook *trigger.Hook) { hook.Writes.ClosePullRequests = "" })
 	staysOpen(trigger.CardsPullRequests, "close_pull_requests: off")
 	pull.finish()
-	h.untilIn("one", "done")
+	h.untilIn("one", "dropped")
 }
 
 func TestAPersonsMoveLendsNoRightToATrigger(t *testing.T) {

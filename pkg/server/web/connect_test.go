@@ -200,7 +200,7 @@ func TestAnAppOnALaptopFollowsAProject(t *testing.T) {
 	}, board.Columns)
 	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
 	require.NoError(t, err)
-	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "shipped"}, hook.Columns)
+	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "shipped", NotPlanned: "dropped"}, hook.Columns)
 	require.NotEmpty(t, hook.Secret)
 }
 
