@@ -66,7 +66,7 @@ func (s *site) cloneDocuments(ctx context.Context, collection string) error {
 	for n := 1; n < s.size; n++ {
 		for _, original := range originals {
 			doc := bson.Raw(bytes.ReplaceAll(original, []byte(tenantID(0)), []byte(tenantID(n))))
-			if sealed, ok := doc.Lookup("secret").StringValueOK(); ok {
+			if sealed, ok := doc.Lookup("secret").StringValueOK(); ok && sealed != "" { // a handler has none
 				owner := tenantID(n) + "/bot/" + doc.Lookup("id").StringValue()
 				doc = bytes.Replace(doc, []byte(sealed), []byte(sealLike(sealed, owner)), 1)
 			}
