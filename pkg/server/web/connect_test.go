@@ -195,8 +195,10 @@ func TestAnAppOnALaptopFollowsAProject(t *testing.T) {
 	board, err := s.Mem.Boards().Get(t.Context(), "acme", "b")
 	require.NoError(t, err)
 	require.Equal(t, []tracker.Column{
-		{ID: "todo", Name: "Todo"}, {ID: "ready", Name: "Ready"},
-		{ID: "shipped", Name: "Shipped", Terminal: true}, {ID: "dropped", Name: "Dropped", Terminal: true},
+		{ID: "todo", Name: "Todo"},
+		{ID: "ready", Name: "Ready"},
+		{ID: "shipped", Name: "Shipped", Terminal: true},
+		{ID: "dropped", Name: "Dropped", Terminal: true},
 	}, board.Columns)
 	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
 	require.NoError(t, err)
