@@ -139,6 +139,11 @@ func automatic(t *testing.T) []transition {
 		constructor: "Effect.ReplyStep",
 		steps:       []trigger.Step{answer},
 	}, {
+		name:        "timer broken",
+		meaning:     "The card of a due timer left before its bot had accepted the launch",
+		constructor: "EndDueTimerStep",
+		steps:       []trigger.Step{trigger.EndDueTimerStep(at)},
+	}, {
 		name:        "deferral",
 		meaning:     "The bot [deferred](../reference/bot-protocol.md#deferrals) its run. The next generation is due when the deferral ends",
 		constructor: "Effect.ReportStep",
