@@ -2,7 +2,6 @@ package application
 
 import (
 	"fmt"
-	"net/http"
 	"strconv"
 	"testing"
 	"time"
@@ -196,7 +195,7 @@ func TestW39_TheFeedNeverGivesUp(t *testing.T) {
 		c.commit(userMona, change{Key: key, Move: listDone})
 		c.after(2 * time.Hour) // the bot has retry_for: 10m
 		assert.Zero(t, w.count("effects?state=failed"))
-		assert.Contains(t, w.call("GET status", ""), strconv.Itoa(http.StatusNotFound), "the outage is a problem meanwhile")
+		assert.Contains(t, w.call("GET status", ""), "not found", "the outage is a problem meanwhile")
 
 		w.failWith(nil)
 		c.after(time.Hour)
