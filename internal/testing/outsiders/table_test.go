@@ -99,10 +99,11 @@ func acting(name, action string) func(*world) {
 }
 
 var followers = []follower{
-	{"timer", nil, `"for":"1s","on":{"board":"work"},"when":"card.title != ''"`, func(*world) {}},
 	{"custom", nil, `"on":{"kinds":["ci.failed"]}`, func(w *world) { w.send("ci.failed") }},
 	{"action-comment", nil, `"on":{"kinds":["card.commented"]},"when":"actor.kind == 'system'"`, acting("remark", `{"comment":"Failed"}`)},
 	{"action-move", nil, `"on":{"board":"work","to":"review"}`, acting("push", `{"move":"review"}`)},
+	// It follows the move, because a finished card has no timer.
+	{"timer", nil, `"for":"1s","on":{"board":"work"},"when":"card.title != ''"`, func(*world) {}},
 	{"mirror", nil, `"on":{"board":"mirror","to":"todo"}`, func(w *world) {
 		w.post("projections", `{"name":"copy","from":"work","to":"mirror","columns":{"todo":"todo"}}`)
 		acting("back", `{"move":"todo"}`)(w)
@@ -175,6 +176,11 @@ func (d deed) check(w *world, provider string) {
 	}
 	possible := slices.DeleteFunc(slices.Clone(followers), func(f follower) bool { return !allows(f.on, provider) })
 	for _, f := range possible {
+		if f.name == "merge" { // it finishes the card, which ends a timer that has yet to fire
+			for _, policy := range []string{"hold", "unset", "allow"} {
+				w.result("timer-" + policy)
+			}
+		}
 		w.trigger(f.name+"-hold", `"bot":"agent","outsiders":"hold",`+f.fires)
 		w.trigger(f.name+"-unset", `"bot":"agent",`+f.fires)
 		w.trigger(f.name+"-allow", `"bot":"agent","outsiders":"allow",`+f.fires)
