@@ -105,7 +105,7 @@ var knownDrills = map[string]drill{
 	"archiving hides no rejected close": {
 		tracker: linear, feed: webhooks, rules: twoTimers, archives: true,
 		plots:     []plot{{}},
-		incidents: []incident{{kind: writesRejected, at: 140 * time.Second, lasts: 70 * time.Second}},
+		incidents: []incident{{kind: writesRejected, at: 140 * time.Second, lasts: 850 * time.Second}}, // also if the close comes late
 	},
 	"a close overtakes no label": {
 		tracker: gitea, feed: polls, rules: twoTimers,
