@@ -178,7 +178,7 @@ func (c *mcpCmd) cards(in cardArgs) cards.ManyFlags {
 // HTML comments, because its author may be an outsider.
 func quoteCardText(card output.Item) {
 	author := trigger.Author{Outsider: card["external"] != nil}
-	card["title"] = author.Visible(card.Str("title"))
+	card["title"] = author.VisibleTitle(card.Str("title"))
 	card["body"] = trigger.PromptSection("", author.Visible(card.Str("body")))
 }
 

@@ -82,7 +82,7 @@ func (r *Run) takeEdit(edit trigger.RunText) trigger.Reply {
 	r.cardRev.Store(edit.Rev)
 	card := cmp.Or(r.Card, &trigger.LaunchCard{})
 	if card.Author != nil { // an outsider's hidden text outlasts a maintainer's edit
-		edit.Title = card.Author.Visible(edit.Title)
+		edit.Title = card.Author.VisibleTitle(edit.Title)
 		edit.Body = card.Author.Visible(edit.Body)
 	}
 	reply := edit.Reply()

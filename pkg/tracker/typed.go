@@ -187,28 +187,3 @@ func cutVisibleLine(text string) (line, rest string) {
 	}
 	return b.String(), strings.TrimPrefix(text, "\n")
 }
-
-// HasHTMLComment reports whether WithoutHTMLComments may change a text.
-func HasHTMLComment(text string) bool { return strings.Contains(text, "<!--") }
-
-// WithoutHTMLComments removes the HTML comments of an untrusted text, also those in what looks like
-// code: raw HTML around it can make a tracker hide them anyway.
-func WithoutHTMLComments(text string) string {
-	var out []byte
-	closable := strings.LastIndex(text, "-->")
-	for i := 0; i < len(text); i++ {
-		out = append(out, text[i])
-		start := len(out) - len("<!--")
-		if start < 0 || string(out[start:]) != "<!--" { // a removal may also have formed it
-			continue
-		}
-		switch {
-		case closable >= i-1:
-			out = out[:start]
-			i += strings.Index(text[i-1:], "-->") + 1
-		case start == 0 || out[start-1] != '`': // it is never closed, and not just mentioned
-			return string(out[:start])
-		}
-	}
-	return string(out)
-}

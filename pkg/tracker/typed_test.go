@@ -80,17 +80,3 @@ func TestTypedCommand(t *testing.T) {
 	}
 	require.Equal(t, Command{"fix", "use the cache"}, TypedCommand(manual.Example(t, "docs/reference/input.md", "> /deploy")))
 }
-
-func TestWithoutHTMLComments(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{
-		"a<!-- b\n-->c<!-->d<!--->e":       "acde",
-		"<div>\n```\n<!-- b -->\n```":      "<div>\n```\n\n```",
-		"a<!<!-- b -->-- c -->d":           "ad",
-		"a<div><!-- b\nc":                  "a<div>",
-		"It fails on `<!--` in a heading.": "It fails on `<!--` in a heading.",
-		"a --> b":                          "a --> b",
-	} {
-		require.Equal(t, want, WithoutHTMLComments(text), "%q", text)
-	}
-}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -33,11 +34,19 @@ func (a Author) String() string {
 	return name
 }
 
-// Visible returns a text of the author for a prompt. That of an outsider loses its HTML comments,
+// Visible returns the author's Markdown for a prompt. That of an outsider loses its hidden parts,
 // which the person who approved it has not seen.
 func (a Author) Visible(text string) string {
 	if a.Outsider {
-		return tracker.WithoutHTMLComments(text)
+		return visible.Markdown(text)
+	}
+	return text
+}
+
+// VisibleTitle is Visible for plain text.
+func (a Author) VisibleTitle(text string) string {
+	if a.Outsider {
+		return visible.Title(text)
 	}
 	return text
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -162,7 +163,7 @@ func (s PullSource) accept(ctx context.Context, r *tracker.Remark) (bool, error)
 // that it answers, which may be an outsider's (W15, outsiders).
 func cleanRemark(r *tracker.Remark) {
 	if r.Actor.Kind == tracker.ActorBot {
-		r.Text = tracker.WithoutHTMLComments(r.Text)
+		r.Text = visible.Markdown(r.Text)
 	} else {
 		r.Text = tracker.WithoutMail(r.Text)
 	}

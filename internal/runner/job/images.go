@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -90,7 +91,7 @@ func (j *Job) trustedText() string {
 		texts = append(texts, trigger.PromptPost("", text, page, files))
 	}
 	if card := j.Run.Card; card != nil && isVouchedFor(card) {
-		texts = issue(&j.Run.LaunchBody, tracker.WithoutHTMLComments)
+		texts = issue(&j.Run.LaunchBody, visible.Markdown)
 	}
 	for _, entry := range j.story().Entries {
 		if entry.By != "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -18,23 +19,20 @@ func (j *Job) Prompt() string { return j.PromptAfter(Given{}) }
 // PromptAfter returns what is new to a conversation.
 func (j *Job) PromptAfter(given Given) string {
 	launch := &j.Run.LaunchBody
-	visible := func(text string) string { return text }
-	if mayHideText(launch) {
-		visible = tracker.WithoutHTMLComments
-	}
-	parts := []string{"# " + joinLines(visible(launch.About()))}
+	author := trigger.Author{Outsider: mayHideText(launch)}
+	parts := []string{"# " + joinLines(author.VisibleTitle(launch.About()))}
 	switch card := launch.Card; {
 	case card == nil:
 	case given.Issue != j.issueDigest():
-		parts = append(parts, issue(launch, visible)...)
+		parts = append(parts, issue(launch, author.Visible)...)
 	case card.External != nil:
 		parts = append(parts, card.External.URL)
 	}
 	for _, name := range slices.Sorted(maps.Keys(launch.Args)) { // they may repeat the card's text
-		parts = append(parts, trigger.PromptField(name+":", visible(launch.Args[name])))
+		parts = append(parts, trigger.PromptField(name+":", author.VisibleTitle(launch.Args[name])))
 	}
 	if n := launch.Event.Notice; n != nil {
-		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind, tracker.WithoutHTMLComments(n.Name), n.Result, n.URL)))
+		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind, visible.Title(n.Name), n.Result, n.URL)))
 	} else if !given.IsZero() && launch.Event.Comment == nil {
 		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind)))
 	}
@@ -52,7 +50,7 @@ func PromptOf(replies []trigger.Reply) string {
 }
 
 // issue returns the address and the text of a launch's card.
-func issue(launch *trigger.LaunchBody, visible func(string) string) []string {
+func issue(launch *trigger.LaunchBody, shown func(string) string) []string {
 	card, story := launch.Card, launch.Event.Story
 	var page, heading string
 	if card.External != nil {
@@ -61,7 +59,7 @@ func issue(launch *trigger.LaunchBody, visible func(string) string) []string {
 	if card.Author != nil && card.Author.Name != "" {
 		heading = fmt.Sprintf("Written by %s:", card.Author)
 	}
-	return []string{page, trigger.PromptPost(heading, visible(card.Body), page, cmp.Or(story, &trigger.Story{}).Attachments)}
+	return []string{page, trigger.PromptPost(heading, shown(card.Body), page, cmp.Or(story, &trigger.Story{}).Attachments)}
 }
 
 // work returns the lines about the card's branch and pull requests.

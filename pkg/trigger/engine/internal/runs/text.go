@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/visible"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -89,9 +90,9 @@ func (r *Runs) noteEdit(ctx context.Context, row *trigger.Effect) error {
 		return nil
 	}
 	author := launchedAuthor(row) // an outsider's hidden text outlasts a maintainer's edit
-	title := author.Visible(card.Title)
+	title := author.VisibleTitle(card.Title)
 	body := author.Visible(card.Body)
-	if author.Visible(known.Title) == title && author.Visible(known.Body) == body {
+	if author.VisibleTitle(known.Title) == title && author.Visible(known.Body) == body {
 		return nil
 	}
 	editor := card.EditedBy
@@ -107,20 +108,20 @@ func (r *Runs) noteEdit(ctx context.Context, row *trigger.Effect) error {
 }
 
 // ApprovedCard returns a run's card as the run may read it: with the text that it was given, in place of an
-// outsider's edit that would hold its launch, and without an outsider's HTML comments (W15, outsiders).
+// outsider's edit that would hold its launch, and without an outsider's hidden text (W15, outsiders).
 func (r *Runs) ApprovedCard(ctx context.Context, run *Credential, card *tracker.Card) (*tracker.Card, error) {
 	card, err := r.withApprovedText(ctx, run, card)
 	if err != nil {
 		return nil, err
 	}
-	hidesText := tracker.HasHTMLComment(card.Title) || tracker.HasHTMLComment(card.Body)
+	seen := card.Clone()
+	seen.Title = visible.Title(card.Title)
+	seen.Body = visible.Markdown(card.Body)
+	hidesText := seen.Title != card.Title || seen.Body != card.Body
 	if !hidesText || (!launchedAuthor(run.Row).Outsider && !r.byOutsider(ctx, card)) {
 		return card, nil
 	}
-	visible := card.Clone()
-	visible.Title = tracker.WithoutHTMLComments(card.Title)
-	visible.Body = tracker.WithoutHTMLComments(card.Body)
-	return visible, nil
+	return seen, nil
 }
 
 func (r *Runs) withApprovedText(ctx context.Context, run *Credential, card *tracker.Card) (*tracker.Card, error) {
