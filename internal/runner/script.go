@@ -11,7 +11,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
-const ignoredWarning = `Warning: a line of JSON with "state", "text" or "url" was ignored, because it has other fields than a report.`
+const ignoredWarning = `Warning: a line of JSON with "state", "text" or "url" was ignored. A report has "state" or "text", and no unknown field.`
 
 // scriptTask returns the task that runs a shell command for a launch.
 func scriptTask(command string) job.Task {

@@ -131,6 +131,7 @@ func (a *Agent) Rehearse(ctx context.Context, j *job.Job) error { return a.try(c
 
 func (a *Agent) try(ctx context.Context, j *job.Job, converses bool) error {
 	c := newConversation(a, j, func(error) {})
+	c.isTrial = true
 	p, err := c.start(ctx, func(string) {})
 	if err != nil {
 		return err

@@ -165,12 +165,12 @@ func TestWork_Defers(t *testing.T) {
 func TestWork_Fails(t *testing.T) {
 	t.Parallel()
 	for want, steps := range map[string][]step{
-		`reason "refusal"`:                {{Say: "I won't."}, {Stop: "refusal"}},
-		`reason "cancelled"`:              {{Stop: "cancelled"}},
-		"(exit status 3): out of memory":  {{Say: "Half"}, {Shell: "echo out of memory >&2"}, {Exit: 3}},
-		"a line of more than 8 MiB":       {{Shell: "cat /dev/zero"}},
-		"1 MiB that are no ACP messages":  {{Shell: "yes garbage garbage garbage garbage garbage"}},
-		"session/prompt is not valid ACP": {{Shell: `echo '{"jsonrpc": "2.0", "id": 3, "result": 7}'`}, {Hang: true}},
+		`reason "refusal"`:                   {{Say: "I won't."}, {Stop: "refusal"}},
+		`reason "cancelled"`:                 {{Stop: "cancelled"}},
+		"3); its output is in the run's log": {{Say: "Half"}, {Shell: "echo out of memory >&2"}, {Exit: 3}},
+		"a line of more than 8 MiB":          {{Shell: "cat /dev/zero"}},
+		"1 MiB that are no ACP messages":     {{Shell: "yes garbage garbage garbage garbage garbage"}},
+		"session/prompt is not valid ACP":    {{Shell: `echo '{"jsonrpc": "2.0", "id": 3, "result": 7}'`}, {Hang: true}},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -178,6 +178,7 @@ func TestWork_Fails(t *testing.T) {
 			c.timeouts.exit = 0
 			err := c.failure()
 			require.ErrorContains(t, err, want)
+			require.NotRegexp(t, "out of memory|garbage", err.Error(), "a tracker would publish the diagnostics")
 			require.NotErrorAs(t, cause.Verdict(err), new(*botkit.DeferredError))
 		})
 	}

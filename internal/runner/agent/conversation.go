@@ -41,6 +41,8 @@ type conversation struct {
 	explanations int
 	// secondTry is set once a prompt has failed for the card. It gets no images, which may have been the cause.
 	secondTry bool
+	// isTrial is set if the runner only checks the agent, without a run.
+	isTrial bool
 	// isProbe is set for the conversation of a probe, and probePassed for one whose probe has succeeded.
 	isProbe, probePassed bool
 	// calledTool is set if the agent has called a tool since its latest prompt.

@@ -43,6 +43,9 @@ type client interface {
 // The SDK has no back pressure: it closes the connection after a burst of notifications, starts a goroutine for
 // each request, and takes any object with an id for a response. So it gets only the lines that Write has checked.
 type process struct {
+	// isTrial is set if the runner only checks the agent, without a run.
+	isTrial bool
+
 	say     func(string)
 	runLog  *job.Log
 	client  client
@@ -81,7 +84,7 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 
 // startProcess starts an agent. It runs until close, so that a stop reaches it as a message before any signal does.
-func startProcess(j *job.Job, program program, c client, say func(string)) (*process, error) {
+func startProcess(j *job.Job, program program, c client, say func(string), isTrial bool) (*process, error) {
 	input, stdin, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("start the agent: %w", err)
@@ -89,6 +92,7 @@ func startProcess(j *job.Job, program program, c client, say func(string)) (*pro
 	ctx, kill := context.WithCancelCause(context.Background())
 	fromAgent, checked := io.Pipe()
 	p := &process{say: say, runLog: j.Log, client: c, stdin: stdin, checked: checked, alive: ctx, kill: kill, gone: make(chan struct{})}
+	p.isTrial = isTrial
 	p.conn = acp.NewConnection(c.handle, writerFunc(p.send), fromAgent)
 	p.conn.SetLogger(slog.New(slog.DiscardHandler))
 	go func() {
@@ -212,11 +216,16 @@ func (p *process) count(n int) {
 	}
 }
 
-// lastOutput returns the end of the agent's diagnostics, as the end of an error's text.
+// lastOutput returns the end of an error's text. A run's error reaches the card's tracker, so only a trial's quotes the
+// agent's diagnostics.
 func (p *process) lastOutput() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.tail.Suffix()
+	diagnostics := p.tail.Suffix()
+	if p.isTrial || diagnostics == "" {
+		return diagnostics
+	}
+	return "; its output is in the run's log"
 }
 
 // silence returns the time since the agent's last message.

@@ -84,7 +84,7 @@ func (c *conversation) store() {
 
 // start starts the agent, and completes the handshake.
 func (c *conversation) start(ctx context.Context, say func(string)) (*process, error) {
-	p, err := startProcess(c.job, c.program, c, say)
+	p, err := startProcess(c.job, c.program, c, say, c.isTrial)
 	if err != nil {
 		return nil, err
 	}
