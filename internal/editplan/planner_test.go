@@ -109,3 +109,15 @@ func TestACardsHookServesItsRepository(t *testing.T) {
 	}
 	assert.Nil(t, HookOf(hooks, &tracker.Snapshot{BoardID: "work"}), "a local card")
 }
+
+func TestAPullRequestThatWasNotMergedGetsNoStatusLabel(t *testing.T) {
+	t.Parallel()
+	statuses := []trigger.HookStatus{{ID: "1", Column: "doing"}, {ID: "2", Column: "dropped"}}
+	m := &Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done", NotPlannedColumn: "dropped", StatusIsLabel: true}
+	m.Project = &trigger.HookFollow{Statuses: statuses}
+	for status, want := range map[string][]Write{"": nil, "2": nil, "1": {{Field: WriteStatus}}} {
+		card := &tracker.Card{BoardID: "work", ColumnID: "dropped", External: &tracker.External{Provider: "gitea", PullRequest: true}}
+		card.Upstream.Facts = map[string]tracker.Fact{FactState: {Value: StateClosed}, FactReason: {Value: StateNotPlanned}, m.StatusKey(): {Value: status}}
+		assert.Equal(t, want, m.UnsentMove(card), status)
+	}
+}

@@ -88,6 +88,11 @@ func (m *Mapping) unsentNotPlanned(card *tracker.Card, status, state string) []W
 	switch {
 	case keepsState && m.StatusIsLabel && state != StateNotPlanned: // the label would claim a closing
 		return nil
+	case card.External.PullRequest && m.StatusIsLabel && state == StateNotPlanned: // the missing merge tells the reason
+		if status == "" || m.StatusColumn(status) == card.ColumnID {
+			return nil
+		}
+		return []Write{{Field: WriteStatus}}
 	case hasReason && state != StateNotPlanned:
 		return []Write{{Field: WriteState, Value: StateNotPlanned}}
 	case own >= 0 && statuses[own].ID != status:
