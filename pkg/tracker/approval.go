@@ -24,7 +24,7 @@ type Setting struct {
 	Label    string `json:"label,omitempty"`
 	Assignee string `json:"assignee,omitempty"`
 	Column   string `json:"column,omitempty"`
-	// Field is one of PlanningFields, and Value its value. No approval is for one of them.
+	// Field is one of PlanningFields, or names a removal (see Removed), and Value is its value. No approval is for one of them.
 	Field string `json:"field,omitempty"`
 	Value string `json:"value,omitempty"`
 }

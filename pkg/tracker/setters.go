@@ -19,7 +19,12 @@ func (c *Card) TrackSetters(e *BoardEvent) {
 		return
 	}
 	current := c.Snapshot().settings()
-	c.Setters = slices.DeleteFunc(slices.Clone(c.Setters), func(s Setter) bool { return !slices.Contains(current, s.Setting) })
+	c.Setters = slices.DeleteFunc(slices.Clone(c.Setters), func(s Setter) bool {
+		if removed, isRemoval := s.Setting.Removed(); isRemoval {
+			return slices.Contains(current, removed)
+		}
+		return !slices.Contains(current, s.Setting)
+	})
 	if e == nil || e.Before == nil || e.Kind == KindImported {
 		return // the card's author counts
 	}
@@ -31,11 +36,63 @@ func (c *Card) TrackSetters(e *BoardEvent) {
 		account.ChoosesColumn = true // through the trigger that they fired
 	}
 	before := e.Before.settings()
+	if !account.IsZero() {
+		c.trackRemovals(before, current, account)
+	}
 	for _, setting := range current {
 		if !slices.Contains(before, setting) {
 			c.Setters = slices.DeleteFunc(c.Setters, func(s Setter) bool { return s.Setting == setting })
 			c.Setters = append(c.Setters, Setter{Setting: setting, Account: account})
 		}
+	}
+}
+
+// removalsMax bounds the removals in a card's Setters. The oldest give way.
+const removalsMax = 50
+
+// The Fields of the Settings that stand for the absence of a column, a label or an assignee.
+const (
+	leftColumn      = "left_column"
+	removedLabel    = "removed_label"
+	removedAssignee = "removed_assignee"
+)
+
+// Removed returns the setting whose absence s stands for. A trigger can require that too, as with labels_none.
+func (s Setting) Removed() (removed Setting, isRemoval bool) {
+	switch s.Field {
+	case leftColumn:
+		return Setting{Column: s.Value}, true
+	case removedLabel:
+		return Setting{Label: s.Value}, true
+	case removedAssignee:
+		return Setting{Assignee: s.Value}, true
+	}
+	return Setting{}, false
+}
+
+// trackRemovals records who has taken settings from the card.
+func (c *Card) trackRemovals(before, current []Setting, account Account) {
+	for _, s := range before {
+		var removal Setting
+		switch {
+		case s.Field != "" || slices.Contains(current, s):
+			continue
+		case s.Column != "":
+			removal = Setting{Field: leftColumn, Value: s.Column}
+		case s.Label != "":
+			removal = Setting{Field: removedLabel, Value: s.Label}
+		default:
+			removal = Setting{Field: removedAssignee, Value: s.Assignee}
+		}
+		c.Setters = append(c.Setters, Setter{Setting: removal, Account: account})
+	}
+	isRemoval := func(s Setter) bool {
+		_, is := s.Setting.Removed()
+		return is
+	}
+	for len(c.Setters) > len(current)+removalsMax && slices.ContainsFunc(c.Setters, isRemoval) {
+		oldest := slices.IndexFunc(c.Setters, isRemoval)
+		c.Setters = slices.Delete(c.Setters, oldest, oldest+1)
 	}
 }
 

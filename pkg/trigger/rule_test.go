@@ -29,13 +29,16 @@ func TestType(t *testing.T) {
 	}
 }
 
-func TestAnActionThatReadsACommentIgnoresOutsidersByDefault(t *testing.T) {
+func TestAnActionThatAwaitsACommandIgnoresOutsidersByDefault(t *testing.T) {
 	t.Parallel()
 	for when, want := range map[string]Outsiders{
-		`(event.comment).text == "close"`:                       OutsidersIgnore,
-		`event.data.items[0].comment.body == "close"`:           OutsidersIgnore,
-		`event.data.items.exists(i, i.comment.body == "close")`: OutsidersIgnore,
-		`card.title == "comment.text"`:                          OutsidersAllow,
+		`(event.comment).text == "/close"`:                             OutsidersIgnore,
+		`event.data.items[0].comment.body == "/close"`:                 OutsidersIgnore,
+		`event.data.items.exists(i, i.comment.body == "/close")`:       OutsidersIgnore,
+		`event.comment.text.matches("(?i)^/(close|done)")`:             OutsidersIgnore,
+		`event.comment.text != "+1"`:                                   OutsidersAllow,
+		`actor.login == card.author && event.comment.text == "/close"`: OutsidersAllow,
+		`card.title == "comment.text"`:                                 OutsidersAllow,
 	} {
 		s := SubscriptionSpec{When: when, Do: &CardAction{Move: "done"}}
 		assert.Equal(t, want, s.OutsidersPolicy(""), when)

@@ -45,7 +45,18 @@ func (d deed) checkSweeps(w *world) {
 	}
 }
 
-// A sweep's cause is whoever last set a required label or column, or else the card's author.
+// replyRemoves lets an outsider's reply remove a label from a member's issue.
+func replyRemoves(label string) deed {
+	return deed{play: func(w *world) {
+		w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"when":"event.comment.text != '+1'","do":{"remove_labels":["`+label+`"]}`)
+		w.Open(mona, "todo")
+		w.Label(mona, label)
+		w.Comment(eve, "On Linux")
+		require.Equal(w.t, "applied", w.result("reply"))
+	}}
+}
+
+// A sweep's cause is whoever last brought the card into its conditions, or else the card's author.
 func TestW15_TheCauseOfASweep(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -67,6 +78,21 @@ func TestW15_TheCauseOfASweep(t *testing.T) {
 			w.Open(mona, "todo")
 			w.Comment(eve, "Ready now")
 		}}, column, unapproved},
+		"a reopening after the approval": {deed{play: func(w *world) {
+			w.Open(eve, "todo")
+			w.Label(mona, "agent")
+			w.Move(mona, "done")
+			w.Move(eve, "todo")
+		}}, label, unapproved},
+		"a label after that reopening": {deed{play: func(w *world) {
+			w.Open(eve, "todo")
+			w.Move(mona, "done")
+			w.Move(eve, "todo")
+			w.Label(mona, "agent")
+		}}, label, launched},
+		"a reply that removes an excluded label": {replyRemoves("waiting"), `,"if":{"labels_none":["waiting"]}`, unapproved},
+		"the same, in an expression":             {replyRemoves("waiting"), `,"when":"!('waiting' in card.labels)"`, unapproved},
+		"a reply that removes another label":     {replyRemoves("waiting"), `,"if":{"labels_none":["blocked"]}`, launched},
 	}
 	foreseen := map[string]trigger.Outsiders{edited: trigger.OutsidersHold, unapproved: trigger.OutsidersHold, "outsider_ignored": trigger.OutsidersIgnore}
 	var all sync.WaitGroup // each mostly waits for the scheduler

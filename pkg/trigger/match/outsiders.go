@@ -29,6 +29,9 @@ func isRemark(e *trigger.Event) bool {
 // Requires reports whether the subscription requires a setting of the event's card:
 // a condition names it, or `when` holds only with it.
 func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
+	if removed, isRemoval := s.Removed(); isRemoval {
+		return m.excludes(e, removed)
+	}
 	switch {
 	case s.Label != "" && (slices.Contains(m.labelsAll, s.Label) || slices.Contains(m.labelsAny, s.Label)),
 		s.Assignee != "" && slices.Contains(m.assignees, s.Assignee),
@@ -46,11 +49,36 @@ func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
 	if value := without.Planning.Field(s.Field); value != nil {
 		*value = ""
 	}
+	return m.holdsUnlike(e, &without)
+}
+
+// excludes reports whether the subscription would skip the event's card if the card still had a former setting.
+func (m *Matcher) excludes(e *trigger.Event, former tracker.Setting) bool {
+	if e.After == nil {
+		return false
+	}
+	with := *e.After
+	switch {
+	case former.Column != "":
+		with.ColumnID = former.Column
+	case former.Label != "":
+		with.Labels = append(slices.Clone(with.Labels), former.Label)
+	default:
+		with.Assignees = append(slices.Clone(with.Assignees), former.Assignee)
+	}
+	if slices.Contains(m.labelsNone, former.Label) || m.Finished(&with) {
+		return true
+	}
+	return m.when != nil && m.holdsUnlike(e, &with)
+}
+
+// holdsUnlike reports whether `when` holds for the event's card, and not for another state of that card.
+func (m *Matcher) holdsUnlike(e *trigger.Event, other *tracker.Snapshot) bool {
 	holds := func(card *tracker.Snapshot) (bool, error) {
 		return m.whenHolds(m.Seen(NewFacts(e)), &cardFacts{s: card})
 	}
 	with, _ := holds(e.After) // a failed evaluation counts as false
-	still, err := holds(&without)
+	still, err := holds(other)
 	return with && !still && err == nil
 }
 
