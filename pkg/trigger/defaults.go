@@ -1,8 +1,11 @@
 package trigger
 
 import (
+	"slices"
+
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // OutsidersPolicy returns `outsiders`, or its default. bot is the kind of the subscription's bot, or "" if it has none.
@@ -19,21 +22,25 @@ func (s *SubscriptionSpec) OutsidersPolicy(bot BotKind) Outsiders {
 		return OutsidersHold
 	case s.Type() == ruletype.Command:
 		return OutsidersIgnore
-	case s.Do != nil && s.readsCommentText():
+	case s.Do != nil && s.awaitsCommand():
 		return OutsidersIgnore
 	}
 	return OutsidersAllow
 }
 
-// readsCommentText reports whether an expression reads a comment's text, also at any depth of a payload.
-func (s *SubscriptionSpec) readsCommentText() bool {
-	for _, source := range s.Expressions() {
-		tokens := exprtext.Scan(source)
-		if tokens.Reads().Any("event.command") || tokens.Selects("comment", "text", "body") {
-			return true
-		}
+// slashCommand matches the start of a text or a pattern that stands for a command.
+var slashCommand = lazyregexp.MustCompile(`^(\(\?\w+\))?\^?(\\s\*)?/[\pL(]`)
+
+// awaitsCommand reports whether `when` looks for a command in a comment, also at any depth of a payload. A trigger that
+// compares the commenter with the card's author is meant for reporters.
+func (s *SubscriptionSpec) awaitsCommand() bool {
+	tokens := exprtext.Scan(s.When)
+	reads := tokens.Reads()
+	if reads.Any("card.author") && reads.Any("actor") {
+		return false
 	}
-	return false
+	namesCommand := slices.ContainsFunc(tokens, func(t exprtext.Token) bool { return t.Kind == exprtext.String && slashCommand.MatchString(t.Value()) })
+	return reads.Any("event.command") || (namesCommand && tokens.Selects("comment", "text", "body"))
 }
 
 // DoesWork reports whether the bot's launches start work, such as an agent's run. Any other bot gets messages, which
@@ -86,6 +93,8 @@ func (s *SubscriptionSpec) PerCard(bot *Bot) int {
 // StormLimits says from how many matches on the storm guard pauses a subscription. 0 means that there is no limit.
 type StormLimits struct {
 	PerMinute, PerHour int
+	// NewCardsPerDay counts only the matches of cards' creations.
+	NewCardsPerDay int
 	// TrackerOnly is set if PerMinute counts only the matches of cards that follow a tracker.
 	TrackerOnly bool
 }
@@ -108,7 +117,7 @@ func (s *SubscriptionSpec) StormLimits(bot *Bot) StormLimits {
 	case opensIssues, s.Do == nil && bot.DoesWork():
 		return StormLimits{PerMinute: MaxPerMinuteDefault}
 	case !s.Launches():
-		return StormLimits{PerMinute: MaxPerMinuteDefault, TrackerOnly: true, PerHour: MaxPerHour}
+		return StormLimits{PerMinute: MaxPerMinuteDefault, TrackerOnly: true, PerHour: MaxPerHour, NewCardsPerDay: MaxNewCardsPerDay}
 	}
-	return StormLimits{PerHour: MaxPerHour}
+	return StormLimits{PerHour: MaxPerHour, NewCardsPerDay: MaxNewCardsPerDay}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testpg"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // No trigger in this file sets a limit.
@@ -35,6 +36,57 @@ func TestW6_MessagesOutliveCardsThatWereArchivedDuringAnOutage(t *testing.T) {
 		w.start("two")
 		w.awaitAgentLaunches(20)
 		assert.ElementsMatch(t, team.Cards, w.agentKeys())
+	})
+}
+
+func TestW6_AMessageOutlivesTheActionThatArchivesItsCard(t *testing.T) {
+	withHandler(t, func(t *testing.T, w *world, _ *appHandler) {
+		w.app.Do(`create function archive() returns trigger language plpgsql as
+			$$ begin update task set archived = true where id = new.key::bigint; return new; end $$;
+			create trigger archive after insert on performed for each row execute function archive()`)
+		team := w.imported(30)
+		w.call("POST /v1/tenants/"+team.ID+"/bots", `{"name": "agent", "url": "https://app.example/agent", "rate": "1/s"}`)
+		w.addTrigger(team, "archive", team.Done, `"bot": "note", "args": {"text": "Archived"}`)
+		w.addTrigger(team, "tell", team.Done, `"bot": "agent"`)
+		w.write(team.People[0], "update task set list_id = $1", team.Done)
+		w.awaitAgentLaunches(30)
+		assert.Equal(t, 30, testpg.Value[int](w.app, "select count(*) from task where archived"))
+	})
+}
+
+func TestW39_TheFeedOutlastsAnOutageOfTheHandler(t *testing.T) {
+	withHandler(t, func(t *testing.T, w *world, h *appHandler) {
+		team := w.imported(1)
+		w.addTrigger(team, "claim", team.Doing, commenting)
+		h.always(dies)
+		w.moveAs("ann", team.Cards[0], team.Doing)
+		wait.Until(t, "the first attempt", func() bool { return h.requestCount() > 0 })
+		w.Stop()
+		time.Sleep(30 * 24 * time.Hour)
+		attempts := h.requestCount()
+		w.start("two")
+		wait.Until(t, "a further attempt", func() bool { return h.requestCount() > attempts })
+		time.Sleep(settles)
+		h.always(noMishap)
+		wait.Until(t, "the comment", func() bool { return len(w.comments(team)) > 0 })
+	})
+}
+
+func TestALoopThroughNewCardsEnds(t *testing.T) {
+	tier.Soak(t)
+	virtual(t, func(t *testing.T, w *world) {
+		const loops = 2 // together, they stay below the hourly limit
+		w.start("one")
+		team := w.provision(0)
+		w.apply(team, fmt.Sprintf(`{name: again, on: {board: %q, kinds: [card.created]}, bot: agent}`, team.Board))
+		for created, wanted := 0, loops; created < wanted; wanted += len(w.takeLaunches()) {
+			require.LessOrEqual(t, wanted, trigger.MaxNewCardsPerDay+loops, "the loop doesn't end")
+			for ; created < wanted; created++ {
+				w.write(team.People[0], "insert into task (list_id, title) values ($1, 'Card')", team.Todo)
+			}
+			time.Sleep(1600 * time.Millisecond)
+		}
+		assert.Contains(t, w.call("GET /v1/tenants/"+team.ID+"/status", ""), "10001 new cards in the day")
 	})
 }
 

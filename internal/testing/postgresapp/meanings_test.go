@@ -91,3 +91,17 @@ func TestRulesFireForTheChangeThatTheyName(t *testing.T) {
 		require.Equal(t, []string{"answered " + card}, w.firedAfter(settles))
 	})
 }
+
+func TestAnAssignmentAndADateMeanWhatTheySay(t *testing.T) {
+	virtual(t, func(t *testing.T, w *world) {
+		w.start("one")
+		team := w.provision(1)
+		card, ann := team.Cards[0], team.People[0]
+		const inTokyo = `date(event.at, "%F %H") == date(event.at, "%F %H", "Asia/Tokyo")`
+		w.apply(team, fmt.Sprintf(`{name: ann, on: {board: %q, kinds: [card.assigned]}, if: {assignees: [%q]}, when: '%s', bot: agent}`, team.Board, ann, inTokyo))
+		w.write(ann, "update task set assignee_id = $2 where id = $1", card, ann)
+		require.Equal(t, []string{"ann " + card}, w.firedAfter(settles))
+		w.write(ann, "update task set assignee_id = $2 where id = $1", card, team.People[1])
+		require.Empty(t, w.firedAfter(settles))
+	})
+}

@@ -44,3 +44,24 @@ func TestT14_ASweepDecidesAfterTheNotesOfItsCards(t *testing.T) {
 		require.Contains(t, w.call("GET /v1/tenants/"+team.ID, ""), `"member_runs":2`)
 	})
 }
+
+func TestT14_HundredsOfStuckCardsStopNoOtherCardOfASweep(t *testing.T) {
+	virtual(t, func(t *testing.T, w *world) {
+		const stuck, healthy = 520, 20
+		w.app.Do(`select triggerd.define('cards', $$
+			select t.id, b.team_id as tenant, b.id as board, t.list_id as column_id, t.description::integer::text as body
+			from task t join list l on l.id = t.list_id join board b on b.id = l.board_id $$)`)
+		w.start("one")
+		team := w.provision(stuck + healthy)
+		w.write("bot:editor", "update task set list_id = $1 where id::text = any($2)", team.Doing, team.Cards[stuck:]) // the sweep reads those last
+		w.awaitReader(team)
+		w.write("bot:editor", "update task set description = 'no number' where list_id = $1", team.Todo)
+		sweep := &trigger.Subscription{TenantID: team.ID, ID: "start", ByMember: true}
+		sweep.On = trigger.EventFilter{BoardID: w.card(team, team.Cards[0]).BoardID, Schedule: fmt.Sprint(time.Now().Add(2*time.Minute).Minute(), " * * * *")}
+		sweep.Do = &trigger.CardAction{Move: team.Review}
+		sweep.Edited(time.Now())
+		require.NoError(t, w.store.Subscriptions().Save(t.Context(), sweep))
+		time.Sleep(4 * time.Minute)
+		require.Equal(t, healthy, testpg.Value[int](w.app, "select count(*) from task where list_id = $1", team.Review))
+	})
+}

@@ -47,7 +47,7 @@ func minuteOf(row *trigger.Effect) stormMinute {
 // exceeded a limit. The zero value is ready.
 type storms struct {
 	tenants cache.Map[string, *tenantStorm]
-	hours   cache.Map[trigger.Key, *storedHour] // by subscription
+	windows cache.Map[windowKey, *storedWindow]
 }
 
 // tenantStorm holds the matches of one tenant. After commit it is never changed.
@@ -160,15 +160,25 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, bo
 	}
 	g.skipsTimers = s.Do != nil || kind == trigger.BotSlack
 	g.screens = s.OutsidersPolicy(kind) != trigger.OutsidersAllow
-	inMinute, err := g.count(ctx, s, found)
+	at, err := g.count(ctx, s, found)
 	if err != nil {
 		return err
 	}
-	at, err := g.countHour(ctx, s, found[:inMinute])
-	if err != nil || at == len(found) {
-		return err
+	var exceeded *stormWindow
+	for _, w := range stormWindows(g.limits) {
+		inWindow, err := g.countWindow(ctx, w, s, found[:at])
+		if err != nil {
+			return err
+		}
+		if inWindow < at {
+			at = inWindow
+			exceeded = &w
+		}
 	}
-	if s, err = g.pause(ctx, s, found[at], at < inMinute); err != nil {
+	if at == len(found) {
+		return nil
+	}
+	if s, err = g.pause(ctx, s, found[at], exceeded); err != nil {
 		return err
 	}
 	if g.waits != nil && g.waits.Releaser.WithdrawLimited(ctx, s) {
@@ -315,9 +325,9 @@ func (c *stormCount) trim() {
 	maps.DeleteFunc(c.units, func(m stormMinute, _ map[string]bool) bool { return m.arrived < c.floor })
 }
 
-// pause pauses the subscription, because a row exceeds the limit of its minute or its hour. It returns
+// pause pauses the subscription, because a row exceeds the limit of a window or, if that is nil, of its minute. It returns
 // tracker.ErrConflict if the subscription was changed since it was read.
-func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, excess *trigger.Effect, ofHour bool) (*trigger.Subscription, error) {
+func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, excess *trigger.Effect, window *stormWindow) (*trigger.Subscription, error) {
 	// Its schedule may have moved since s was read, without another revision.
 	next, err := g.Config.Subscriptions().Get(ctx, s.TenantID, s.ID)
 	if errors.Is(err, tracker.ErrNotFound) || err == nil && next.Revision != s.Revision {
@@ -330,9 +340,9 @@ func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, excess *t
 	at := time.Unix(minuteOf(excess).occurred*60, 0).UTC().Format("2006-01-02T15:04Z")
 	next.Paused, next.PausedBy = true, trigger.StormGuard
 	next.PausedWhy = fmt.Sprintf("%d matches in the minute %s, max_per_minute is %d", limit+1, at, limit)
-	if ofHour {
+	if window != nil {
 		limit = 0
-		next.PausedWhy = fmt.Sprintf("%d matches in the hour up to %s, the limit is %d", g.limits.PerHour+1, at, g.limits.PerHour)
+		next.PausedWhy = fmt.Sprintf("%d %s up to %s, the limit is %d", window.limit+1, window.excess, at, window.limit)
 	} else if excess.Timer != "" {
 		next.Guard.StormFrom = time.Unix(minuteOf(excess).arrived*60, 0).UTC()
 		next.Guard.StormTo = time.Time{}

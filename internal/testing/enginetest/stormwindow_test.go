@@ -17,6 +17,31 @@ func marksSeen(s *trigger.Subscription) {
 	s.Do = &trigger.CardAction{AddLabels: []string{"seen"}}
 }
 
+// labeled turns a card's creation into a later change.
+func labeled(_ int, e *trigger.Event) {
+	before := *e.After
+	before.Labels = nil
+	e.Kind = tracker.KindLabeled
+	e.Before = &before
+}
+
+func TestStorm_ASlowLoopThroughNewCardsIsPaused(t *testing.T) {
+	tier.Slow(t)
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", marksSeen)
+	const round = 8 * time.Second
+	b.storm(t, 100, noon.Add(-24*time.Hour), round)
+	b.storm(t, trigger.MaxNewCardsPerDay, noon, round)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused, "the previous day's cards don't count")
+
+	b.Tail = newBundle(t, b.Real).Tail
+	b.storm(t, 2, noon.Add(trigger.MaxNewCardsPerDay*round), round)
+	b.Drain(t)
+	require.Equal(t, "10001 new cards in the day up to 2026-12-01T10:13Z, the limit is 10000", b.Sub(t, "s1").PausedWhy)
+	require.Equal(t, 2, b.statesOf(t, "s1")[trigger.StateHeld])
+}
+
 func TestStorm_AnActionIsPausedBeyondTheHourlyLimit(t *testing.T) {
 	tier.Slow(t)
 	b := Embedded(t)
@@ -28,7 +53,7 @@ func TestStorm_AnActionIsPausedBeyondTheHourlyLimit(t *testing.T) {
 	b.Drain(t)
 	late := start.Add(trigger.MaxPerHour * step)
 	b.storm(t, 300, late, 0, func(_ int, e *trigger.Event) { e.Bulk = "one call" })
-	b.storm(t, 300, late, 0, func(_ int, e *trigger.Event) { e.OccurredAt = noon.Add(-time.Hour) })
+	b.storm(t, 300, late, 0, labeled, func(_ int, e *trigger.Event) { e.OccurredAt = noon.Add(-time.Hour) })
 	b.Drain(t)
 	require.False(t, b.Sub(t, "s1").Paused, "a bulk change counts once, and a backlog in its own hour")
 
@@ -49,7 +74,7 @@ func TestStorm_ASteadyFlowBelowTheHourlyLimitPausesNothing(t *testing.T) {
 	tier.Slow(t)
 	b := Embedded(t)
 	b.Subscribe(t, "s1", "bug", marksSeen)
-	b.storm(t, trigger.MaxPerHour+1000, noon, 370*time.Millisecond)
+	b.storm(t, trigger.MaxPerHour+1000, noon, 370*time.Millisecond, labeled)
 	b.Drain(t)
 	require.False(t, b.Sub(t, "s1").Paused)
 }
