@@ -199,6 +199,8 @@ type Receipt struct {
 	// PostgresLease and PostgresReport are set on the two receipts of the reader of an application's PostgreSQL.
 	PostgresLease  *pgoutbox.Lease  `json:"postgres_lease,omitempty"`
 	PostgresReport *pgoutbox.Report `json:"postgres_report,omitempty"`
+	// Task is set on the receipt of long work that the web UI has started: its progress, as JSON.
+	Task string `json:"task,omitempty"`
 }
 
 // LinkHistory is a link's state before and after the latest request that gave it an event.
