@@ -145,7 +145,7 @@ var unfired = map[string]Entry{
 	"condition_failed":   {Status: NotStarted, Text: "a condition is not met"},
 	"actor_not_accepted": {Status: NotStarted, Text: "the trigger ignores changes by this actor"},
 	"edge_spent":         {Status: NotStarted, Text: "the conditions became true through a change that the trigger ignores"},
-	"enabled_after":      {Status: NotStarted, Text: "the trigger is newer than this change"},
+	"enabled_after":      {Status: NotStarted, Text: "the trigger was off, or did not exist yet, when this change was made"},
 	"disabled":           {Status: Status{"stopped", "Disabled"}, Text: "the trigger is disabled"},
 	"not_read_yet":       {Status: Queued, Text: "the change has not been processed yet"},
 	"by_schedule":        {Status: NotStarted, Text: "the trigger runs on a cron schedule"},
