@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -34,10 +35,22 @@ func LabelIDs(ctx context.Context, store trigger.Tables, tenantID, boardID strin
 			if _, isID := list.Find(text); isID {
 				continue
 			}
-			for _, label := range list.Named(text) {
-				ids = append(ids, label.ID)
+			for _, label := range list.Entries() {
+				if isCalled(label, text) {
+					ids = append(ids, label.ID)
+				}
 			}
 		}
 	}
 	return ids, nil
+}
+
+// isCalled reports whether a text is a label's name, alone or after its group, as in "Priority: low".
+func isCalled(label Entry, text string) bool {
+	name := cmp.Or(label.Name, label.ID)
+	names := []string{name}
+	if label.Group != "" {
+		names = append(names, label.Group+": "+name)
+	}
+	return tracker.ContainsFold(names, text)
 }
