@@ -28,6 +28,8 @@ type generator struct {
 	causes []string
 	// waits counts the durations that timers have got.
 	waits int
+	// mayBeOverdue is set once the file has a timer that its saving may make due. A second one would end with that timer.
+	mayBeOverdue bool
 }
 
 func pick[T any](g *generator, values ...T) T { return values[g.IntN(len(values))] }
@@ -92,7 +94,12 @@ func (g *generator) byTime() string {
 	case 2, 3:
 		return g.schedule() + pick(g, "", ", idle: 4d", ", idle: 9d") + ", " + g.condition() + ", " + g.effect()
 	}
-	return "on: {board: team}, " + pick(g, "for: ", "idle: ") + g.wait() + ", " + g.condition() + ", " + g.effect()
+	kind := "for: "
+	if !g.mayBeOverdue && g.IntN(2) == 0 {
+		kind = "idle: "
+		g.mayBeOverdue = true
+	}
+	return "on: {board: team}, " + kind + g.wait() + ", " + g.condition() + ", " + g.effect()
 }
 
 func (g *generator) backlog(w *world) {
@@ -117,6 +124,21 @@ func TestA7_GeneratedPlansComeTrue(t *testing.T) {
 	}
 }
 
+func TestA2_AnOverdueTimerPrecedesTheReactionToIt(t *testing.T) {
+	virtual(t, func(w *world) {
+		w.issue(0, func(*tracker.Card) {})
+		w.pass(60 * time.Hour)
+		rules := []string{
+			"name: close, on: {board: team}, idle: 50h, do: {move: done}",
+			"name: react, on: {board: team, to: done}, do: {move: dropped, comment: Hello}",
+		}
+		p := w.plan(1, rules...)
+		require.Len(w, p.Cards, 1)
+		require.Len(w, p.Cards[0].Steps, 2)
+		w.comesTrue(p, "", func() { w.apply(rules...) })
+	})
+}
+
 // play lets a policy run for three days, plans with a changed file, applies that, and compares.
 func (g *generator) play(w *world) {
 	g.backlog(w)
@@ -132,7 +154,8 @@ func (g *generator) play(w *world) {
 		w.edit(strconv.Itoa(1+g.IntN(w.cards)), pick(g, tracker.Account{}, outsider), tracker.Edit{AddLabels: []string{g.label()}})
 		w.pass(4 * time.Hour)
 	}
-	if paused == "" && g.IntN(2) == 0 {
+	g.mayBeOverdue = paused == "" && g.IntN(2) == 0
+	if g.mayBeOverdue {
 		rules[0] = timer + g.wait()
 	}
 	for n := range 2 {

@@ -91,9 +91,13 @@ type firing struct {
 }
 
 // precedes reports whether f fired before g. Timers that were released together, as after an outage, are ordered by
-// the ends of their durations.
+// the ends of their durations. An event of the same moment follows them, because it may be their result.
 func (f firing) precedes(g firing) bool {
-	return cmp.Or(firedAt(f.row).Compare(firedAt(g.row)), f.durationEnd().Compare(g.durationEnd()), compareActions(f.row, g.row)) < 0
+	byTime := firedAt(f.row).Compare(firedAt(g.row))
+	if isTimer := f.row.Timer != ""; byTime == 0 && isTimer != (g.row.Timer != "") {
+		return isTimer
+	}
+	return cmp.Or(byTime, f.durationEnd().Compare(g.durationEnd()), compareActions(f.row, g.row)) < 0
 }
 
 func (f firing) durationEnd() time.Time {
