@@ -31,7 +31,7 @@ triggers:
   - {name: close, %s: %s, if: {labels_all: [stale]}, outsiders: allow, do: {move: done}}
   - {name: author, on: {board: team, cards: all, command: author}, outsiders: allow, do: {add_labels: [waiting]}}
   - {name: ready, on: {board: team, cards: all, command: ready}, outsiders: allow, do: {remove_labels: [waiting]}}
-  - {name: remind, on: {board: team, cards: all}, if: {labels_all: [feature]}, for: 150s, outsiders: allow, do: {add_labels: [pinned]}}
+  - {name: remind, on: {board: team, cards: all}, if: {labels_all: [feature]}, when: 'card.finished || !card.finished', for: 150s, outsiders: allow, do: {add_labels: [pinned]}}
 `
 
 const (
@@ -81,6 +81,7 @@ func (r *gapRun) discardHeld() {
 		r.administer(http.MethodPost, "subscriptions/close/disable", "{}")
 		time.Sleep(time.Second)
 		r.administer(http.MethodPost, "subscriptions/close/enable", "{}")
+		time.Sleep(trigger.SaveGrace) // the overdue timers wait that long
 	}
 }
 
