@@ -88,6 +88,19 @@ func TestW17_AbandonedWorkIsNotCompleted(t *testing.T) {
 	}
 }
 
+// On Linear, each state has its own column.
+func TestW17_ACanceledIssueOnLinearIsNotCompleted(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newLinear)
+	w.Open(mona, "todo")
+	w.trigger("deploy", `"bot":"agent","on":{"board":"work","to":"done"}`)
+	w.trigger("next", `"bot":"agent","on":{"board":"mirror","to":"ready"},"wait_for_blockers":true`)
+	w.post("cards", `{"board":"mirror","column":"ready","title":"Next","blocked_by":[%q]}`, w.card().ID)
+	w.Move(mona, "canceled")
+	require.Empty(t, w.rows("deploy"))
+	require.Equal(t, "not_planned", w.result("next"))
+}
+
 func TestW17_ReopenedWorkCanBeCompleted(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"an issue on GitHub", "an issue on Jira"} {

@@ -2,6 +2,7 @@ package outsiders
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -257,7 +258,7 @@ func newLinear(w *world) issue {
 		data := object{
 			"id": "1", "identifier": "ENG-1", "number": 1, "url": linearPage, "title": i.title, "description": i.body,
 			"labelIds": append([]string{}, i.labels...), "labels": labels, "stateId": i.status, "createdAt": i.created, "updatedAt": i.clock,
-			"state": object{"id": i.status, "name": i.status, "type": map[bool]string{false: "started", true: "completed"}[i.status == "done"]},
+			"state": object{"id": i.status, "name": i.status, "type": cmp.Or(map[string]string{"done": "completed", "canceled": "canceled"}[i.status], "started")},
 		}
 		data[map[string]string{mona: "creatorId", eve: "externalUserCreatorId"}[i.author]] = i.author
 		payload := object{"type": "Issue", "action": "update", "data": data}
