@@ -119,6 +119,9 @@ func KeyOf(doc any) Key {
 	case *BulkRows:
 		return Key{d.TenantID, d.ID, d.Revision, d.CreatedAt.Add(bulkKept)}
 	case *Receipt:
+		if d.FormResult != nil {
+			return Key{d.TenantID, d.ID, d.Revision, d.At.Add(formResultKept)}
+		}
 		if d.ResourceID != "" {
 			return Key{d.TenantID, d.ID, d.Revision, d.At.Add(createKeyKept)}
 		}
@@ -169,14 +172,15 @@ type HookRef struct {
 	Revision int64  `json:"revision"`
 }
 
-// How long a Receipt is kept: of an API call, and of a webhook.
+// How long a Receipt is kept: of a form's result, of an API call or a form, and of a webhook.
 const (
+	formResultKept = 10 * time.Minute
 	createKeyKept  = 24 * time.Hour
 	deliveriesKept = 30 * 24 * time.Hour
 )
 
-// Receipt remembers a request that may come again: a webhook, by its delivery id, or an
-// API call that creates something, by its Idempotency-Key.
+// Receipt remembers a request that may come again: a webhook, by its delivery id, an
+// API call that creates something, by its Idempotency-Key, or a form of the web UI.
 type Receipt struct {
 	TenantID string `json:"tenant_id"`
 	ID       string `json:"id"`
@@ -196,6 +200,8 @@ type Receipt struct {
 	BackupAt time.Time `json:"backup_at,omitempty,omitzero"`
 	// Waited is set on the receipts that Subscription.Waited names.
 	Waited []WaitedSpan `json:"waited,omitempty"`
+	// FormResult is set on the receipt of a form's response. It has a copy for each session that may read it.
+	FormResult []Sealed `json:"form_result,omitempty"`
 	// PostgresLease and PostgresReport are set on the two receipts of the reader of an application's PostgreSQL.
 	PostgresLease  *pgoutbox.Lease  `json:"postgres_lease,omitempty"`
 	PostgresReport *pgoutbox.Report `json:"postgres_report,omitempty"`
