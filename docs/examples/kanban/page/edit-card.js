@@ -34,11 +34,15 @@ function commentsView(card) {
   dialog.addEventListener("close", () => changes.removeEventListener("change", draw), { once: true });
 
   const text = element("input", { required: true, ariaLabel: "Your comment", placeholder: "Write a comment" });
+  const submit = element("button", {}, "Comment");
   const onsubmit = async (event) => {
     event.preventDefault();
+    submit.disabled = true;
     if (await attempt(() => write("POST", `/cards/${card._id}/comments`, { text: text.value }))) text.value = "";
+    submit.disabled = false;
+    text.focus();
   };
-  const form = element("form", { className: "row", onsubmit }, text, element("button", {}, "Comment"));
+  const form = element("form", { className: "row", onsubmit }, text, submit);
   return element("div", { className: "comments" }, element("h3", {}, "Comments"), list, form);
 }
 
