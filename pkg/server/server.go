@@ -316,7 +316,7 @@ func (s *Server) handler() http.Handler {
 		s.handle(handlerReport, "PUT "+trigger.ReportPath+"{run...}", s.output)
 	}
 	s.pages = web.New(web.Params{
-		API: s.api, Logger: s.p.Logger, Secure: s.p.TLSCert != "" || strings.HasPrefix(strings.ToLower(s.p.PublicURL), "https:"),
+		API: s.api, Store: s.p.Store, Logger: s.p.Logger, Secure: s.p.TLSCert != "" || strings.HasPrefix(strings.ToLower(s.p.PublicURL), "https:"),
 		NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
 			return s.api.SessionStart(r.Context(), p, r.RemoteAddr)
 		},

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -34,5 +35,18 @@ func (p *Page) Hold(selector, text string) (release func()) {
 	return func() {
 		p.t.Helper()
 		p.mouse(chromedp.MouseReleased, at, 0)
+	}
+}
+
+// DoubleClick clicks twice on the element that See would find, without waiting for what the first click starts.
+func (p *Page) DoubleClick(selector, text string) {
+	p.t.Helper()
+	p.Rest(selector, text)
+	at := p.point(selector, text)
+	for count := range int64(2) {
+		click := input.DispatchMouseEventParams{Type: chromedp.MousePressed, X: at.X, Y: at.Y, Button: input.MouseButtonLeft, ClickCount: count + 1}
+		call(p, input.DispatchMouseEvent, click)
+		click.Type = chromedp.MouseReleased
+		call(p, input.DispatchMouseEvent, click)
 	}
 }

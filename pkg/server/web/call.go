@@ -146,7 +146,9 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 		c.api = p.client(r, token)
 		var me api.Me
 		if _, err := c.api.Get(r.Context(), client.Path("me"), nil, &me); err != nil {
-			p.fail(c, err)
+			if !isStatus(err, http.StatusUnauthorized) || !p.repeatSignIn(c) {
+				p.fail(c, err)
+			}
 			return
 		}
 		me = visitorIn(me, c.Tenant)
@@ -183,13 +185,20 @@ func (p *Pages) show(c *call, show func(*call) (*page, error)) {
 
 // act serves a change. do returns the address of the next page; "" for the one before.
 func (p *Pages) act(pattern string, do func(*call) (next string, err error)) {
-	p.mux.HandleFunc("POST "+pattern, p.signedIn(func(c *call) { p.do(c, nil, do) }))
+	p.post(pattern, nil, do)
 }
 
 // form serves a page with a form, and what the form sends.
 func (p *Pages) form(pattern string, show func(*call) (*page, error), do func(*call) (next string, err error)) {
 	p.get(pattern, show)
-	p.mux.HandleFunc("POST "+pattern, p.signedIn(func(c *call) { p.do(c, show, do) }))
+	p.post(pattern, show, do)
+}
+
+// post serves what a form sends, once. show shows the form again if the API rejects it, and may be nil.
+func (p *Pages) post(pattern string, show func(*call) (*page, error), do func(*call) (next string, err error)) {
+	p.mux.HandleFunc("POST "+pattern, p.signedIn(func(c *call) {
+		p.once(c, func() { p.do(c, show, do) })
+	}))
 }
 
 // preview serves a page as a form would change it. Nothing is saved.
@@ -230,9 +239,8 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 		c.said = said{} // do may have said before that it is done
 	}
 	refused, _ := errors.AsType[*client.Error](err)
-	fromScript := c.Header.Get("Accept") == "application/json"
 	switch {
-	case err == nil && fromScript:
+	case err == nil && c.fromScript():
 		c.said.Link = p.public.Add(c.said.Link)
 		httpcall.WriteJSON(c.w, http.StatusOK, outcome{said: c.said, Next: p.public.Add(next)})
 	case err == nil && c.answer != nil:
@@ -245,8 +253,8 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 		c.redirect(next)
 	case refused == nil || refused.Status == http.StatusUnauthorized || refused.Status >= 500:
 		p.fail(c, err)
-	case fromScript:
-		httpcall.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
+	case c.fromScript():
+		c.refuseScript(refused)
 	case show != nil:
 		c.form = refusedForm(c, refused)
 		p.show(c, show)
@@ -256,6 +264,14 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 		p.keepSaid(c)
 		c.redirect(c.back())
 	}
+}
+
+// fromScript reports whether a script has sent the form, and wants an outcome.
+func (c *call) fromScript() bool { return c.Header.Get("Accept") == "application/json" }
+
+// refuseScript responds to a script whose form was rejected.
+func (c *call) refuseScript(refused *client.Error) {
+	httpcall.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
 }
 
 // isFetch reports whether a script reads the page, as for a live update. Browsers say so only over HTTPS or to localhost.

@@ -2,7 +2,7 @@
 //
 // A page is a client of the API: its handler calls /v1 in this process with the visitor's
 // token (call.api), and gets the types of package api. So roles, checks, audit and errors
-// are the API's, and no page touches the store.
+// are the API's, and no handler touches the store.
 //
 // To add a page, write a file with its handlers and a template of the same name:
 //
@@ -18,6 +18,8 @@
 // at their fields (the names of inputs are those of the API's fields, without "body."), and other
 // pages say what is wrong in a toast. Both work without JavaScript. A script that posts with
 // "Accept: application/json" gets an outcome in place of the redirect.
+//
+// A form that is served by form or act acts once (once.go). Its template and its handler need do nothing for that.
 //
 // Write paths as if the server were at the root, and build them with call.to or view.To. The sub-path of
 // the public URL is added to redirects, and to the attributes in linkAttributes. Scripts read addresses

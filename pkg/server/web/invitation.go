@@ -14,7 +14,10 @@ import (
 func (p *Pages) invitationRoutes() {
 	p.form("/w/{tenant}/settings/invite", p.settings, p.invite)
 	p.get("/w/{tenant}/welcome", p.firstPage)
-	p.mux.HandleFunc("GET /sign-in/invitation", p.invited(p.invitation))
+	p.mux.HandleFunc("GET /sign-in/invitation", p.invited(func(c *call) {
+		shown, err := p.invitation(c)
+		p.showInvited(c, shown, err)
+	}))
 	p.mux.HandleFunc("POST /sign-in/invitation", p.invited(p.invitationAccept))
 }
 
@@ -57,22 +60,26 @@ func (d *settingsData) LinkIsLocal() bool {
 }
 
 // invited serves a page that calls the API with an invitation's code.
-func (p *Pages) invited(show func(*call) (*page, error)) http.HandlerFunc {
+func (p *Pages) invited(serve func(*call)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Referrer-Policy", "strict-origin") // the address has the code
 		c := p.newCall(w, r)
 		c.api = p.client(r, r.FormValue("code"))
-		shown, err := show(c)
-		switch {
-		case isStatus(err, http.StatusUnauthorized) && p.Application != nil:
-			p.respond(c, p.usedLink())
-		case isStatus(err, http.StatusUnauthorized):
-			p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one, or open a new link from your application"))
-		case err != nil:
-			p.fail(c, err)
-		default:
-			p.respond(c, shown)
-		}
+		serve(c)
+	}
+}
+
+// showInvited responds with the page of an invitation, or says why the invitation no longer works.
+func (p *Pages) showInvited(c *call, shown *page, err error) {
+	switch {
+	case isStatus(err, http.StatusUnauthorized) && p.Application != nil:
+		p.respond(c, p.usedLink())
+	case isStatus(err, http.StatusUnauthorized):
+		p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one, or open a new link from your application"))
+	case err != nil:
+		p.fail(c, err)
+	default:
+		p.respond(c, shown)
 	}
 }
 
@@ -128,7 +135,19 @@ func (p *Pages) invitation(c *call) (*page, error) {
 	return shown, nil
 }
 
-func (p *Pages) invitationAccept(c *call) (*page, error) { return p.accept(c, c.api, "/") }
+// invitationAccept checks the code first, because a form's receipt is stored only for a visitor whom the server knows.
+func (p *Pages) invitationAccept(c *call) {
+	if _, err := c.api.Get(c.Context(), client.Path("invitation"), nil, nil); err != nil {
+		if !isStatus(err, http.StatusUnauthorized) || !p.repeatSignIn(c) {
+			p.showInvited(c, nil, err)
+		}
+		return
+	}
+	p.once(c, func() {
+		shown, err := p.accept(c, c.api, "/")
+		p.showInvited(c, shown, err)
+	})
+}
 
 // accept accepts the invitation whose code a client has, signs the visitor in, and shows the new token.
 func (p *Pages) accept(c *call, invited *client.Client, next string) (*page, error) {

@@ -20,13 +20,15 @@ const (
 	keptFrom = "sign-in-from"
 )
 
-// keptFields has the values of the added fields.
-type keptFields struct{ token, from string }
+// keptFields has the values of the added fields, and of formKey.
+type keptFields struct{ token, from, key string }
 
 // take removes the added fields from a form, so that its handler gets the form as it was first sent.
 func (k *keptFields) take(form url.Values) {
 	k.token = cmp.Or(k.token, form.Get(keptToken))
 	k.from = cmp.Or(k.from, form.Get(keptFrom))
+	k.key = cmp.Or(k.key, form.Get(formKey))
+	form.Del(formKey)
 	form.Del(keptToken)
 	form.Del(keptFrom)
 }

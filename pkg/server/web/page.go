@@ -120,10 +120,11 @@ func (p *Pages) render(file, name string, data any) (string, error) {
 	if err := sets()[file].ExecuteTemplate(&out, name, data); err != nil {
 		return "", err
 	}
+	html := withFormKeys(out.String())
 	if p.public.Prefix == "" {
-		return out.String(), nil
+		return html, nil
 	}
-	return p.links.Replace(out.String()), nil
+	return p.links.Replace(html), nil
 }
 
 // linkAttributes are the HTML attributes that may contain a path of this server.

@@ -79,7 +79,7 @@ func (p *Pages) askToSignIn(c *call) {
 		p.endSession(c.w)
 	}
 	switch {
-	case c.Header.Get("Accept") == "application/json":
+	case c.fromScript():
 		c.w.WriteHeader(http.StatusUnauthorized)
 	case c.Method == http.MethodPost:
 		p.keepForm(c, c.here())

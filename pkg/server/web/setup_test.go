@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"crypto/rand"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -77,7 +78,7 @@ func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
 		GitHub: connector, Store: s.Store, Sealer: s.Sealer, Logger: log, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams,
 		PublicURL: publicURL,
 	})
-	s.pages = New(Params{API: s.api, Logger: log, NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
+	s.pages = New(Params{API: s.api, Store: s.Store, Logger: log, NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
 		return s.api.SessionStart(r.Context(), p, r.RemoteAddr)
 	}, EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.Store, token) }, OpenID: provider, PublicURL: publicURL, Manual: docs})
 	for _, prefix := range Prefixes {
@@ -162,6 +163,9 @@ func (v *visitor) form(t *testing.T, path string, values ...string) *http.Reques
 	form := url.Values{}
 	for i := 0; i+1 < len(values); i += 2 {
 		form.Add(values[i], values[i+1])
+	}
+	if form.Has(formKey) { // a test that sends one page several times means no double click
+		form.Set(formKey, rand.Text())
 	}
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, v.s.URL+path, strings.NewReader(form.Encode()))
 	require.NoError(t, err)

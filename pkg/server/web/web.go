@@ -20,7 +20,9 @@ import (
 // Params configures the pages.
 type Params struct {
 	// API serves /v1.
-	API    http.Handler
+	API http.Handler
+	// Store remembers the forms that were sent, so that each acts once.
+	Store  ReceiptStore
 	Logger zerolog.Logger
 	// Secure says that people reach the pages by https.
 	Secure bool
@@ -44,7 +46,7 @@ type Params struct {
 // Pages serves the pages. Safe for concurrent use.
 type Pages struct {
 	Params
-	mux *http.ServeMux
+	mux router
 	// refused logs a few lines a second, because anybody can cause them.
 	refused zerolog.Logger
 	handler http.Handler
@@ -65,12 +67,23 @@ type Pages struct {
 	directories directoryCache
 }
 
+// router is an http.ServeMux that lists its patterns, so that a test finds every form.
+type router struct {
+	http.ServeMux
+	patterns []string
+}
+
+func (r *router) HandleFunc(pattern string, handler http.HandlerFunc) {
+	r.patterns = append(r.patterns, pattern)
+	r.ServeMux.HandleFunc(pattern, handler)
+}
+
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.
 var Prefixes = []string{"/{$}", "/sign-in", "/sign-in/", "/sign-out", "/theme", "/start", "/workspaces", "/w/", "/assets/", manual.Root, manual.Root + "/"}
 
 // New returns the pages.
 func New(p Params) *Pages {
-	s := &Pages{Params: p, mux: http.NewServeMux(), refused: p.Logger.Sample(&zerolog.BurstSampler{Burst: 5, Period: time.Second})}
+	s := &Pages{Params: p, refused: p.Logger.Sample(&zerolog.BurstSampler{Burst: 5, Period: time.Second})}
 	s.public = urlpath.ParsePublic(p.PublicURL)
 	s.links = linkReplacer(s.public.Prefix)
 	s.mux.HandleFunc("GET /assets/{version}/{name}", serveAsset)
@@ -100,7 +113,7 @@ func New(p Params) *Pages {
 	// A proxy may replace the Host header. The only error is an empty origin, which trusts nobody.
 	_ = origins.AddTrustedOrigin(s.public.Origin)
 	// No page contains a secret beside text that others choose, so compression leaks nothing.
-	s.handler = gzhttp.GzipHandler(origins.Handler(s.mux))
+	s.handler = gzhttp.GzipHandler(origins.Handler(&s.mux))
 	return s
 }
 

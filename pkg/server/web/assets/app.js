@@ -74,12 +74,29 @@ function signedOut() {
 function signedIn() { if (saysSignedOut()) say('You are signed in again.') }
 const saysSignedOut = () => document.getElementById('say').textContent.startsWith(signedOutText)
 
+// post sends a form without leaving the page. The server acts once for each key (once.go), so a request keeps the key of
+// the one before if it repeats that: as the second half of a double click, or because no response has arrived.
+const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-')
+let lastPost, doubleClick = false
+for (const event of ['click', 'keydown']) addEventListener(event, e => { doubleClick = e.detail > 1 }, true)
+async function post(action, values, headers) {
+  const body = new URLSearchParams(values)
+  body.delete('form-key')
+  const request = action + ' ' + body
+  const repeats = lastPost?.request === request && (doubleClick || !lastPost.answered)
+  const mine = lastPost = repeats ? lastPost : { request, key: newKey() }
+  body.set('form-key', mine.key)
+  const answer = await fetch(action, { method: 'POST', body, headers })
+  mine.answered = true
+  return answer
+}
+
 // Sends a form as the browser would, and returns the server's outcome: text, bad, link, label,
 // next, fields. It says the text in the toast.
 async function send(action, values, { quiet = false } = {}) {
   let out
   try {
-    const answer = await fetch(action, { method: 'POST', body: new URLSearchParams(values), headers: { Accept: 'application/json' } })
+    const answer = await post(action, values, { Accept: 'application/json' })
     if (answer.status === 401) {
       signedOut()
       return { bad: true }
@@ -101,15 +118,12 @@ addEventListener('DOMContentLoaded', () => {
   })
 })
 
-// A form with data-once ignores the second half of a double click.
-document.addEventListener('submit', e => {
-  const { dataset } = e.target
-  if (!('once' in dataset)) return
-  if (dataset.once) return e.preventDefault()
-  dataset.once = 'sent'
-  setTimeout(() => { dataset.once = '' }, 10_000) // the reader may have stopped the request
+// A page that the browser brings back from its cache begins anew, so its forms can act again.
+addEventListener('pageshow', e => {
+  if (!e.persisted) return
+  const key = newKey()
+  for (const field of document.getElementsByName('form-key')) field.value = key
 })
-addEventListener('pageshow', () => { for (const form of document.querySelectorAll('[data-once]')) form.dataset.once = '' })
 
 // Pasting several lines as a title offers one card for each. Enter still creates a single card.
 document.addEventListener('paste', e => {

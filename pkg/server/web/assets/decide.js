@@ -5,7 +5,7 @@
 const decides = e => e.matches('button') && e.type === 'submit' && (e.formMethod || e.form?.method) === 'post' && !e.closest('.comment, .edit, [popover]')
 const actionOf = button => button.getAttribute('formaction') ?? button.form.getAttribute('action') ?? ''
 // A request is what a button decides about: its launch, with the question or the card's revision.
-const requestOf = button => JSON.stringify([actionOf(button), ...[...button.form.querySelectorAll('[type=hidden]')].map(e => e.value)])
+const requestOf = button => JSON.stringify([actionOf(button), ...[...button.form.querySelectorAll('[type=hidden]:not([name=form-key])')].map(e => e.value)])
 const meaningOf = button => requestOf(button) + button.value
 const decidingButtons = (within = document) => [...within.querySelectorAll('button:enabled')].filter(decides)
 
@@ -103,13 +103,9 @@ document.addEventListener('visibilitychange', () => {
 })
 
 // A decision about a launch doesn't load the page again, which would scroll it and move other buttons.
-const sending = new Set()
 async function decide(button) {
   const action = actionOf(button), request = requestOf(button)
-  if (sending.has(request)) return
-  sending.add(request)
   const out = await send(action, new FormData(button.form, button))
-  sending.delete(request)
   if (out.next) return location.assign(out.next)
   const form = decidingButtons().find(b => requestOf(b) === request)?.form // an update may have replaced the button's
   if (!out.bad) {

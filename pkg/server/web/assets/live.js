@@ -21,6 +21,7 @@
   // has the focus on.
   function swap(old, fresh) {
     keepPlaces(old, fresh)
+    keepKeys(old, fresh)
     times(fresh)
     times(old)
     if (old.isEqualNode(fresh)) return old
@@ -43,6 +44,12 @@
       if (selection[0] != null) focus[1].setSelectionRange(...selection)
     }
     return fresh
+  }
+
+  // keepKeys gives fresh forms the key of the old ones, so that an update between two clicks can't make a form act twice.
+  function keepKeys(old, fresh) {
+    const key = old.querySelector('[name=form-key]')?.value
+    if (key) for (const field of fresh.querySelectorAll('[name=form-key]')) field.value = key
   }
 
   // counterpart returns the element that inherits the focus. It never passes to the controls of another request.

@@ -101,10 +101,13 @@ addEventListener('DOMContentLoaded', () => {
 
   // The newest answer wins.
   function later(wait, button) {
+    cancel()
+    timer = setTimeout(ask, wait, button)
+  }
+  function cancel() {
     clearTimeout(timer)
     running?.abort()
     running = null
-    timer = setTimeout(ask, wait, button)
   }
 
   form.addEventListener('input', e => {
@@ -171,20 +174,16 @@ addEventListener('DOMContentLoaded', () => {
   })
   form.addEventListener('submit', e => {
     const saves = !e.submitter?.hasAttribute('formaction')
+    cancel() // a preview would change the draft between the two halves of a double click
     if (saves && form.querySelector('[data-secret]')?.value) {
       e.preventDefault()
       saveInPlace(e.submitter)
     } else leaving = true
   })
   // The page of a rejected form lacks the address that was pasted, so the script stays on this one.
-  let saving = false
   async function saveInPlace(button) {
-    if (saving) return
-    saving = true
-    clearTimeout(timer)
-    running = null
     try {
-      const answer = await fetch(form.getAttribute('action'), { method: 'POST', body: new URLSearchParams(new FormData(form, button)) })
+      const answer = await post(form.getAttribute('action'), new FormData(form, button))
       const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
       leaving = answer.redirected || answer.status === 401
       if (answer.redirected) return location.assign(answer.url)
@@ -194,11 +193,9 @@ addEventListener('DOMContentLoaded', () => {
       say(why?.textContent.trim() || 'The trigger was not saved.', { bad: true })
     } catch {
       say('The server did not respond.', { bad: true })
-    } finally {
-      saving = leaving
     }
   }
-  addEventListener('pageshow', () => { leaving = saving = false })
+  addEventListener('pageshow', () => { leaving = false })
   addEventListener('beforeunload', e => {
     if (!leaving && !('template' in form.dataset) && (behind || yaml() !== saved)) e.preventDefault()
   })
