@@ -3,6 +3,8 @@ package manual
 import (
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Bounds of a query, which limit the work that any visitor can cause.
@@ -26,6 +28,18 @@ func ClipQuery(text string) string {
 	return string(characters[:min(len(characters), QueryMaxLength)])
 }
 
+// networkAddress matches a URL, an IP address, or a host with a port.
+var networkAddress = lazyregexp.MustCompile(`\w+://\S+|\b\d+(\.\d+){3}(:\d+)?|\[[\da-fA-F:]+\]:\d+|\b(localhost|[\w-]+(\.[\w-]+)+):\d{2,5}\b`)
+
+// withoutAddresses removes the addresses from a pasted error. They are the reader's own, and would match the
+// manual's examples. A query that has nothing else stays.
+func withoutAddresses(query string) string {
+	if rest := networkAddress.ReplaceAllString(query, " "); len(splitWords(rest)) > 0 {
+		return rest
+	}
+	return query
+}
+
 // clue is something that a search looks for: a word, adjacent words or an identifier.
 type clue struct {
 	terms    []term
@@ -35,6 +49,7 @@ type clue struct {
 
 // clues returns what to look for. Stop words are left out, unless the query has nothing else, as in "when".
 func (x *index) clues(query string) (clues []clue) {
+	query = withoutAddresses(query)
 	add := func(phrase []string, weight float64) {
 		c := clue{terms: x.lookUp(phrase), weight: weight}
 		for _, synonym := range synonymsOf(phrase) {

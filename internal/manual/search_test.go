@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -50,6 +51,19 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 		}
 		assert.Contains(t, pages, Address(answer), query)
 	}
+}
+
+func TestAnErrorsAddressesDoNotChangeItsResults(t *testing.T) {
+	t.Parallel()
+	m := New(docs, "dev")
+	for _, message := range []string{"%s returned 401 Unauthorized", "dial tcp %s: connect: connection refused"} {
+		want := addresses(t, m, fmt.Sprintf(message, ""))
+		for _, address := range []string{"127.0.0.1:8080", "http://127.0.0.1:4000/hooks/crm", "localhost:3000", "[::1]:80", "crm.example:443"} {
+			assert.Equal(t, want, addresses(t, m, fmt.Sprintf(message, address)), address)
+		}
+		assert.Regexp(t, "troubleshooting|http-bots", want[0], message)
+	}
+	assert.NotEmpty(t, addresses(t, m, "127.0.0.1"))
 }
 
 func TestAnApplicationsQuestionsAreAnsweredAmongTheFirstThree(t *testing.T) {
