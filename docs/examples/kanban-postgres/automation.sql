@@ -23,7 +23,8 @@ select triggerd.define('cards', $$
       || array[c.priority, case when c.completed then 'completed' end] as labels,
     array(select member_id from card_assignee where card_id = c.id) as assignees,
     (c.due_at::timestamptz at time zone team.time_zone)::date as due, c.locked,
-    c.created_by as author, c.created_at, c.updated_at as active_at
+    c.created_by as author, c.created_at,
+    greatest(c.updated_at, (select max(created_at) from comment where card_id = c.id)) as active_at
   from card c join list l on l.id = c.list_id join board b on b.id = l.board_id
     join team on team.id = b.team_id
   where not c.archived $$);

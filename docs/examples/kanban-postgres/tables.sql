@@ -75,6 +75,7 @@ create table comment (
   id bigint generated always as identity primary key,
   card_id id not null references card on delete cascade,
   author_id id references member on delete set null, -- null for a rule's comment
-  body text not null
+  body text not null,
+  created_at timestamptz not null default now()
 );
 create index on comment (card_id);

@@ -125,6 +125,8 @@ ofTeam.post("/cards/:card/comments", async (req, res) => {
   res.json(await save(req, { cards: { _id: req.card }, comment: text }, async (session) => {
     const card = await find(Card, req.team._id, req.card, session);
     check(!card.locked, 409, "the card is locked");
+    // A comment is activity, and an import sends updatedAt as the card's last activity.
+    await Card.updateOne({ _id: card._id }, { updatedAt: new Date() }, { session });
     return new Comment({ team: card.team, card: card._id, author: req.user._id, text }).save({ session });
   }));
 });

@@ -3,7 +3,7 @@ import { drawBoards } from "./boards.js";
 import { byId, element, options } from "./dom.js";
 import { addBoard } from "./edit-board.js";
 import { editCard } from "./edit-card.js";
-import { changes, linkedCard, refresh, state, team, withId } from "./team.js";
+import { changes, chooseUser, linkedCard, refresh, state, team, withId } from "./team.js";
 
 const pollMilliseconds = 1000;
 const unreachable = "The application doesn't respond. This page keeps trying.";
@@ -39,16 +39,26 @@ async function poll() {
   setTimeout(poll, pollMilliseconds);
 }
 
-document.title = `${team.name} · Kanban`;
-byId("team").textContent = team.name;
-byId("add-board").onclick = addBoard;
-byId("user").onchange = (event) => {
-  state.user = event.target.value;
+async function showTeam() {
+  document.title = `${team.name} · Kanban`;
+  byId("team").textContent = team.name;
+  byId("add-board").onclick = addBoard;
+  byId("user").onchange = (event) => {
+    chooseUser(event.target.value);
+    drawHeader();
+  };
+  changes.addEventListener("change", drawHeader);
+  changes.addEventListener("change", drawBoards);
   drawHeader();
-};
-changes.addEventListener("change", drawHeader);
-changes.addEventListener("change", drawBoards);
-drawHeader();
-await poll();
-const linked = withId(state.cards, linkedCard);
-if (linked) editCard(linked);
+  await poll();
+  const linked = withId(state.cards, linkedCard);
+  if (linked) editCard(linked);
+}
+
+function showUnknownTeam() {
+  byId("failure").textContent = "There is no such team.";
+  for (const part of document.querySelectorAll(".user, #automations, footer")) part.remove();
+}
+
+if (team) await showTeam();
+else showUnknownTeam();

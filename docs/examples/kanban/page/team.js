@@ -3,9 +3,20 @@
 const query = new URLSearchParams(location.search);
 const teams = await (await fetch("/teams")).json();
 
-export const team = teams.find(({ _id }) => _id === query.get("team")) ?? teams[0];
+// team is undefined if the address names an unknown one.
+export const team = query.has("team") ? teams.find(({ _id }) => _id === query.get("team")) : teams[0];
 export const linkedCard = query.get("card");
-export const state = { user: team.members[0]._id, members: [], problems: [], boards: [], cards: [], comments: [] };
+
+// The tab remembers its user, so that a visit to the automations doesn't change it.
+const userKey = `user of ${team?._id}`;
+const user = team?.members.find(({ _id }) => _id === sessionStorage.getItem(userKey)) ?? team?.members[0];
+
+export const state = { user: user?._id, members: [], problems: [], boards: [], cards: [], comments: [] };
+
+export function chooseUser(id) {
+  state.user = id;
+  sessionStorage.setItem(userKey, id);
+}
 
 // changes has the event "change".
 export const changes = new EventTarget();

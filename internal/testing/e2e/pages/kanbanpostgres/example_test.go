@@ -37,6 +37,8 @@ type example struct {
 	t      *testing.T
 	appURL string
 	db     *testpg.Conn
+	// triggerdURL and token are the operator's.
+	triggerdURL, token string
 	// tempDir is the script's TMPDIR, and group is its process group.
 	tempDir string
 	group   int
@@ -45,6 +47,12 @@ type example struct {
 }
 
 func start(t *testing.T) *example {
+	t.Helper()
+	return startWith(t, chaos.Binary)
+}
+
+// startWith is start with another program as triggerd.
+func startWith(t *testing.T, triggerd string) *example {
 	t.Helper()
 	tier.Needs(t, "PostgreSQL")
 	inputs.GoSources(t)
@@ -57,7 +65,7 @@ func start(t *testing.T) *example {
 	require.NoError(t, err, string(out))
 
 	e := &example{t: t, tempDir: t.TempDir()}
-	cmd := exec.Command(filepath.Join(bin, "start"), "scripts/kanban-postgres", chaos.Binary, filepath.Join(bin, "kanban-postgres"))
+	cmd := exec.Command(filepath.Join(bin, "start"), "scripts/kanban-postgres", triggerd, filepath.Join(bin, "kanban-postgres"))
 	cmd.Dir = inputs.Root
 	cmd.Env = append(os.Environ(), "TMPDIR="+e.tempDir)
 	// A user's own settings must not reach the example.
@@ -85,6 +93,8 @@ func start(t *testing.T) *example {
 		return ""
 	}
 	e.db = testpg.Connect(t, strings.Replace(addressAfter("PostgreSQL runs at "), testpg.Owner, testpg.Admin, 1))
+	e.triggerdURL = addressAfter("For the operator's pages, sign in at ")
+	_, e.token, _ = strings.Cut(lines.Text(), "with the token ")
 	e.appURL = addressAfter("The kanban application runs at ")
 	return e
 }
