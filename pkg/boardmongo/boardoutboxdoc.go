@@ -126,7 +126,7 @@ func boardListJSON(path string, array bson.Raw, most int) (json.RawMessage, erro
 	size := 0
 	for element := range elementsOf(array) {
 		if len(entries) == most {
-			return nil, tracker.Fieldf(path, "at most %d", most)
+			return nil, tracker.Fieldf(path, "must have at most %d entries", most)
 		}
 		at := fmt.Sprintf("%s[%d]", path, len(entries))
 		doc, ok := element.Value().DocumentOK()

@@ -21,7 +21,7 @@ import (
 const outboxDocumentMax = 2 << 20
 
 var (
-	errOutboxTooLarge = tracker.Fieldf("data", "at most %d bytes", trigger.EventDataMaxBytes)
+	errOutboxTooLarge = tracker.Fieldf("data", "must have at most %d bytes", trigger.EventDataMaxBytes)
 	errNotUTF8        = errors.New("has a string that is not UTF-8")
 )
 

@@ -32,7 +32,7 @@ func (c *Card) setBlockers(ids *[]string, fromTracker bool) error {
 	case ids == nil:
 		return nil
 	case len(*ids) > BlockersMax:
-		return Fieldf("blocked_by", "at most %d cards", BlockersMax)
+		return Fieldf("blocked_by", "must have at most %d cards", BlockersMax)
 	case slices.Contains(*ids, c.ID):
 		return Fieldf("blocked_by", "a card can't block itself")
 	}

@@ -92,7 +92,7 @@ func (c *BoardChange) checkDeletion() error {
 // checkEntries checks the length of a list and its ids, of which no two may be equal under fold.
 func checkEntries[T any](field string, entries []T, most int, idOf func(T) string, check func(field, id string) error, fold func(string) string) error {
 	if len(entries) > most {
-		return Fieldf(field, "at most %d", most)
+		return Fieldf(field, "must have at most %d entries", most)
 	}
 	seen := make(map[string]int, len(entries))
 	for i, entry := range entries {
@@ -122,7 +122,7 @@ func checkCardURL(field, template string) error {
 		return nil
 	}
 	if len(template) > cardURLMaxBytes {
-		return Fieldf(field, "at most %d bytes", cardURLMaxBytes)
+		return Fieldf(field, "must have at most %d bytes", cardURLMaxBytes)
 	}
 	if strings.Contains(strings.ReplaceAll(template, cardKeyVariable, "key"), "${") {
 		return Fieldf(field, "can have no other variable than %s or %s", cardKeyPlaceholder, cardKeyVariable)

@@ -177,9 +177,9 @@ func (c *CardContent) validate(field string, labels, people nameSet) error {
 	case strings.TrimSpace(c.Column) == "":
 		return Fieldf(field+".column", "must not be empty")
 	case len(c.BlockedBy) > BlockersMax:
-		return Fieldf(field+".blocked_by", "at most %d cards", BlockersMax)
+		return Fieldf(field+".blocked_by", "must have at most %d cards", BlockersMax)
 	case len(c.Links) > linksMax:
-		return Fieldf(field+".links", "at most %d links", linksMax)
+		return Fieldf(field+".links", "must have at most %d links", linksMax)
 	}
 	if c.Author != "" {
 		if err := checkID(field+".author", c.Author, AssigneeMaxBytes); err != nil {
@@ -235,7 +235,7 @@ func checkID(field, id string, maxBytes int) error {
 	case strings.TrimSpace(id) == "":
 		return Fieldf(field, "must not be empty")
 	case len(id) > maxBytes:
-		return Fieldf(field, "at most %d bytes", maxBytes)
+		return Fieldf(field, "must have at most %d bytes", maxBytes)
 	case !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl):
 		return Fieldf(field, "must be UTF-8 without control characters")
 	}
@@ -256,7 +256,7 @@ func newNameSet(fold func(string) string) nameSet {
 
 func (s nameSet) add(field string, names []string) error {
 	if len(names) > LabelsMax {
-		return Fieldf(field, "at most %d", LabelsMax)
+		return Fieldf(field, "must have at most %d entries", LabelsMax)
 	}
 	for i, name := range names {
 		at := fmt.Sprintf("%s[%d]", field, i)

@@ -150,7 +150,7 @@ func (c *Card) AddComment(text string) error {
 	case text == "":
 		return Fieldf("body", "must not be empty")
 	case len(text) > CommentMaxBytes:
-		return Fieldf("body", "at most %d bytes", CommentMaxBytes)
+		return Fieldf("body", "must have at most %d bytes", CommentMaxBytes)
 	case !utf8.ValidString(text):
 		return Fieldf("body", "must be UTF-8")
 	}

@@ -73,11 +73,11 @@ type Fact struct {
 
 func (u *Upstream) validate() error {
 	if len(u.Facts) > factsMax {
-		return Fieldf("labels", "at most %d changes within a second", factsMax)
+		return Fieldf("labels", "must have at most %d changes within a second", factsMax)
 	}
 	for _, f := range u.Facts {
 		if len(f.Value) > LabelMaxBytes {
-			return Fieldf("labels, assignees", "each at most %d bytes", LabelMaxBytes)
+			return Fieldf("labels, assignees", "must each have at most %d bytes", LabelMaxBytes)
 		}
 	}
 	return nil

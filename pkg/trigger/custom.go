@@ -73,7 +73,7 @@ func compactData(raw []byte) ([]byte, error) {
 	case err != nil || !utf8.Valid(raw):
 		return nil, tracker.Fieldf("data", "must be valid JSON in UTF-8")
 	case data.Len() > EventDataMaxBytes:
-		return data.Bytes(), tracker.Fieldf("data", "at most %d bytes", EventDataMaxBytes)
+		return data.Bytes(), tracker.Fieldf("data", "must have at most %d bytes", EventDataMaxBytes)
 	case depthOf(data.Bytes()) > eventDataDepthMax:
 		return data.Bytes(), tracker.Fieldf("data", "must not have more than %d nested levels", eventDataDepthMax)
 	}

@@ -75,7 +75,7 @@ func (p *Projection) Validate(from, to *tracker.Board) error {
 func CheckProjections(all []Projection, p *Projection) error {
 	others := slices.DeleteFunc(slices.Clone(all), func(o Projection) bool { return o.ID == p.ID })
 	if len(others) >= ProjectionsMax {
-		return tracker.Fieldf("projections", "at most %d per tenant", ProjectionsMax)
+		return tracker.Fieldf("projections", "must have at most %d per tenant", ProjectionsMax)
 	}
 	for i := range others {
 		o := &others[i]

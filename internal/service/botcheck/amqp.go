@@ -70,10 +70,10 @@ func checkAMQP(s *trigger.BotSpec) (found []error) {
 		found = append(found, tracker.Fieldf("amqp.routing_key", "is required without an exchange: it is the name of the queue"))
 	}
 	if len(s.AMQP.Exchange) > AMQPNameMaxBytes {
-		found = append(found, tracker.Fieldf("amqp.exchange", "at most %d bytes", AMQPNameMaxBytes))
+		found = append(found, tracker.Fieldf("amqp.exchange", "must have at most %d bytes", AMQPNameMaxBytes))
 	}
 	if len(s.AMQP.RoutingKey) > AMQPNameMaxBytes {
-		found = append(found, tracker.Fieldf("amqp.routing_key", "at most %d bytes", AMQPNameMaxBytes))
+		found = append(found, tracker.Fieldf("amqp.routing_key", "must have at most %d bytes", AMQPNameMaxBytes))
 	}
 	if strings.Contains(s.AMQP.Exchange+s.AMQP.RoutingKey, "${") {
 		found = append(found, tracker.Fieldf("amqp", "can't contain expressions: use one bot for each destination"))

@@ -49,7 +49,7 @@ func checkHeaders(headers map[string]string) (found []error) {
 		case setHeaders.MatchString(name):
 			refuse("is set by triggerd")
 		case len(value) > headerValueMaxBytes:
-			refuse("at most %d bytes", headerValueMaxBytes)
+			refuse("must have at most %d bytes", headerValueMaxBytes)
 		case !headerValue.MatchString(value):
 			refuse("must be one line of printable ASCII, without spaces around it")
 		case strings.Contains(strings.ReplaceAll(value, secretMark, ""), "${"):

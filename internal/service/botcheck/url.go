@@ -35,7 +35,7 @@ func ParseURL(raw string) (*url.URL, error) {
 		return refuse("is required")
 	}
 	if len(raw) > URLMaxBytes {
-		return refuse("at most %d bytes", URLMaxBytes)
+		return refuse("must have at most %d bytes", URLMaxBytes)
 	}
 	if !utf8.ValidString(raw) || strings.ContainsFunc(raw, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
 		return refuse("must be UTF-8 without spaces or control characters")

@@ -37,7 +37,7 @@ func entries[T any](to *[]T, most int, readers func(*T) map[string]reader) reade
 			return err
 		}
 		if len(items) > most {
-			return tracker.Fieldf(path, "at most %d", most)
+			return tracker.Fieldf(path, "must have at most %d entries", most)
 		}
 		*to = make([]T, len(items))
 		for i, item := range items {

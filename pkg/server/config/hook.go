@@ -35,7 +35,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		found = append(found, tracker.FieldError{Field: field, Want: fmt.Sprintf(want, args...)})
 	}
 	if len(s.Repositories) > repositoriesMax { // the schema of the API does not see lists that grow call by call
-		fault("repositories", "at most %d", repositoriesMax)
+		fault("repositories", "must have at most %d entries", repositoriesMax)
 		return found
 	}
 	found = checkPullOptions(s)

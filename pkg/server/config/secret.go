@@ -239,7 +239,7 @@ func hostOf(text string) string {
 
 func checkHookSecret(text string) error {
 	if len(text) < hookSecretMinBytes {
-		return tracker.Fieldf("secret", "at least %d bytes are required", hookSecretMinBytes)
+		return tracker.Fieldf("secret", "must have at least %d bytes", hookSecretMinBytes)
 	}
 	return nil
 }

@@ -432,7 +432,7 @@ func (b *Board) ChangeMany(ctx context.Context, tenantID string, cardIDs []strin
 // log unless other events are relayed concurrently.
 func (b *Board) ChangeEach(ctx context.Context, tenantID string, cardIDs []string, of func(cardID string) tracker.Changer) ([]CardChanged, error) {
 	if len(cardIDs) > ChangeManyMax {
-		return nil, tracker.Fieldf("cards", "at most %d", ChangeManyMax)
+		return nil, tracker.Fieldf("cards", "must have at most %d entries", ChangeManyMax)
 	}
 	bulk := uuid.NewString()
 	change := func(cardID string) tracker.Changer { return inBulk(bulk, of(cardID)) }

@@ -34,7 +34,7 @@ func compileActions(s *trigger.Subscription) (map[string]template, []tracker.Fie
 		for field, text := range a.Texts() {
 			switch {
 			case len(*text) > argMaxBytes:
-				found.add(path+"."+field, "at most %d bytes", argMaxBytes)
+				found.add(path+"."+field, "must have at most %d bytes", argMaxBytes)
 			case strings.TrimSpace(*text) == "":
 				found.add(path+"."+field, "must not be empty")
 			case HasExpression(*text):
@@ -91,7 +91,7 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 			case (cardless || deleted) && !strings.HasPrefix(field, "create."):
 				f.add(path+"."+field, needsCard)
 			case strings.HasSuffix(field, "]") && len(*text) > tracker.LabelMaxBytes:
-				f.add(path+"."+field, "at most %d bytes", tracker.LabelMaxBytes)
+				f.add(path+"."+field, "must have at most %d bytes", tracker.LabelMaxBytes)
 			}
 		}
 		if slices.ContainsFunc(a.AddLabels, tracker.InFold(a.RemoveLabels)) {

@@ -109,7 +109,7 @@ func readsMessage(value any) bool {
 
 func compileBody(t trigger.Template, media string) (out bodyTemplate, found faults) {
 	if len(t) > bodyTemplateMax {
-		found.add("body", "at most %d bytes", bodyTemplateMax)
+		found.add("body", "must have at most %d bytes", bodyTemplateMax)
 		return out, found
 	}
 	value, err := t.Decode()

@@ -49,7 +49,7 @@ func compileArgs(field string, args map[string]string, zone string, digest bool)
 	out := make(map[string]template)
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		if len(args[name]) > argMaxBytes {
-			found.add(FieldPath(field, name), "at most %d bytes", argMaxBytes)
+			found.add(FieldPath(field, name), "must have at most %d bytes", argMaxBytes)
 			continue
 		}
 		if !strings.Contains(args[name], "${") {

@@ -167,7 +167,7 @@ func (f *faults) checkLists(s *trigger.Subscription) {
 		{"consume", s.Consume, tracker.LabelMaxBytes},
 	} {
 		if len(l.list) > subscriptionListMax {
-			f.add(l.field, "at most %d entries", subscriptionListMax)
+			f.add(l.field, "must have at most %d entries", subscriptionListMax)
 			return
 		}
 		for i, v := range l.list {
@@ -186,7 +186,7 @@ func (f *faults) checkLists(s *trigger.Subscription) {
 
 func (f *faults) checkArgs(field string, args map[string]string) {
 	if len(args) > argsMax {
-		f.add(field, "at most %d entries", argsMax)
+		f.add(field, "must have at most %d entries", argsMax)
 	}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		if !argName.MatchString(name) {

@@ -65,7 +65,7 @@ func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.
 func checkText(field, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:
-		return tracker.Fieldf(field, "at most %d bytes", maxBytes)
+		return tracker.Fieldf(field, "must have at most %d bytes", maxBytes)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, isControl):
 		return tracker.Fieldf(field, "must be one line of text, without control characters")
 	}
