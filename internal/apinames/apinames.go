@@ -31,6 +31,8 @@ type Source struct {
 	// names and cards have nil for what the API doesn't know.
 	names map[entry]*string
 	cards map[string]*api.ShownCard
+	// groups has the group of each label in names.
+	groups map[entry]string
 }
 
 // entry is a person or a label of a board. Its kind is the API's parameter.
@@ -46,6 +48,7 @@ func New(ctx context.Context, c *client.Client, tenant string) *Source {
 	return &Source{
 		ctx: ctx, api: c, tenant: tenant,
 		boards: make(map[string]*tracker.Board), names: make(map[entry]*string), cards: make(map[string]*api.ShownCard),
+		groups: make(map[entry]string),
 	}
 }
 
@@ -96,6 +99,12 @@ func (s *Source) LabelName(boardID, id string) (name string, ok bool) {
 	return s.name(entry{label, tracker.NameOf(boardID), id})
 }
 
+// LabelGroup implements tracker.NameSource.
+func (s *Source) LabelGroup(boardID, id string) string {
+	s.expect(label, tracker.NameOf(boardID), []string{id})
+	return s.groups[entry{label, tracker.NameOf(boardID), id}]
+}
+
 func (s *Source) name(e entry) (name string, ok bool) {
 	s.expect(e.kind, e.board, []string{e.id})
 	switch found, asked := s.names[e]; {
@@ -135,6 +144,7 @@ func (s *Source) expect(kind, board string, ids []string) {
 		}
 		for _, id := range batch {
 			s.names[entry{kind, board, id}] = nil
+			s.groups[entry{kind, board, id}] = found.Groups[id]
 			if err != nil {
 				s.names[entry{kind, board, id}] = &id
 			} else if name, ok := names[id]; ok {

@@ -22,8 +22,8 @@ func (p *play) record(step CardStep) {
 	step.At = p.box.now.UTC().Truncate(time.Second)
 	names := display.On(p.names, p.box.card.BoardID)
 	shown := step
-	shown.AddLabels = names.Labels(step.AddLabels)
-	shown.RemoveLabels = names.Labels(step.RemoveLabels)
+	shown.AddLabels = names.GroupedLabels(step.AddLabels)
+	shown.RemoveLabels = names.GroupedLabels(step.RemoveLabels)
 	shown.Assign = names.People(step.Assign)
 	shown.Unassign = names.People(step.Unassign)
 	step.Text = shown.words()

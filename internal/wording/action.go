@@ -95,7 +95,7 @@ func Named(a *trigger.CardAction, names display.Names) *trigger.CardAction {
 		case "move":
 			*text = names.Column(*text)
 		case "add_labels", "remove_labels":
-			*text = names.Label(*text)
+			*text = names.GroupedLabel(*text)
 		case "assign", "unassign":
 			*text = names.Person(*text)
 		}

@@ -46,6 +46,7 @@ var memberCauses = map[waitcause.Code]memberTexts{
 	waitcause.Rate:          {"the receiver's rate limit allows no request yet", "The limit is {limit}. The request is sent automatically."},
 	waitcause.BotBusy:       {"the receiver is busy", "It has asked for fewer requests, and gets them as fast as it accepts them."},
 	waitcause.SameCard:      {"the receiver is still working on this card", "It continues when that run ends."},
+	waitcause.CardChanges:   {"the card's latest changes have not arrived yet", "The trigger checks the card again once they have."},
 	waitcause.WorkerBusy:    ofApplication,
 	waitcause.NoWorker:      ofApplication,
 	waitcause.Person:        ofApplication,
@@ -108,13 +109,16 @@ var memberEntries = sync.OnceValue(func() map[Entry]memberTexts {
 		outcomes[trigger.OutcomeBotGone]:              {text: "its webhook or Slack channel was deleted"},
 		outcomes[trigger.OutcomeLoopCut]:              {more: "Only the actions of triggers led to this change, and they must not start each other forever."},
 		outcomes[trigger.OutcomeAnswered]:             {text: "the comment answered a question"},
+		outcomes[trigger.OutcomeNoComments]:           {more: "The issue is locked, or its author has blocked the account that comments."},
 		outcomes[trigger.OutcomeOtherPull]:            {text: "it is about another pull request"},
 
 		failures[trigger.ReasonExhausted]:      {more: fixAndRetry},
 		failures[trigger.ReasonPermanent]:      {more: fixAndRetry},
-		failures[trigger.ReasonLeaseExhausted]: {more: fixAndRetry},
+		failures[trigger.ReasonLeaseExhausted]: {"the server stopped during each attempt", fixAndRetry},
 
 		unfired["actor_not_accepted"]: {text: "the trigger doesn't react to whoever made this change"},
+		unfired["already_true"]:       {text: "the card already matched before the triggers could see it"},
+		unfired["newer_version"]:      {text: "the trigger waits for an update of the server"},
 		unfired["disabled"]:           {text: "the trigger is switched off"},
 		unfired["by_schedule"]:        {text: "the trigger runs on a schedule"},
 	}

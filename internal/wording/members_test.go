@@ -29,6 +29,7 @@ func TestEveryTextOfALaunchHasWordsForMembers(t *testing.T) {
 	for _, e := range all {
 		text := e.forMembers().Sentences()
 		assert.NotRegexp(t, pagetext.OurWords, text)
+		assert.NotContains(t, text, "triggerd", "members know only their application")
 		assert.NotRegexp(t, "`|\\{(behind|launch|loop|run|worker|rival|trigger)\\}|(^|[ (])[a-z]+[_.][a-z]", text, "a command, an id, a name or a field")
 	}
 	for action := range Actions {

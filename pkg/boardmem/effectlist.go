@@ -60,7 +60,7 @@ func listed(row *trigger.Effect, fields fieldSet) trigger.Effect {
 	bare.Event.Body = nil
 	bare.Exchanges = nil
 	if bare.Event.After != nil {
-		bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
+		bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title, DisplayName: row.Event.After.DisplayName}
 	}
 	return clone.Of(bare)
 }

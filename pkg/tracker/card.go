@@ -294,7 +294,9 @@ type Board struct {
 
 // BoardSpec is what people set of a board.
 type BoardSpec struct {
-	Columns []Column `json:"columns" maxItems:"100" doc:"left to right; at least one, unless an application has declared the board"`
+	// OwnTitle is only displayed, so it requires no feature. Board.Title also knows a declared title.
+	OwnTitle string   `json:"title,omitempty" maxLength:"100" doc:"what pages and messages call the board instead of its name; it can be changed at any time"`
+	Columns  []Column `json:"columns" maxItems:"100" doc:"left to right; at least one, unless an application has declared the board"`
 }
 
 // Column is one column of a board.

@@ -66,7 +66,7 @@ func (b *Board) IsDeclared() bool { return b != nil && b.Declared != nil }
 // IsRetired reports whether the board's application has deleted the board.
 func (b *Board) IsRetired() bool { return b.IsDeclared() && b.Declared.Retired }
 
-// Title returns what people call the board: its declared title, or else its name.
+// Title returns what people call the board: its title, or else its name.
 func (b *Board) Title() string {
 	switch {
 	case b == nil:
@@ -74,7 +74,7 @@ func (b *Board) Title() string {
 	case b.IsDeclared():
 		return cmp.Or(b.Declared.Title, b.Name())
 	}
-	return b.Name()
+	return cmp.Or(b.OwnTitle, b.Name())
 }
 
 // AnyColumn is Column that also finds a retired column, as long as the board remembers that column.

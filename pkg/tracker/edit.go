@@ -122,6 +122,7 @@ func EventOfChange(kind Kind, before, after *Card) *BoardEvent {
 		e.Contains = kinds
 	}
 	e.DueOnly = editsOnlyDue(before, after)
+	e.TitleAndBody = before.Title != after.Title && before.Body != after.Body
 	was, is := before.Labels, after.Labels
 	if kind == KindAssigned || kind == KindUnassigned {
 		was, is = before.Assignees, after.Assignees

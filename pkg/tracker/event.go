@@ -188,6 +188,8 @@ type BoardEvent struct {
 	// DueOnly is set if the due date has changed, and the title and the body have not. Such an edit
 	// neither approves an outsider's text nor voids an approval (W15, outsiders).
 	DueOnly bool `json:"due_only,omitempty" doc:"the due date has changed, and the title and the body have not"`
+	// TitleAndBody is set if both have changed, which the snapshots don't show. It is stored but not sent.
+	TitleAndBody bool `json:"-" bson:"title_and_body,omitempty"`
 	// CommentID is the new comment of a KindCommented, and Comment its text. Events of older versions
 	// have no text.
 	CommentID string       `json:"comment_id,omitempty"`

@@ -10,4 +10,6 @@ type NameSource interface {
 	PersonName(boardID, id string) (name string, ok bool)
 	// LabelName is PersonName for a label.
 	LabelName(boardID, id string) (name string, ok bool)
+	// LabelGroup returns the name of a label's group; "" if the label has none.
+	LabelGroup(boardID, id string) string
 }

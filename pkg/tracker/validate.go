@@ -37,18 +37,18 @@ func (c *Card) Validate() error {
 	case c.Title == "":
 		return Fieldf("title", "must not be empty")
 	case len(c.Title) > TitleMaxBytes:
-		return Fieldf("title", "at most %d bytes", TitleMaxBytes)
+		return Fieldf("title", "must have at most %d bytes", TitleMaxBytes)
 	case c.Position != "" && !ValidPosition(c.Position):
 		return Fieldf("position", "must be 1 to %d letters and digits that don't end in 0", PositionMaxBytes)
 	case len(c.Body) > BodyMaxBytes:
-		return Fieldf("body", "at most %d bytes", BodyMaxBytes)
+		return Fieldf("body", "must have at most %d bytes", BodyMaxBytes)
 	case !utf8.ValidString(c.Title) || !utf8.ValidString(c.Body):
 		return Fieldf("title, body", "must be UTF-8")
 	}
 	if x := c.External; x != nil {
 		switch {
 		case max(len(x.Provider), len(x.Repo), len(x.URL), len(x.ID), len(x.Key)) > TextMaxBytes:
-			return Fieldf("external", "each at most %d bytes", TextMaxBytes)
+			return Fieldf("external", "must each have at most %d bytes", TextMaxBytes)
 		case !IsRepo(x.Repo) && (x.Key == "" || IsGitHub(x.Provider)): // requests have it in their path, unless issues have keys
 			return Fieldf("external.repo", "must be an owner and a repository, such as octo/hello")
 		case !IsWebURL(x.URL):
@@ -68,7 +68,7 @@ func (c *Card) Validate() error {
 // limits). The estimated cost of a subscription's expression relies on these limits.
 func (e *BoardEvent) Validate() error {
 	if max(len(e.Actor.ID), len(e.Actor.Name), len(e.Actor.Via)) > TextMaxBytes {
-		return Fieldf("actor", "each at most %d bytes", TextMaxBytes)
+		return Fieldf("actor", "must each have at most %d bytes", TextMaxBytes)
 	}
 	if err := validateNames("added", e.Added); err != nil {
 		return err
@@ -79,11 +79,11 @@ func (e *BoardEvent) Validate() error {
 // validateNames checks labels or assignees, which have the same limits.
 func validateNames(field string, names []string) error {
 	if len(names) > LabelsMax {
-		return Fieldf(field, "at most %d", LabelsMax)
+		return Fieldf(field, "must have at most %d entries", LabelsMax)
 	}
 	for _, n := range names {
 		if n == "" || len(n) > LabelMaxBytes || !utf8.ValidString(n) {
-			return Fieldf(field, "each 1 to %d bytes of UTF-8", LabelMaxBytes)
+			return Fieldf(field, "must each have 1 to %d bytes of UTF-8", LabelMaxBytes)
 		}
 	}
 	return nil
@@ -100,7 +100,9 @@ func (b *Board) Validate() error {
 	case !form.MatchString(b.Name()):
 		return Fieldf("name", "must match %s", form)
 	case len(b.Columns) == 0 || len(b.Columns) > ColumnsMax:
-		return Fieldf("columns", "1 to %d columns", ColumnsMax)
+		return Fieldf("columns", "must have 1 to %d entries", ColumnsMax)
+	case strings.ContainsFunc(b.OwnTitle, func(r rune) bool { return !IsText(r) }):
+		return Fieldf("title", "must be one printable line")
 	}
 	seen := make(map[string]bool, len(b.Columns))
 	for i, c := range b.Columns {
@@ -111,7 +113,7 @@ func (b *Board) Validate() error {
 		case seen[c.ID]:
 			return Fieldf(at+".id", "is used by another column")
 		case utf8.RuneCountInString(c.Name) > columnNameMax || !utf8.ValidString(c.Name):
-			return Fieldf(at+".name", "at most %d characters of UTF-8", columnNameMax)
+			return Fieldf(at+".name", "must have at most %d characters of UTF-8", columnNameMax)
 		case strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, func(r rune) bool { return !IsText(r) }):
 			return Fieldf(at+".name", "must be printable, without leading or trailing whitespace")
 		}

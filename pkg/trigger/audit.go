@@ -58,6 +58,8 @@ type AuditEnd struct {
 	Status  int          `json:"status,omitempty"`
 	EndedAt time.Time    `json:"ended_at,omitempty,omitzero"`
 	Changes []Change     `json:"changes,omitempty"`
+	// NewName is the name of the object that the call was asked to create, if it has not done so.
+	NewName string `json:"new_name,omitempty"`
 	// Truncated is set if Changes is incomplete, or lacks Before and After.
 	Truncated bool `json:"truncated,omitempty"`
 }

@@ -19,3 +19,12 @@ type BotInput struct {
 	Type     InputType `json:"type,omitempty" enum:"text,board,column,person,label" doc:"text (the default) takes variables. A column, person or label is one of the board input, or else of the trigger's board"`
 	Optional bool      `json:"optional,omitempty" doc:"a member's trigger may leave it out"`
 }
+
+// ActsOnCard reports whether the bot's launches need a card. An offered action without inputs has nothing else to act on.
+func (b *Bot) ActsOnCard() bool {
+	if b.NeedsCard != nil {
+		return *b.NeedsCard
+	}
+	isOffered := b.Title != "" && b.ForMembers && !b.OfMembers()
+	return isOffered && len(b.Inputs) == 0
+}

@@ -116,9 +116,11 @@ type BotSpec struct {
 	Route Route `json:"route,omitempty" zero:"any" enum:"any,actor" doc:"with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"`
 	// ForMembers is checked before each attempt (T13, members).
 	ForMembers bool `json:"for_members,omitempty" doc:"members' triggers may launch the bot, with their own args. Not for a feed's bot, or one whose url or unescaped body takes args"`
-	// Title and Inputs describe an action that an application offers.
-	Title  string     `json:"title,omitempty" maxLength:"100" doc:"what the editor calls the bot among the actions, such as Create a card"`
+	// Title, Inputs and NeedsCard describe an action that an application offers. A members' bot has only a Title.
+	Title  string     `json:"title,omitempty" maxLength:"100" doc:"what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read"`
 	Inputs []BotInput `json:"inputs,omitempty" maxItems:"20" doc:"the args that the bot takes. The editor has a field for each, and a member's trigger can have no others"`
+	// NeedsCard is nil for the default (Bot.ActsOnCard).
+	NeedsCard *bool `json:"needs_card,omitempty" doc:"the action applies to the trigger's card, so a schedule without cards can't launch it. By default true for an offered action without inputs"`
 	// May is nil for the default (Allows).
 	May []Right `json:"may,omitempty" maxItems:"5" enum:"read,move,comment,label,none" doc:"what a run may do to its own card, with its report URL as the token. By default read, move and comment for the kind pull, and otherwise nothing. An empty list is stored as none"`
 

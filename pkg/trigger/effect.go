@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/triggerd/triggerd/internal/text/format1"
 )
 
@@ -362,6 +364,11 @@ func (e *Effect) Title() string {
 		return ""
 	}
 	return e.Event.After.Title
+}
+
+// CreatedID returns the id of the card or the comment that the row's action creates.
+func (e *Effect) CreatedID() string {
+	return uuid.NewSHA1(uuid.NameSpaceURL, []byte(e.IdempotencyKey())).String()
 }
 
 // AcceptedAt returns when the bot accepted the launch; zero if it is not known to have.

@@ -56,6 +56,8 @@ type Subscription struct {
 	// ZoneFromBoard is set if On.Zone is the time zone that the subscription took from its declared board. An edit
 	// without a zone keeps that one.
 	ZoneFromBoard bool `json:"zone_from_board,omitempty"`
+	// IdleInWords is set if Idle was not written in its stored form. "2 minutes" can't mean months, unlike "2m".
+	IdleInWords bool `json:"idle_in_words,omitempty"`
 	// Policy names the policy whose file owns the subscription. Other edits keep it.
 	Policy string `json:"policy,omitempty"`
 	// DroppingSince is set while an apply stops the subscription, because that file no longer lists it.

@@ -69,7 +69,7 @@ var viewFields = sync.OnceValue(func() [][]string {
 func withoutLarge(omitted ...string) []string {
 	omitted = append(omitted, "plan", "rendered", "exchanges", "url_values", "run.detail", "run.edit", "cue.run.detail",
 		"event.before", "event.after", "event.payload", "event.data", "event.comment", "event.late_comment", "event.notice")
-	return append(fieldsExcept(reflect.TypeFor[Effect](), "", omitted...), "event.after.title")
+	return append(fieldsExcept(reflect.TypeFor[Effect](), "", omitted...), "event.after.title", "event.after.display_name")
 }
 
 // Select returns the query for only the fields of a view. The others are zero in the rows that it returns.

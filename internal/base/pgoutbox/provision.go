@@ -37,6 +37,8 @@ type Setup struct {
 type Offer struct {
 	Title  string  `json:"title"`
 	Inputs []Input `json:"inputs"`
+	// NeedsCard is nil for the default.
+	NeedsCard *bool `json:"needs_card,omitempty"`
 }
 
 // Input is one of an action's args.

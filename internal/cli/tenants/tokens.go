@@ -240,6 +240,9 @@ func (c *auditLsCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 func changedThings(i output.Item) string {
+	if name := i.Str("object.name"); name != "" { // the call has changed nothing
+		return "(" + i.Str("object.kind") + " " + name + ")"
+	}
 	list, _ := i["changes"].([]any)
 	out := ""
 	for n, c := range list {

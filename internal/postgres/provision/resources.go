@@ -125,6 +125,7 @@ func (r *resources) offer(ctx context.Context, name string, offer pgoutbox.Offer
 		bot = r.newBot(name)
 	}
 	spec.Title = offer.Title
+	spec.NeedsCard = offer.NeedsCard
 	spec.Inputs = nil
 	for _, in := range offer.Inputs {
 		spec.Inputs = append(spec.Inputs, trigger.BotInput{Name: in.Name, Title: in.Title, Type: trigger.InputType(in.Type), Optional: in.Optional})
@@ -132,13 +133,14 @@ func (r *resources) offer(ctx context.Context, name string, offer pgoutbox.Offer
 	return r.saveBot(ctx, bot, &spec)
 }
 
-// saveBot gives a bot a spec, and writes the bot unless that changes neither its title nor its inputs.
+// saveBot gives a bot a spec, and writes the bot unless that changes nothing that an offer describes.
 func (r *resources) saveBot(ctx context.Context, bot *trigger.Bot, spec *trigger.BotSpec) error {
 	was := *bot
 	if found := config.Set(r.refs, &config.Bots, bot, spec); len(found) > 0 {
 		return fmt.Errorf("the bot %s: %w", bot.Name(), &found[0])
 	}
-	if was.Revision > 0 && was.Title == bot.Title && slices.Equal(was.Inputs, bot.Inputs) {
+	isSame := was.Title == bot.Title && slices.Equal(was.Inputs, bot.Inputs) && was.ActsOnCard() == bot.ActsOnCard()
+	if was.Revision > 0 && isSame {
 		return nil
 	}
 	config.Bots.Edited(bot, r.Store.Now())

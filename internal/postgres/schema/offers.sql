@@ -33,11 +33,13 @@ create or replace function triggerd.input_problem(_input jsonb, _earlier jsonb) 
 $$;
 
 -- offer adds an action to the editor of all tenants, or replaces the action with that name.
-create or replace function triggerd.offer(name text, title text, inputs jsonb default '[]') returns void language plpgsql as $$
+create or replace function triggerd.offer(name text, title text, inputs jsonb default '[]', needs_card boolean default null)
+returns void language plpgsql as $$
 declare
   _inputs jsonb := coalesce(inputs, '[]');
   _earlier jsonb := '[]';
   _input jsonb;
+  _offer jsonb;
   _problem text;
 begin
   if coalesce(name, '') !~ '^[a-z0-9][a-z0-9-]{0,49}$' or name in ('app', 'app-problems') or name like '%-provided' then
@@ -60,7 +62,8 @@ begin
   if (select count(*) from jsonb_object_keys(triggerd.offers() - name)) >= 50 then
     raise 'triggerd: an application offers at most 50 actions. Call triggerd.withdraw for another one first' using errcode = 'TD002';
   end if;
-  perform triggerd.store_offers(triggerd.offers() || jsonb_build_object(name, jsonb_build_object('title', title, 'inputs', _inputs)));
+  _offer := jsonb_build_object('title', title, 'inputs', _inputs) || jsonb_strip_nulls(jsonb_build_object('needs_card', needs_card));
+  perform triggerd.store_offers(triggerd.offers() || jsonb_build_object(name, _offer));
 end $$;
 
 -- withdraw removes an action from all tenants, and reports whether the action was offered.

@@ -27,7 +27,7 @@ func (r *Tenant) shown(s *trigger.Subscription) display.Names {
 
 // label returns what a warning of a trigger calls a label, with quotation marks.
 func (r *Tenant) label(s *trigger.Subscription, id string) string {
-	return fmt.Sprintf("%q", r.shown(s).Label(id))
+	return fmt.Sprintf("%q", r.shown(s).GroupedLabel(id))
 }
 
 // anyOf joins names for the label of a repair.

@@ -18,7 +18,7 @@ var winterZones = map[string]string{"EST": "America/New_York", "MST": "America/D
 // warnOfTimes warns of durations, schedules and zones that probably mean something else.
 func warnOfTimes(w *warnings, s *trigger.Subscription) {
 	number, inMinutes := strings.CutSuffix(s.Idle, "m")
-	if n, err := strconv.Atoi(number); inMinutes && err == nil && n <= 12 {
+	if n, err := strconv.Atoi(number); inMinutes && err == nil && n <= 12 && !s.IdleInWords {
 		w.add("idle", "%s is in minutes. If you mean months, write %dd", s.Idle, 30*n)
 		w.offer(fmt.Sprintf("Wait %d days", 30*n), func(s *trigger.SubscriptionSpec) { s.Idle = fmt.Sprintf("%dd", 30*n) })
 	}

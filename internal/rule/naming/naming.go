@@ -76,7 +76,7 @@ func (n Names) Of(s *trigger.Subscription) string {
 		names.Board = n.source.Board(s.On.BoardID)
 	}
 	if s.BotID != "" {
-		names.Receiver = new(words.ReceiverOf(n.config.Bot(s.BotID)))
+		names.Receiver = new(n.receiver(s.BotID))
 	}
 	sentence := words.Of(&shown.SubscriptionSpec, names).Gist().String()
 	return tracker.Clip(display.Clean(sentence), sentenceMaxBytes)
@@ -111,7 +111,7 @@ func (n Names) Bot(id string) string {
 	if !n.forMembers || id == "" {
 		return tracker.NameOf(id)
 	}
-	return words.ReceiverOf(n.config.Bot(id)).Name
+	return n.receiver(id).Name
 }
 
 // Sends says what a trigger does with a bot: "notify Slack", or for operators "launch coder".
@@ -119,7 +119,7 @@ func (n Names) Sends(botID string) string {
 	if !n.forMembers {
 		return "launch " + tracker.NameOf(botID)
 	}
-	return words.ReceiverOf(n.config.Bot(botID)).Does()
+	return n.receiver(botID).Does()
 }
 
 // BotMention is Bot within a sentence. For members, it has a noun: "the webhook “zapier”".
@@ -127,5 +127,18 @@ func (n Names) BotMention(id string) string {
 	if !n.forMembers || id == "" {
 		return tracker.NameOf(id)
 	}
-	return words.ReceiverOf(n.config.Bot(id)).Mention()
+	return n.receiver(id).Mention()
+}
+
+func (n Names) receiver(botID string) words.Receiver {
+	return words.ReceiverOf(botID, n.config.Bot(botID))
+}
+
+// TheBoard returns what a sentence calls a board, which may be deleted: "the board “Website”".
+func (n Names) TheBoard(id string) string {
+	title := display.On(n.source, id).Board()
+	if title == display.DeletedBoard {
+		return "a board"
+	}
+	return "the board “" + title + "”"
 }

@@ -176,9 +176,9 @@ func (r *Rule) actor(id string) Phrase {
 
 func (r *Rule) label(id string) Phrase {
 	if r.consumes(id) {
-		return Phrase{{ConsumedLabel, r.shown.Label(id)}}
+		return Phrase{{ConsumedLabel, r.shown.GroupedLabel(id)}}
 	}
-	return Phrase{{Label, r.shown.Label(id)}}
+	return Phrase{{Label, r.shown.GroupedLabel(id)}}
 }
 
 func (r *Rule) theLabel(id string) Phrase { return r.theLabels([]string{id}) }

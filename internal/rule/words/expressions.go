@@ -58,7 +58,7 @@ var hasDeletedLabel = phrasebook.Words{Is: "it has {}", IsNot: "it does not have
 func (r *Rule) term(t phrasebook.Term, words phrasebook.Words) Phrase {
 	switch t.Phrase().Takes {
 	case phrasebook.Labels:
-		t.Values = r.shown.Labels(t.Values)
+		t.Values = r.shown.GroupedLabels(t.Values)
 		if display.LabelNoun(t.Values...) == "" && words == phrasebook.Named(phrasebook.Label).Clause {
 			words = hasDeletedLabel
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -29,11 +30,10 @@ func (r Receiver) Does() string {
 	return r.deed.String()
 }
 
-// ReceiverOf returns what members call a bot. The bot is nil if it was deleted.
-func ReceiverOf(bot *trigger.Bot) Receiver {
+// ReceiverOf returns what members call the bot with a name or an id. bot is nil if it was deleted.
+func ReceiverOf(id string, bot *trigger.Bot) Receiver {
 	if bot == nil {
-		const deleted = "a removed action"
-		return Receiver{deleted, plain(deleted), plain("run " + deleted)}
+		return deleted(id)
 	}
 	isChannel := bot.KindOf() == trigger.BotSlack
 	name := bot.Name()
@@ -42,6 +42,10 @@ func ReceiverOf(bot *trigger.Bot) Receiver {
 	}
 	name = strings.ReplaceAll(name, "-", " ")
 	switch {
+	case bot.Title != "" && bot.OfMembers() && isChannel:
+		return namedChannel(display.Clean(bot.Title))
+	case bot.Title != "" && bot.OfMembers():
+		return namedWebhook(display.Clean(bot.Title))
 	case bot.Title != "":
 		return action(bot.Title)
 	case isChannel && (bot.OfMembers() || bot.ForMembers):
@@ -56,6 +60,24 @@ func ReceiverOf(bot *trigger.Bot) Receiver {
 	return Receiver{"The application", plain("the application"), plain("notify the application")}
 }
 
+// deleted has only the bot's name to go by. To its members, a Slack channel is a webhook's address too.
+func deleted(id string) Receiver {
+	if strings.HasPrefix(tracker.NameOf(id), display.MemberPrefix) {
+		const text = "a deleted webhook"
+		return Receiver{text, plain(text), plain("call " + text)}
+	}
+	const text = "a removed action"
+	return Receiver{text, plain(text), plain("run " + text)}
+}
+
+func namedChannel(name string) Receiver {
+	return Receiver{name, plain("the Slack channel “" + name + "”"), say("notify {} on Slack", strong(name))}
+}
+
+func namedWebhook(name string) Receiver {
+	return Receiver{name, plain("the webhook “" + name + "”"), say("call the webhook {}", strong(name))}
+}
+
 func action(title string) Receiver {
 	return Receiver{title, plain("“" + title + "”"), strong(title)}
 }
@@ -64,7 +86,7 @@ func channel(name string) Receiver {
 	number, isGenerated := numberAfter("slack", name)
 	switch {
 	case !isGenerated:
-		return Receiver{name, plain("the Slack channel “" + name + "”"), say("notify {} on Slack", strong(name))}
+		return namedChannel(name)
 	case number == "":
 		name = "Slack"
 	default:
@@ -77,7 +99,7 @@ func webhook(name string) Receiver {
 	number, isGenerated := numberAfter("webhook", name)
 	switch {
 	case !isGenerated:
-		return Receiver{name, plain("the webhook “" + name + "”"), say("call the webhook {}", strong(name))}
+		return namedWebhook(name)
 	case number == "":
 		return Receiver{"Webhook", plain("the webhook"), say("call the {}", strong("webhook"))}
 	}

@@ -87,6 +87,24 @@ func (n *Names) LabelName(boardID, id string) (name string, ok bool) {
 	return n.name(OfLabels, boardID, id)
 }
 
+// LabelGroup implements tracker.NameSource. It reads only the list of a board on which the label has a group.
+func (n *Names) LabelGroup(boardID, id string) string {
+	boards := []*tracker.Board{n.Board(boardID)}
+	if boardID == "" {
+		boards = n.all()
+	}
+	for _, board := range boards {
+		if board.GroupOf(id) == nil {
+			continue
+		}
+		if list := n.list(OfLabels, board); list != nil {
+			entry, _ := list.Find(id)
+			return entry.Group
+		}
+	}
+	return ""
+}
+
 // HasDeclaredBoard reports whether any name can differ from its id.
 func (n *Names) HasDeclaredBoard() bool {
 	return slices.ContainsFunc(n.all(), (*tracker.Board).IsDeclared)

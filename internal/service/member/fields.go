@@ -35,6 +35,7 @@ func shownBot(b *trigger.Bot) trigger.Bot {
 	}}
 	if b.ForMembers {
 		out.Inputs = b.Inputs
+		out.NeedsCard = b.NeedsCard
 	}
 	return out
 }

@@ -59,15 +59,19 @@ func (n Names) board() *tracker.Board {
 // Declared reports whether an application has declared the board.
 func (n Names) Declared() bool { return n.board().IsDeclared() }
 
-// Board returns the board's title, or the name of a board that is not declared.
+// Board returns the board's title, or else the name of a board that is not declared.
 func (n Names) Board() string {
 	name := tracker.NameOf(n.boardID)
-	if board := n.board(); board.IsDeclared() {
+	board := n.board()
+	if board.IsDeclared() {
 		unnamed := "an untitled board"
 		if board.IsRetired() {
 			unnamed = DeletedBoard
 		}
 		return shown(board.Declared.Title, name, unnamed)
+	}
+	if board != nil {
+		return cmp.Or(Clean(board.OwnTitle), name)
 	}
 	return name
 }
@@ -229,6 +233,9 @@ func (Boards) PersonName(_, id string) (name string, ok bool) { return id, true 
 
 // LabelName implements tracker.NameSource.
 func (Boards) LabelName(_, id string) (name string, ok bool) { return id, true }
+
+// LabelGroup implements tracker.NameSource.
+func (Boards) LabelGroup(_, _ string) string { return "" }
 
 // LabelNoun returns the words before a list of labels' display names, with a space. DeletedLabel has its own noun.
 func LabelNoun(names ...string) string {

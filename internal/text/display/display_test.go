@@ -20,6 +20,8 @@ type listed struct {
 	names map[string]string
 }
 
+func (listed) LabelGroup(_, _ string) string { return "" }
+
 func (l listed) PersonName(_, id string) (string, bool) {
 	name, ok := l.names[id]
 	return name, ok

@@ -59,6 +59,9 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 // endAudit saves the outcome of an entry, even if the caller has disconnected. If that fails, the entry remains "begun".
 func (a *API) endAudit(ctx context.Context, e *trigger.AuditEntry, end trigger.AuditEnd, move *chain.Move) {
 	end.EndedAt, end.Truncated = a.Store.Now(), end.Truncated || e.Truncated
+	if len(end.Changes) == 0 {
+		end.NewName = e.NewName
+	}
 	e.AuditEnd, e.Revision = end, e.Revision+1
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
@@ -157,6 +160,7 @@ type AuditEntry struct {
 	Status    int                  `json:"status,omitempty"`
 	EndedAt   *time.Time           `json:"ended_at,omitempty"`
 	Changes   []AuditChange        `json:"changes"`
+	Object    *AuditObject         `json:"object,omitempty" doc:"what the call was about, if it has no changes"`
 	Truncated bool                 `json:"truncated,omitempty" doc:"the path, the list of changes, or their before and after were too long and are incomplete"`
 }
 
@@ -173,7 +177,7 @@ func newAuditEntry(e *trigger.AuditEntry) AuditEntry {
 	out := AuditEntry{
 		ID: e.ID, TenantID: e.TenantID, At: e.At, TokenID: e.TokenID, TokenName: e.TokenName, Role: e.Role, Address: e.Address,
 		Operation: e.Operation, Method: e.Method, Path: e.Path, Outcome: e.Outcome, Status: e.Status, Truncated: e.Truncated,
-		Changes: []AuditChange{},
+		Changes: []AuditChange{}, Object: objectOf(e),
 	}
 	if !e.EndedAt.IsZero() {
 		out.EndedAt = &e.EndedAt

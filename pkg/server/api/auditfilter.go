@@ -67,7 +67,7 @@ func (f *auditFilter) matches(e *trigger.AuditEntry) bool {
 	if f.person != "" && !isPerson {
 		return false
 	}
-	return f.object == "" || slices.ContainsFunc(e.Changes, f.isObject)
+	return f.object == "" || slices.ContainsFunc(subjectsOf(e), f.isObject)
 }
 
 func (f *auditFilter) isObject(c trigger.Change) bool {

@@ -25,7 +25,7 @@ const (
 type AuditInput struct {
 	PageInput
 	Person string `query:"person" maxLength:"255" doc:"only calls with this token_name, ignoring case"`
-	Object string `query:"object" maxLength:"400" doc:"only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"`
+	Object string `query:"object" maxLength:"400" doc:"only calls that changed this, or tried to: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"`
 	Since  string `query:"since" maxLength:"63" doc:"only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"`
 	Until  string `query:"until" maxLength:"63" doc:"only calls up to this time, written like since. A date includes its day"`
 	Steps  string `query:"steps" enum:"true,false" doc:"true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter"`

@@ -19,7 +19,7 @@ type BoardView struct {
 	Partial  bool           `json:"partial,omitempty" doc:"with text: the search stopped early, and more cards may match"`
 
 	Declared bool   `json:"declared,omitempty" doc:"an application owns the board"`
-	Title    string `json:"title,omitempty" doc:"what people call the declared board"`
+	Title    string `json:"title,omitempty" doc:"what people call the board, if it has a title"`
 
 	TerminalLabels []string `json:"terminal_labels,omitempty" doc:"the ids of the labels that finish a card"`
 }
@@ -93,6 +93,7 @@ func (a *API) registerChanges(api *routeTable) {
 
 func newBoardView(v *ops.BoardView) BoardView {
 	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums, Partial: v.Partial}
+	out.Title = v.Board.OwnTitle
 	if out.Declared = v.Board.IsDeclared(); out.Declared {
 		out.Title = v.Board.Declared.Title
 		out.TerminalLabels = v.Board.Declared.TerminalLabels

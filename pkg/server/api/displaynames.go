@@ -15,6 +15,7 @@ type DisplayNames struct {
 	Declared bool                 `json:"declared" doc:"the board is declared; without board: the tenant has such a board. Otherwise people and labels are called by their ids"`
 	People   map[string]string    `json:"people" doc:"the declared names by id, or the id if no people are declared. A person whom the list lacks is omitted"`
 	Labels   map[string]string    `json:"labels" doc:"the same for labels"`
+	Groups   map[string]string    `json:"groups,omitempty" doc:"the groups of those labels that have one, by the label's id"`
 	Cards    map[string]ShownCard `json:"cards" doc:"by the text in the request. A card that doesn't exist is omitted"`
 }
 
@@ -44,6 +45,10 @@ func (a *API) displayNames(ctx context.Context, in *displayNamesInput) (*one[Dis
 	}
 	names := declared.NewNames(ctx, a.Store.Boards(), a.Store, in.Tenant)
 	out := DisplayNames{People: namesByID(names.PersonName, in.Board, in.People), Labels: namesByID(names.LabelName, in.Board, in.Labels)}
+	out.Groups = namesByID(func(boardID, id string) (string, bool) {
+		group := names.LabelGroup(boardID, id)
+		return group, group != ""
+	}, in.Board, in.Labels)
 	out.Declared = names.Board(in.Board).IsDeclared() || (in.Board == "" && names.HasDeclaredBoard())
 	var err error
 	out.Cards, err = a.shownCards(ctx, in, display.On(names, ""))

@@ -30,6 +30,7 @@ type Effect struct {
 	CardID          string                 `json:"card_id"`
 	Card            string                 `json:"card,omitempty" doc:"the name that the card had at the event, such as octo/hello#12 or work-7"`
 	Title           string                 `json:"title,omitempty" doc:"the title that the card had at the event"`
+	DisplayName     string                 `json:"display_name,omitempty" doc:"what the application called the card at the event, such as NW-103"`
 	Subscription    string                 `json:"subscription,omitempty"`
 	Projection      string                 `json:"projection,omitempty"`
 	Hook            string                 `json:"hook,omitempty" doc:"the hook whose effect writes to GitHub"`
@@ -77,6 +78,7 @@ type Effect struct {
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 
 	Changed string           `json:"changed,omitempty" doc:"in a list with changes, or for one effect of a keyed card: what the action has changed, while the event is kept"`
+	Created *ops.CreatedCard `json:"created,omitempty" doc:"with changed: the card that an action without a card has created"`
 	Write   *ops.WriteResult `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 
 	Undelivered bool `json:"undelivered,omitempty" doc:"with changed: the card was deleted or imported before the change reached its application"`
@@ -91,6 +93,9 @@ func newEffect(row *trigger.Effect) Effect {
 		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, IgnoredBlockers: row.IgnoredBlockers, Left: row.Left, Retries: row.Retries,
 		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle, WaitsFor: row.WaitsFor, ByMember: row.Members != "", Feed: row.Feed,
 		ForMember: row.ForMember,
+	}
+	if after := row.Event.After; after != nil {
+		e.DisplayName = after.DisplayName
 	}
 	if w := row.WaitsFor; w != nil {
 		e.RunnerAbsent = w.Code == string(waitcause.RunnerAbsent)

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -71,6 +72,13 @@ func (a *API) misconfigured(ctx context.Context, tenantID string) (out []ops.Tro
 	}
 	l.subscriptions = slices.DeleteFunc(l.subscriptions, func(s trigger.Subscription) bool { return s.Disabled })
 	l.refs.Projections = slices.DeleteFunc(l.refs.Projections, func(p trigger.Projection) bool { return p.Disabled })
+	deletedBoards := make(map[string]string) // by the names of their triggers
+	for i := range l.subscriptions {
+		s := &l.subscriptions[i]
+		if board := l.refs.Board(s.On.BoardID); board == nil || board.IsRetired() {
+			deletedBoards[s.Name()] = tracker.NameOf(s.On.BoardID)
+		}
+	}
 	for _, d := range l.dangling() {
 		t := ops.Trouble{Kind: ops.TroubleReference, Tenant: tenantID, Cause: d.Field}
 		switch d.Kind {
@@ -78,6 +86,7 @@ func (a *API) misconfigured(ctx context.Context, tenantID string) (out []ops.Tro
 			t.Hook = d.Name
 		case config.Subscriptions.Name:
 			t.Subscription = d.Name
+			t.Board = deletedBoards[d.Name]
 		default:
 			t.Projection = d.Name
 		}

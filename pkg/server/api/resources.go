@@ -202,6 +202,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	if err != nil {
 		return nil, k.fail(err)
 	}
+	noteNewName(ctx, name)
 	answer := func(v *T) *made[V] {
 		return &made[V]{http.StatusCreated, resourceTag(v), "/v1/tenants/" + in.Tenant + "/" + k.kind.Path + "/" + name, k.show(refs, v)}
 	}

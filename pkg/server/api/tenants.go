@@ -110,6 +110,7 @@ func (a *API) registerTenants(api *routeTable) {
 
 	onPost(api, "/v1/tenants", func(ctx context.Context, in *struct{ Body NewTenantBody }) (*made[TenantView], error) {
 		_, again := newID(ctx)
+		noteNewName(ctx, in.Body.ID)
 		t := &trigger.Tenant{ID: in.Body.ID, Name: display.TenantName(in.Body.Name), MemberLimits: in.Body.MemberLimits, Revision: 1, UpdatedAt: a.Store.Now()}
 		err := a.Store.Tenants().Save(ctx, t)
 		if errors.Is(err, tracker.ErrConflict) {

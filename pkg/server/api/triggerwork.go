@@ -72,6 +72,7 @@ func (a *API) addChanges(ctx context.Context, tenantID string, effects []Effect)
 	for i := range entries {
 		effect := applied[entries[i].ID]
 		effect.Changed = entries[i].Changed
+		effect.Created = entries[i].Created
 		effect.Write = entries[i].Write
 		effect.Undelivered = entries[i].Undelivered
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// This file applies a declared board's time_zone and one_assignee to a trigger that is saved.
+// This file applies a declared board's time_zone, one_assignee and label groups to a trigger that is saved.
 
 // takeZone gives a trigger its board's time zone when the trigger first needs a zone, and names none. The trigger then
 // keeps that zone, so that applying its file again changes nothing.
@@ -48,6 +48,23 @@ func (r *References) checkOneAssignee(was, s *trigger.Subscription) (found []tra
 		}
 		if boards := r.boardsOf(s); len(boards) > 0 && !slices.ContainsFunc(boards, allowsSeveral) {
 			found = append(found, tracker.FieldError{Field: path + ".assign", Want: "a card can have only one assignee: choose one person"})
+		}
+	}
+	return found
+}
+
+// checkLabelGroups rejects an action that adds several labels of one group, of which a card would keep only the last.
+// A stored list stays, as in checkOneAssignee.
+func (r *References) checkLabelGroups(was, s *trigger.Subscription) (found []tracker.FieldError) {
+	stored := maps.Collect(was.Actions())
+	boards := r.boardsOf(s)
+	for path, a := range s.Actions() {
+		isStored := stored[path] != nil && slices.Equal(stored[path].AddLabels, a.AddLabels) && was.On.BoardID == s.On.BoardID
+		dropsOne := func(b *tracker.Board) bool {
+			return len(b.WithGroups(tracker.Edit{AddLabels: a.AddLabels}).AddLabels) < len(a.AddLabels)
+		}
+		if !isStored && slices.ContainsFunc(boards, dropsOne) {
+			found = append(found, tracker.FieldError{Field: path + ".add_labels", Want: "a card can have only one label of a group: choose one of them"})
 		}
 	}
 	return found

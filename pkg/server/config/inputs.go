@@ -187,3 +187,14 @@ func (r *References) inputMarks(v any) (fields []string) {
 	}
 	return fields
 }
+
+// checkHasCard rejects a schedule without cards whose bot acts on a card. A stored one stays, so that it blocks no
+// file and no other edit.
+func (r *References) checkHasCard(was, s *trigger.Subscription) []tracker.FieldError {
+	bot := r.Bots[tracker.NameOf(s.BotID)]
+	isStored := was.ScheduledOnce() && was.BotID == s.BotID
+	if bot == nil || !bot.ActsOnCard() || !s.ScheduledOnce() || isStored {
+		return nil
+	}
+	return []tracker.FieldError{{Field: "bot", Want: "needs a card, and this schedule has none: run the schedule for each card of a board"}}
+}

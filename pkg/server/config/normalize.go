@@ -34,6 +34,8 @@ func Normalize(spec any) []tracker.FieldError {
 		}
 		s.DailyBudget.Currency = strings.ToUpper(strings.TrimSpace(s.DailyBudget.Currency))
 		return faults(normalizeDuration("retry_for", &s.RetryFor, 0), normalizeDuration("silent_after", &s.SilentAfter, time.Minute), normalizeMaxDuration(s), normalizeWorkflow(s), normalizeMay(s))
+	case *tracker.BoardSpec:
+		s.OwnTitle = strings.Join(strings.Fields(s.OwnTitle), " ")
 	case *trigger.HookSpec:
 		return append(normalizeHook(s), checkTrackerHook(s)...)
 	case *trigger.SubscriptionSpec:

@@ -125,8 +125,12 @@ func (r *References) id(kind, name string) string {
 func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.FieldError) {
 	was, next := *v, reflect.ValueOf(k.Spec(v)).Elem()
 	next.Set(reflect.ValueOf(spec).Elem())
-	found = Normalize(k.Spec(v))
 	given, isTrigger := k.Spec(v).(*trigger.SubscriptionSpec)
+	typedIdle := ""
+	if isTrigger {
+		typedIdle = given.Idle
+	}
+	found = Normalize(k.Spec(v))
 	namesZone := isTrigger && given.On.Zone != "" // UTC is a default, which is dropped next
 	dropDefaults(next)
 	eachRef(next, "", func(field, kind, name string) string {
@@ -138,7 +142,9 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 		return id
 	})
 	if s, ok := any(v).(*trigger.Subscription); ok {
-		refs.takeZone(any(&was).(*trigger.Subscription), s, namesZone)
+		stored := any(&was).(*trigger.Subscription)
+		refs.takeZone(stored, s, namesZone)
+		s.IdleInWords = typedIdle != s.Idle || (stored.IdleInWords && stored.Idle == s.Idle)
 	}
 	found = append(found, refs.columnIDs(v)...)
 	if h, ok := any(v).(*trigger.Hook); ok {

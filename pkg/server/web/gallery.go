@@ -157,7 +157,7 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	}
 	file := d.Parse()
 	if len(file.Bots) > 0 {
-		d.chooseBot(editor.UseOf(&file.Bots[0].BotSpec))
+		d.chooseBot(editor.UseOf(&api.Bot{BotSpec: file.Bots[0].BotSpec}))
 	}
 	example := &file.Triggers[0]
 	if example.Do != nil && example.Do.Create != nil {

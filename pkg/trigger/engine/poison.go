@@ -189,7 +189,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	if err := trigger.CheckFeatures("event "+e.ID(), e.Requires); err != nil {
 		return Evaluation{Err: rows.Lookup(err)} // newer replicas can match it
 	}
-	if err := t.finder.FindAgain(ctx, e, rows.DerivedID(row)); err != nil {
+	if err := t.finder.FindAgain(ctx, e, row.CreatedID()); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	n := NormalizeBoardEvents(ctx, t.Cards, row.TenantID, events)[0]

@@ -367,6 +367,7 @@ type LogEntry struct {
 	Card     string          `json:"card,omitempty"`
 	Title    string          `json:"title,omitempty" doc:"the card's title at the event"`
 	Changed  string          `json:"changed,omitempty" doc:"in a trigger's log: what its action has changed, while the event is kept"`
+	Created  *CreatedCard    `json:"created,omitempty" doc:"with changed: the card that an action without a card has created"`
 	Write    *WriteResult    `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 	Undone   string          `json:"undone,omitempty" enum:"undone,partly undone" doc:"set if an undo has reverted the change. changed then begins with these words"`
 	Refused  bool            `json:"refused,omitempty" doc:"the card's application didn't store some fields of the change. changed then ends by naming them"`
@@ -387,6 +388,9 @@ type LogEntry struct {
 	UpdatedAt time.Time `json:"updated_at"`
 
 	Undelivered bool `json:"undelivered,omitempty" doc:"the card was deleted or imported before the change reached its application. changed then ends by saying so"`
+
+	// createdID is the id of the card that an applied action without a card may have created.
+	createdID string
 }
 
 // Decided is an operator's decision about a row.
@@ -417,6 +421,9 @@ func logEntry(row *trigger.Effect, sub *trigger.Subscription) LogEntry {
 		ID: row.ID, EventSeq: row.EventSeq, Kind: row.Event.Kind, CardID: row.CardID, Card: row.Event.Card, State: row.State, Outcome: row.Outcome, Reason: row.Reason,
 		Title: row.Title(), RunID: row.RunID, Attempts: row.Attempts, CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt,
 		LastError: wording.LastError(row.Errors).Text(), Decided: LatestDecision(row), WaitsFor: row.WaitsFor,
+	}
+	if row.CardID == "" && row.Outcome.Changed() {
+		e.createdID = row.CreatedID()
 	}
 	text := wording.Explain(row, sub)
 	e.Answer = Answer(text.Answer)

@@ -116,7 +116,7 @@ type Trouble struct {
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
 	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_index_missing, outbox_rejected, board_changes_stuck, card_changes_stuck, red_base, always_busy, and most kinds that begin with postgres: what to do"`
 	Document string `json:"document,omitempty" doc:"outbox_rejected, board_changes_stuck, card_changes_stuck: the _id of one of the documents"`
-	Board    string `json:"board,omitempty" doc:"board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names"`
+	Board    string `json:"board,omitempty" doc:"board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names. reference_broken: the trigger's board, if that was deleted"`
 }
 
 // HealthReport says what is not all right.

@@ -121,6 +121,8 @@ func (h *health) identify(open []trigger.AnnouncedProblem) (list []identified) {
 		case isOpen[t.textID()]:
 			id = t.textID()
 		case isOpen[id]:
+		case t.hasLostBoard(): // an application shows each problem, and a board can have many triggers
+			id = (&Trouble{Tenant: t.Tenant}).hash(string(t.Kind), t.Board)
 		case t.Reason == trigger.ReasonExhausted && isOpen[t.outageID()]:
 			id = t.outageID() // these launches were announced while they were retried
 		case formerIDs[id] != "":
@@ -178,6 +180,11 @@ func incidentID(t *Trouble, wait wording.WaitCode) string {
 		return ""
 	}
 	return t.hash(string(t.Kind), t.Repository)
+}
+
+// hasLostBoard reports whether the board of a members' trigger was deleted.
+func (t *Trouble) hasLostBoard() bool {
+	return t.ByMember && t.Kind == TroubleReference && t.Board != ""
 }
 
 // hash returns an id from the trouble's owner and further parts.

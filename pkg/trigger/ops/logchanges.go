@@ -67,6 +67,9 @@ func didSomething(row *trigger.Effect) bool {
 
 // addChanges says what the applied actions have changed, as far as their cards' newest events show that.
 func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []LogEntry) error {
+	if err := x.addCreated(ctx, tenantID, entries); err != nil {
+		return err
+	}
 	var applied []*LogEntry
 	var cardIDs []string
 	firstSeq := int64(math.MaxInt64)
@@ -119,8 +122,12 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 // changeWords returns each change of an action's event, in the words of the timeline.
 func changeWords(e *tracker.BoardEvent, names display.Names) (parts []string) {
 	for _, c := range append([]tracker.BoardEvent{*e}, e.Also()...) {
+		named := names.GroupedLabels
+		if c.Kind == tracker.KindAssigned || c.Kind == tracker.KindUnassigned {
+			named = names.People
+		}
 		fill := strings.NewReplacer("{from}", names.Column(c.FromColumn), "{to}", names.Column(c.ToColumn),
-			"{added}", strings.Join(names.Changed(c.Kind, c.Added), ", "), "{removed}", strings.Join(names.Changed(c.Kind, c.Removed), ", "))
+			"{added}", strings.Join(named(c.Added), ", "), "{removed}", strings.Join(named(c.Removed), ", "))
 		switch {
 		case c.Kind == tracker.KindPlanningChanged: // of those fields, an action changes only the lock
 		case c.Kind != tracker.KindEdited:

@@ -23,15 +23,19 @@ const (
 
 // Matching has the cards that meet a subscription's conditions.
 type Matching struct {
-	At       time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
-	Total    int            `json:"total" doc:"how many cards the trigger would fire for"`
-	DueNow   int            `json:"due_now,omitempty" doc:"for timers: how many of these cards are due now"`
-	Overdue  int            `json:"overdue,omitempty" doc:"for timers: how many of these cards the save makes due. They wait for ten minutes"`
-	Busy     int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
-	Errors   int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
-	Cards    []MatchingCard `json:"cards" doc:"the first 50, or with all the first 10,000"`
-	Forecast []string       `json:"forecast,omitempty" doc:"for a run for all cards: what it would do, in a few lines"`
+	At        time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
+	Total     int            `json:"total" doc:"how many cards the trigger would fire for"`
+	DueNow    int            `json:"due_now,omitempty" doc:"for timers: how many of these cards are due now"`
+	Overdue   int            `json:"overdue,omitempty" doc:"for timers: how many of these cards the save makes due. They wait for ten minutes"`
+	Busy      int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
+	Errors    int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
+	Unchanged int            `json:"unchanged,omitempty" doc:"for a run for all cards: how many of these cards the action would leave as they are"`
+	Cards     []MatchingCard `json:"cards" doc:"the first 50, or with all the first 10,000"`
+	Forecast  []string       `json:"forecast,omitempty" doc:"for a run for all cards: what it would do, in a few lines"`
 }
+
+// Changing returns for how many of the cards a run would do something.
+func (m *Matching) Changing() int { return m.Total - m.Unchanged }
 
 // MatchingCard is a card that meets a subscription's conditions.
 type MatchingCard struct {
@@ -108,6 +112,9 @@ func matchingCards(ctx context.Context, store trigger.Store, t *changeCount, swe
 			card := dueCard{Firing: s}
 			if card.unchanged = t.add(ctx, &card); len(byUnchanged[card.unchanged]) < t.listMax {
 				byUnchanged[card.unchanged] = append(byUnchanged[card.unchanged], t.listed(&card))
+			}
+			if card.unchanged {
+				out.Unchanged++
 			}
 		}
 	})

@@ -20,6 +20,8 @@ func (t *Trouble) memberSummary(called naming.Names) string {
 		return "the condition of a trigger can't be evaluated"
 	case t.Reason == trigger.ReasonPoison:
 		return fill(TroubleSubscriptionFails.row().Member)
+	case t.hasLostBoard():
+		return called.TheBoard(t.Board) + " no longer exists, so its triggers do nothing"
 	case t.Kind.row().Member != "":
 		return fill(t.Kind.row().Member)
 	case t.Subscription != "" && t.Kind == TroubleFailed:

@@ -56,13 +56,14 @@ type TimelineEntry struct {
 	PullRequest bool               `json:"pull_request,omitempty" doc:"the change created the card of a pull request"`
 	Refused     []string           `json:"refused,omitempty" doc:"the fields of a result that the application didn't store, and has taken back with this change"`
 	// Title is the card's new title, if the change gave it one.
-	Title   string            `json:"title,omitempty"`
-	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
-	DueOnly bool              `json:"due_only,omitempty" doc:"with due: the title and the body have not changed"`
-	Lock    string            `json:"lock,omitempty" doc:"if the change locked or unlocked the conversation: unlocked, locked, or with a reason such as locked as spam"`
-	Comment *TimelineComment  `json:"comment,omitempty"`
-	Ran     string            `json:"ran,omitempty" doc:"the trigger that a person ran manually"`
-	Report  *TimelineReported `json:"report,omitempty" doc:"the launch that the event reports"`
+	Title    string            `json:"title,omitempty"`
+	AlsoBody bool              `json:"also_body,omitempty" doc:"with title: the body has changed too"`
+	Due      string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
+	DueOnly  bool              `json:"due_only,omitempty" doc:"with due: the title and the body have not changed"`
+	Lock     string            `json:"lock,omitempty" doc:"if the change locked or unlocked the conversation: unlocked, locked, or with a reason such as locked as spam"`
+	Comment  *TimelineComment  `json:"comment,omitempty"`
+	Ran      string            `json:"ran,omitempty" doc:"the trigger that a person ran manually"`
+	Report   *TimelineReported `json:"report,omitempty" doc:"the launch that the event reports"`
 	// Notices are the reviews, or ended checks or workflows, newest first. Those by the same actor
 	// with no other change in between are one entry, since a commit can have a hundred checks.
 	Notices []tracker.Notice `json:"notices,omitempty" doc:"reviews, ended checks or ended workflows, newest first"`
@@ -367,6 +368,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	out.PullRequest = e.Before == nil && e.After != nil && e.After.External.IsPullRequest()
 	if e.Before != nil && e.After != nil && e.Before.Title != e.After.Title {
 		out.Title = e.After.Title
+		out.AlsoBody = e.TitleAndBody
 	}
 	if e.Before != nil && e.After != nil && e.Before.Due != e.After.Due {
 		out.Due = cmp.Or(e.After.Due, duedate.None)

@@ -152,7 +152,8 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 // newCardBoards returns the boards on which an action can create a card.
 func (b *Builder) newCardBoards() []Option {
 	own := "the trigger’s board"
-	if !b.Has().NewCards {
+	isAmbiguous := b.Spec.On.BoardID == "" && len(b.Boards) > 1
+	if !b.Has().NewCards || isAmbiguous {
 		own = "which board?"
 	}
 	return slices.DeleteFunc(b.boardMenu(own), func(o Option) bool { return o.Value != "" && !b.FeaturesOf(o.Value).NewCards })

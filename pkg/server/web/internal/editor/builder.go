@@ -332,7 +332,7 @@ func (b *Builder) Kept() (out []string) {
 }
 
 // FieldsOf returns the fields of a spec by path, as JSON.
-func FieldsOf[S trigger.SubscriptionSpec | trigger.BotSpec](s S) map[string]string {
+func FieldsOf[S any](s S) map[string]string {
 	out := make(map[string]string)
 	var walk func(path string, v json.RawMessage)
 	walk = func(path string, v json.RawMessage) {

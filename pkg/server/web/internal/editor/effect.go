@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -126,7 +127,7 @@ var (
 		name: "call", verb: "call a webhook: ", lacking: "call a webhook", another: "call another webhook",
 		addressLabel: "Webhook address", addressHint: "https://…", nameHint: "optional, such as Billing", Noun: "webhook", Query: "?kind=http",
 	}
-	useLaunch = &BotUse{name: "launch", verb: "launch ", lacking: "launch an agent or a script", Noun: "agent or script"}
+	useLaunch = &BotUse{name: "launch", verb: "launch ", lacking: "launch an agent or a script", Noun: "agent or script", Query: "?create"}
 	// useOffered is for a bot with a title, which the menu lists among the actions.
 	useOffered = &BotUse{name: "offered"}
 	botUses    = []*BotUse{useNotify, useCall, useLaunch}
@@ -136,9 +137,9 @@ var (
 func (u *BotUse) Placeholder() string { return newBot + u.name }
 
 // UseOf returns what a trigger does with a bot.
-func UseOf(bot *trigger.BotSpec) *BotUse {
+func UseOf(bot *api.Bot) *BotUse {
 	switch {
-	case bot.Title != "":
+	case bot.Title != "" && !bot.ByMember:
 		return useOffered
 	case bot.KindOf() == trigger.BotSlack:
 		return useNotify
@@ -176,7 +177,10 @@ func (b *Builder) effectMenu() (menu []Option) {
 		}
 	}
 	for _, name := range b.BotsFor(useOffered) {
-		menu = append(menu, Option{name, b.botNamed(name).Title})
+		lacksCard := b.Type() == ruletype.Schedule && storedBot(b.botNamed(name)).ActsOnCard()
+		if !lacksCard || name == b.Draft.Bot {
+			menu = append(menu, Option{name, b.botNamed(name).Title})
+		}
 	}
 	for _, use := range botUses {
 		verb := use.verb

@@ -32,6 +32,10 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 		return "Choose an action.", true
 	case name == "bot" && s.BotID == "":
 		return "Choose an action or a bot.", true
+	case name == "bot" && b.ByMember && b.lacksBot(s.BotID):
+		return "The trigger uses " + b.Called.BotMention(s.BotID) + ". Choose what it does instead.", false
+	case name == "bot" && b.ByMember:
+		return FieldSentence("do", f.Message), false
 	case strings.HasPrefix(name, "args.") && b.isInput(strings.TrimPrefix(name, "args.")):
 		i := slices.IndexFunc(b.inputs(), func(in trigger.BotInput) bool { return "args."+in.Name == name })
 		return wording.Sentence(inputTitle(b.inputs()[i]) + ": " + f.Message), false

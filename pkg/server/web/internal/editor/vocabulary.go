@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule/features"
@@ -88,7 +89,7 @@ func (v *Vocabulary) Mentions(names []string) (out []string) {
 // BotsFor returns the names of the bots that have a use.
 func (v *Vocabulary) BotsFor(use *BotUse) (names []string) {
 	for i := range v.Bots {
-		if UseOf(&v.Bots[i].BotSpec) == use && v.MayLaunch(v.Bots[i]) {
+		if UseOf(&v.Bots[i]) == use && v.MayLaunch(v.Bots[i]) {
 			names = append(names, v.Bots[i].Name)
 		}
 	}
@@ -113,6 +114,11 @@ func (v *Vocabulary) botNamed(name string) *api.Bot {
 	return nil
 }
 
+// lacksBot reports whether a trigger's bot was deleted. A menu's placeholder is no bot.
+func (v *Vocabulary) lacksBot(name string) bool {
+	return tracker.ValidName(name) && v.botNamed(name) == nil
+}
+
 // isChannel reports whether a bot is a channel that gets a message.
 func (v *Vocabulary) isChannel(bot string) bool {
 	return v.kindOfBot(bot) == trigger.BotSlack
@@ -131,14 +137,17 @@ func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
 	board := v.BoardNamed(s.On.BoardID)
 	names := words.Names{Board: board, Source: v.Names, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID), Private: true}
 	if bot := v.botNamed(s.BotID); bot != nil {
-		names.BotTitle = bot.Title
-		names.Webhook = bot.ByMember && UseOf(&bot.BotSpec) == useCall
+		names.Webhook = bot.ByMember && UseOf(bot) == useCall
 		if bot.ByMember {
-			names.BotName = member.ShownName(bot.Name)
+			names.BotName = cmp.Or(bot.Title, member.ShownName(bot.Name))
+		} else {
+			names.BotTitle = bot.Title
 		}
 		if v.ByMember {
-			names.Receiver = new(words.ReceiverOf(storedBot(bot)))
+			names.Receiver = new(words.ReceiverOf(bot.Name, storedBot(bot)))
 		}
+	} else if v.ByMember && v.lacksBot(s.BotID) {
+		names.Receiver = new(words.ReceiverOf(s.BotID, nil))
 	}
 	return words.Of(s, names)
 }

@@ -64,7 +64,7 @@ func (x *Executor) create(ctx context.Context, row *trigger.Effect, sub *trigger
 	if result := x.skipDuplicate(ctx, row, sub); result != nil {
 		return *result
 	}
-	return x.writeOnce(ctx, row, rows.DerivedID(row), func(created *tracker.Card) (cardWrite, error) {
+	return x.writeOnce(ctx, row, row.CreatedID(), func(created *tracker.Card) (cardWrite, error) {
 		if created != nil {
 			return cardWrite{outcome: trigger.OutcomeApplied}, nil
 		}
@@ -140,7 +140,7 @@ func (x *Executor) planEdit(ctx context.Context, row *trigger.Effect, sub *trigg
 		closing.NoteCause(card, had, row)
 	}
 	if action.Comment != "" { // it fits even if the tracker's comments have filled the card
-		comment := tracker.Comment{ID: rows.DerivedID(row), Actor: actionActor(row), At: x.Board.Clock.Now(), Body: action.Comment}
+		comment := tracker.Comment{ID: row.CreatedID(), Actor: actionActor(row), At: x.Board.Clock.Now(), Body: action.Comment}
 		if shown != comment.Body {
 			comment.Markdown = shown
 		}
@@ -229,7 +229,7 @@ func (x *Executor) planMove(ctx context.Context, row *trigger.Effect, sub *trigg
 // person has deleted it since.
 func (x *Executor) planCreate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) (cardWrite, error) {
 	w := cardWrite{outcome: trigger.OutcomeApplied}
-	id := rows.DerivedID(row)
+	id := row.CreatedID()
 	if created, err := x.createdBefore(ctx, row); created || err != nil {
 		return w, err
 	}

@@ -102,7 +102,7 @@ func (x *Executor) createdBefore(ctx context.Context, row *trigger.Effect) (bool
 	if row.Plan == nil {
 		return false, nil
 	}
-	id := rows.DerivedID(row)
+	id := row.CreatedID()
 	// A deleted card stays until its events are in the log, so the order of these reads matters.
 	if cards, err := x.Board.Cards.CardsGet(ctx, row.TenantID, []string{id}); len(cards) > 0 || err != nil {
 		return len(cards) > 0, err
@@ -123,7 +123,7 @@ func (x *Executor) AppliedBeforeDeletion(ctx context.Context, row *trigger.Effec
 	}
 	cardID := row.CardID
 	if sub != nil && sub.ActionOf(row) != nil && !sub.ActionOf(row).EditsCard() {
-		cardID = rows.DerivedID(row)
+		cardID = row.CreatedID()
 	}
 	// A deleted card stays until its events are in the log, so the order of these reads matters.
 	cards, err := x.Board.Cards.CardsGet(ctx, row.TenantID, []string{cardID})

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -30,11 +28,6 @@ func CardOf(row *trigger.Effect) *tracker.Card {
 		OpenedBy: s.Author, Planning: s.Planning, OpenedAt: s.CreatedAt,
 		PullRequest: s.PullRequest, Locked: s.Locked, LockReason: s.LockReason, AppKey: s.AppKey, AppURL: s.AppURL,
 	}
-}
-
-// DerivedID returns the id of the card or the comment that a row's action creates.
-func DerivedID(row *trigger.Effect) string {
-	return uuid.NewSHA1(uuid.NameSpaceURL, []byte(row.IdempotencyKey())).String()
 }
 
 // ReadCard returns the row's card, or nil if its event has none. A card that was recreated under the same id is
