@@ -91,7 +91,7 @@ type runReader struct {
 	Runs
 	api    *client.Client
 	listed map[string]bool
-	// title is what the rows' titles must contain, under tracker.Fold.
+	// title is what the rows' titles or display names must contain, under tracker.Fold.
 	title string
 }
 
@@ -122,7 +122,7 @@ func (r *runReader) cards(ctx context.Context) ([]string, error) {
 		var rows api.Page[api.Effect]
 		_, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), url.Values{"card": {r.Card}, "limit": {"1"}}, &rows)
 		rejected, _ := errors.AsType[*client.Error](err)
-		mayBeTitle := rejected != nil && rejected.Status == http.StatusNotFound && !strings.Contains(r.Card, "#")
+		mayBeTitle := rejected != nil && rejected.Status == http.StatusNotFound && strings.LastIndex(r.Card, "#") <= 0 // an application may call a card #12
 		if len(rows.Items) > 0 || (err != nil && !mayBeTitle) {
 			return []string{r.Card}, err
 		}
@@ -141,12 +141,44 @@ func (r *runReader) cards(ctx context.Context) ([]string, error) {
 			break
 		}
 		if page.Next == "" {
-			return ids, nil
+			return r.withFormerCards(ctx, ids)
 		}
 		query.Set("after", page.Next)
 	}
 	r.title = tracker.Fold(r.Card)
 	return []string{""}, nil
+}
+
+// withFormerCards adds the cards that the newest rows call by the text, because a card may be deleted, archived by
+// its application, or renamed.
+func (r *runReader) withFormerCards(ctx context.Context, ids []string) ([]string, error) {
+	text := tracker.Fold(r.Card)
+	query := url.Values{"bot": {r.Bot}, "subscription": {r.Trigger}, "newer_than": {r.Since}, "limit": {strconv.Itoa(pageRows)}}
+	for read := 0; read < spareReads || (len(ids) == 0 && read < emptyReads); read++ {
+		var page api.Page[api.Effect]
+		if _, err := r.api.Get(ctx, client.Path("tenants", r.Tenant, "effects"), query, &page); err != nil {
+			return nil, err
+		}
+		for i := range page.Items {
+			if e := &page.Items[i]; isCalled(e, text) && !slices.Contains(ids, e.CardID) {
+				ids = append(ids, e.CardID)
+			}
+		}
+		if len(ids) > titleCards {
+			r.title = text
+			return []string{""}, nil
+		}
+		if page.Next == "" {
+			break
+		}
+		query.Set("after", page.Next)
+	}
+	return ids, nil
+}
+
+// isCalled reports whether the title or the display name of a row's card contains a folded text.
+func isCalled(e *api.Effect, text string) bool {
+	return strings.Contains(tracker.Fold(e.Title), text) || strings.Contains(tracker.Fold(e.DisplayName), text)
 }
 
 // read adds a card's rows in a state, or in any if that is "".
@@ -215,7 +247,7 @@ func (r *runReader) listsActions() bool { return r.Trigger != "" || r.ForMember 
 
 func (r *runReader) shows(e *api.Effect) bool {
 	switch {
-	case r.listed[e.ID], r.ForMember && IsForApplication(e), !strings.Contains(tracker.Fold(e.Title), r.title):
+	case r.listed[e.ID], r.ForMember && IsForApplication(e), !isCalled(e, r.title):
 		return false
 	case r.State.stored == trigger.StateRunning:
 		asks := e.Row().Question() != ""

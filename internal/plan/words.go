@@ -71,6 +71,17 @@ func (s *CardStep) words() string {
 	return strings.Join(parts, ", ")
 }
 
+// TextNaming is Text with the title of an operator's trigger.
+func (s *CardStep) TextNaming(called naming.Names) string {
+	namesTrigger := s.Hold != "" || s.Error != ""
+	if called.ForMembers() || !namesTrigger {
+		return s.Text
+	}
+	titled := *s
+	titled.Trigger = called.Mention(s.Trigger)
+	return titled.words()
+}
+
 // wordsForMembers is words without the names of triggers and bots.
 func (s *CardStep) wordsForMembers(called naming.Names) string {
 	changed := *s
@@ -143,13 +154,20 @@ func dayOf(at, now time.Time) string {
 }
 
 // Summary words the totals: "In 60 days: 70 cards change, 68 issues close, 45 are locked, 0 launches."
-func (p *Plan) Summary() string { return p.summary(true) }
+func (p *Plan) Summary() string { return p.summary(&p.Totals, "", true) }
 
-// SummaryForMembers is Summary in their words, and without counts of 0 that concern trackers.
-func (p *Plan) SummaryForMembers() string { return p.summary(false) }
+// SummaryOf is Summary for some of the steps. period, unless it is empty, replaces the plan's days. Members read it in
+// their words, and without counts of 0 that concern trackers.
+func (p *Plan) SummaryOf(keep func(*CardStep) bool, period string, forMembers bool) string {
+	var totals Totals
+	for _, card := range p.Cards {
+		card.Steps = slices.DeleteFunc(slices.Clone(card.Steps), func(s CardStep) bool { return !keep(&s) })
+		totals.add(&card)
+	}
+	return p.summary(&totals, period, !forMembers)
+}
 
-func (p *Plan) summary(forOperators bool) string {
-	t := &p.Totals
+func (p *Plan) summary(t *Totals, period string, forOperators bool) string {
 	finished := "card"
 	if forOperators {
 		finished = "local card"
@@ -170,7 +188,7 @@ func (p *Plan) summary(forOperators bool) string {
 	parts.addIf(forOperators && t.Held > 0, wording.Many(t.Held, "card")+" with a hold")
 	parts.addIf(!forOperators && t.Held > 0, wording.Many(t.Held, "card")+verb(t.Held, " waits", " wait"))
 	parts.addIf(t.Failed > 0, wording.Many(t.Failed, "card")+" with a failure")
-	text := "In " + wording.Plural(p.Days, "day") + ": " + strings.Join(parts, ", ") + "."
+	text := cmp.Or(period, "In "+wording.Plural(p.Days, "day")) + ": " + strings.Join(parts, ", ") + "."
 	if len(p.Incomplete) > 0 {
 		text += " These numbers are incomplete."
 	}
@@ -210,7 +228,7 @@ func (p *Plan) NotesNaming(called naming.Names, cardName func(name string) strin
 			unfollowed = unfollowed || s.Creates || cmp.Or(s.Launch, s.Promote, s.Projection, s.Hold) != ""
 			if s.Error != "" && !failing[s.Trigger] {
 				failing[s.Trigger] = true
-				text := s.Text
+				text := s.TextNaming(called)
 				if called.ForMembers() {
 					text = wording.Capital(called.TheTrigger(s.Trigger)) + " fails"
 				}
@@ -229,11 +247,9 @@ func (p *Plan) NotesNaming(called naming.Names, cardName func(name string) strin
 }
 
 func someNames(names []string, called naming.Names) string {
-	if called.ForMembers() {
-		names = slices.Clone(names)
-		for i, name := range names {
-			names[i] = called.Mention(name)
-		}
+	names = slices.Clone(names)
+	for i, name := range names {
+		names[i] = called.Mention(name)
 	}
 	if more := len(names) - namesMax; more > 0 {
 		return strings.Join(names[:namesMax], ", ") + " and " + strconv.Itoa(more) + " more"

@@ -68,16 +68,28 @@ type changeRow struct {
 	Of []string
 }
 
+// auditNamesMax is how many changed objects a row names.
+const auditNamesMax = 3
+
 var pageWords = strings.NewReplacer(
 	"run-bulk-fleet", "fleet-wide", "prepare-bulk", "prepare", "run-bulk", "bulk", "stop-bulk", "stop",
 	"-", " ", "subscription", "trigger", "effect", "launch", "hook", "connection")
 
 func changeOf(e *api.AuditEntry) changeRow {
 	row := changeRow{At: e.At, Who: e.TokenName, What: pageWords.Replace(e.Operation), End: string(e.Outcome)}
-	for _, c := range e.Changes[:min(3, len(e.Changes))] {
-		row.Of = append(row.Of, c.Name+editedFields(&c))
+	for _, c := range e.Changes[:min(auditNamesMax, len(e.Changes))] {
+		name := c.Name
+		if c.Kind == "pause" && c.ID == "fleet" && e.TenantID == "" { // the operation has that word
+			name = ""
+		}
+		if text := strings.TrimSpace(name + detailsOf(&c)); text != "" {
+			row.Of = append(row.Of, text)
+		}
 	}
-	if more := len(e.Changes) - len(row.Of); more > 0 {
+	if e.Object != nil && e.Object.Name != "" {
+		row.Of = append(row.Of, e.Object.Name)
+	}
+	if more := len(e.Changes) - auditNamesMax; more > 0 {
 		row.Of = append(row.Of, fmt.Sprintf("and %d more", more))
 	}
 	return row

@@ -137,7 +137,7 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 			}
 		}
 	}
-	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{Columns: columns}}}
+	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{OwnTitle: b.Title, Columns: columns}}}
 	b.words.Boards[0].Name = b.Name
 	b.words.Called = c.called()
 	if b.words.ByMember = c.isMember(); b.words.ByMember {
@@ -346,13 +346,28 @@ func (p *Pages) boardNew(*call) (*page, error) {
 
 func (p *Pages) boardCreate(c *call) (string, error) {
 	body := api.Board{}
-	body.Name = typedName(c.PostForm.Get("name"))
+	title := oneLine(c.PostForm.Get("name"))
 	body.Columns = tracker.ColumnsFor(strings.Split(c.PostForm.Get("columns"), ","))
+	switch {
+	case title == "":
+		return "", wrong("name", "is required")
+	case len([]rune(title)) > titleMax:
+		return "", wrong("name", titleTooLong)
+	case len(body.Columns) == 0:
+		return "", wrong("columns", "must have at least one name")
+	}
+	if err := checkColumnNames(body.Columns, nil); err != nil {
+		return "", err
+	}
 	if n := len(body.Columns); n > 1 {
 		body.Columns[n-1].Terminal = true
 	}
-	if err := c.api.Create(c.Context(), c.path("boards"), body, nil); err != nil {
-		return "", err
+	if !tracker.ValidName(title) {
+		body.OwnTitle = title
 	}
-	return c.to("boards", body.Name), nil
+	name, err := createTitled(title, "board", func(name string) error {
+		body.Name = name
+		return c.api.Create(c.Context(), c.path("boards"), body, nil)
+	})
+	return c.to("boards", name), err
 }

@@ -156,7 +156,7 @@ func TestNewCardAndNewBoard(t *testing.T) {
 		s := setupVirtual(t)
 		s.run(t)
 		v := s.as(t, trigger.RoleEditor)
-		got := v.post(t, "/w/acme/new-board", "name", "Доска", "columns", "To do, Done")
+		got := v.post(t, "/w/acme/new-board", "name", "Доска", "columns", ",")
 		require.Equal(t, 422, got.Status)
 		require.Contains(t, got.Body, `value="Доска"`)
 		got = v.post(t, "/w/acme/new-board", "name", "plan", "columns", "To do, In progress, Done")

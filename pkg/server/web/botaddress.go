@@ -3,10 +3,8 @@ package web
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
@@ -42,14 +40,16 @@ func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api
 		bot.Names = true
 		bot.Replay = trigger.ReplayUnsafe // nothing says that the receiver detects a repeat
 	}
-	if typed := tracker.NameFor(c.PostForm.Get(editor.AddressNameField)); typed != "" && typed != "new" {
-		name = strings.TrimRight(typed[:min(len(typed), botNameMax)], "-")
+	typed := oneLine(c.PostForm.Get(editor.AddressNameField))
+	switch {
+	case len([]rune(typed)) > titleMax:
+		return nil, addressFault("The name " + titleTooLong + ".")
+	case c.isMember():
+		bot.Title = typed
+	case typed != "" && tracker.NameFor(typed) == "": // an operator's bot with a title would be an action
+		return nil, addressFault("The name must have a letter from a to z, or a digit.")
 	}
-	name = c.ownName(name)
-	bot.Name = name
-	for n := 2; slices.ContainsFunc(others, func(other api.Bot) bool { return other.Name == bot.Name }); n++ {
-		bot.Name = fmt.Sprintf("%s-%d", name, n)
-	}
+	bot.Name = c.freeBotName(typed, name, others)
 	return bot, nil
 }
 
@@ -57,7 +57,7 @@ func (c *call) botAt(use *editor.BotUse, address string, others []api.Bot) (*api
 func siteName(host string) string {
 	labels := strings.Split(host, ".")
 	name := tracker.NameFor(labels[max(0, len(labels)-2)])
-	isUsable := len(name) > 2 && len(name) < botNameMax && name != "new" && strings.ContainsAny(name, "abcdefghijklmnopqrstuvwxyz")
+	isUsable := len(name) > 2 && len(name) < botNameMax && strings.ContainsAny(name, "abcdefghijklmnopqrstuvwxyz")
 	if !isUsable {
 		return "webhook"
 	}

@@ -192,12 +192,15 @@ func (p *Pages) botSave(c *call) (string, error) {
 	name := c.PathValue("name")
 	isNew := name == ""
 	b := api.Bot{}
-	if isNew {
-		name = c.ownName(typedName(c.PostForm.Get("name")))
-	} else if _, err := c.api.Get(c.Context(), c.botPath(), nil, &b); err != nil {
+	if !isNew {
+		if _, err := c.api.Get(c.Context(), c.botPath(), nil, &b); err != nil {
+			return "", err
+		}
+	}
+	if err := c.readBotName(&b); err != nil {
 		return "", err
 	}
-	b.Name = name
+	name = b.Name
 	if err := readBot(c.PostForm, &b); err != nil {
 		first, _ := errors.AsType[*client.Error](err)
 		return "", first
@@ -220,6 +223,7 @@ func (p *Pages) botSave(c *call) (string, error) {
 	}
 	if !isNew {
 		_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.botPath(), Body: b, IfMatch: c.PostForm.Get("etag")}, nil)
+		c.known.addBots(b) // it may have another name
 		c.say(c.botAtStart(name) + " was saved.")
 		return cmp.Or(c.cameFrom(), c.botPage()), err
 	}
@@ -227,6 +231,7 @@ func (p *Pages) botSave(c *call) (string, error) {
 	if err := c.api.Create(c.Context(), c.path("bots"), b, &made); err != nil {
 		return "", err
 	}
+	c.known.addBots(made)
 	if made.Secret == "" {
 		c.say(c.botAtStart(name) + " was created.")
 		return c.to("bots", name), nil

@@ -21,7 +21,7 @@ import (
 
 func (p *Pages) botRoutes() {
 	p.get("/w/{tenant}/bots", p.bots)
-	p.form("/w/{tenant}/bots/new", p.botNew, p.botSave)
+	p.form("/w/{tenant}/bots/new", p.botNewOrNamedNew, p.botSave)
 	p.get("/w/{tenant}/bots/{name}", p.bot)
 	p.form("/w/{tenant}/bots/{name}/edit", p.botEdit, p.botSave)
 	p.act("/w/{tenant}/bots/{name}/test", p.botTest)
@@ -35,6 +35,17 @@ func (p *Pages) botRoutes() {
 		return c.to("bots"), c.deleteResource(c.botPath(), c.botAtStart(c.PathValue("name"))+" was deleted.")
 	})
 	p.form("/w/{tenant}/bots/{name}/secret", p.bot, p.botSecret)
+}
+
+// botNewOrNamedNew serves the address that the form for a new bot shares with the page of a bot named new. Links to the
+// form have a query.
+func (p *Pages) botNewOrNamedNew(c *call) (*page, error) {
+	const name = "new"
+	if c.Method != http.MethodGet || c.URL.RawQuery != "" || !c.exists("bots", name, &api.Bot{}) {
+		return p.botNew(c)
+	}
+	c.SetPathValue("name", name)
+	return p.bot(c)
 }
 
 // send sends a request whose response is not needed, and confirms it with a message.

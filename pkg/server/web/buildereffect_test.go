@@ -103,7 +103,7 @@ func TestEditor_LeadsToAMissingBot(t *testing.T) {
 	t.Parallel()
 	v := setup(t).as(t, trigger.RoleEditor)
 	e := v.edit(t, "new").set("event", "created", "bot", newBot+"launch")
-	require.Contains(t, e.page.Body, `href="/w/acme/bots/new" target="_blank"`)
+	require.Contains(t, e.page.Body, `href="/w/acme/bots/new?create" target="_blank"`)
 	require.False(t, e.save())
 	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "coder")
 	e.preview()
@@ -140,7 +140,7 @@ func TestEditor_OffersToRunForExistingCards(t *testing.T) {
 	e.send("").shows(t, "1 card already meets its conditions. Run it for that card…")
 	v.edit(t, "new").set("event", "created", "bot", "implementer").send("").shows(t, "2 cards already meet", "2 triggers")
 	const at = "/w/acme/triggers/bill/run-all"
-	v.get(t, at).shows(t, "Run bill for 1 card?", "It will assign maria.", "Invoice")
+	v.get(t, at).shows(t, "Run bill for 1 card?", "For each card: Assign maria.", "Invoice")
 	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).get(t, at).Status)
 	v.post(t, at).shows(t, "Running bill for 1 card.")
 	v.until(t, "/w/acme/cards/issues-2", `aria-label="Remove maria"`)

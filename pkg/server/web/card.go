@@ -266,8 +266,8 @@ func (p *Pages) cardComment(c *call) (string, error) {
 func (p *Pages) cardNames(what string) func(*call) (string, error) {
 	return func(c *call) (string, error) {
 		var body api.NamesBody
-		for _, name := range c.PostForm["add"] {
-			if name = strings.TrimSpace(name); name != "" {
+		for _, text := range c.PostForm["add"] {
+			for _, name := range c.typedList(text) {
 				body.Add = append(body.Add, api.NameText(name))
 			}
 		}

@@ -254,6 +254,8 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return phrase{"opened the issue"}
 	case e.Kind == tracker.KindEdited && e.Due != "":
 		return rescheduled(e)
+	case e.Kind == tracker.KindEdited && e.AlsoBody:
+		return phrase{"renamed it to “" + e.Title + "” and edited the description"}
 	case e.Kind == tracker.KindEdited && e.Title != "":
 		return phrase{"renamed it to “" + e.Title + "”"}
 	case e.Kind == tracker.KindLabeled && len(e.Removed) > 0:
@@ -283,6 +285,7 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		one.FromBoard = e.FromBoard
 		one.PullRequest = e.PullRequest
 		one.Title = e.Title
+		one.AlsoBody = e.AlsoBody
 		one.Due = e.Due
 		one.DueOnly = e.DueOnly
 		switch c.Kind {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -48,7 +49,7 @@ func (p *Pages) columns(c *call) (*page, error) {
 		row.Typed, _ = editedColumn(row.Column, c.form.Values)
 		data.Rows = append(data.Rows, row)
 	}
-	return &page{Template: "columns", Title: "Columns of " + board.Name, Tab: "board", Main: "page narrow", Data: data}, nil
+	return &page{Template: "columns", Title: "Columns of " + cmp.Or(board.Title, board.Name), Tab: "board", Main: "page narrow", Data: data}, nil
 }
 
 // editedColumn applies the fields that the visitor changed to a stored column. conflict reports that
@@ -71,12 +72,16 @@ func editedColumn(stored tracker.Column, form url.Values) (edited tracker.Column
 
 // editColumns applies a form to the current columns, so that other people's changes are kept.
 func editColumns(columns []tracker.Column, form url.Values) ([]tracker.Column, error) {
+	before := slices.Clone(columns)
 	for i, stored := range columns {
 		var conflict bool
 		if columns[i], conflict = editedColumn(stored, form); conflict {
 			detail := "someone else renamed that column to " + stored.Title() + " in the meantime. Save again to use your name"
 			return nil, &client.Error{Status: http.StatusConflict, Problem: true, Detail: detail}
 		}
+	}
+	if err := checkColumnNames(columns, before); err != nil {
+		return nil, err
 	}
 	action, id, _ := strings.Cut(form.Get("do"), ":")
 	switch i := slices.IndexFunc(columns, func(c tracker.Column) bool { return c.ID == id }); {
@@ -100,6 +105,20 @@ func editColumns(columns []tracker.Column, form url.Values) ([]tracker.Column, e
 		at--
 	}
 	return slices.Insert(columns, at, tracker.NewColumn(name, columns)), nil
+}
+
+// checkColumnNames rejects a new name that another column has too. Stored columns may share a name.
+func checkColumnNames(columns, stored []tracker.Column) error {
+	for _, column := range columns {
+		isKept := func(c tracker.Column) bool { return c.ID == column.ID && c.Title() == column.Title() }
+		isTwin := func(c tracker.Column) bool {
+			return c.ID != column.ID && tracker.Fold(c.Title()) == tracker.Fold(column.Title())
+		}
+		if !slices.ContainsFunc(stored, isKept) && slices.ContainsFunc(columns, isTwin) {
+			return wrong("columns", "must have different names, and two are called "+column.Title())
+		}
+	}
+	return nil
 }
 
 // usersNamed is how many of the triggers and projections that use a column are named.

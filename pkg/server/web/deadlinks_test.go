@@ -62,14 +62,14 @@ func TestNoLinkIsDead_OnAnEmptyStore(t *testing.T) {
 	assert.Subset(t, operator.followLinks(t, "/"), []string{"/manual/your-application", "/workspaces"})
 
 	assert.Equal(t, "/w/home/new-board", operator.post(t, "/start", "do", "board").Path)
-	assert.Subset(t, operator.followLinks(t, "/"), []string{"/w/home/triggers/new", "/w/home/bots/new", "/w/home/overview"})
+	assert.Subset(t, operator.followLinks(t, "/"), []string{"/w/home/triggers/new", "/w/home/bots/new?create", "/w/home/overview"})
 }
 
 func TestNoLinkIsDead_ForANewMember(t *testing.T) {
 	t.Parallel()
 	s := emptySite(t)
 	require.Equal(t, "/w/acme/start", s.as(t, trigger.RoleAdmin).post(t, "/workspaces", "id", "acme").Path)
-	assert.Subset(t, s.as(t, trigger.RoleMember).followLinks(t, "/"), []string{"/w/acme/triggers/new", "/w/acme/runs", "/w/acme/bots/new"})
+	assert.Subset(t, s.as(t, trigger.RoleMember).followLinks(t, "/"), []string{"/w/acme/triggers/new", "/w/acme/runs", "/w/acme/bots/new?create"})
 }
 
 func TestNoLinkIsDead_AfterDeletions(t *testing.T) {

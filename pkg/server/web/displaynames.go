@@ -23,6 +23,9 @@ func (c *call) names() *apinames.Source {
 // who is the function who, with the name that an application has declared for that person.
 func (c *call) who(by string) string { return wording.WhoOn(who(by), c.names().On("")) }
 
+// BoardTitle returns what people call the board with a name.
+func (v *view) BoardTitle(name string) string { return v.call.names().On(name).Board() }
+
 // cardLink returns the address of a card, given its name or id. A member's link leads to the application, and is
 // empty if that has deleted the card.
 func (c *call) cardLink(card string) string {

@@ -122,7 +122,7 @@ func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 		"Headers is set by triggerd":                {"bots/new", "kind", "http", "name", "b", "url", "https://bot.example", "headers", "Host: x"},
 		"Branch is required with “Workflow”":        {"bots/new", "kind", "github", "name", "b", "github.repository", "a/b", "github.workflow", "a.yml", "github.ref", ""},
 		"Labels must have a length of at most":      {"boards/plan/new-card", "title", "T", "column", "ready", "labels", long},
-		"Columns must have at most":                 {"new-board", "name", "b", "columns", strings.Repeat("A,", 200)},
+		"Columns must have at most":                 {"new-board", "name", "b", "columns", strings.Join(strings.Split(manyLetters(101), ""), ",")},
 		"Blocker: no card on this board has this":   {card + "/blockers", "add", "No such title"},
 		"Blocker: must be an issue":                 {card + "/blockers", "add", "?"},
 		"What you added: must have a length of at ": {card + "/labels", "add", long},
@@ -175,4 +175,13 @@ func TestBotForm_KeepsWhatItCannotShow(t *testing.T) {
 		require.Equal(t, was.BotSpec, is.BotSpec)
 	}
 	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "local", "secret", "typed for another kind").shows(t, "local was created")
+}
+
+// manyLetters returns n different letters.
+func manyLetters(n int) string {
+	letters := make([]rune, n)
+	for i := range letters {
+		letters[i] = '一' + rune(i)
+	}
+	return string(letters)
 }

@@ -49,6 +49,14 @@ func (p *Pages) createInvitation(c *call, role trigger.Role) (*api.MadeToken, er
 	return &made, nil
 }
 
+// InvitedRole returns the role of the new invitation, which the form keeps for the next one; "" if there is none.
+func (d *settingsData) InvitedRole() string {
+	if d.New == nil || !d.New.Invitation {
+		return ""
+	}
+	return string(d.New.Role)
+}
+
 // LinkIsLocal reports whether the new invitation's link leads to the machine of whoever opens it.
 func (d *settingsData) LinkIsLocal() bool {
 	link, err := url.Parse(d.New.Link)

@@ -58,7 +58,7 @@ func TestAMembersNamesStartWithAPrefix(t *testing.T) {
 		assert.Equal(t, http.StatusOK, customer.get(t, "/w/acme/bots/"+want).Status, typed)
 	}
 	customer.submit(t, customer.get(t, "/w/acme/triggers/new?copy=mine"), "base", "bot", "m-zapier", "name", "zap")
-	assert.Contains(t, customer.get(t, "/w/acme/triggers").Body, ">zapier<", "a sentence omits the prefix")
+	assert.Contains(t, customer.get(t, "/w/acme/triggers").Body, ">Zapier<", "a sentence omits the prefix")
 	for typed, want := range map[string]string{"notify": "m-notify", "": "m-mine-copy"} {
 		customer.submit(t, customer.get(t, "/w/acme/triggers/new?copy=mine"), "base", "name", typed)
 		assert.Equal(t, http.StatusOK, customer.get(t, "/w/acme/triggers/"+want).Status, typed)

@@ -13,7 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -42,7 +41,7 @@ func (p *Pages) cardCreate(c *call) (string, error) {
 	board := c.PathValue("board")
 	body := api.CardBody{Board: board, Column: c.PostForm.Get("column"), Title: strings.TrimSpace(c.PostForm.Get("title")), Body: c.plain("body")}
 	body.Due = c.PostForm.Get("due")
-	for _, l := range editor.SplitList(c.PostForm.Get("labels")) {
+	for _, l := range c.typedList(c.PostForm.Get("labels")) {
 		body.Labels = append(body.Labels, api.NameText(l))
 	}
 	create := c.createCard

@@ -42,6 +42,8 @@ type view struct {
 	*page
 	Me     *api.Me
 	Tenant string
+	// TenantName is empty unless the visitor can reach several tenants.
+	TenantName string
 	// CanEdit says that the visitor may change what the page is about.
 	CanEdit bool
 	// Member says that the visitor has that role.
@@ -77,6 +79,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	}
 	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Member: c.isMember(), Here: c.here(), Said: c.said, Form: c.form}
 	v.Application = p.applicationFor(c)
+	v.TenantName = c.tenantName()
 	v.call = c
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value

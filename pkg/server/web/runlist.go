@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -55,7 +56,13 @@ func (p *Pages) runs(c *call) (*page, error) {
 	expectCards(c, data.Rows, func(e *api.Effect) string { return e.Card })
 	titles := c.titlesOf(data.Triggers)
 	for i := range data.Rows {
-		data.Rows[i] = *titles.inRow(&data.Rows[i]) // no row links to its trigger or its bot
+		e := &data.Rows[i]
+		e.Changed = cmp.Or(e.Changed, c.performed(e.Bot, e.Outcome))
+		e.Title = rowTitle(e.Title, e.Created, e.EventKind)
+		if e.Created != nil {
+			e.Card = e.Created.Card
+		}
+		data.Rows[i] = *titles.inRow(e) // no row links to its trigger or its bot
 	}
 	return &page{Template: "runs", Title: c.inWords("Runs", "History"), Tab: "runs", Data: data}, err
 }

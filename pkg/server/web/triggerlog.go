@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -29,9 +30,14 @@ func (c *call) triggerLog(s *api.Subscription) (deeds []triggerDeed, _ error) {
 	expectCards(c, log.Items, func(e *ops.LogEntry) string { return e.Card })
 	for i := range log.Items {
 		e := &log.Items[i]
+		if e.Created != nil {
+			e.CardID = e.Created.CardID
+			e.Card = e.Created.Card
+		}
 		deed := triggerDeed{
 			state: stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Undelivered: e.Undelivered, ForMember: c.isMember()}),
-			Title: cmp.Or(e.Title, e.Card, "No card"), Card: e.Card, What: deedText(cmp.Or(e.Changed, e.Short), e.Write),
+			Title: cmp.Or(rowTitle(e.Title, e.Created, e.Kind), e.Card, "No card"), Card: e.Card,
+			What: deedText(cmp.Or(e.Changed, c.performed(s.BotID, e.Outcome), e.Short), e.Write),
 			Link: c.to("runs", trigger.ShortID(e.ID)), At: e.UpdatedAt,
 		}
 		if e.Changed != "" {
@@ -50,10 +56,36 @@ func (c *call) triggerLog(s *api.Subscription) (deeds []triggerDeed, _ error) {
 		deeds = append(deeds, deed)
 	}
 	if skipped := s.Skipped; skipped.Why != "" {
-		deeds = append(deeds, triggerDeed{state: state(wording.Skipped), Title: "The schedule", What: whySkipped(skipped), At: skipped.To})
+		deeds = append(deeds, triggerDeed{state: state(wording.Skipped), Title: theSchedule, What: whySkipped(skipped), At: skipped.To})
 		slices.SortStableFunc(deeds, func(a, b triggerDeed) int { return b.At.Compare(a.At) })
 	}
 	return deeds, err
+}
+
+// theSchedule stands for the card of a schedule's row.
+const theSchedule = "The schedule"
+
+// rowTitle returns the title of a row's card, or of the card that the row has created; "" if it has nothing to name.
+func rowTitle(title string, created *ops.CreatedCard, kind tracker.Kind) string {
+	switch {
+	case created != nil:
+		return created.Title
+	case title == "" && (kind == trigger.KindScheduleDue || kind == trigger.KindSubscriptionRun):
+		return theSchedule
+	}
+	return title
+}
+
+// performed says that the application has done an offered action; "" for any other launch.
+func (c *call) performed(botName string, outcome trigger.Outcome) string {
+	if outcome != trigger.OutcomeLaunched {
+		return ""
+	}
+	bot := calledConfig{c}.Bot(botName)
+	if bot == nil || bot.Title == "" || bot.OfMembers() || bot.KnowsRuns() {
+		return ""
+	}
+	return "ran “" + bot.Title + "”"
 }
 
 // whySkipped says why a schedule has skipped times, and since when.

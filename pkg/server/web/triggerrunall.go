@@ -30,10 +30,10 @@ func (c *call) matching(name string) (cards ops.Matching, err error) {
 	return cards, err
 }
 
-// countMatching returns their number, or 0 if the trigger can't be run for all cards.
+// countMatching returns for how many of them a run would do something, or 0 if the trigger can't be run for all cards.
 func (c *call) countMatching(name string) int {
 	cards, _ := c.matching(name)
-	return cards.Total
+	return cards.Changing()
 }
 
 // runOffer offers to run a trigger that was just saved for the cards that already match.
@@ -96,6 +96,7 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 
 func (p *Pages) runAll(c *call) (string, error) {
 	name := c.PathValue("name")
+	before, _ := c.matching(name) // the run reports the same error
 	var started api.RunStarted
 	if err := c.api.Create(c.Context(), c.path("subscriptions", name, "run"), api.RunBody{All: true}, &started); err != nil {
 		return "", err
@@ -103,7 +104,7 @@ func (p *Pages) runAll(c *call) (string, error) {
 	shown := c.mentionOf(name)
 	c.say("Running " + shown + ".")
 	if started.Cards != nil {
-		c.say("Running " + shown + " for " + wording.Plural(*started.Cards, "card") + ".")
+		c.say("Running " + shown + " for " + wording.Plural(max(0, *started.Cards-before.Unchanged), "card") + ".")
 	}
 	if c.isMember() {
 		return c.to("triggers", name), nil

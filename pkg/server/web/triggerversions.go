@@ -49,7 +49,8 @@ func (c *call) versionList(d *triggerPage) (list versionList) {
 			v.ChangedBy = c.who(v.ChangedBy)
 		}
 		sentence := styled(d.Vocabulary.Rule(&v.Spec).Sentence()).html()
-		list.Rows = append(list.Rows, versionRow{v, sentence, editsBetween(v.Spec, d.Stored.SubscriptionSpec), d.At + "?" + query.Encode()})
+		edits := editsBetween(shownFields(v.Spec, c.names()), shownFields(d.Stored.SubscriptionSpec, c.names()), editor.FieldLabel)
+		list.Rows = append(list.Rows, versionRow{v, sentence, inParentheses(edits), d.At + "?" + query.Encode()})
 	}
 	if page.Next != "" {
 		list.Older = d.At + "?versions=" + url.QueryEscape(page.Next)

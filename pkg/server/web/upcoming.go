@@ -52,8 +52,10 @@ type upcomingPage struct {
 	Periods                    []period
 	Horizons, Boards, Triggers []option
 
-	Chart upcomingChart
-	Rows  []upcomingRow
+	// Headline sums up the steps that pass the filter.
+	Headline string
+	Chart    upcomingChart
+	Rows     []upcomingRow
 	// More is how many further cards pass the filter.
 	More int
 }
@@ -149,7 +151,7 @@ func (p *Pages) upcoming(c *call) (*page, error) {
 	}
 	year, month, day := d.From.In(zone).Date()
 	d.Today = time.Date(year, month, day, 0, 0, 0, 0, zone)
-	d.selectCards()
+	d.selectCards(c.isMember())
 	if !c.URL.Query().Has("all") && len(d.Rows) > upcomingList {
 		d.More = len(d.Rows) - upcomingList
 		d.Rows = d.Rows[:upcomingList]
@@ -192,8 +194,8 @@ func (d *upcomingPage) readMenus(c *call) error {
 	return err
 }
 
-// selectCards applies the filter to the tabs, the chart and the list. The chart keeps all days.
-func (d *upcomingPage) selectCards() {
+// selectCards applies the filter to the headline, the tabs, the chart and the list. The chart keeps all days.
+func (d *upcomingPage) selectCards(forMembers bool) {
 	d.Kinds = stepKinds()
 	d.Periods = periodsFrom(d.Today, d.Filter["when"])
 	shown := max(0, slices.IndexFunc(d.Kinds, func(k stepKind) bool { return k.Value == d.Filter["show"] }))
@@ -215,6 +217,11 @@ func (d *upcomingPage) selectCards() {
 			}
 		}
 	}
+	days := ""
+	if when.Value != "" {
+		days = when.Text
+	}
+	d.Headline = d.SummaryOf(func(s *plan.CardStep) bool { return ofKind(shown, s) && when.has(s.At) }, days, forMembers)
 	d.Chart = newUpcomingChart(d.Plan, d.Today, when, func(s *plan.CardStep) bool { return ofKind(shown, s) })
 }
 
@@ -269,6 +276,9 @@ func actsByTime(s *trigger.SubscriptionSpec) bool { return s.Timed() || (s.Sweep
 func (v *view) PlanNotes(p *plan.Plan) []string {
 	return p.NotesNaming(v.Called(), v.call.cardName)
 }
+
+// StepText returns a step's text with the names that the visitor knows.
+func (v *view) StepText(s plan.CardStep) string { return s.TextNaming(v.Called()) }
 
 // TriggerTitle returns what pages call a trigger.
 func (d *cardPage) TriggerTitle(name string) string { return d.titles.of(name) }

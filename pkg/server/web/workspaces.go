@@ -70,12 +70,14 @@ func (p *Pages) workspaces(c *call) (*page, error) {
 }
 
 func (p *Pages) workspaceCreate(c *call) (string, error) {
-	id := typedName(c.PostForm.Get("id"))
-	name := cmp.Or(c.PostForm.Get("name"), strings.TrimSpace(c.PostForm.Get("id")))
-	if err := c.api.Create(c.Context(), client.Path("tenants"), api.NewTenantBody{ID: id, Name: name}, nil); err != nil {
-		return "", err
+	typed := oneLine(c.PostForm.Get("id"))
+	if typed == "" {
+		return "", wrong("id", "needs a name")
 	}
-	return pageURL(id), nil
+	id, err := createTitled(typed, "tenant", func(id string) error {
+		return c.api.Create(c.Context(), client.Path("tenants"), api.NewTenantBody{ID: id, Name: cmp.Or(c.PostForm.Get("name"), typed)}, nil)
+	})
+	return pageURL(id), err
 }
 
 // typedName returns the name for what was typed into a form: web-app for "Web App". If no name
