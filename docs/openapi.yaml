@@ -272,6 +272,9 @@ components:
           type: string
         method:
           type: string
+        object:
+          $ref: "#/components/schemas/AuditObject"
+          description: what the call was about, if it has no changes
         operation:
           description: the operation's id in this document
           type: string
@@ -310,6 +313,17 @@ components:
         - path
         - outcome
         - changes
+      type: object
+    AuditObject:
+      additionalProperties: false
+      properties:
+        kind:
+          type: string
+        name:
+          description: absent if the call was to create the object, and its body was invalid
+          type: string
+      required:
+        - kind
       type: object
     Backlog:
       additionalProperties: false
@@ -405,6 +419,10 @@ components:
         status:
           $ref: "#/components/schemas/BoardStatus"
           readOnly: true
+        title:
+          description: what pages and messages call the board instead of its name; it can be changed at any time
+          maxLength: 100
+          type: string
       required:
         - status
         - name
@@ -698,6 +716,10 @@ components:
         status:
           $ref: "#/components/schemas/BoardStatus"
           readOnly: true
+        title:
+          description: what pages and messages call the board instead of its name; it can be changed at any time
+          maxLength: 100
+          type: string
       required:
         - name
         - columns
@@ -964,7 +986,7 @@ components:
             type: string
           type: array
         title:
-          description: what people call the declared board
+          description: what people call the board, if it has a title
           type: string
         triggers:
           description: the enabled triggers that cards of the board can fire, by name
@@ -1059,6 +1081,9 @@ components:
         names:
           description: "with the kind http and the default body: the body also has names, with the card's link and the display names of the card, its board, and the body's columns, labels and people"
           type: boolean
+        needs_card:
+          description: the action applies to the trigger's card, so a schedule without cards can't launch it. By default true for an offered action without inputs
+          type: boolean
         rate:
           description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
           maxLength: 63
@@ -1107,7 +1132,7 @@ components:
           maxLength: 2048
           type: string
         title:
-          description: what the editor calls the bot among the actions, such as Create a card
+          description: what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
           maxLength: 100
           type: string
         url:
@@ -1322,6 +1347,9 @@ components:
         names:
           description: "with the kind http and the default body: the body also has names, with the card's link and the display names of the card, its board, and the body's columns, labels and people"
           type: boolean
+        needs_card:
+          description: the action applies to the trigger's card, so a schedule without cards can't launch it. By default true for an offered action without inputs
+          type: boolean
         rate:
           description: "with the kind http: the most requests per s, m or h, across all replicas, such as 300/m. Further launches wait"
           maxLength: 63
@@ -1370,7 +1398,7 @@ components:
           maxLength: 2048
           type: string
         title:
-          description: what the editor calls the bot among the actions, such as Create a card
+          description: what the editor calls the bot among the actions, such as Create a card. For a members' bot, the name that members read
           maxLength: 100
           type: string
         url:
@@ -3164,6 +3192,21 @@ components:
       required:
         - "n"
       type: object
+    CreatedCard:
+      additionalProperties: false
+      properties:
+        card:
+          type: string
+        card_id:
+          type: string
+        title:
+          description: the card's first title
+          type: string
+      required:
+        - card_id
+        - card
+        - title
+      type: object
     CustomEvent:
       additionalProperties: false
       properties:
@@ -3420,6 +3463,11 @@ components:
         declared:
           description: "the board is declared; without board: the tenant has such a board. Otherwise people and labels are called by their ids"
           type: boolean
+        groups:
+          additionalProperties:
+            type: string
+          description: the groups of those labels that have one, by the label's id
+          type: object
         labels:
           additionalProperties:
             type: string
@@ -3619,6 +3667,9 @@ components:
         corrected:
           description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -3628,6 +3679,9 @@ components:
         delivery_started_at:
           description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
           format: date-time
+          type: string
+        display_name:
+          description: what the application called the card at the event, such as NW-103
           type: string
         done_at:
           format: date-time
@@ -3893,6 +3947,9 @@ components:
         corrected:
           description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -3902,6 +3959,9 @@ components:
         delivery_started_at:
           description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
           format: date-time
+          type: string
+        display_name:
+          description: what the application called the card at the event, such as NW-103
           type: string
         done_at:
           format: date-time
@@ -4805,6 +4865,9 @@ components:
         corrected:
           description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -4814,6 +4877,9 @@ components:
         delivery_started_at:
           description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
           format: date-time
+          type: string
+        display_name:
+          description: what the application called the card at the event, such as NW-103
           type: string
         done_at:
           format: date-time
@@ -6408,6 +6474,9 @@ components:
         changed:
           description: "in a trigger's log: what its action has changed, while the event is kept"
           type: string
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -6568,6 +6637,10 @@ components:
           type: integer
         total:
           description: how many cards the trigger would fire for
+          format: int64
+          type: integer
+        unchanged:
+          description: "for a run for all cards: how many of these cards the action would leave as they are"
           format: int64
           type: integer
       required:
@@ -9618,6 +9691,9 @@ components:
         corrected:
           description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -9627,6 +9703,9 @@ components:
         delivery_started_at:
           description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
           format: date-time
+          type: string
+        display_name:
+          description: what the application called the card at the event, such as NW-103
           type: string
         done_at:
           format: date-time
@@ -10620,6 +10699,9 @@ components:
         changed:
           description: "in a trigger's log: what its action has changed, while the event is kept"
           type: string
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -10911,6 +10993,9 @@ components:
         corrected:
           description: "failed, or in the response to a retry: the bot's body or the trigger's args have changed since the rejection. A rerun sends the corrected request, and a retry the old one"
           type: boolean
+        created:
+          $ref: "#/components/schemas/CreatedCard"
+          description: "with changed: the card that an action without a card has created"
         created_at:
           format: date-time
           type: string
@@ -10920,6 +11005,9 @@ components:
         delivery_started_at:
           description: when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it
           format: date-time
+          type: string
+        display_name:
+          description: what the application called the card at the event, such as NW-103
           type: string
         done_at:
           format: date-time
@@ -11071,6 +11159,9 @@ components:
           items:
             $ref: "#/components/schemas/TimelineChange"
           type: array
+        also_body:
+          description: "with title: the body has changed too"
+          type: boolean
         at:
           format: date-time
           type: string
@@ -11364,7 +11455,7 @@ components:
         at_least:
           type: boolean
         board:
-          description: "board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names"
+          description: "board_changes_stuck, postgres_stuck, postgres_left_out: the board that the change names. reference_broken: the trigger's board, if that was deleted"
           type: string
         bot:
           type: string
@@ -11945,12 +12036,12 @@ paths:
             description: only calls with this token_name, ignoring case
             maxLength: 255
             type: string
-        - description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+        - description: "only calls that changed this, or tried to: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
           explode: false
           in: query
           name: object
           schema:
-            description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+            description: "only calls that changed this, or tried to: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
             maxLength: 400
             type: string
         - description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
@@ -13052,12 +13143,12 @@ paths:
             description: only calls with this token_name, ignoring case
             maxLength: 255
             type: string
-        - description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+        - description: "only calls that changed this, or tried to: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
           explode: false
           in: query
           name: object
           schema:
-            description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+            description: "only calls that changed this, or tried to: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
             maxLength: 400
             type: string
         - description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
