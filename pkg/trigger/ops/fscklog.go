@@ -49,7 +49,8 @@ type firing struct {
 }
 
 // firings returns what events of the tenant fire.
-func (l *fsckLook) firings(ctx context.Context, tenantID string, subs []trigger.Subscription) (out []*firing, err error) {
+func (l *fsckLook) firings(ctx context.Context, head *trigger.Head, subs []trigger.Subscription) (out []*firing, err error) {
+	tenantID := head.TenantID
 	boards, err := readBoards(ctx, l.Store, tenantID)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func (l *fsckLook) firings(ctx context.Context, tenantID string, subs []trigger.
 		out = append(out, &firing{
 			name: s.Name(), revision: s.Revision, known: edited.Add(trigger.StoreTimeoutDefault),
 			fires: func(e *trigger.Event, f *match.Facts) bool {
-				if s.MayHaveWaited(e) {
+				if s.MayHaveWaited(e) || skippedAtRunLimit(head.MemberUsage, s, e) {
 					return false
 				}
 				fires, err := recovered(func() (bool, error) { return m.Fires(f) })
@@ -110,7 +111,7 @@ func (l *fsckLook) events(ctx context.Context, head *trigger.Head, subs []trigge
 	if err != nil || len(first) == 0 {
 		return err
 	}
-	firings, err := l.firings(ctx, head.TenantID, subs)
+	firings, err := l.firings(ctx, head, subs)
 	if err != nil {
 		return err
 	}

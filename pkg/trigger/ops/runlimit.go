@@ -53,14 +53,30 @@ func (h *health) screenRunLimit(ctx context.Context, tenantID string) ([]Trouble
 // stoppedByRunLimit reports whether the limit explains why a firing event has no row. unread says that the tail has yet
 // to match the event.
 func (q *question) stoppedByRunLimit(e *trigger.Event, unread bool) bool {
-	if !q.sub.ByMember || (q.sub.Timed() && e.Fires == "") { // a timer starts anyway
+	if unread {
+		return runLimitApplies(q.sub, e) && q.h.allowance.UsedUp(q.store.Now())
+	}
+	return skippedAtRunLimit(q.h.head.MemberUsage, q.sub, e)
+}
+
+// runLimitApplies reports whether the limit can keep an event from firing a trigger. A timer starts anyway.
+func runLimitApplies(s *trigger.Subscription, e *trigger.Event) bool {
+	startsTimer := s.Timed() && e.Fires == ""
+	return s.ByMember && !startsTimer
+}
+
+// skippedAtRunLimit reports whether the tail has matched an event while the limit stopped the trigger. That may have
+// been in a later month than the event's.
+func skippedAtRunLimit(usage *trigger.MemberUsage, s *trigger.Subscription, e *trigger.Event) bool {
+	if usage == nil || !runLimitApplies(s, e) {
 		return false
 	}
-	if unread {
-		return q.h.allowance.UsedUp(q.store.Now())
+	for _, month := range usage.Months {
+		if month.SkippedFrom <= e.Seq && e.Seq <= month.SkippedTo {
+			return true
+		}
 	}
-	usage := q.h.head.MemberUsage.Of(trigger.MonthOf(e.LoggedAt))
-	return usage.SkippedFrom <= e.Seq && e.Seq <= usage.SkippedTo
+	return false
 }
 
 // addRunLimit completes an answer that promises a later firing, or says only how to fire the trigger.

@@ -46,6 +46,21 @@ func TestT14_ExplainNamesTheLimit(t *testing.T) {
 	})
 }
 
+func TestT14_FsckMissesNoLaunchAtTheLimit(t *testing.T) {
+	play(t, func(t *testing.T, w *world) {
+		w.limit(1)
+		w.save("event", "go")
+		w.start()
+		enginetest.Pass(time.Minute)
+		w.create(3, "go")
+		enginetest.Pass(time.Hour)
+		require.Equal(t, map[string]int{"event": 1}, w.launches())
+		report, err := (&ops.Fsck{Store: w.store}).Check(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, report.Findings)
+	})
+}
+
 func TestT14_APreviewAgreesWithTheMeter(t *testing.T) {
 	play(t, func(t *testing.T, w *world) {
 		w.editTenant(func(tenant *trigger.Tenant) { tenant.LaunchesPerDay = 1 })
