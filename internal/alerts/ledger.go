@@ -240,9 +240,13 @@ func (u *update) sayMore(more trigger.ProblemReport) {
 // noteAbsence clears an open problem once it has been absent for long enough.
 func (u *update) noteAbsence(p *trigger.AnnouncedProblem) {
 	p.GoneAt = cmp.Or(p.GoneAt, u.now)
+	wait := p.ClearAfter
+	if p.Problem.ByMember { // an application shows it as a banner, which must end with the problem, even if that flaps
+		wait = clearAfter
+	}
 	// Many tenants leave the monthly limit at once, and it can't be absent by chance.
-	certain := p.Problem.Kind == string(ops.TroubleRunLimit) && p.ClearAfter < flappingMin
-	if clearAt := p.GoneAt.Add(p.ClearAfter); u.now.Before(clearAt) && !certain {
+	certain := p.Problem.Kind == string(ops.TroubleRunLimit)
+	if clearAt := p.GoneAt.Add(wait); u.now.Before(clearAt) && !certain {
 		u.checkBy(clearAt)
 		return
 	}

@@ -97,6 +97,21 @@ func TestW30_AMembersFailedConditionClearsWithItsTrigger(t *testing.T) {
 	}
 }
 
+// An application shows a member's problem as a banner.
+func TestW30_AMembersProblemThatHasReturnedEndsWithItsRepair(t *testing.T) {
+	watched(t, func(_ *testing.T, w *world) {
+		w.editBot(ofMembers)
+		w.Edit(w.t, "work", func(s *trigger.Subscription) { s.ByMember = true })
+		for range 2 {
+			w.work(1, rejectionWith(404, ""))
+			w.expect(time.Minute, "^opened failed")
+			w.retry()
+			w.expect(time.Minute, "^cleared failed")
+			pass(20 * time.Minute)
+		}
+	})
+}
+
 func TestW30_MembersHaveTheirOwnHourlyLimit(t *testing.T) {
 	watched(t, func(t *testing.T, w *world) {
 		w.tellOwners()
