@@ -30,13 +30,24 @@ func (u *Undo) revertCards(ctx context.Context, events []trigger.Event, out *Sum
 		maxBytes = math.MaxInt
 	}
 	p, err := u.readPage(ctx, cardIDs, maxBytes)
-	if err != nil || len(p.traces) == 0 {
+	if err != nil {
 		return true, err
+	}
+	if settled, err := p.revert(ctx, out); !settled || err != nil {
+		return settled, err
+	}
+	return true, p.countGone(ctx, out)
+}
+
+// revert is revertCards for the cards that exist.
+func (p *page) revert(ctx context.Context, out *Summary) (_ bool, err error) {
+	if len(p.traces) == 0 {
+		return true, nil
 	}
 	if settled, err := p.endCaused(ctx, out); !settled || err != nil {
 		return false, err
 	}
-	p.traces, err = p.changeEach(ctx, func(t *trace) (*tracker.Card, *tracker.BoardEvent, error) { return t.edit.write(t.card, u) })
+	p.traces, err = p.changeEach(ctx, func(t *trace) (*tracker.Card, *tracker.BoardEvent, error) { return t.edit.write(t.card, p.Undo) })
 	if err != nil || len(p.traces) == 0 {
 		return true, err
 	}

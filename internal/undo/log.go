@@ -90,8 +90,10 @@ func (u *Undo) revertPage(ctx context.Context, out *Summary) error {
 		}
 		u.Known = true
 		u.Changed = true
-		if events[i].Kind == tracker.KindCreated {
+		if e := &events[i]; e.Kind == tracker.KindCreated {
 			out.Created++
+			out.CreatedCards = append(out.CreatedCards, e.Card)
+			out.setTitle(e.Card, e.After.Title)
 		}
 	}
 	u.Seq = upTo

@@ -33,6 +33,8 @@ type page struct {
 	histories *history.Period
 	// traces are those of the cards that no earlier page has handled.
 	traces []*trace
+	// gone has the ids of the deleted cards.
+	gone []string
 	// undoneMoves has the seqs of the moves whose mirrors follow the undo.
 	undoneMoves map[int64]bool
 
@@ -65,6 +67,9 @@ func (u *Undo) readPage(ctx context.Context, cardIDs []string, maxBytes int) (*p
 	if err != nil {
 		return nil, err
 	}
+	p.gone = slices.DeleteFunc(slices.Clone(cardIDs), func(id string) bool {
+		return slices.ContainsFunc(cards, func(card *tracker.Card) bool { return card.ID == id })
+	})
 	err = readWithin(ctx, maxBytes, func(ctx context.Context) (err error) {
 		p.histories, err = history.ReadAhead(ctx, u.Store, u.TenantID, cards, u.From)
 		return err

@@ -34,6 +34,7 @@ func (u *Undo) pause(ctx context.Context, out *Summary) error {
 		}
 		u.Known = sub != nil
 		out.Paused = sub != nil && sub.Do != nil
+		out.OnlySends = sub != nil && sub.Do == nil
 		if u.DryRun || !out.Paused {
 			u.Phase = awaitingClaimed
 			return nil

@@ -25,6 +25,7 @@ type Summary struct {
 
 	Restricted bool  `json:"restricted,omitempty" doc:"the undo is only for some cards"`
 	Paused     bool  `json:"paused,omitempty" doc:"the undo pauses the trigger"`
+	OnlySends  bool  `json:"only_sends,omitempty" doc:"the trigger has a bot instead of a do, and an undo can't revert what a bot does"`
 	Discarded  int   `json:"discarded" doc:"the trigger's unsent actions. A dry run counts none"`
 	Ended      Ended `json:"ended,omitempty,omitzero" doc:"the unsent work that the undone changes have caused"`
 	Unmatched  int   `json:"unmatched,omitempty" doc:"the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"`
@@ -33,12 +34,14 @@ type Summary struct {
 	Restored    []CardValue       `json:"restored,omitempty"`
 	CardsLeft   int               `json:"cards_left" doc:"the number of cards with a value that is left"`
 	Left        []CardValue       `json:"left,omitempty"`
-	Titles      map[string]string `json:"titles,omitempty" doc:"the titles of the cards in restored and left"`
+	Titles      map[string]string `json:"titles,omitempty" doc:"the titles of the cards in restored, left and created_cards"`
 	Corrections int               `json:"corrections,omitempty" doc:"the cards that get the comment"`
 
 	Answered        int    `json:"answered,omitempty" doc:"the reopened cards that lose their warning's label, as after a person's reopening"`
 	CloseAgain      int    `json:"close_again,omitempty" doc:"the reopened issues that still match the trigger"`
 	CloseAgainAfter string `json:"close_again_after,omitempty" doc:"how long the trigger waits before it closes those again. Absent for a sweep"`
+
+	CreatedCards []string `json:"created_cards,omitempty" doc:"the names of the cards that created counts"`
 
 	Comments  int        `json:"comments" doc:"the trigger's posted comments, which stay"`
 	Created   int        `json:"created" doc:"the cards that the trigger created, which stay"`
@@ -114,7 +117,9 @@ func (s *Summary) Add(step *Summary) {
 	s.Paused = s.Paused || step.Paused
 	s.Discarded += step.Discarded
 	s.Comments += step.Comments
+	s.OnlySends = s.OnlySends || step.OnlySends
 	s.Created += step.Created
+	s.CreatedCards = append(s.CreatedCards, step.CreatedCards...)
 	s.LatestChange = step.LatestChange
 	s.Unmatched += step.Unmatched
 	s.Corrections += step.Corrections
@@ -191,7 +196,7 @@ func (s *Summary) Command(name string) string {
 
 // Plan describes a dry run in sentences.
 func (s *Summary) Plan(name string) []string {
-	lines := []string{"Undo would restore " + wording.Plural(s.Cards, "card") + s.leftClause("leave") + "."}
+	lines := s.headline("Undo would restore ", "leave")
 	switch {
 	case s.Paused && s.ForMember:
 		lines = append(lines, "It first pauses the trigger, and discards its due actions for these cards.")
@@ -205,7 +210,7 @@ func (s *Summary) Plan(name string) []string {
 
 // Result describes an undo in sentences.
 func (s *Summary) Result(name string) []string {
-	lines := []string{"Restored " + wording.Plural(s.Cards, "card") + s.leftClause("left") + "."}
+	lines := s.headline("Restored ", "left")
 	if s.Discarded > 0 {
 		lines = append(lines, "Discarded "+wording.Plural(s.Discarded, "unsent action")+".")
 	}
@@ -215,6 +220,20 @@ func (s *Summary) Result(name string) []string {
 		lines = append(lines, "The trigger "+name+" is paused. Correct it before you resume it.")
 	}
 	return append(lines, s.limits()...)
+}
+
+// headline counts the cards. A trigger with a bot has some only if an earlier version of it had a `do`.
+func (s *Summary) headline(restore, leave string) (lines []string) {
+	if !s.OnlySends || s.Cards+s.CardsLeft > 0 {
+		lines = append(lines, restore+wording.Plural(s.Cards, "card")+s.leftClause(leave)+".")
+	}
+	switch {
+	case s.OnlySends && s.ForMember:
+		lines = append(lines, "Undo can't revert what this trigger does: an action of your application, a message or a request can't be taken back.")
+	case s.OnlySends:
+		lines = append(lines, "Undo can't revert what this trigger does: an offered action, a message or a launch can't be taken back.")
+	}
+	return lines
 }
 
 func (s *Summary) leftClause(verb string) string {

@@ -142,7 +142,11 @@ func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, done
 	for _, v := range s.Left {
 		left.Rows = append(left.Rows, []string{v.Card, v.Reversal(), v.Why})
 	}
-	for _, table := range []output.Table{restored, left} {
+	created := output.Table{Rows: [][]string{{"CREATED CARD", "TITLE"}}}
+	for _, card := range s.CreatedCards {
+		created.Rows = append(created.Rows, []string{card, s.Titles[card]})
+	}
+	for _, table := range []output.Table{restored, left, created} {
 		if len(table.Rows) == 1 {
 			continue
 		}

@@ -94,17 +94,6 @@ func (l *List) Allows(id string) bool {
 	return found || l == nil
 }
 
-// Named returns the entries with a display name, whatever its case.
-func (l *List) Named(name string) (found []Entry) {
-	folded := tracker.Fold(name)
-	for _, entry := range l.Entries() {
-		if entry.Name != "" && tracker.Fold(entry.Name) == folded {
-			found = append(found, entry)
-		}
-	}
-	return found
-}
-
 // People returns the people of a board, which may be nil.
 func People(ctx context.Context, store trigger.Tables, board *tracker.Board) (*List, error) {
 	return Read(ctx, store, board, OfPeople)

@@ -107,7 +107,7 @@ func (a *API) resolveRestriction(ctx context.Context, u *undo.Undo) error {
 		}
 		switch _, err := tracker.CardGet(ctx, a.Store, u.TenantID, id); {
 		case errors.Is(err, tracker.ErrNotFound):
-			return tracker.Fieldf(field, "must name an existing card, such as octo/hello#12 or work-7")
+			return tracker.Fieldf(field, "must name an existing card, as its board shows it")
 		case err != nil:
 			return err
 		}
