@@ -24,6 +24,7 @@ type card struct {
 	DueAt       *time.Time `json:"dueAt"`
 
 	id, team, board, timeZone string
+	removedDueAt              *time.Time
 }
 
 var errNoSuchCard = inputError{http.StatusNotFound, "there is no such card"}
@@ -36,13 +37,13 @@ func lockCard(ctx context.Context, tx pgx.Tx, team, id string) (card, error) {
 		return c, err
 	}
 	err := tx.QueryRow(ctx, `
-		select b.id, team.time_zone, c.list_id, c.title, c.description, c.priority, c.completed, c.locked, c.archived, c.due_at,
+		select b.id, team.time_zone, c.list_id, c.title, c.description, c.priority, c.completed, c.locked, c.archived, c.due_at, c.removed_due_at,
 			array(select label_id::text from card_label where card_id = c.id),
 			array(select member_id::text from card_assignee where card_id = c.id)
 		from card c join list l on l.id = c.list_id join board b on b.id = l.board_id join team on team.id = b.team_id
 		where team.id = $1 and c.id = $2`, team, id).
 		Scan(&c.board, &c.timeZone, &c.List, &c.Title, &c.Description, &c.Priority, &c.Completed, &c.Locked, &c.Archived, &c.DueAt,
-			&c.Labels, &c.Assignees)
+			&c.removedDueAt, &c.Labels, &c.Assignees)
 	return c, ifNoRows(err, errNoSuchCard.status, errNoSuchCard.message)
 }
 
@@ -73,7 +74,7 @@ func (c *card) save(ctx context.Context, tx pgx.Tx) error {
 	var writes pgx.Batch
 	writes.Queue(`
 		update card set list_id = $2, title = $3, description = $4, priority = $5, completed = $6, locked = $7, archived = $8,
-			due_at = $9, updated_at = now()
+			due_at = $9, removed_due_at = case when $9::timestamptz is null then coalesce(due_at, removed_due_at) end, updated_at = now()
 		where id = $1`, c.id, c.List, c.Title, c.Description, c.Priority, c.Completed, c.Locked, c.Archived, c.DueAt)
 	writes.Queue(`
 		with wanted as (select id from label where board_id = $2 and id = any($3)),

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -82,7 +83,8 @@ func (c *card) changeLabels(add, remove []string) {
 	}
 }
 
-// setDueDay moves the due time to a day in the team's zone, or removes it for "". A new due time is noon.
+// setDueDay moves the due time to a day in the team's zone, or removes it for "". It keeps the time of day, also
+// that of a removed due time. A card's first due time is noon.
 func (c *card) setDueDay(day string) error {
 	if day == "" {
 		c.DueAt = nil
@@ -93,8 +95,8 @@ func (c *card) setDueDay(day string) error {
 		return err
 	}
 	clock := "12:00:00"
-	if c.DueAt != nil {
-		clock = c.DueAt.In(zone).Format(time.TimeOnly)
+	if former := cmp.Or(c.DueAt, c.removedDueAt); former != nil {
+		clock = former.In(zone).Format(time.TimeOnly)
 	}
 	dueAt, err := time.ParseInLocation(time.DateTime, day+" "+clock, zone)
 	c.DueAt = &dueAt

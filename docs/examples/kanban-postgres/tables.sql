@@ -51,6 +51,7 @@ create table card (
   locked boolean not null default false,
   archived boolean not null default false,
   due_at timestamptz,
+  removed_due_at timestamptz, -- has the time of day for an undo, which restores only the date
   created_by id references member on delete set null,
   created_at timestamptz not null default now(),
   updated_at timestamptz not null default now()

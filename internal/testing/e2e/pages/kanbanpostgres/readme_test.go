@@ -106,6 +106,10 @@ func (e *example) checkResults(p *browser.Page) {
 		select concat_ws(' ', list_id, priority, completed::text, due_at at time zone 'America/Los_Angeles',
 			array(select member_id from card_assignee where card_id = id order by member_id))
 		from card where id = 'c3'`, "doing high true 2099-07-01 18:00:00 {u2,u3}")
+
+	// A date that returns, as by an undo, has its time of day again.
+	e.write(http.MethodPut, "boards/website/cards/c3", `{"list": "todo", "dueAt": null}`)
+	e.awaitRows("select (due_at at time zone 'America/Los_Angeles')::text from card where id = 'c3' and due_at is not null", "2099-07-01 18:00:00")
 }
 
 // checkRoles requires that Ravi, who is no administrator, gets no link.
