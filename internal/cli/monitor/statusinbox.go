@@ -44,7 +44,9 @@ func (c *StatusCmd) tenants(ctx context.Context, a *call.APIClient, troubles []o
 		}
 	}
 	for i := range page.Items {
-		add(page.Items[i].TenantID)
+		if page.Items[i].Status != "deleting" {
+			add(page.Items[i].TenantID)
+		}
 	}
 	return ids, err
 }

@@ -33,10 +33,11 @@ func (a *API) registerCauses(api *routeTable) {
 		if in.Cause+in.Bot+in.NewerThan+in.Text == "" && !isMember(ctx) {
 			health := a.Health()
 			health.Served = true // list what is late, also if no replica runs
-			health.Admin = caller(ctx).Role == trigger.RoleAdmin
-			if err := health.AddTroubles(ctx, in.Tenant, list); err != nil {
+			report, err := a.healthReport(ctx, health, health.CheckBesideInbox, in.Tenant)
+			if err != nil {
 				return nil, a.fail(err)
 			}
+			list.AddTroubles(report.Troubles)
 		}
 		return &one[ops.CauseList]{*list}, nil
 	}, named("get-causes", "List the effects that need attention, grouped by cause: failed, held, unconfirmed, and runs that need input."), newCallLimit(8, false).apply)

@@ -35,17 +35,46 @@ func (a *API) Health() *ops.Health {
 
 func (a *API) health(ctx context.Context, tenantID string) (*one[ops.HealthReport], error) {
 	health := a.Health()
-	health.Admin = caller(ctx).Role == trigger.RoleAdmin
-	report, err := a.checkHealth(ctx, health, tenantID)
+	report, err := a.healthReport(ctx, health, health.Check, tenantID)
+	if err == nil && tenantID == "" {
+		err = a.omitDeletedTenants(ctx, report)
+	}
 	if err != nil {
 		return nil, a.fail(err)
+	}
+	return &one[ops.HealthReport]{*report}, nil
+}
+
+// healthCheck is a method of an ops.Health.
+type healthCheck func(ctx context.Context, tenantID string) (*ops.HealthReport, error)
+
+// healthReport returns the problems that the caller may see. It is the source of both the status and Needs attention.
+func (a *API) healthReport(ctx context.Context, health *ops.Health, check healthCheck, tenantID string) (*ops.HealthReport, error) {
+	health.Admin = caller(ctx).Role == trigger.RoleAdmin
+	report, err := a.checkHealth(ctx, health, check, tenantID)
+	if err != nil {
+		return nil, err
 	}
 	for i := range report.Troubles {
 		if t := &report.Troubles[i]; t.Tenant == "" && !health.Admin {
 			t.Cause = "" // only admins may see who paused all tenants
 		}
 	}
-	return &one[ops.HealthReport]{*report}, nil
+	return report, nil
+}
+
+// omitDeletedTenants removes the troubles of tenants that are being deleted, because no command works on those.
+// A deletion begins with a pause of its tenant.
+func (a *API) omitDeletedTenants(ctx context.Context, report *ops.HealthReport) error {
+	pausesTenant := func(t ops.Trouble) bool { return t.Kind == ops.TroublePaused && t.Tenant != "" && t.Bot == "" }
+	if !slices.ContainsFunc(report.Troubles, pausesTenant) {
+		return nil
+	}
+	deleting, err := a.Store.TenantsDeleting(ctx)
+	for i := range deleting {
+		report.Troubles = slices.DeleteFunc(report.Troubles, func(t ops.Trouble) bool { return t.Tenant == deleting[i].ID })
+	}
+	return err
 }
 
 func (a *API) progress(ctx context.Context, in *ResourceInput) (*one[ops.Progress], error) {

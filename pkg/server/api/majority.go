@@ -35,17 +35,17 @@ func (a *API) explainUnavailable(ctx huma.Context, _ string, body any) (any, err
 
 // checkHealth runs a health check, and puts a missing majority first. While a shard is down, it reports only that,
 // because the check reads all shards.
-func (a *API) checkHealth(ctx context.Context, health *ops.Health, tenantID string) (*ops.HealthReport, error) {
+func (a *API) checkHealth(ctx context.Context, health *ops.Health, check healthCheck, tenantID string) (*ops.HealthReport, error) {
 	if cluster := storeports.Of(a.Store).Shards; cluster != nil && cluster.ShardDown(ctx) {
 		down := ops.Trouble{Kind: shards.DownCode, Severity: ops.SeverityCritical, Next: shardDownAdvice}
 		return &ops.HealthReport{Troubles: []ops.Trouble{down}}, nil
 	}
 	store := storeports.Of(a.Store).Majority
 	if store == nil || !store.MajorityMissing(ctx) {
-		return health.Check(ctx, tenantID)
+		return check(ctx, tenantID)
 	}
 	health.Served = true // no heartbeat is confirmed, so running replicas look stopped
-	report, err := health.Check(ctx, tenantID)
+	report, err := check(ctx, tenantID)
 	if err != nil {
 		report = &ops.HealthReport{} // without a primary, nothing else can be read
 	}

@@ -97,7 +97,7 @@ type CauseList struct {
 	Late     []Trouble     `json:"late,omitempty" doc:"what should have been launched by now, and is waiting or being retried; none if a filter is set"`
 	Stranded []Trouble     `json:"stranded,omitempty" doc:"worktrees of finished cards with work that exists nowhere else; none if a filter is set"`
 	Outbox   []Trouble     `json:"outbox,omitempty" doc:"rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set"`
-	Other    []Trouble     `json:"other,omitempty" doc:"the other problems that cause an alert, such as a paused bot; none if a filter is set"`
+	Other    []Trouble     `json:"other,omitempty" doc:"all other problems of get-status, such as a pause; none if a filter is set"`
 	Failures *Failures     `json:"failures,omitempty" doc:"with shared: more about the causes of the failed effects"`
 }
 

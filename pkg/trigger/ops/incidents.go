@@ -366,32 +366,3 @@ func (h *health) continues(row *trigger.Effect, id string) bool {
 	}
 	return false
 }
-
-// AddTroubles completes a tenant's causes with the troubles of Check that the inbox does not list one by one.
-func (c *Health) AddTroubles(ctx context.Context, tenantID string, list *CauseList) error {
-	h := c.newHealth()
-	h.besideInbox = true
-	if err := h.run(ctx, tenantID); err != nil {
-		return err
-	}
-	for _, t := range h.out.Troubles {
-		holds := func(c EffectCause) bool { return c.Subscription == t.Subscription && c.PausedBy != "" }
-		switch t.Kind {
-		case TroubleHook, TroubleWebhook, TroublePayload:
-			list.Hooks = append(list.Hooks, t)
-		case TroubleRetrying, TroubleWaiting:
-			list.Late = append(list.Late, t)
-		case TroubleStranded:
-			list.Stranded = append(list.Stranded, t)
-		case TroubleOutbox:
-			list.Outbox = append(list.Outbox, t)
-		default:
-			listed := t.Kind == TroubleSubscriptionPaused && slices.ContainsFunc(list.Causes, holds)
-			neverAlerts := slices.Equal(t.Kind.row().Severities, []string{string(SeverityInfo)})
-			if !listed && (neverAlerts || incidentID(&t, "") != "") {
-				list.Other = append(list.Other, t)
-			}
-		}
-	}
-	return nil
-}
