@@ -1686,6 +1686,13 @@ components:
         corrected:
           description: "with rerun: only rejected launches whose template or args have changed since. Excludes failures that a later run has made good, and finished cards"
           type: boolean
+        except:
+          description: exclude the effects with these ids
+          items:
+            maxLength: 256
+            type: string
+          maxItems: 200
+          type: array
         filter:
           $ref: "#/components/schemas/BulkFilter"
         ids:
@@ -2815,7 +2822,7 @@ components:
           description: there are more than 100 causes
           type: boolean
         other:
-          description: the other problems that cause an alert, such as a paused bot; none if a filter is set
+          description: all other problems of get-status, such as a pause; none if a filter is set
           items:
             $ref: "#/components/schemas/Trouble"
           type: array
@@ -10579,6 +10586,11 @@ components:
           description: the cards that the trigger created, which stay
           format: int64
           type: integer
+        created_cards:
+          description: the names of the cards that created counts
+          items:
+            type: string
+          type: array
         discarded:
           description: the trigger's unsent actions. A dry run counts none
           format: int64
@@ -10605,6 +10617,9 @@ components:
         next:
           description: repeat the call with this in the parameter continue, until it is absent. Each response counts and lists only its own step
           type: string
+        only_sends:
+          description: the trigger has a bot instead of a do, and an undo can't revert what a bot does
+          type: boolean
         paused:
           description: the undo pauses the trigger
           type: boolean
@@ -10636,7 +10651,7 @@ components:
         titles:
           additionalProperties:
             type: string
-          description: the titles of the cards in restored and left
+          description: the titles of the cards in restored, left and created_cards
           type: object
         unmatched:
           description: "the cards whose changes no replica has matched yet. Triggers can still react to those: repeat the undo later"

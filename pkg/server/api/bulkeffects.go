@@ -75,6 +75,7 @@ type BulkBody struct {
 	// IDs, Causes and Text are a trigger.Selection.
 	IDs       []string `json:"ids,omitempty" maxItems:"200" maxLength:"256" doc:"only effects with one of these ids or idempotency keys, or one of the causes"`
 	Causes    []string `json:"causes,omitempty" maxItems:"100" maxLength:"16" doc:"only effects that wait for one of these causes (get-causes, get-failures). A replay then excludes failures that a later run has made good, and finished cards"`
+	Except    []string `json:"except,omitempty" maxItems:"200" maxLength:"256" doc:"exclude the effects with these ids"`
 	Text      string   `json:"text,omitempty" maxLength:"200" doc:"only effects with this text in the card's name or title, or in the error"`
 	Matching  bool     `json:"matching,omitempty" doc:"with replay and rerun: exclude effects that would not be launched if their event happened now, because their card or trigger has changed; also failures that a later run has made good, and finished cards"`
 	PerMinute int      `json:"per_minute,omitempty" minimum:"1" maximum:"1000" doc:"how many launches may start per minute; by default there is no limit except the bot's max_running"`
@@ -185,16 +186,24 @@ func (a *API) bulkParams(ctx context.Context, tenantID string, body *BulkBody) (
 		return p, err
 	}
 	filter.ByMember = isMember(ctx)
-	for i, id := range body.IDs {
-		ofOther := tenantID != "" && !strings.HasPrefix(id, tenantID+"/")
-		if !effectKeyForm.MatchString(id) || ofOther {
-			return p, tracker.Fieldf(fmt.Sprintf("body.ids[%d]", i), "must be the id of one of the tenant's launches, as list-effects returns it")
-		}
+	if err := cmp.Or(checkEffectIDs("body.ids", tenantID, body.IDs), checkEffectIDs("body.except", tenantID, body.Except)); err != nil {
+		return p, err
 	}
 	return ops.BulkParams{
 		TenantID: tenantID, Action: trigger.Action(body.Action), Filter: filter, Only: trigger.Selection{IDs: body.IDs, Causes: body.Causes, Text: body.Text, Corrected: body.Corrected},
-		Matching: body.Matching, PerMinute: body.PerMinute, By: by(ctx), Note: body.Note, AllTenants: tenantID == "",
+		Except: body.Except, Matching: body.Matching, PerMinute: body.PerMinute, By: by(ctx), Note: body.Note, AllTenants: tenantID == "",
 	}, nil
+}
+
+// checkEffectIDs checks the form of a field's ids. Without a tenant, they may be those of any tenant.
+func checkEffectIDs(field, tenantID string, ids []string) error {
+	for i, id := range ids {
+		ofOther := tenantID != "" && !strings.HasPrefix(id, tenantID+"/")
+		if !effectKeyForm.MatchString(id) || ofOther {
+			return tracker.Fieldf(fmt.Sprintf("%s[%d]", field, i), "must be the id of one of the tenant's launches, as list-effects returns it")
+		}
+	}
+	return nil
 }
 
 // bulkError names the field of the body that an error is about.

@@ -48,6 +48,8 @@ type BulkParams struct {
 	Filter trigger.EffectFilter
 	// Only selects among them.
 	Only trigger.Selection
+	// Except has the ids of rows to leave alone, although they are selected.
+	Except []string
 	// Matching leaves out the rows that would not be launched if their event came now, because
 	// their card or their subscription has changed.
 	Matching bool
@@ -155,7 +157,8 @@ func (dl *DeadLetters) bulkCandidates(ctx context.Context, p *BulkParams, after 
 	could := trigger.Decision{Action: p.Action}
 	return slices.DeleteFunc(rows, func(row trigger.Effect) bool {
 		_, err := could.Step(&row)
-		return err != nil || !p.Filter.Accepts(&row) || !selects(&p.Only, &row)
+		selected := p.Filter.Accepts(&row) && selects(&p.Only, &row) && !slices.Contains(p.Except, row.ID)
+		return err != nil || !selected
 	}), last, nil
 }
 
