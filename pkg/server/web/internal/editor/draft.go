@@ -61,6 +61,8 @@ type Draft struct {
 	Zoned bool `json:"zoned"`
 	// OwnZone says that the stored trigger or the visitor has chosen the zone, so that the board's does not replace it.
 	OwnZone bool `json:"own_zone,omitempty"`
+	// HadLocalTime says that the trigger began with a date or a weekday in its own zone, which therefore stays.
+	HadLocalTime bool `json:"had_local_time,omitempty"`
 	// Home is the board that the draft's columns belong to. It stays while the sentence has no board.
 	Home string `json:"home"`
 	// BoardOffered says that the draft has been shown with a board, so that an empty one is a choice.
@@ -105,6 +107,7 @@ func DraftFrom(s trigger.SubscriptionSpec) Draft {
 	d.Idles = s.Idle != ""
 	d.Zoned = s.Type().Scheduled() || s.SetsDue()
 	d.OwnZone = d.Zoned
+	d.HadLocalTime = s.ReadsLocalTime()
 	if d.Event != EventCustom {
 		d.Chosen.Kinds = nil
 	}
@@ -206,7 +209,7 @@ func (b *Builder) apply() {
 	}
 	b.applyZone()
 	if s.On.Zone == "" && s.ReadsLocalTime() {
-		s.On.Zone = d.On.Zone
+		s.On.Zone = b.localZone()
 	}
 	switch {
 	case !b.mayConsume():
