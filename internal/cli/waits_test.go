@@ -57,7 +57,7 @@ func newWaitSceneOn(t *testing.T, store func(*servertest.Bundle) trigger.Store) 
 	s := &waitScene{Bundle: servertest.New(t), t: t}
 	s.now = s.Mem.Now()
 	handler := api.New(api.Params{Store: store(s.Bundle), Sealer: s.Sealer, Board: board.New(s.Mem, zerolog.Nop())})
-	pages := web.New(web.Params{API: handler})
+	pages := web.New(web.Params{API: handler, Store: s.Mem})
 	for _, prefix := range web.Prefixes {
 		handler.Handle(prefix, pages.ServeHTTP)
 	}

@@ -449,6 +449,7 @@ func (s *Server) Stop() {
 		_ = s.http.Close()
 	}
 	s.serving.Stop()
+	s.pages.Stop()
 	s.webhooks.Stop()
 	s.log.Info().Msg("stopped")
 }

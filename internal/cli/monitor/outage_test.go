@@ -40,7 +40,7 @@ type admin struct {
 func newAdmin(t *testing.T, store trigger.Store) *admin {
 	t.Helper()
 	handler := api.New(api.Params{Store: store, Logger: zerolog.Nop()})
-	pages := web.New(web.Params{API: handler})
+	pages := web.New(web.Params{API: handler, Store: store})
 	for _, prefix := range web.Prefixes {
 		handler.Handle(prefix, pages.ServeHTTP)
 	}

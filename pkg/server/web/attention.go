@@ -56,13 +56,13 @@ type waiting struct {
 	Other []otherProblem
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
+	// Except has the ids of the launches that the address leaves out of their causes.
+	Except []string
 	// Failed is how many failed launches match the filter.
 	Failed int
 	Ask    *ask
-	Bulk   *api.Bulk
-	// OwnBulk says that the visitor made the decision. The page then goes on with it by itself.
-	OwnBulk bool
-	titles  titles
+	Tasks  *taskList
+	titles titles
 }
 
 // waitCause is a cause with its words.
@@ -134,6 +134,7 @@ func (p *Pages) attention(c *call) (*page, error) {
 	q := c.URL.Query()
 	data := &waiting{Filter: c.waitFilter(), Sinces: sinces, Chosen: make(map[string]bool), Login: c.login()}
 	data.Mine = c.mine(data.Login)
+	data.Except = q["except"]
 	for _, action := range []string{"replay", "rerun", "discard", "release"} {
 		ids := q[action]
 		if slices.Contains(ids, "chosen") {
@@ -198,11 +199,14 @@ func (p *Pages) attention(c *call) (*page, error) {
 	if data.Ask, err = c.ask(data, list.Causes); err != nil {
 		return nil, err
 	}
-	if data.Bulk, data.OwnBulk, err = c.runningBulk(); err != nil {
+	if data.Tasks, err = p.listTasks(c, c.to("attention")); err != nil {
 		return nil, err
 	}
 	return &page{Template: "attention", Title: "Needs attention", Tab: "attention", Scripts: []string{"attention.js"}, Data: data}, nil
 }
+
+// Excepts reports whether the address leaves a launch out of its cause.
+func (w *waiting) Excepts(id string) bool { return slices.Contains(w.Except, id) }
 
 // itemsShown is how many items the page shows one by one.
 const itemsShown = 50

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,8 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/internal/testing/tier"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -208,32 +205,6 @@ func TestAttention_Hooks(t *testing.T) {
 	got := s.as(t, trigger.RoleEditor).get(t, "/w/acme/attention")
 	got.shows(t, servertest.HookID+" rejected the latest webhook", "the signature does not match", "Check the connection")
 	require.NotContains(t, got.Body, "Nothing needs attention")
-}
-
-// A decision about many launches is made step by step. Whoever looks sees how far it is.
-func TestAttention_GoesOnWithMany(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	s := setup(t)
-	s.Subscribe(t)
-	s.api.Dead.BulkRate = 8
-	for i := range 30 {
-		s.effect(t, int64(i+1), trigger.StateFailed, nil)
-	}
-	v := s.as(t, trigger.RoleEditor)
-	const ask = "/w/acme/attention?discard=chosen"
-	got := v.post(t, ask, "digest", digestField.FindStringSubmatch(v.get(t, ask).Body)[1])
-	require.Contains(t, got.Body, "20 of 30")
-	require.Contains(t, got.Body, "data-go-on")
-	bulk := regexp.MustCompile(`id="bulk" action="([^"]+)"`).FindStringSubmatch(got.Body)[1]
-	t.Log("a link does not run what was only prepared")
-	var prepared api.Bulk
-	a := s.Send(t, s.token(t, trigger.RoleEditor), http.MethodPost, "/v1/tenants/acme/effects/bulk", "", `{"action":"discard","filter":{"state":"failed"}}`)
-	require.NoError(t, json.Unmarshal([]byte(a.Body), &prepared))
-	require.NotContains(t, v.get(t, "/w/acme/attention?bulk="+prepared.ID).Body, "data-go-on")
-	got = v.post(t, "/w/acme/attention"+bulk, "go-on", "")
-	require.Contains(t, got.Body, "30 launches discarded.")
-	require.Contains(t, got.Body, "Nothing needs attention")
 }
 
 // A decision that was refused shows the API's error and keeps what was typed.

@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,6 +32,8 @@ type ask struct {
 	Corrected string
 	// Example is an error of the cause, unless Of has one.
 	Example string
+	// At is the time of the preview, in Unix milliseconds, if the decision is about a queue.
+	At int64
 }
 
 // Count is how many launches there are, also those that are left out.
@@ -110,10 +111,16 @@ func bulkOfFailures(action trigger.Action) *api.BulkBody {
 	}
 }
 
+// queuedLaunches stands in an address for the queued launches of the filter's bot.
+const queuedLaunches = "queued"
+
 // wanted returns what the visitor wants to do, and with what: all failed launches if nothing is
 // chosen. body is nil if the address asks for nothing.
 func (c *call) wanted(list []ops.EffectCause) (body *api.BulkBody, of []ops.EffectCause) {
 	q, f := c.URL.Query(), c.waitFilter()
+	if q.Get("discard") == queuedLaunches && f["bot"] != "" {
+		return &api.BulkBody{Action: string(trigger.ActionDiscard), Filter: api.BulkFilter{State: string(trigger.StatePending), Bot: f["bot"]}}, nil
+	}
 	for _, action := range []trigger.Action{trigger.ActionReplay, trigger.ActionRerun, trigger.ActionDiscard, trigger.ActionRelease} {
 		what := q.Get(string(action))
 		if what == "" {
@@ -126,6 +133,7 @@ func (c *call) wanted(list []ops.EffectCause) (body *api.BulkBody, of []ops.Effe
 		causes := []string{what}
 		if what == "chosen" {
 			causes, body.IDs = q["cause"], q["launch"]
+			body.Except = q["except"]
 		}
 		for i := range list {
 			cause := &list[i]
@@ -162,7 +170,7 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	if len(body.IDs) > 0 {
 		a.Bot = ""
 	}
-	a.Bot = c.called().Bot(a.Bot)
+	a.Bot = c.called().Bot(cmp.Or(a.Bot, body.Filter.Bot))
 	return a, c.previewBulk(a, body)
 }
 
@@ -179,6 +187,9 @@ func (c *call) bulkPath(segments ...string) string {
 func (c *call) previewBulk(a *ask, body *api.BulkBody) error {
 	if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPost, Path: c.bulkPath("dry-run"), Body: body, Reads: true}, &a.Bulk); err != nil {
 		return err
+	}
+	if body.Filter.State == string(trigger.StatePending) {
+		a.At = time.Now().UnixMilli()
 	}
 	q := c.URL.Query()
 	first := q.Get("first")
@@ -197,22 +208,11 @@ func (c *call) previewBulk(a *ask, body *api.BulkBody) error {
 	return err
 }
 
-// runningBulk returns the bulk decision that the address names, if any. own says that the visitor has made it.
-func (c *call) runningBulk() (b *api.Bulk, own bool, err error) {
-	id := c.URL.Query().Get("bulk")
-	if id == "" {
-		return nil, false, nil
-	}
-	b = &api.Bulk{}
-	_, err = c.api.Get(c.Context(), c.bulkPath(id), nil, b)
-	return b, b.By == "token:"+c.Me.Name && c.canEdit(), err
-}
-
-// attentionAct executes the panel's decision, or continues a bulk decision.
+// attentionAct executes the panel's decision, or stops or continues a task.
 func (p *Pages) attentionAct(c *call) (string, error) {
 	back := c.to("attention") + c.waitFilter().With("", "")
-	if id := c.URL.Query().Get("bulk"); id != "" {
-		return c.continueBulk(id, back)
+	if c.PostForm.Has("task") {
+		return p.taskAct(c, back)
 	}
 	causes, err := c.decidableCauses()
 	if err != nil {
@@ -222,7 +222,7 @@ func (p *Pages) attentionAct(c *call) (string, error) {
 	if body == nil {
 		return back, nil
 	}
-	return c.decideBulk(body, back)
+	return p.decideBulk(c, body, back)
 }
 
 // decidableCauses returns the causes that an address may name. A member's problems name causes that are not shared.
@@ -236,29 +236,16 @@ func (c *call) decidableCauses() ([]ops.EffectCause, error) {
 	return list.Causes, err
 }
 
-// continueBulk continues or stops a bulk decision.
-func (c *call) continueBulk(id, back string) (string, error) {
-	var b api.Bulk
-	if c.PostForm.Has("stop") {
-		if err := c.api.Post(c.Context(), c.bulkPath(id, "stop"), nil, &b); err != nil {
-			return "", err
-		}
-		c.say(fmt.Sprintf("Stopped after %d of %d.", b.Done, b.Count))
-		return back, nil
-	}
-	if _, err := c.api.Get(c.Context(), c.bulkPath(id), nil, &b); err != nil {
-		return "", err
-	}
-	return c.runBulk(&b, back)
-}
-
 // decideBulk executes the panel's decision, unless its launches have changed since the preview.
-func (c *call) decideBulk(body *api.BulkBody, back string) (string, error) {
+func (p *Pages) decideBulk(c *call, body *api.BulkBody, back string) (string, error) {
 	q, form := c.URL.Query(), c.PostForm
 	body.Note = form.Get("note")
 	first := form.Get("rate") == "one"
 	if first {
 		body.Causes, body.IDs = nil, []string{form.Get("first")}
+	}
+	if at, err := strconv.ParseInt(form.Get("at"), 10, 64); err == nil { // a queue keeps growing, and the later launches stay
+		body.Filter.OlderThan = strconv.FormatInt(max(1, time.Since(time.UnixMilli(at)).Milliseconds()), 10) + "ms"
 	}
 	body.PerMinute, _ = strconv.Atoi(form.Get("rate"))
 	var b api.Bulk
@@ -266,55 +253,13 @@ func (c *call) decideBulk(body *api.BulkBody, back string) (string, error) {
 		return "", err
 	}
 	if !first && b.Digest != form.Get("digest") {
-		c.say("The selection changed in the meantime. Review it again.")
-		return c.URL.RequestURI(), nil
+		return "", formConflict("the selection changed in the meantime. Review it again")
 	}
-	next, err := c.runBulk(&b, back)
+	next, err := p.runBulk(c, &b, back)
 	if first && err == nil && b.Applied == 1 {
 		c.said = said{}
 		q.Set("first", b.Sample[0])
 		next = c.URL.Path + "?" + q.Encode()
 	}
 	return next, err
-}
-
-// thingOf says what a bulk decision is about. Only the ids of launches have no ">".
-func thingOf(b *api.Bulk) string {
-	if len(b.Sample) > 0 && strings.Contains(b.Sample[0], ">") {
-		return "change"
-	}
-	return "launch"
-}
-
-// runBulk works on a bulk decision for a few seconds, and returns the page that shows how far it is.
-func (c *call) runBulk(b *api.Bulk, back string) (string, error) {
-	run := map[string]any{"digest": b.Digest, "seconds": 2}
-	if !b.Finished && !b.Stopped {
-		if err := c.api.Post(c.Context(), c.bulkPath(b.ID, "run"), run, b); err != nil {
-			return "", err
-		}
-	}
-	if !b.Finished && !b.Stopped {
-		path, query, _ := strings.Cut(back, "?")
-		return path + "?" + strings.TrimPrefix(query+"&", "&") + "bulk=" + url.QueryEscape(b.ID), nil
-	}
-	done := "queued"
-	if b.Action == trigger.ActionDiscard {
-		done = "discarded"
-	}
-	thing := thingOf(b)
-	held := wording.BulkHeld(b.Held)
-	if c.isMember() {
-		thing = "run"
-		held = "You have to approve " + wording.Plural(b.Held, "run") + " first."
-	}
-	text := wording.Plural(b.Applied-b.Held, thing) + " " + done + "."
-	if b.Held > 0 {
-		text += " " + held
-	}
-	if b.Refused > 0 {
-		text += fmt.Sprintf(" Skipped %d that changed in the meantime.", b.Refused)
-	}
-	c.say(text)
-	return back, nil
 }

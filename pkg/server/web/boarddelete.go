@@ -5,16 +5,16 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
-// deleteCardsFor limits how long one request deletes cards, so that no proxy times out.
-const deleteCardsFor = 25 * time.Second
+// cardsPerStep is how many cards one step of a board's deletion deletes.
+const cardsPerStep = 100
 
 // boardContents is what goes with a board, and what prevents deleting it.
 type boardContents struct {
@@ -22,10 +22,9 @@ type boardContents struct {
 	cards     int
 	triggers  []string
 	obstacles []string
+	// after is the cursor of the cards that the deletion has yet to reach.
+	after string
 }
-
-// summary identifies what a confirmation has listed.
-func (b *boardContents) summary() string { return fmt.Sprint(b.cards, b.triggers) }
 
 func (c *call) boardContents() (*boardContents, error) {
 	b := &boardContents{name: c.PathValue("board")}
@@ -82,46 +81,65 @@ func (p *Pages) boardDeleteAsk(c *call) (*page, error) {
 	}
 	ask.Effects = append(ask.Effects, "Deleting the board and its columns can’t be undone.")
 	ask.Button = "Delete " + b.name
-	ask.Hidden = map[string]string{"contents": b.summary()}
 	return c.confirm(ask), nil
 }
 
 // boardDelete deletes a board's triggers, so that they don't fire, then its cards, and then the board.
-// After an error, repeating it does the rest.
+// After an interruption, repeating it does the rest.
 func (p *Pages) boardDelete(c *call) (string, error) {
 	b, err := c.boardContents()
 	if err != nil {
 		return "", err
 	}
-	if len(b.obstacles) > 0 || c.PostForm.Get("contents") != b.summary() {
+	if len(b.obstacles) > 0 || !c.PostForm.Has("shown") {
 		return "", formConflict("nothing was deleted, because the board has changed in the meantime")
 	}
-	for _, name := range b.triggers {
-		if err := c.remove(nil, "subscriptions", name); err != nil {
-			return "", err
+	t := &task{ID: "board-" + b.name, Doing: "Deleting the board " + b.name, Total: b.cards, Again: c.to("boards", b.name, "delete")}
+	t.Progress = cardsDeleted(t)
+	progress := taskAddress(c.to("attention"), t.ID)
+	finished, err := p.startTask(c, t, b.deleteSome)
+	if !finished {
+		return progress, err
+	}
+	c.say(t.Result)
+	return c.to("boards"), err
+}
+
+func cardsDeleted(t *task) string {
+	return fmt.Sprintf("%d of %s", t.Done, wording.Plural(max(t.Done, t.Total), "card"))
+}
+
+// deleteSome is a step of the deletion.
+func (b *boardContents) deleteSome(c *call, t *task) error {
+	for ; len(b.triggers) > 0; b.triggers = b.triggers[1:] {
+		if err := c.remove(nil, "subscriptions", b.triggers[0]); err != nil {
+			return err
 		}
 	}
-	cards, err := allAt[api.ListedCard](c, c.path("cards"), url.Values{"board": {b.name}, "limit": {"100"}})
-	if err != nil {
-		return "", err
+	var cards api.Page[api.ListedCard]
+	if _, err := c.api.Get(c.Context(), c.path("cards"), url.Values{"board": {b.name}, "limit": {strconv.Itoa(cardsPerStep)}, "after": {b.after}}, &cards); err != nil {
+		return err
 	}
-	until := time.Now().Add(deleteCardsFor)
-	for i := range cards {
-		if time.Now().After(until) {
-			return "", formConflict(wording.Plural(i, "card") + " deleted so far. Confirm again to continue")
+	for i := range cards.Items {
+		if err := c.remove(nil, "cards", cards.Items[i].ID); err != nil {
+			return err
 		}
-		if err := c.remove(nil, "cards", cards[i].ID); err != nil {
-			return "", err
-		}
+		t.Done++
+		t.Progress = cardsDeleted(t)
+	}
+	if cards.Next != "" {
+		b.after = cards.Next
+		return nil
 	}
 	var deleted api.Deleted
-	err = c.remove(&deleted, "boards", b.name)
-	text := "The board " + b.name + " was deleted."
-	if len(deleted.Dangling) > 0 {
-		text += " " + deleted.Dangling[0].Name + " still refers to it, and needs an edit."
+	if err := c.remove(&deleted, "boards", b.name); err != nil {
+		return err
 	}
-	c.say(text)
-	return c.to("boards"), err
+	t.Result = "The board " + b.name + " was deleted."
+	if len(deleted.Dangling) > 0 {
+		t.Result += " " + deleted.Dangling[0].Name + " still refers to it, and needs an edit."
+	}
+	return nil
 }
 
 // remove deletes something of the tenant, unless it is gone already.

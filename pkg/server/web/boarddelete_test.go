@@ -22,12 +22,12 @@ func TestDeletingThePracticeBoard(t *testing.T) {
 	page := v.get(t, path)
 	require.Regexp(t, `(?s)deletes 1 card,.*1 trigger: say-hello\.`, page.Body)
 	require.NotContains(t, page.Body, "data-stream", "a live page would read itself again during the deletion")
-	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).submit(t, page, "contents").Status)
+	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).submit(t, page, "shown").Status)
 
 	v.post(t, "/w/acme/boards/practice/new-card", "column", "done", "title", "Added meanwhile")
-	page = v.submit(t, page, "contents")
-	require.Regexp(t, `(?s)Nothing was deleted.*deletes 2 cards,.*say-hello`, page.Body)
-	require.Contains(t, v.submit(t, page, "contents").Body, "The board practice was deleted.")
+	page = v.submit(t, page, "shown")
+	require.Regexp(t, `(?s)Nothing was done.*deletes 2 cards,.*say-hello`, page.Body)
+	require.Contains(t, v.submit(t, page, "shown").Body, "The board practice was deleted.")
 	_, err := s.Mem.Boards().Get(t.Context(), "acme", "practice")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 	triggers, err := s.Mem.Subscriptions().List(t.Context(), "acme")
@@ -52,7 +52,7 @@ func TestABoardInUseIsNotEmptied(t *testing.T) {
 		{"/projections", `{"name":"x","from":"practice","to":"issues","columns":{"done":"done"}}`, "triggerd projections delete x"},
 	} {
 		s.do(t, token, "POST", c.list, c.body, nil)
-		got := v.submit(t, page, "contents").Body
+		got := v.submit(t, page, "shown").Body
 		require.Contains(t, got, c.want)
 		require.NotContains(t, got, "Delete practice</button>")
 		require.Contains(t, v.get(t, "/w/acme/boards/practice").Body, "Say hello")

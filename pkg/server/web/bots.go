@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/botcheck"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -29,7 +30,9 @@ func (p *Pages) botRoutes() {
 		return c.botPage(), c.send(http.MethodPut, c.botPath("pause"), api.NoteBody{Note: c.PostForm.Get("note")}, c.botAtStart(c.PathValue("name"))+" is paused. Its "+c.inWords("launches", "requests")+" wait.")
 	})
 	p.act("/w/{tenant}/bots/{name}/resume", func(c *call) (string, error) {
-		return c.botPage(), c.send(http.MethodDelete, c.botPath("pause"), nil, c.botAtStart(c.PathValue("name"))+" was resumed.")
+		err := c.send(http.MethodDelete, c.botPath("pause"), nil, c.botAtStart(c.PathValue("name"))+" was resumed.")
+		c.sayStillPaused("")
+		return c.botPage(), err
 	})
 	p.act("/w/{tenant}/bots/{name}/delete", func(c *call) (string, error) {
 		return c.to("bots"), c.deleteResource(c.botPath(), c.botAtStart(c.PathValue("name"))+" was deleted.")
@@ -155,6 +158,12 @@ func (b *botRow) Started() string {
 
 // Wrong says why the bot takes no launches.
 func (b *botRow) Wrong() string { return wording.Sentence(b.Health.Cause) }
+
+// Signs reports whether the bot's secret signs its launches. Only such a secret stays valid while it is changed.
+func (b *botRow) Signs() bool {
+	use := botcheck.SecretOf(&b.BotSpec)
+	return use == botcheck.SecretSigns || use == botcheck.SecretOptional
+}
 
 // HeaderLines are the bot's headers as a form has them.
 func (b *botRow) HeaderLines() string {

@@ -191,7 +191,7 @@ func (p *Pages) act(pattern string, do func(*call) (next string, err error)) {
 // form serves a page with a form, and what the form sends.
 func (p *Pages) form(pattern string, show func(*call) (*page, error), do func(*call) (next string, err error)) {
 	p.get(pattern, show)
-	p.post(pattern, show, do)
+	p.post(pattern, show, asShown(show, do))
 }
 
 // post serves what a form sends, once. show shows the form again if the API rejects it, and may be nil.

@@ -33,7 +33,8 @@ func (q *whyNot) words() phrase {
 	}
 	switch q.x.Answer {
 	case ops.AnswerFired, ops.AnswerRunning:
-		return phrase{"started at ", at(q.x.Row.CreatedAt)}
+		// The row of a timer is created when its wait begins.
+		return phrase{"started at ", at(cmp.Or(q.effect().Row().AcceptedAt(), q.x.Row.UpdatedAt))}
 	case ops.AnswerActor:
 		if len(q.s.On.Actors) > 0 {
 			return phrase{"only ", join(people(q.names().On(q.s.On.BoardID).People(q.s.On.Actors)), "or"), " can fire it"}

@@ -1,6 +1,9 @@
 package web
 
-import "net/http"
+import (
+	"net/http"
+	"strings"
+)
 
 // confirmation is a page that asks before something is deleted or revoked. Its form is sent to its own
 // address.
@@ -22,6 +25,36 @@ type confirmation struct {
 
 // confirmChoice is one of several ways to confirm.
 type confirmChoice struct{ Label, Name, Value string }
+
+// Shown implements preview.
+func (ask *confirmation) Shown() string {
+	return textKey(ask.Question + "\n" + strings.Join(ask.Effects, "\n"))
+}
+
+// preview is the data of a page that says what its button does. Its form sends Shown in the field "shown".
+type preview interface {
+	// Shown changes with anything that the page says about the button's effect.
+	Shown() string
+}
+
+// asShown makes a button do what its page has shown. If the page would now show something else, the change is
+// rejected, so that the visitor gets the new preview.
+func asShown(show func(*call) (*page, error), do func(*call) (string, error)) func(*call) (string, error) {
+	return func(c *call) (string, error) {
+		if !c.PostForm.Has("shown") {
+			return do(c)
+		}
+		now, err := show(c)
+		if err != nil {
+			return "", err
+		}
+		// Any other page is an error, which the change will get too.
+		if data, ok := now.Data.(preview); ok && data.Shown() != c.PostForm.Get("shown") {
+			return "", formConflict("nothing was done, because the effect has changed in the meantime. Review it again")
+		}
+		return do(c)
+	}
+}
 
 func (c *call) confirm(ask *confirmation) *page {
 	if !c.canEdit() {

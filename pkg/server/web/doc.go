@@ -2,7 +2,7 @@
 //
 // A page is a client of the API: its handler calls /v1 in this process with the visitor's
 // token (call.api), and gets the types of package api. So roles, checks, audit and errors
-// are the API's, and no handler touches the store.
+// are the API's, and the pages store only receipts of their own.
 //
 // To add a page, write a file with its handlers and a template of the same name:
 //
@@ -20,6 +20,9 @@
 // "Accept: application/json" gets an outcome in place of the redirect.
 //
 // A form that is served by form or act acts once (once.go). Its template and its handler need do nothing for that.
+//
+// A button does what its page shows. A page that says what its button will do implements preview, and its form
+// is rejected if that has changed. Work that can take longer than a request is a task (tasks.go), which needs no page.
 //
 // Write paths as if the server were at the root, and build them with call.to or view.To. The sub-path of
 // the public URL is added to redirects, and to the attributes in linkAttributes. Scripts read addresses

@@ -24,7 +24,7 @@ func TestOnlyEditorsAddAndRemoveTheExample(t *testing.T) {
 		require.NotContains(t, viewer.get(t, path).Body, remove)
 		require.NotContains(t, editor.get(t, path+"?days=1").Body, add)
 		require.NotContains(t, editor.get(t, "/w/acme/triggers").Body, "managed by a file")
-		editor.submit(t, editor.get(t, "/w/acme/boards/example/delete"), "contents")
+		editor.submit(t, editor.get(t, "/w/acme/boards/example/delete"), "shown")
 	}
 
 	s.do(t, s.token(t, trigger.RoleEditor), http.MethodPost, "/boards", `{"name":"example","columns":[{"id":"todo"}]}`, nil)

@@ -18,9 +18,7 @@ const tenantsLinked = 3
 // fleetCauses has the causes of the failed and waiting launches in all tenants, and the decision about one of them.
 type fleetCauses struct {
 	ops.Failures
-	Ask     *ask
-	Bulk    *api.Bulk
-	OwnBulk bool
+	Ask *ask
 	// HeldIn has some tenants in which an edit holds launches. A retry of a cause can leave those.
 	HeldIn []string
 	// Members counts the members' launches, if the page leaves out their causes.
@@ -47,12 +45,6 @@ func (*fleetCauses) Linked(worst []string) []string { return worst[:min(len(wors
 
 func (c *call) fleetCauses() (f *fleetCauses, err error) {
 	f = &fleetCauses{}
-	if f.Bulk, f.OwnBulk, err = c.runningBulk(); err != nil {
-		return nil, err
-	}
-	if b := f.Bulk; b != nil && !b.Finished && !b.Stopped { // otherwise each step would count the fleet's rows again
-		return f, nil
-	}
 	if _, err := c.api.Get(c.Context(), client.Path("effects", "failures"), nil, &f.Failures); err != nil {
 		return nil, err
 	}
@@ -89,13 +81,18 @@ func (c *call) wantedOfFleet() *api.BulkBody {
 	return nil
 }
 
-// workspacesAct decides about a cause, or creates a tenant.
+// workspacesAct decides about a cause or a task, pauses or resumes all tenants, or creates one.
 func (p *Pages) workspacesAct(c *call) (string, error) {
-	if id := c.URL.Query().Get("bulk"); id != "" {
-		return c.continueBulk(id, "/workspaces")
+	switch {
+	case c.PostForm.Has("task"):
+		return p.taskAct(c, "/workspaces")
+	case c.PostForm.Get("fleet") == "pause":
+		return p.pauseFleet(c)
+	case c.PostForm.Get("fleet") == "resume":
+		return p.resumeFleet(c)
 	}
 	if body := c.wantedOfFleet(); body != nil {
-		return c.decideBulk(body, "/workspaces")
+		return p.decideBulk(c, body, "/workspaces")
 	}
 	return p.workspaceCreate(c)
 }

@@ -2,6 +2,8 @@ package web
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -28,7 +30,7 @@ import (
 //	reload     too much has changed to send it: the page has to be read again
 //
 // It is made of the API's stream, which a visitor reads with his own token. So the stream ends as
-// that one does.
+// that one does, and also when the board's columns change.
 
 // liveCards is how many cards are sent at once.
 const liveCards = 50
@@ -45,7 +47,7 @@ func (v *view) Stream() string {
 		b = card.Under
 	}
 	if b != nil && b.Text == "" { // what was found by a text gets no more cards
-		query = url.Values{"board": {b.Name}, "after": {strconv.FormatInt(b.Seq, 10)}}
+		query = url.Values{"board": {b.Name}, "after": {strconv.FormatInt(b.Seq, 10)}, "columns": {b.shownColumns()}}
 	}
 	return v.To("stream") + "?" + query.Encode()
 }
@@ -56,11 +58,18 @@ const liveBehind = 200
 func (p *Pages) liveRoutes() { p.mux.HandleFunc("GET /w/{tenant}/stream", p.signedIn(p.stream)) }
 
 func (p *Pages) stream(c *call) {
+	ctx, end := context.WithCancel(c.Context())
+	defer end()
 	if board := c.URL.Query().Get("board"); board != "" {
-		if _, err := c.api.Get(c.Context(), c.path("boards", board), nil, nil); err != nil {
+		columns, err := c.columnsOf(ctx, board)
+		if err != nil {
 			p.fail(c, err)
 			return
 		}
+		go func() {
+			defer end() // when its stream has ended, a page reads itself again
+			p.awaitOtherColumns(ctx, c, board, cmp.Or(c.URL.Query().Get("columns"), columns))
+		}()
 	}
 	query := url.Values{}
 	if after := c.URL.Query().Get("after"); after != "" {
@@ -76,7 +85,7 @@ func (p *Pages) stream(c *call) {
 		}
 		query.Set("after", after)
 	}
-	r, err := http.NewRequestWithContext(c.Context(), http.MethodGet, c.path("events", "stream")+"?"+query.Encode(), http.NoBody) //nolint:gosec // it stays in this process
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.path("events", "stream")+"?"+query.Encode(), http.NoBody) //nolint:gosec // it stays in this process
 	if err != nil {
 		p.fail(c, err)
 		return

@@ -21,9 +21,7 @@ type customerOverview struct {
 	// Unused are the members' bots that no trigger names.
 	Unused []api.Bot
 	Ask    *ask
-	Bulk   *api.Bulk
-	// OwnBulk says that the visitor made the decision.
-	OwnBulk bool
+	Tasks  *taskList
 }
 
 // ShowsRunLimit reports whether one of the problems is the monthly limit.
@@ -34,7 +32,7 @@ func (o *customerOverview) ShowsRunLimit() bool {
 // IsRunLimit reports whether the problem is the monthly limit.
 func (p memberProblem) IsRunLimit() bool { return p.kind == ops.TroubleRunLimit }
 
-func (c *call) customerOverview(bots []api.Bot) (*customerOverview, error) {
+func (p *Pages) customerOverview(c *call, bots []api.Bot) (*customerOverview, error) {
 	o := &customerOverview{}
 	var err error
 	if o.Problems, err = c.memberProblems(); err != nil {
@@ -59,7 +57,7 @@ func (c *call) customerOverview(bots []api.Bot) (*customerOverview, error) {
 			}
 		}
 	}
-	o.Bulk, o.OwnBulk, err = c.runningBulk()
+	o.Tasks, err = p.listTasks(c, c.to("attention"))
 	return o, err
 }
 
@@ -74,10 +72,10 @@ func (l *triggerList) markSkipping() {
 	}
 }
 
-// asksForDecision reports whether the address is that of a bulk decision's question or progress.
+// asksForDecision reports whether the address is that of a bulk decision's question, or of a task's progress.
 func (c *call) asksForDecision() bool {
 	isAttention := c.URL.EscapedPath() == c.to("attention")
-	return isAttention && slices.ContainsFunc([]string{"replay", "rerun", "discard", "release", "bulk"}, c.URL.Query().Has)
+	return isAttention && slices.ContainsFunc([]string{"replay", "rerun", "discard", "release", "task"}, c.URL.Query().Has)
 }
 
 // memberAttention serves the address of Needs attention, which alerts and the problems' buttons link to.

@@ -294,7 +294,7 @@ func (r *problemReader) addStalled(announced []api.MemberProblem) error {
 	rows, err := r.botRows(own)
 	for _, row := range rows {
 		detail := map[ops.BotState]string{
-			ops.BotFails:  "It does not respond. The requests are retried automatically.",
+			ops.BotFails:  strings.TrimSpace(wording.Sentence(row.Health.Cause) + " The requests are retried automatically."),
 			ops.BotPaused: "It is paused. The requests wait until it is resumed.",
 		}[row.Health.State]
 		if detail == "" || row.Health.Waiting.N == 0 {
@@ -302,6 +302,10 @@ func (r *problemReader) addStalled(announced []api.MemberProblem) error {
 		}
 		problem := memberProblem{Class: "held", Title: wording.Capital(r.called().BotMention(row.Name)) + " has yet to receive " + wording.Plural(row.Health.Waiting.N, "request"), Detail: detail}
 		r.addOwner(&problem, "", row.Name)
+		if row.Health.State == ops.BotPaused {
+			query := url.Values{"bot": {row.Name}, "discard": {queuedLaunches}}
+			problem.Buttons = append(problem.Buttons, problemButton{"Discard…", r.to("attention") + "?" + query.Encode()})
+		}
 		r.found = append(r.found, problem)
 	}
 	return err

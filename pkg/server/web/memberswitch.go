@@ -111,6 +111,7 @@ func (c *call) resumeAsChosen(s *api.Subscription) error {
 		text += " To start " + wording.Plural(done.TimersEnded, "discarded timer") + " again, switch the trigger off and on."
 	}
 	c.say(text)
+	c.sayStillPaused(s.BotID)
 	return nil
 }
 

@@ -27,7 +27,7 @@ const formKey = "form-key"
 // resultWait is how long after the first request a repeat still waits for its response.
 const resultWait = time.Minute
 
-// ReceiptStore is the part of a store that remembers the forms that were sent.
+// ReceiptStore is the part of a store that remembers the forms that were sent, and their tasks.
 type ReceiptStore interface {
 	Receipts() trigger.Table[trigger.Receipt]
 	Now() time.Time

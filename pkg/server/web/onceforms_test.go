@@ -132,7 +132,7 @@ var plainForms = [][]string{
 // preparedForms are the other forms.
 var preparedForms = []func(s *formScene) sentForm{
 	func(s *formScene) sentForm { return s.at(s.card+"/blockers", "add", s.newCard(s.t, "ready", "Key").ID) },
-	func(s *formScene) sentForm { return s.confirmed("boards/work/delete", "contents") },
+	func(s *formScene) sentForm { return s.confirmed("boards/work/delete", "shown") },
 	func(s *formScene) sentForm {
 		return s.confirmed("connect/hook-1/options", "etag", "columns.open", "todo", "columns.closed", "done")
 	},

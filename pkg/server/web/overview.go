@@ -3,7 +3,6 @@ package web
 import (
 	"fmt"
 	"html/template"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,10 +15,7 @@ import (
 
 func (p *Pages) overviewRoutes() {
 	p.get("/w/{tenant}/overview", p.overview)
-	p.act("/w/{tenant}/pause", func(c *call) (string, error) {
-		body := api.TenantPauseBody{NoteBody: api.NoteBody{Note: c.PostForm.Get("note")}, AdminOnly: c.PostForm.Get("admin_only") != ""}
-		return c.to("overview"), c.send(http.MethodPut, c.path("pause"), body, "All launches are paused.")
-	})
+	p.act("/w/{tenant}/pause", p.pause)
 	p.act("/w/{tenant}/resume", p.resume)
 }
 
@@ -31,6 +27,8 @@ type overviewData struct {
 	Pauses        api.PausesPage
 	// Paused says that the launches of the workspace are paused as a whole.
 	Paused bool
+	// Name is the tenant's.
+	Name   string
 	Sweeps *sweeps
 	Day    api.TriggersDay
 	Work   *workStats
@@ -73,7 +71,8 @@ func (p *Pages) overview(c *call) (*page, error) {
 	if _, err := c.api.Get(c.Context(), c.path("pauses"), nil, &data.Pauses); err != nil {
 		return nil, err
 	}
-	data.Paused = slices.ContainsFunc(data.Pauses.Items, func(pause api.Pause) bool { return pause.Scope == "tenant" })
+	data.Paused = slices.ContainsFunc(data.Pauses.Items, func(pause api.Pause) bool { return pause.Scope == scopeTenant })
+	data.Name = c.pausedTenant()
 	if c.Me.Role == trigger.RoleAdmin {
 		var replicas api.Page[api.Replica]
 		if _, err := c.api.Get(c.Context(), client.Path("replicas"), nil, &replicas); err != nil {
@@ -82,21 +81,6 @@ func (p *Pages) overview(c *call) (*page, error) {
 		data.Replicas = replicas.Items
 	}
 	return &page{Template: "overview", Title: "Overview", Tab: "overview", Data: data}, nil
-}
-
-// resume ends a pause: of the workspace, of a bot or of a trigger.
-func (p *Pages) resume(c *call) (string, error) {
-	bot, sub := c.PostForm.Get("bot"), c.PostForm.Get("trigger")
-	switch {
-	case bot != "":
-		return c.to("overview"), c.send(http.MethodDelete, c.path("bots", bot, "pause"), nil, bot+" was resumed.")
-	case sub != "":
-		var done api.SubscriptionPause
-		err := c.api.Post(c.Context(), c.path("subscriptions", sub, "resume"), nil, &done)
-		c.say(strings.TrimSpace(c.titleOf(sub) + " was resumed, and its held launches were released. " + done.Warning))
-		return c.to("overview"), err
-	}
-	return c.to("overview"), c.send(http.MethodDelete, c.path("pause"), nil, "Launches were resumed.")
 }
 
 // Total adds up the last day.

@@ -84,6 +84,7 @@ func (p *Pages) policyChange(c *call) (string, error) {
 		c.say("Paused " + which + ". Their launches and actions are held until you resume the policy.")
 	} else {
 		c.say("Resumed " + which + "." + stillPaused(done.Kept))
+		c.sayStillPaused("")
 	}
 	return "", nil
 }

@@ -88,6 +88,7 @@ func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
 	t.Cleanup(s.server.Close)
 	connector.PublicURL = s.server.URL
 	s.URL = s.server.URL
+	t.Cleanup(s.pages.Stop)
 	return s
 }
 

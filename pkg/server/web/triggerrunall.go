@@ -2,8 +2,10 @@ package web
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/triggerd/triggerd/internal/service/client"
@@ -68,6 +70,18 @@ type runAllPage struct {
 	Idle string
 	// Refusal says why the trigger can't run so.
 	Refusal string
+	// Waits says which pause would keep the run waiting.
+	Waits string
+}
+
+// Shown implements preview.
+func (d *runAllPage) Shown() string {
+	var cards []string
+	for i := range d.Matching.Cards {
+		cards = append(cards, d.Matching.Cards[i].ID)
+	}
+	slices.Sort(cards)
+	return textKey(fmt.Sprint(d.Does, d.Matching.Total, cards))
 }
 
 func (p *Pages) runAllAsk(c *call) (*page, error) {
@@ -90,21 +104,29 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 		return nil, err
 	}
 	d.All = c.wantsAll()
+	d.Waits = c.whyRunWaits(&s, true)
 	d.listMatching(c, &cards)
 	return &page{Template: "run-all", Title: "Run " + d.Name, Tab: "triggers", Main: "page narrow", Data: d}, nil
 }
 
 func (p *Pages) runAll(c *call) (string, error) {
 	name := c.PathValue("name")
+	var s api.Subscription
+	if _, err := c.api.Get(c.Context(), c.path("subscriptions", name), nil, &s); err != nil {
+		return "", err
+	}
 	before, _ := c.matching(name) // the run reports the same error
 	var started api.RunStarted
 	if err := c.api.Create(c.Context(), c.path("subscriptions", name, "run"), api.RunBody{All: true}, &started); err != nil {
 		return "", err
 	}
-	shown := c.mentionOf(name)
-	c.say("Running " + shown + ".")
+	run := c.mentionOf(name)
 	if started.Cards != nil {
-		c.say("Running " + shown + " for " + wording.Plural(max(0, *started.Cards-before.Unchanged), "card") + ".")
+		run += " for " + wording.Plural(max(0, *started.Cards-before.Unchanged), "card")
+	}
+	c.say("Running " + run + ".")
+	if why := c.whyRunWaits(&s, true); why != "" {
+		c.say("The run of " + run + " waits, because " + why + ".")
 	}
 	if c.isMember() {
 		return c.to("triggers", name), nil

@@ -26,11 +26,11 @@ func (p *Pages) triggerRoutes() {
 	p.preview("/w/{tenant}/triggers/new/preview", p.trigger)
 	p.preview("/w/{tenant}/triggers/{name}/preview", p.trigger)
 	p.form("/w/{tenant}/triggers/{name}/run-all", p.runAllAsk, p.runAll)
-	p.form("/w/{tenant}/triggers/{name}/undo", p.undoStep, p.undoPost)
+	p.form("/w/{tenant}/triggers/{name}/undo", p.undo, p.undoPost)
 	p.form("/w/{tenant}/templates/{name}", p.template, p.templateAdd)
 	p.preview("/w/{tenant}/templates/{name}/preview", p.template)
 	p.get("/w/{tenant}/triggers/{name}/{change}", p.triggerQuestion)
-	p.act("/w/{tenant}/triggers/{name}/{change}", p.triggerChange)
+	p.act("/w/{tenant}/triggers/{name}/{change}", asShown(p.triggerQuestion, p.triggerChange))
 	p.act("/w/{tenant}/policies/{name}/{change}", p.policyChange)
 }
 
@@ -133,7 +133,7 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	pg := &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}
 	if c.isMember() {
 		pg.Scripts = []string{"attention.js"}
-		if list.Customer, err = c.customerOverview(words.Bots); err != nil {
+		if list.Customer, err = p.customerOverview(c, words.Bots); err != nil {
 			return nil, err
 		}
 		list.markSkipping()
@@ -322,12 +322,16 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 			c.say("Resumed " + shown + " and released " + wording.Plural(done.Released, "launch") + ".")
 		}
 		c.say(strings.TrimSpace(c.said.Text + " " + done.Warning))
+		c.sayStillPaused(s.BotID)
 	case "run":
 		var started api.RunStarted
 		if err := c.api.Create(c.Context(), at("run"), api.RunBody{Card: api.CardText(c.PostForm.Get("card"))}, &started); err != nil {
 			return "", err
 		}
 		c.say(c.inWords("Launching now.", "It runs now."))
+		if why := c.whyRunWaits(&s, started.Cards != nil); why != "" {
+			c.say("The run waits, because " + why + ".")
+		}
 		if started.Effect != "" {
 			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
 		}

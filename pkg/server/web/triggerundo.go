@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -11,14 +12,15 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/cardname"
 	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // undoShown is how many cards each list of the page has.
 const undoShown = 100
 
-// undoPage is the data of the page that previews an undo, shows its progress, and then its result. Each request makes
-// one step, and the page's form carries the sum so far to the next.
+// undoPage is the data of the page that previews an undo, shows its progress, and then its result. Each request of a
+// preview makes one step, and the page's form carries the sum so far to the next. The undo itself is a task.
 type undoPage struct {
 	undo.Summary
 	// Cut is set if a list is incomplete.
@@ -33,7 +35,11 @@ type undoPage struct {
 	// OnlyCards and OnlyLabel are the restriction, as it was typed.
 	OnlyCards string `json:"-"`
 	OnlyLabel string `json:"-"`
-	triggers  titles
+	// Outdated is set if the visitor has confirmed a form that differs from its preview.
+	Outdated bool `json:"-"`
+	// Tasks has the undo while it is unfinished.
+	Tasks    *taskList `json:"-"`
+	triggers titles
 }
 
 // undoRow is a card in a list of the page.
@@ -86,6 +92,11 @@ func (d *undoPage) add(step *undo.Summary) {
 			shown[row.Card] = row.Title
 		}
 	}
+	d.Cut = d.Cut || len(d.CreatedCards) > undoShown
+	d.CreatedCards = d.CreatedCards[:min(len(d.CreatedCards), undoShown)]
+	for _, card := range d.CreatedCards {
+		shown[card] = d.Titles[card]
+	}
 	d.Titles = shown
 }
 
@@ -99,22 +110,33 @@ func (d *undoPage) restrict(cards, label string) {
 	}
 }
 
-func (p *Pages) undoStep(c *call) (*page, error) {
-	if !c.canEdit() {
-		return readOnly(), nil
-	}
-	d := &undoPage{Name: c.PathValue("name"), Typed: strings.TrimSpace(c.FormValue("since")), Confirmed: c.PostFormValue("confirmed") != ""}
+// undoForm reads the form, or the address that stands for it.
+func (c *call) undoForm() *undoPage {
+	d := &undoPage{Name: c.PathValue("name"), Tenant: c.Tenant, Typed: strings.TrimSpace(c.FormValue("since"))}
+	d.ForMember = c.isMember()
 	d.Options.Reactions = c.FormValue("reactions") != ""
-	d.Options.Comment = strings.TrimSpace(strings.ReplaceAll(c.PostFormValue("comment"), "\r\n", "\n"))
+	d.Options.Comment = strings.TrimSpace(strings.ReplaceAll(c.FormValue("comment"), "\r\n", "\n"))
 	d.restrict(c.FormValue("cards"), c.FormValue("label"))
-	since := d.Typed
-	if previewed := c.PostFormValue("previewed"); d.Confirmed && previewed != "" {
-		since = previewed
+	return d
+}
+
+// Selection identifies the fields that decide which changes are undone.
+func (d *undoPage) Selection() string {
+	return textKey(fmt.Sprintf("%q %q %q %t", d.Typed, d.OnlyCards, d.OnlyLabel, d.Options.Reactions))
+}
+
+// query returns the form as the query of an address.
+func (d *undoPage) query() url.Values {
+	query := url.Values{"since": {d.Typed}, "cards": {d.OnlyCards}, "label": {d.OnlyLabel}}
+	if d.Options.Reactions {
+		query.Set("reactions", "1")
 	}
-	if intact := json.Unmarshal([]byte(cmp.Or(c.PostFormValue("carried"), "{}")), d) == nil; !intact {
-		return errorPage(http.StatusBadRequest, "the form is damaged: start the undo again"), nil
-	}
-	request := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", d.Name, "undo"), Body: undo.Request{Since: since, Options: d.Options}}
+	return query
+}
+
+// step makes the next step of the undo, or of its preview.
+func (d *undoPage) step(c *call) error {
+	request := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", d.Name, "undo"), Body: undo.Request{Since: d.Typed, Options: d.Options}}
 	if !d.Confirmed {
 		request.Path += "/dry-run"
 		request.Reads = true
@@ -122,15 +144,23 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 	if d.Next != "" {
 		request.Query = url.Values{"continue": {d.Next}}
 	}
-	d.Tenant = c.Tenant
-	d.ForMember = c.isMember()
-	d.triggers = c.titles()
-	out := &page{Template: "undo", Title: "Undo " + d.TitleOf(d.Name), Tab: "triggers", Main: "page narrow", Scripts: []string{"undo.js"}, Data: d}
+	if d.triggers.call == nil {
+		d.triggers = c.titles()
+	}
 	var step undo.Summary
-	_, err := c.api.Do(c.Context(), request, &step)
+	if _, err := c.api.Do(c.Context(), request, &step); err != nil {
+		return err
+	}
+	d.add(&step)
+	return nil
+}
+
+// page returns the page after a step, whose error may be the API's rejection of the form.
+func (d *undoPage) page(c *call, err error) (*page, error) {
+	d.triggers = c.titles()
+	out := &page{Template: "undo", Title: "Undo " + d.TitleOf(d.Name), Tab: "triggers", Main: "page narrow", Scripts: []string{"undo.js", "attention.js"}, Data: d}
 	switch refused, _ := errors.AsType[*client.Error](err); {
 	case err == nil:
-		d.add(&step)
 	case refused != nil && refused.Status == http.StatusUnprocessableEntity:
 		out.Status = refused.Status
 		d.Refusal = refusal(refused)
@@ -143,6 +173,39 @@ func (p *Pages) undoStep(c *call) (*page, error) {
 	return out, nil
 }
 
+// undo previews an undo, or shows the progress or the result of the one that the address names.
+func (p *Pages) undo(c *call) (*page, error) {
+	if !c.canEdit() {
+		return readOnly(), nil
+	}
+	d := c.undoForm()
+	if id := c.URL.Query().Get("task"); id != "" {
+		t, err := p.readTask(c, id)
+		if err != nil {
+			return nil, err
+		}
+		if t != nil && t.Undo != nil {
+			d.showTask(c, t)
+			return d.page(c, nil)
+		}
+	}
+	if intact := json.Unmarshal([]byte(cmp.Or(c.PostFormValue("carried"), "{}")), d) == nil; !intact {
+		return errorPage(http.StatusBadRequest, "the form is damaged: start the undo again"), nil
+	}
+	d.Outdated = c.PostFormValue("confirmed") != "" || c.PostFormValue("outdated") != ""
+	return d.page(c, d.step(c))
+}
+
+func (d *undoPage) showTask(c *call, t *task) {
+	d.Confirmed = true
+	d.Summary = t.Undo.Summary
+	d.Cut = t.Undo.Cut
+	d.ForMember = c.isMember()
+	if t.Result == "" {
+		d.Tasks = &taskList{Items: []*task{t}, Watched: t.Running(), Action: c.to("attention"), CanEdit: true}
+	}
+}
+
 // MentionOf returns what a sentence calls a trigger.
 func (d *undoPage) MentionOf(name string) string {
 	if d.ForMember {
@@ -151,10 +214,43 @@ func (d *undoPage) MentionOf(name string) string {
 	return d.TitleOf(name)
 }
 
-// undoPost responds with the next page itself, because that carries the progress.
+// undoPost starts the undo if the form confirms its own preview. Otherwise it responds with the form's preview.
 func (p *Pages) undoPost(c *call) (_ string, err error) {
-	c.answer, err = p.undoStep(c)
+	d := c.undoForm()
+	differs := c.PostForm.Has("selection") && c.PostForm.Get("selection") != d.Selection()
+	if c.PostForm.Get("confirmed") == "" || differs || !c.canEdit() {
+		c.answer, err = p.undo(c)
+		return "", err
+	}
+	d.Confirmed = true
+	d.Typed = cmp.Or(c.PostForm.Get("previewed"), d.Typed) // an age would have grown since
+	t := &task{ID: "undo-" + textKey(fmt.Sprint(d.Name, d.ForMember, d.Selection())), Doing: "Undoing " + c.mentionOf(d.Name), Total: 100, Undo: d}
+	t.Progress = "0 cards"
+	at := c.to("triggers", d.Name, "undo") + "?"
+	again := d.query()
+	progress := taskAddress(at+again.Encode(), t.ID)
+	again.Set("comment", d.Options.Comment)
+	t.Again = at + again.Encode()
+	finished, err := p.startTask(c, t, undoSome)
+	if !finished && err == nil {
+		return progress, nil
+	}
+	c.answer, err = d.page(c, err)
 	return "", err
+}
+
+// undoSome is a step of an undo.
+func undoSome(c *call, t *task) error {
+	d := t.Undo
+	if err := d.step(c); err != nil {
+		return err
+	}
+	t.Done = d.Percent
+	t.Progress = wording.Plural(d.Cards, "card")
+	if d.Next == "" {
+		t.Result = d.Result(d.TitleOf(d.Name))[0]
+	}
+	return nil
 }
 
 // undid says what a person's undo did with a card.

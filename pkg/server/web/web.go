@@ -21,7 +21,7 @@ import (
 type Params struct {
 	// API serves /v1.
 	API http.Handler
-	// Store remembers the forms that were sent, so that each acts once.
+	// Store remembers the forms that were sent, so that each acts once, and the progress of the work that they start.
 	Store  ReceiptStore
 	Logger zerolog.Logger
 	// Secure says that people reach the pages by https.
@@ -59,6 +59,10 @@ type Pages struct {
 	links *strings.Replacer
 	// problems has those of each tenant, for the badge.
 	problems recentProblems
+	// columnKeys has the result of columnsOf for each board that has a stream.
+	columnKeys cache.Expiring[boardKey, string]
+	// tasks runs the work that pages have started.
+	tasks *taskRunner
 	// feeds has the state of each tenant's feed, for members.
 	feeds cache.Map[string, feedState]
 	// memberBadges has the number of each tenant's problems, as its members see them.
@@ -87,6 +91,7 @@ func New(p Params) *Pages {
 	s.public = urlpath.ParsePublic(p.PublicURL)
 	s.links = linkReplacer(s.public.Prefix)
 	s.mux.HandleFunc("GET /assets/{version}/{name}", serveAsset)
+	s.tasks = newTaskRunner()
 	s.signInRoutes()
 	s.openIDRoutes()
 	s.liveRoutes()

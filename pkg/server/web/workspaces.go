@@ -53,6 +53,9 @@ func (c *call) workspaces() (list api.Page[ops.TenantStatus], err error) {
 type workspacesData struct {
 	api.Page[ops.TenantStatus]
 	Failed *fleetCauses
+	Tasks  *taskList
+	// Pause is that of all tenants, or nil.
+	Pause *api.Pause
 }
 
 // workspaces shows an admin the workspaces and their failed launches, and makes a new one.
@@ -65,7 +68,16 @@ func (p *Pages) workspaces(c *call) (*page, error) {
 	if data.Page, err = c.workspaces(); err != nil {
 		return nil, err
 	}
-	data.Failed, err = c.fleetCauses()
+	if data.Pause, err = c.fleetPause(data.Items); err != nil {
+		return nil, err
+	}
+	if data.Tasks, err = p.listTasks(c, "/workspaces"); err != nil {
+		return nil, err
+	}
+	data.Failed = &fleetCauses{}
+	if !data.Tasks.Watched { // otherwise each reload would count the fleet's rows again
+		data.Failed, err = c.fleetCauses()
+	}
 	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Scripts: []string{"attention.js"}, Data: &data}, err
 }
 

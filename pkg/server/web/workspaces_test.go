@@ -7,17 +7,27 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/outage"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// confirmPanel submits the panel at an address, and continues the decision until it has ended.
+// confirmPanel submits the panel at an address, and waits until the decision has ended.
 func (v *visitor) confirmPanel(t *testing.T, path, query string, values ...string) seen {
 	t.Helper()
 	got := v.post(t, path+query, append(values, "digest", digestField.FindStringSubmatch(v.get(t, path+query).Body)[1])...)
-	running := regexp.MustCompile(`\?bulk=[\w-]+`)
-	for running.MatchString(got.Body) {
-		got = v.post(t, path+running.FindString(got.Body), "go-on", "")
+	if running := taskField.FindStringSubmatch(got.Body); running != nil {
+		return v.awaitTask(t, taskAddress(path, running[1]))
 	}
+	return got
+}
+
+// awaitTask reads the page at an address until its task has ended.
+func (v *visitor) awaitTask(t *testing.T, at string) (got seen) {
+	t.Helper()
+	wait.Until(t, "the task has ended", func() bool {
+		got = v.get(t, at)
+		return !taskField.MatchString(got.Body)
+	})
 	return got
 }
 

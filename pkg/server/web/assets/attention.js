@@ -1,4 +1,4 @@
-// Needs attention: counts what is chosen, and goes on with what takes longer.
+// Needs attention: counts what is chosen, and waits for results.
 'use strict'
 
 addEventListener('DOMContentLoaded', () => {
@@ -6,18 +6,16 @@ addEventListener('DOMContentLoaded', () => {
   new MutationObserver(count).observe(document.getElementById('main'), { childList: true })
   count()
 
-  // A decision about thousands of launches is made a few seconds at a time.
-  const bulk = document.querySelector('form[data-go-on]')
-  if (bulk) setTimeout(() => bulk.requestSubmit(bulk.querySelector('[name=go-on]')), 500)
-
-  // The launch that was tried first has no result yet.
+  // The launch that was tried first, or the work that the page watches, has no result yet.
   if (document.querySelector('[data-wait]')) setTimeout(() => location.reload(), 2000)
 })
 
+// A cause lists only some of its launches. So it stays chosen without one of them, which becomes an exception.
 function choose(box) {
-  const cause = box.closest('.cause')
-  if (box.name === 'cause') for (const b of cause.querySelectorAll('[name=launch]')) b.checked = box.checked
-  else cause.querySelector('[name=cause]').checked = false
+  const cause = box.closest('.cause'), all = cause.querySelector('[name=cause]'), launches = [...cause.querySelectorAll('[name=launch]')]
+  if (box === all) for (const b of launches) b.checked = all.checked
+  if (launches.length === +all.dataset.n && !launches.some(b => b.checked)) all.checked = false
+  for (const b of launches) b.closest('li').querySelector('[name=except]').checked = all.checked && !b.checked
   count()
 }
 
@@ -26,8 +24,9 @@ function count() {
   if (!text) return
   let n = 0
   for (const c of form.querySelectorAll('.cause')) {
-    const all = c.querySelector('[name=cause]:checked')
-    n += all ? +all.dataset.n : c.querySelectorAll('[name=launch]:checked').length
+    const all = c.querySelector('[name=cause]'), exceptions = c.querySelectorAll('[name=except]:checked').length
+    if (all) all.indeterminate = exceptions > 0
+    n += all?.checked ? all.dataset.n - exceptions : c.querySelectorAll('[name=launch]:checked').length
   }
   const b = document.createElement('b'), all = n || +text.dataset.all
   b.textContent = `${all} ${all === 1 ? text.dataset.one : text.dataset.many}`

@@ -106,7 +106,8 @@
     if (only) return
     showCount(page.getElementById('attention').textContent)
     const columns = d => [...d.querySelectorAll('.col')].map(c => c.dataset.column).join()
-    if (columns(page) !== columns(document) && !typing() && !inUse(body)) return location.reload()
+    otherColumns = columns(page) !== columns(document)
+    if (showColumns()) return
     stream = page.body.dataset.stream
     for (const col of page.querySelectorAll('.col')) {
       head({ id: col.dataset.column, html: col.querySelector('header').outerHTML })
@@ -114,6 +115,17 @@
     }
     for (const c of document.querySelectorAll('.card')) if (!page.getElementById(c.id)) place({ id: c.id })
   }
+
+  // showColumns reloads a board whose columns have changed, as soon as the reader would lose nothing.
+  let otherColumns = false
+  function showColumns() {
+    if (!otherColumns || typing() || inUse(body)) return false
+    otherColumns = false
+    location.reload()
+    return true
+  }
+  setInterval(showColumns, 1000)
+
   const place = c => put(c.id, () => byID(c.id), old => card(old, c))
   const head = c => put('column ' + c.id, () => column(c.id)?.querySelector('header'), old => { if (old) swap(old, parse(c.html)) })
 
