@@ -72,7 +72,7 @@ func (p *Pages) overview(c *call) (*page, error) {
 		return nil, err
 	}
 	data.Paused = slices.ContainsFunc(data.Pauses.Items, func(pause api.Pause) bool { return pause.Scope == scopeTenant })
-	data.Name = c.pausedTenant()
+	data.Name = c.readTenantName()
 	if c.Me.Role == trigger.RoleAdmin {
 		var replicas api.Page[api.Replica]
 		if _, err := c.api.Get(c.Context(), client.Path("replicas"), nil, &replicas); err != nil {

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,17 +16,10 @@ const (
 	scopeTenant = "tenant"
 )
 
-// pausedTenant returns what a sentence about its pause calls the tenant. After an error, that is its id.
-func (c *call) pausedTenant() string {
-	var tenant ops.TenantStatus
-	_, _ = c.api.Get(c.Context(), c.path(), nil, &tenant)
-	return cmp.Or(tenant.Name, c.Tenant)
-}
-
 // pause pauses the launches of the tenant.
 func (p *Pages) pause(c *call) (string, error) {
 	body := api.TenantPauseBody{NoteBody: api.NoteBody{Note: c.PostForm.Get("note")}, AdminOnly: c.PostForm.Get("admin_only") != ""}
-	return c.to("overview"), c.send(http.MethodPut, c.path("pause"), body, "The launches of "+c.pausedTenant()+" are paused.")
+	return c.to("overview"), c.send(http.MethodPut, c.path("pause"), body, "The launches of "+c.readTenantName()+" are paused.")
 }
 
 // resume ends a pause: of the tenant, of a bot or of a trigger.
@@ -42,7 +34,7 @@ func (p *Pages) resume(c *call) (string, error) {
 		err = c.api.Post(c.Context(), c.path("subscriptions", sub, "resume"), nil, &done)
 		c.say(strings.TrimSpace(c.titleOf(sub) + " was resumed, and its held launches were released. " + done.Warning))
 	default:
-		err = c.send(http.MethodDelete, c.path("pause"), nil, "The pause of "+c.pausedTenant()+" has ended.")
+		err = c.send(http.MethodDelete, c.path("pause"), nil, "The pause of "+c.readTenantName()+" has ended.")
 	}
 	c.sayStillPaused(bot)
 	return c.to("overview"), err

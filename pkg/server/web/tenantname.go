@@ -9,7 +9,6 @@ import (
 )
 
 // tenantName returns the name of the page's tenant for a visitor who can reach several tenants, and otherwise "".
-// After an error, it returns the tenant's id.
 func (c *call) tenantName() string {
 	if c.Me == nil || c.Tenant == "" || c.isMember() {
 		return ""
@@ -17,6 +16,11 @@ func (c *call) tenantName() string {
 	if c.Me.Role != trigger.RoleAdmin && len(c.Me.OtherTenants.All()) == 0 {
 		return ""
 	}
+	return c.readTenantName()
+}
+
+// readTenantName returns the name of the page's tenant. After an error, it returns the tenant's id.
+func (c *call) readTenantName() string {
 	var tenant ops.TenantStatus
 	_, _ = c.api.Get(c.Context(), c.path(), nil, &tenant)
 	return cmp.Or(display.Clean(tenant.Name), c.Tenant)

@@ -81,7 +81,7 @@ func (d *runAllPage) Shown() string {
 		cards = append(cards, d.Matching.Cards[i].ID)
 	}
 	slices.Sort(cards)
-	return textKey(fmt.Sprint(d.Does, d.Matching.Total, cards))
+	return textKey(fmt.Sprint(d.Does, d.Matching.Total, d.Matching.Unchanged, cards))
 }
 
 func (p *Pages) runAllAsk(c *call) (*page, error) {

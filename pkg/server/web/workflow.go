@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/workflow"
@@ -15,6 +16,9 @@ type workflowPage struct {
 	// HowToStart says how a person starts a card.
 	HowToStart string
 }
+
+// Shown implements preview.
+func (d *workflowPage) Shown() string { return textKey(fmt.Sprint(d.Missing, d.Kept)) }
 
 // workflow offers what a board lacks of the workflow, or else shows the runner's command.
 func (p *Pages) workflow(c *call) (*page, error) {
