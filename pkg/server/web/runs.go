@@ -137,12 +137,14 @@ func (d *runPage) dropDeadLinks(c *call) {
 }
 
 // exists reads a resource of the tenant, and reports whether that has worked.
+// exists reads a resource, and reports whether the visitor has a page for it. After an error that does not tell, such as
+// an outage, it assumes so.
 func (c *call) exists(list, name string, resource any) bool {
 	if name == "" {
 		return false
 	}
 	_, err := c.api.Get(c.Context(), c.path(list, name), nil, resource)
-	return err == nil
+	return !isStatus(err, http.StatusNotFound) && !isStatus(err, http.StatusForbidden)
 }
 
 // nameDeciders replaces those who have decided about a launch by their display names.
