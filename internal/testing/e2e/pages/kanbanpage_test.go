@@ -2,6 +2,7 @@ package pages_test
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -111,10 +112,12 @@ func TestTheKanbanPageShowsResultsWithoutDisturbingItsUser(t *testing.T) {
 	}
 	p.Press("Enter")
 	p.Fill("Your comment", "Looks good")
-	p.Press("Enter")
+	p.Eval(`const button = document.querySelector(".comments button"); button.click(); button.click()`)
 	p.See("dialog li", "Looks good")
 	p.Go(k.appURL)
 	p.See(inReview, "Write the price list")
+	posted := slices.DeleteFunc(k.data(t).Comments, func(c struct{ Text string }) bool { return c.Text != "Looks good" })
+	require.Len(t, posted, 1, "a double click posts one comment")
 }
 
 func TestTheKanbanPageEditsABoardInDialogs(t *testing.T) {
