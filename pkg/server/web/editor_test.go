@@ -255,6 +255,28 @@ func (e *editorPage) complete() {
 			e.set(pair...)
 		}
 	}
+	for _, name := range []string{"if.labels_all", "if.labels_any", "if.labels_none", "if.assignees", "for", "do.move", "do.lock"} {
+		e.removeUnfilled(name)
+	}
+}
+
+// removeUnfilled presses the buttons that remove the lines whose inputs have a name and are empty.
+func (e *editorPage) removeUnfilled(name string) *editorPage {
+	for _, input := range slices.Backward(e.all("name", name)) {
+		line := input
+		for line.Parent != nil && line.Data != "p" {
+			line = line.Parent
+		}
+		isFilled := slices.ContainsFunc(slices.Collect(slices.Chunk(formValues(line), 2)), func(pair []string) bool {
+			return pair[0] == name && strings.TrimSpace(pair[1]) != ""
+		})
+		for n := range line.Descendants() {
+			if value, _ := attrOf(n, "value"); !isFilled && strings.HasPrefix(value, "drop."+name) {
+				e.preview("press", value)
+			}
+		}
+	}
+	return e
 }
 
 // lookThroughMenu chooses other entries of a menu, and then the first one again.
@@ -424,7 +446,7 @@ func TestEditor_RemovedStaysRemovedAndHiddenComesBack(t *testing.T) {
 	t.Parallel()
 	s, v := editorSite(t, 2)
 	want := s.savedTrigger(t, "rich-0")
-	e := v.edit(t, "rich-0").set("if.labels_none", "", "bot", noBot+"move", "bot", "coder", "on.board", "issues", "on.board", "plan", "event", "schedule")
+	e := v.edit(t, "rich-0").set("if.labels_none", "").removeUnfilled("if.labels_none").set("bot", noBot+"move", "bot", "coder", "on.board", "issues", "on.board", "plan", "event", "schedule")
 	require.NotContains(t, e.yaml(), "deploy")
 	require.True(t, e.set("event", "enters").save())
 	want.If.LabelsNone = nil

@@ -28,6 +28,8 @@ func TestEditorSavesWhatItShows(t *testing.T) {
 	require.False(t, p.AsksBeforeLeaving())
 	p.Fill("Label that it must not have", "")
 	require.True(t, p.AsksBeforeLeaving())
+	p.Click(`[value="drop.if.labels_none[0]"]`, "")
+	p.Count(0, `[name="if.labels_none"]`)
 
 	const steps = 18 // from "a card enters" to "another system sends the event"
 	p.TabTo(`[name="event"]`, "")

@@ -16,7 +16,6 @@ const (
 	pressRemove   = "remove." // followed by the index of a phrase
 	pressRepair   = "repair." // followed by a warning
 	pressSweep    = "sweep"
-	pressNoClear  = "keep-labels"
 	pressAnyLabel = "any-label"
 )
 
@@ -70,8 +69,8 @@ func (b *Builder) press(value string) {
 	case value == pressSweep:
 		d.Event = eventSweep
 		d.Days = everyDay
-	case value == pressNoClear:
-		d.Steps = only(d.Steps, func(step string) bool { return step != stepClear })
+	case strings.HasPrefix(value, pressDrop):
+		b.drop(strings.TrimPrefix(value, pressDrop))
 	case value == pressAnyLabel && b.listsRequiredLabels():
 		d.If.LabelsAny = b.Spec.If.LabelsAll
 		d.If.LabelsAll = nil

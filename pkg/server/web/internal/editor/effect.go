@@ -268,7 +268,15 @@ func (b *Builder) stepLines() (out []line) {
 			c.Options[0].Text = step.hint
 			c.Hint = ""
 		}
-		out = append(out, line{Word: "and", Parts: []Control{c}})
+		l := line{Word: "and", Parts: []Control{c}}
+		if len(b.steps()) > 1 { // the API rejects an empty action
+			isFilled := strings.TrimSpace(c.Value) != ""
+			if c.List != "" {
+				isFilled = SplitList(c.Value) != nil
+			}
+			l = l.required(c.Name, "the step “"+step.words+"”", isFilled)
+		}
+		out = append(out, l)
 	}
 	last := &out[len(out)-1]
 	last.AddID = "and-do"
@@ -286,7 +294,7 @@ func clearLine(step actionStep, isFirst bool) line {
 	if isFirst {
 		return line{}
 	}
-	return line{Word: "and", Parts: []Control{{Before: step.words}}, Remove: &Option{pressNoClear, "Keep the labels"}}
+	return line{Word: "and", Parts: []Control{{Before: step.words}}, Remove: &Option{pressDrop + "do." + stepClear, "Keep the labels"}}
 }
 
 // messageArg is the argument that a Slack bot sends instead of its default message.

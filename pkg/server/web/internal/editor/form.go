@@ -266,9 +266,6 @@ func (b *Builder) reshape(edited url.Values) {
 	d.IdleAdded = d.IdleAdded || edited.Get("add") == "idle"
 	b.addsColumn = edited.Get("add") == "if.columns"
 	for name, list := range conditionLists(&d.SubscriptionSpec) {
-		if edited.Has("event") || edited.Has("bot") {
-			*list = filled(*list)
-		}
 		if edited.Get("add") == name {
 			*list = append(filled(*list), "")
 		}
@@ -322,5 +319,5 @@ func (b *Builder) faults() (wrong []client.Field) {
 	if b.Spec.Do == nil && len(used) > len(argsOf(used)) {
 		add("args", "must have different names")
 	}
-	return slices.Concat(wrong, b.phraseFaults(), b.nameFaults(), b.inputFaults(), b.placeFaults(), b.dueFaults(), b.addressFaults())
+	return slices.Concat(wrong, b.unfilledFaults(), b.phraseFaults(), b.nameFaults(), b.inputFaults(), b.placeFaults(), b.dueFaults(), b.addressFaults())
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/member"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -28,6 +29,8 @@ type line struct {
 	Remove *Option
 	// Code is an expression that no phrase says.
 	Code string
+	// unfilled is the fault of a required line whose input is empty.
+	unfilled *client.Field
 }
 
 // Option is an entry of a menu.
@@ -115,7 +118,8 @@ func (b *Builder) lines() []line {
 	out[len(out)-1].AddID = "and"
 	out[len(out)-1].Add = b.addMenu()
 	if b.ForInSentence() {
-		out = append(out, line{Word: "for", Parts: []Control{{Name: "for", Label: "Duration", Value: s.For, Hint: "how long?", Wrong: b.wrong("for", 0)}}})
+		duration := line{Word: "for", Parts: []Control{{Name: "for", Label: "Duration", Value: s.For, Hint: "how long?", Wrong: b.wrong("for", 0)}}}
+		out = append(out, duration.required("for", "the duration", strings.TrimSpace(s.For) != ""))
 	}
 	if b.showsIdle() {
 		out = append(out, b.idleLine())
@@ -160,7 +164,7 @@ func (b *Builder) idleLine() line {
 		return line{Word: "for", Parts: []Control{c}}
 	}
 	c.Before = "no activity for"
-	return line{Word: "with", Parts: []Control{c}}
+	return line{Word: "with", Parts: []Control{c}}.required("idle", "the time without activity", strings.TrimSpace(c.Value) != "")
 }
 
 func (b *Builder) zoneControl() Control {
@@ -187,10 +191,6 @@ func (b *Builder) conditions() (out []line) {
 	input := func(name, before, label, value, list string, i int) Control {
 		return Control{Before: before, Name: name, Label: label, Value: value, Hint: map[string]string{"labels": "which label?"}[list], List: list, Wrong: b.wrong(name, i)}
 	}
-	all := c.LabelsAll
-	if b.offersLabel() && len(all)+len(c.LabelsAny) == 0 {
-		all = []string{""}
-	}
 	words := conditionWords{has: "and has", lacks: "but not", is: "and is"}
 	if b.ByClock() { // the card is no subject there
 		words = conditionWords{has: "with", lacks: "without", is: "if", label: "the label"}
@@ -199,8 +199,14 @@ func (b *Builder) conditions() (out []line) {
 	if b.onLabel() {
 		first = "namely"
 	}
-	for i, l := range all {
-		out = append(out, line{Word: first, Parts: []Control{input("if.labels_all", words.label, "Label", l, "labels", i)}})
+	if b.offersLabel() && len(c.LabelsAll)+len(c.LabelsAny) == 0 { // nobody has added this line, so it may stay empty
+		optional := input("if.labels_all", words.label, "Label", "", "labels", 0)
+		optional.Hint = "a label (optional)"
+		out = append(out, line{Word: first, Parts: []Control{optional}})
+	}
+	for i, label := range c.LabelsAll {
+		l := line{Word: first, Parts: []Control{input("if.labels_all", words.label, "Label", label, "labels", i)}}
+		out = append(out, b.requiredEntries(l, "if.labels_all", i))
 		first = words.has
 	}
 	either := func(word, first, name, label, list string, values []string) {
@@ -209,7 +215,7 @@ func (b *Builder) conditions() (out []line) {
 			l.Parts = append(l.Parts, input(name, before(i, first), label, v, list, i))
 		}
 		if len(l.Parts) > 0 {
-			out = append(out, l)
+			out = append(out, b.requiredEntries(l, name, -1))
 		}
 	}
 	anyOf := slices.Clone(c.LabelsAny)
@@ -217,8 +223,9 @@ func (b *Builder) conditions() (out []line) {
 		anyOf = append(anyOf, "")
 	}
 	either(first, words.label, "if.labels_any", "One of these labels", "labels", anyOf)
-	for i, l := range c.LabelsNone {
-		out = append(out, line{Word: words.lacks, Parts: []Control{input("if.labels_none", words.label, "Label that it must not have", l, "labels", i)}})
+	for i, label := range c.LabelsNone {
+		l := line{Word: words.lacks, Parts: []Control{input("if.labels_none", words.label, "Label that it must not have", label, "labels", i)}}
+		out = append(out, b.requiredEntries(l, "if.labels_none", i))
 	}
 	either(words.is, "assigned to", "if.assignees", "Assigned to", "people", c.Assignees)
 	return out
@@ -316,11 +323,9 @@ func (b *Builder) withValue(menu []Option, value string) []Option {
 }
 
 func (b *Builder) addMenu() []Option {
-	menu := []Option{
-		{"if.labels_all", "it has a label"},
-		{"if.labels_any", "it has one of several labels"},
-		{"if.labels_none", "it does not have a label"},
-		{"if.assignees", "it is assigned to someone"},
+	var menu []Option
+	for _, name := range []string{"if.labels_all", "if.labels_any", "if.labels_none", "if.assignees"} {
+		menu = append(menu, Option{name, listWords[name]})
 	}
 	if b.onLabel() { // a label in `if` would be one that is added
 		menu[0].Value = phraseField + string(phrasebook.Label)
