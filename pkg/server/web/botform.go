@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -28,8 +29,6 @@ type botForm struct {
 	Recipe *serviceRecipe
 	// Server is this server's address, for the command that starts a worker.
 	Server string
-	// ETag is that of the bot when the form was shown.
-	ETag string
 }
 
 // Most returns the limit of runs as a form has it.
@@ -74,10 +73,11 @@ func (p *Pages) botNew(c *call) (*page, error) {
 
 func (p *Pages) botEdit(c *call) (*page, error) {
 	data := &botForm{}
-	var err error
-	if data.ETag, err = c.api.Get(c.Context(), c.botPath(), nil, &data.Bot); err != nil {
+	etag, err := c.api.Get(c.Context(), c.botPath(), nil, &data.Bot)
+	if err != nil {
 		return nil, err
 	}
+	begin(c, etag, comparableBot(data.BotSpec))
 	c.setSubject(data.ByMember)
 	p.typed(c, data)
 	return p.botFormPage(c, data), nil
@@ -197,6 +197,14 @@ func (p *Pages) botSave(c *call) (string, error) {
 			return "", err
 		}
 	}
+	before, err := beganWith[trigger.BotSpec](c)
+	if err != nil {
+		return "", err
+	}
+	if before != nil { // the form's fields apply to the version that it has shown
+		b.BotSpec = *before
+		begin(c, "", before)
+	}
 	if err := c.readBotName(&b); err != nil {
 		return "", err
 	}
@@ -215,16 +223,16 @@ func (p *Pages) botSave(c *call) (string, error) {
 		}
 		c.said = said{Text: testTranscript(&out), Bad: !out.Accepted}
 		c.form = form{Values: c.PostForm}
-		data := &botForm{botRow: botRow{Bot: b}, New: isNew, Tested: c.said.Text, HeaderText: c.PostForm.Get("headers"), ETag: c.PostForm.Get("etag")}
+		data := &botForm{botRow: botRow{Bot: b}, New: isNew, Tested: c.said.Text, HeaderText: c.PostForm.Get("headers")}
 		data.BodyText = c.PostForm.Get("body")
 		c.answer = p.botFormPage(c, data)
 		c.answer.Status = http.StatusOK
 		return "", nil
 	}
 	if !isNew {
-		_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.botPath(), Body: b, IfMatch: c.PostForm.Get("etag")}, nil)
+		kept, err := c.botUpdate(b)
 		c.known.addBots(b) // it may have another name
-		c.say(c.botAtStart(name) + " was saved.")
+		c.say(c.botAtStart(name) + " was saved." + kept)
 		return cmp.Or(c.cameFrom(), c.botPage()), err
 	}
 	var made api.Bot
@@ -236,9 +244,40 @@ func (p *Pages) botSave(c *call) (string, error) {
 		c.say(c.botAtStart(name) + " was created.")
 		return c.to("bots", name), nil
 	}
-	var err error
 	c.answer, err = p.botShown(c, name, made.Secret)
 	return "", err
+}
+
+// comparableBot returns a spec in one spelling, because the form sends the defaults that the API omits.
+func comparableBot(spec trigger.BotSpec) trigger.BotSpec {
+	spec = config.WithoutDefaults(spec)
+	spec.Kind = spec.KindOf()
+	return spec
+}
+
+// botUpdate saves the form's version of a stored bot. kept is that of edit.save.
+func (c *call) botUpdate(b api.Bot) (kept string, err error) {
+	kind := b.KindOf()
+	change := edit[trigger.BotSpec]{
+		mine: comparableBot(b.BotSpec),
+		part: func(field string, stored trigger.BotSpec) string {
+			if stored.KindOf() != kind { // the fields of two kinds don't go together
+				return "bot"
+			}
+			return field
+		},
+		read: func() (trigger.BotSpec, string, error) {
+			var stored api.Bot
+			etag, err := c.api.Get(c.Context(), c.botPath(), nil, &stored)
+			return comparableBot(stored.BotSpec), etag, err
+		},
+		write: func(spec trigger.BotSpec, etag string) error {
+			b.BotSpec = spec
+			_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.botPath(), Body: b, IfMatch: etag}, nil)
+			return err
+		},
+	}
+	return change.save(c)
 }
 
 // draftOf returns the bot for a test, which needs no name yet.

@@ -39,6 +39,8 @@ type call struct {
 	form form
 	said said
 	kept keptFields
+	// began is set by begin.
+	began began
 	// answer, if set, is shown in place of a redirect. It has a secret that is shown once.
 	answer *page
 	// shown is set by the first call of names.
@@ -257,7 +259,12 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 		c.refuseScript(refused)
 	case show != nil:
 		c.form = refusedForm(c, refused)
+		c.form.Conflict, _ = errors.AsType[*editConflict](err)
 		p.show(c, show)
+	case c.hasProse():
+		pg := errorPage(refused.Status, refusal(refused))
+		pg.Title = notSavedTitle
+		p.respond(c, pg)
 	default:
 		c.say(refusal(refused))
 		c.said.Bad = true
@@ -331,6 +338,8 @@ type form struct {
 	Errors map[string]string
 	// Problem says what is wrong, if no field of the form does.
 	Problem string
+	// Conflict is shown in place of Problem.
+	Conflict *editConflict
 	// fields are the errors as the API gave them.
 	fields []client.Field
 }

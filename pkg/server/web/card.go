@@ -1,8 +1,6 @@
 package web
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -54,9 +52,8 @@ type cardPage struct {
 	Known []string
 	// People are the suggestions for an assignee.
 	People knownPeople
-	// Editing shows the title and the text as a form. Version identifies them as they are.
+	// Editing shows the title and the text as a form.
 	Editing bool
-	Version string
 	// Gone says that the card was deleted. Then only Log is set.
 	Gone bool
 
@@ -147,7 +144,7 @@ func (p *Pages) card(c *call) (*page, error) {
 	d := &cardPage{At: c.cardURL(), Close: c.to("boards"), Later: c.URL.Query().Has("after")}
 	_, err := c.api.Get(c.Context(), c.cardPath(), nil, &d.CardDetail)
 	pg := &page{Template: "card", Title: d.Title, Tab: "board", Class: "full", Scripts: []string{"board.js"}, Data: d}
-	if isStatus(err, http.StatusNotFound) {
+	if isStatus(err, http.StatusNotFound) && c.Method == http.MethodGet {
 		// A deleted card still has a history.
 		if d.words, err = c.vocabulary(); err != nil {
 			return nil, err
@@ -168,7 +165,9 @@ func (p *Pages) card(c *call) (*page, error) {
 			return nil, err
 		}
 	}
-	d.Version = textVersion(&d.Card)
+	if d.Editing {
+		begin(c, "", textOfCard(&d.Card))
+	}
 	return pg, nil
 }
 
@@ -225,11 +224,15 @@ func (c *call) preview(board string, change *api.PreviewBody) ([]ops.Preview, er
 	return found.Items, err
 }
 
-// textVersion identifies the title and the text of a card. Other changes, which bots make all the
-// time, don't disturb who edits them.
-func textVersion(c *api.Card) string {
-	sum := sha256.Sum256([]byte(c.Title + "\x00" + c.Body))
-	return hex.EncodeToString(sum[:8])
+// cardText is what a card's form edits. Other changes, which bots make all the time, don't disturb its visitor.
+type cardText struct {
+	Title string `json:"title"`
+	Body  string `json:"body"`
+}
+
+// textOfCard returns a card's text as an unchanged form would send it.
+func textOfCard(card *api.Card) cardText {
+	return cardText{card.Title, redact.Controls(strings.ReplaceAll(card.Body, "\r\n", "\n"))}
 }
 
 // plain returns a text from a textarea with the line breaks that everybody else uses.
@@ -237,25 +240,31 @@ func (c *call) plain(name string) string {
 	return strings.ReplaceAll(c.PostForm.Get(name), "\r\n", "\n")
 }
 
-// cardEdit saves the title and the text, unless somebody else has changed them meanwhile.
+// cardEdit saves the title and the text.
 func (p *Pages) cardEdit(c *call) (string, error) {
-	// The form sends back the control characters that a tracker's issue may have, and the API rejects them.
-	title, body := c.PostForm.Get("title"), redact.Controls(c.plain("body"))
-	for try := 0; ; try++ {
-		var card api.Card
-		etag, err := c.api.Get(c.Context(), c.cardPath(), nil, &card)
-		if err != nil {
-			return "", err
-		}
-		if of := c.PostForm.Get("version"); of != "" && of != textVersion(&card) {
-			return "", &client.Error{Status: http.StatusConflict, Problem: true, Detail: "someone else edited the text in the meantime. Save again to replace it with yours"}
-		}
-		_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPatch, Path: c.cardPath(), Body: api.CardEditBody{Title: &title, Body: &body}, IfMatch: etag}, nil)
-		if isStatus(err, http.StatusPreconditionFailed) && try < 5 {
-			continue // the card has changed since it was read
-		}
-		return c.cardURL(), err
+	var stored cardText
+	change := edit[cardText]{
+		// The form sends back the control characters that a tracker's issue may have, and the API rejects them.
+		mine:   cardText{c.PostForm.Get("title"), redact.Controls(c.plain("body"))},
+		labels: map[string]string{"body": "Description"},
+		read: func() (cardText, string, error) {
+			var card api.Card
+			etag, err := c.api.Get(c.Context(), c.cardPath(), nil, &card)
+			stored = textOfCard(&card)
+			return stored, etag, err
+		},
+		write: func(text cardText, etag string) error {
+			body := api.CardEditBody{Title: &text.Title}
+			if text.Body != stored.Body {
+				body.Body = &text.Body
+			}
+			_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPatch, Path: c.cardPath(), Body: body, IfMatch: etag}, nil)
+			return err
+		},
 	}
+	kept, err := change.save(c)
+	c.say(strings.TrimSpace(kept))
+	return c.cardURL(), err
 }
 
 func (p *Pages) cardComment(c *call) (string, error) {

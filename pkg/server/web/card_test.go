@@ -104,12 +104,12 @@ func TestCard_Changes(t *testing.T) {
 
 	// What somebody else wrote meanwhile is not lost.
 	form := v.get(t, card+"/edit")
-	version := regexp.MustCompile(`name="version" value="(\w+)"`).FindStringSubmatch(form.Body)[1]
+	version := form.hidden(t, beganField)
 	v.post(t, card+"/labels", "add", "docs")
-	require.Equal(t, card, v.post(t, card+"/edit", "title", "Two", "body", "*text*", "version", version).Path, "a new label is no conflict")
-	got := v.post(t, card+"/edit", "title", "Three", "body", "mine", "version", version)
+	require.Equal(t, card, v.post(t, card+"/edit", "title", "Two", "body", "*text*", beganField, version).Path, "a new label is no conflict")
+	got := v.post(t, card+"/edit", "title", "Three", "body", "mine", beganField, version)
 	require.Equal(t, http.StatusUnprocessableEntity, got.Status)
-	got.shows(t, "Someone else edited the text in the meantime")
+	got.shows(t, "Someone else has changed it in the meantime", "Theirs Two Yours Three", "Theirs *text* Yours mine")
 	require.Contains(t, got.Body, `value="Three"`)
 	require.Contains(t, got.Body, ">\nmine</textarea>")
 	got = v.post(t, card+"/edit", "title", "", "body", "")

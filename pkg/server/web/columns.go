@@ -2,12 +2,12 @@ package web
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -43,42 +43,62 @@ func (p *Pages) columns(c *call) (*page, error) {
 	if data.InUse = c.form.Errors["do"]; data.InUse != "" {
 		data.Removing = strings.TrimPrefix(c.form.Values.Get("do"), "remove:")
 	}
+	var stored []tracker.Column
 	for i := range board.Columns {
-		row := columnRow{BoardColumn: board.Columns[i]}
-		// A rejected form keeps the visitor's edits. If one conflicts, saving again overrides the other change.
-		row.Typed, _ = editedColumn(row.Column, c.form.Values)
-		data.Rows = append(data.Rows, row)
+		stored = append(stored, board.Columns[i].Column)
+	}
+	begin(c, "", inputsOf(stored))
+	typed := typedColumns(c.form.Values)
+	for i := range board.Columns {
+		data.Rows = append(data.Rows, columnRow{BoardColumn: board.Columns[i], Typed: typed.apply(stored[i])})
 	}
 	return &page{Template: "columns", Title: "Columns of " + cmp.Or(board.Title, board.Name), Tab: "board", Main: "page narrow", Data: data}, nil
 }
 
-// editedColumn applies the fields that the visitor changed to a stored column. conflict reports that
-// someone else has given it a different name since the form was shown.
-func editedColumn(stored tracker.Column, form url.Values) (edited tracker.Column, conflict bool) {
-	edited = stored
-	if !form.Has("was:" + stored.ID) {
-		return edited, false
-	}
-	was := form.Get("was:" + stored.ID)
-	if name := strings.TrimSpace(form.Get("name:" + stored.ID)); name != was {
-		edited.Name = name
-		conflict = stored.Title() != was && stored.Title() != name
-	}
-	if terminal := slices.Contains(form["terminal"], stored.ID); terminal != slices.Contains(form["was-terminal"], stored.ID) {
-		edited.Terminal = terminal
-	}
-	return edited, conflict
+// columnInputs has the values of each column's inputs, by the column's id.
+type columnInputs map[string]columnInput
+
+type columnInput struct {
+	Name     string `json:"name"`
+	Terminal bool   `json:"terminal"`
 }
 
-// editColumns applies a form to the current columns, so that other people's changes are kept.
-func editColumns(columns []tracker.Column, form url.Values) ([]tracker.Column, error) {
-	before := slices.Clone(columns)
-	for i, stored := range columns {
-		var conflict bool
-		if columns[i], conflict = editedColumn(stored, form); conflict {
-			detail := "someone else renamed that column to " + stored.Title() + " in the meantime. Save again to use your name"
-			return nil, &client.Error{Status: http.StatusConflict, Problem: true, Detail: detail}
+func inputsOf(columns []tracker.Column) columnInputs {
+	inputs := columnInputs{}
+	for _, column := range columns {
+		inputs[column.ID] = columnInput{column.Title(), column.Terminal}
+	}
+	return inputs
+}
+
+func typedColumns(form url.Values) columnInputs {
+	inputs := columnInputs{}
+	for field := range form {
+		if id, ok := strings.CutPrefix(field, "name:"); ok {
+			inputs[id] = columnInput{strings.TrimSpace(form.Get(field)), slices.Contains(form["terminal"], id)}
 		}
+	}
+	return inputs
+}
+
+// apply returns a column with the values of its inputs, if it has any.
+func (inputs columnInputs) apply(column tracker.Column) tracker.Column {
+	input, ok := inputs[column.ID]
+	if !ok {
+		return column
+	}
+	if input.Name != column.Title() {
+		column.Name = input.Name
+	}
+	column.Terminal = input.Terminal
+	return column
+}
+
+// editColumns applies the inputs and the button of a form to the current columns.
+func editColumns(columns []tracker.Column, inputs columnInputs, form url.Values) ([]tracker.Column, error) {
+	before := slices.Clone(columns)
+	for i := range columns {
+		columns[i] = inputs.apply(columns[i])
 	}
 	if err := checkColumnNames(columns, before); err != nil {
 		return nil, err
@@ -156,31 +176,53 @@ func (c *call) checkUnused(board, column string) error {
 	return wrong("do", "is used by "+join(users, "and").text())
 }
 
+// columnsUpdate saves the form's version of a board's columns. kept is that of edit.save.
+func (c *call) columnsUpdate() (kept string, err error) {
+	path := c.path("boards", c.PathValue("board"))
+	before, err := beganWith[columnInputs](c)
+	if err != nil {
+		return "", err
+	}
+	var board api.Board
+	change := edit[columnInputs]{mine: columnInputs{}, labels: make(map[string]string)}
+	label := func(inputs columnInputs) {
+		for id, input := range inputs {
+			change.labels[id+".name"] = "Column " + input.Name
+			change.labels[id+".terminal"] = input.Name + " is terminal"
+		}
+	}
+	change.read = func() (columnInputs, string, error) {
+		board = api.Board{}
+		etag, err := c.api.Get(c.Context(), path, nil, &board)
+		stored := inputsOf(board.Columns)
+		label(stored)
+		label(*cmp.Or(before, &stored))
+		return stored, etag, err
+	}
+	change.write = func(inputs columnInputs, etag string) (err error) {
+		if board.Columns, err = editColumns(board.Columns, inputs, c.PostForm); err == nil {
+			_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: board, IfMatch: etag}, nil)
+		}
+		return err
+	}
+	if before != nil { // a form that was shown again lacks the columns that were removed meanwhile
+		maps.Copy(change.mine, *before)
+	}
+	maps.Copy(change.mine, typedColumns(c.PostForm))
+	return change.save(c)
+}
+
 func (p *Pages) columnsSave(c *call) (next string, err error) {
 	if id, removes := strings.CutPrefix(c.PostForm.Get("do"), "remove:"); removes {
 		if err := c.checkUnused(c.PathValue("board"), id); err != nil {
 			return "", err
 		}
 	}
-	path := c.path("boards", c.PathValue("board"))
-	for range retry.Attempts(c.Context()) {
-		var board api.Board
-		var etag string
-		if etag, err = c.api.Get(c.Context(), path, nil, &board); err != nil {
-			return "", err
-		}
-		if board.Columns, err = editColumns(board.Columns, c.PostForm); err != nil {
-			return "", err
-		}
-		_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: board, IfMatch: etag}, nil)
-		if !isStatus(err, http.StatusPreconditionFailed) {
-			break
-		}
-	}
+	kept, err := c.columnsUpdate()
 	focus := c.PostForm.Get("do")
 	if c.PostForm.Get("add") != "" {
 		focus = "add"
 	}
-	c.say("Saved the columns.")
+	c.say("Saved the columns." + kept)
 	return c.to("boards", c.PathValue("board"), "columns") + "?" + url.Values{"focus": {focus}}.Encode(), err
 }

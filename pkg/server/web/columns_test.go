@@ -72,7 +72,7 @@ func TestEditColumnsKeepsConcurrentChanges(t *testing.T) {
 	require.Equal(t, "Next, Check, In progress, Done, QA", columns())
 
 	got := v.submit(t, stale, "add", "name:ready", "Mine")
-	require.Contains(t, got.Body, "renamed that column to Next")
+	got.shows(t, "Column Ready Theirs Next Yours Mine")
 	require.Equal(t, "Next, Check, In progress, Done, QA", columns())
 	v.submit(t, got, "add")
 	require.Equal(t, "Mine, Check, In progress, Done, QA", columns())

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -169,8 +168,17 @@ type optionsPage struct {
 	Name    string
 	Options []hookOption
 	Columns []tracker.Column
-	// ETag is the revision that the form shows.
-	ETag string
+}
+
+// optionValues returns the value of each of a connection's options, by its name.
+func optionValues(h *api.Hook) map[string]string {
+	values := make(map[string]string)
+	for _, o := range hookOptions(h) {
+		if o.Name != "token" {
+			values[o.Name] = strings.ReplaceAll(o.Value, "\r\n", "\n")
+		}
+	}
+	return values
 }
 
 func (p *Pages) connectOptions(c *call) (*page, error) {
@@ -188,8 +196,9 @@ func (p *Pages) connectOptions(c *call) (*page, error) {
 			return nil, err
 		}
 	}
-	data := &optionsPage{Name: hook.Name, Options: hookOptions(&hook), Columns: board.Columns, ETag: cmp.Or(c.form.Values.Get("etag"), etag)}
-	if c.form.Values.Has("etag") { // the form was rejected, and keeps what was typed
+	data := &optionsPage{Name: hook.Name, Options: hookOptions(&hook), Columns: board.Columns}
+	begin(c, etag, optionValues(&hook))
+	if c.form.Values != nil { // the form was rejected, and keeps what was typed
 		for i := range data.Options {
 			data.Options[i].reject(c.form)
 		}
@@ -212,20 +221,36 @@ func (o *hookOption) reject(form form) {
 func (p *Pages) connectOptionsSave(c *call) (string, error) {
 	path := c.path("hooks", c.PathValue("hook"))
 	var hook api.Hook
-	etag, err := c.api.Get(c.Context(), path, nil, &hook)
+	change := edit[map[string]string]{
+		mine:   make(map[string]string),
+		labels: make(map[string]string),
+		read: func() (map[string]string, string, error) {
+			hook = api.Hook{}
+			etag, err := c.api.Get(c.Context(), path, nil, &hook)
+			return optionValues(&hook), etag, err
+		},
+		write: func(values map[string]string, etag string) error {
+			for _, o := range hookOptions(&hook) {
+				o.set(values[o.Name])
+			}
+			hook.Token = strings.TrimSpace(c.plain("token"))
+			_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, nil)
+			return err
+		},
+	}
+	stored, _, err := change.read() // a connection's kind decides which options it has
 	if err != nil {
 		return "", err
 	}
-	if c.PostForm.Get("etag") != etag {
-		c.PostForm = url.Values{} // the other person's values are shown, rather than overwritten unseen
-		return "", formConflict("nothing was saved, because someone else changed this connection in the meantime. These are its options now")
+	for name := range stored {
+		change.mine[name] = c.plain(name)
 	}
 	for _, o := range hookOptions(&hook) {
-		o.set(c.PostForm.Get(o.Name))
+		change.labels[o.Name] = o.Label
 	}
-	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, nil)
-	c.say("Saved the options.")
-	return c.to("connect", hook.Name), err
+	kept, err := change.save(c)
+	c.say("Saved the options." + kept)
+	return c.to("connect", c.PathValue("hook")), err
 }
 
 // disconnectAsk says what deleting a connection ends.

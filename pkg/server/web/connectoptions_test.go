@@ -52,11 +52,15 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	require.Equal(t, *was.TokenField(), *now.TokenField())
 
 	page = v.submit(t, stale, "etag")
-	require.Contains(t, page.Body, "someone else changed this connection")
+	page.shows(t, "Saved the options. Someone else’s changes were kept")
 	require.Equal(t, want, s.storedHook(t, "git").HookSpec)
+	page = v.submit(t, stale, "etag", "repositories", "octo/b")
+	page.shows(t, "What becomes cards Theirs octo/a Yours octo/b")
+	require.Equal(t, want, s.storedHook(t, "git").HookSpec)
+	want.Repositories = []string{"octo/b"}
 	viewer := s.as(t, trigger.RoleViewer)
 	require.Equal(t, http.StatusForbidden, viewer.submit(t, page, "etag", "commands", "").Status)
-	require.Contains(t, v.submit(t, page, "etag").Body, "Saved the options.")
+	require.Contains(t, v.submit(t, page, "etag", "token", "t0ken").Body, "Saved the options.")
 	require.Equal(t, want, s.storedHook(t, "git").HookSpec)
 }
 

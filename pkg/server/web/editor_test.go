@@ -126,7 +126,7 @@ func (e *editorPage) controls() (found []*html.Node) {
 func (e *editorPage) shown() url.Values {
 	values := url.Values{}
 	for pair := range slices.Chunk(formValues(e.form), 2) {
-		if pair[1] != "" && !slices.Contains([]string{"base", "etag", "as", "name", "template", "answered_on", formKey}, pair[0]) {
+		if pair[1] != "" && !slices.Contains([]string{"base", "etag", "as", "name", "template", "answered_on", formKey, beganField}, pair[0]) {
 			values.Add(pair[0], pair[1])
 		}
 	}

@@ -18,9 +18,15 @@ import (
 type limitInput struct{ Name, Label, Value, Placeholder string }
 
 // limitsData is the form for a tenant's member_limits.
-type limitsData struct {
-	Inputs []limitInput
-	ETag   string
+type limitsData struct{ Inputs []limitInput }
+
+// limitValues returns the value of each limit's input, by the input's name.
+func limitValues(limits *trigger.MemberLimits) map[string]string {
+	values := make(map[string]string)
+	for _, f := range member.LimitFields(limits) {
+		values[limitInputName(f)] = string(*f.Limit)
+	}
+	return values
 }
 
 var limitLabels = map[string]string{"triggers": "Triggers", "bots": "Bots", "runs_per_month": "Runs per month"}
@@ -38,7 +44,8 @@ func (p *Pages) memberLimits(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := &limitsData{ETag: etag}
+	begin(c, etag, limitValues(&tenant.MemberLimits))
+	data := &limitsData{}
 	effective := member.LimitFields(&tenant.EffectiveMemberLimits)
 	for i, own := range member.LimitFields(&tenant.MemberLimits) {
 		input := limitInput{Name: limitInputName(own), Label: limitLabels[own.Name], Value: string(*own.Limit), Placeholder: "the server’s default"}
@@ -54,15 +61,30 @@ func (p *Pages) memberLimits(c *call) (*page, error) {
 
 func (p *Pages) memberLimitsSave(c *call) (string, error) {
 	var limits trigger.MemberLimits
+	change := edit[map[string]string]{
+		mine:   make(map[string]string),
+		labels: make(map[string]string),
+		read: func() (map[string]string, string, error) {
+			var tenant ops.TenantStatus
+			etag, err := c.api.Get(c.Context(), c.path(), nil, &tenant)
+			return limitValues(&tenant.MemberLimits), etag, err
+		},
+		write: func(values map[string]string, etag string) error {
+			for _, f := range member.LimitFields(&limits) {
+				*f.Limit = trigger.Limit(values[limitInputName(f)])
+			}
+			_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path(), Body: api.TenantBody{MemberLimits: &limits}, IfMatch: etag}, nil)
+			return err
+		},
+	}
 	for _, f := range member.LimitFields(&limits) {
-		*f.Limit = trigger.Limit(strings.TrimSpace(c.PostForm.Get(limitInputName(f))))
+		name := limitInputName(f)
+		change.mine[name] = strings.TrimSpace(c.PostForm.Get(name))
+		change.labels[name] = limitLabels[f.Name]
 	}
-	request := client.Request{Method: http.MethodPut, Path: c.path(), Body: api.TenantBody{MemberLimits: &limits}, IfMatch: c.PostForm.Get("etag")}
-	if _, err := c.api.Do(c.Context(), request, nil); err != nil {
-		return "", err
-	}
-	c.say("The limits were saved.")
-	return c.to("settings", "limits"), nil
+	kept, err := change.save(c)
+	c.say("The limits were saved." + kept)
+	return c.to("settings", "limits"), err
 }
 
 // checkRoom rejects a template whose triggers exceed a member's limit. The API's error would also count those that

@@ -80,7 +80,7 @@ func (r *replica) send(ctx context.Context, f sentForm) seen {
 	return seen{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
 }
 
-var tokenText = regexp.MustCompile(`trg_\w{20,}`)
+var tokenText = regexp.MustCompile(`trg_[\w-]{20,}`)
 
 // tokenForm returns an admin's form that creates a token.
 func (s *site) tokenForm(t *testing.T) sentForm {

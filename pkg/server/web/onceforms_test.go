@@ -104,7 +104,7 @@ var plainForms = [][]string{
 	{"boards/work/new-card", "column", "ready", "title", "Window"},
 	{"boards/work/columns", "add", "Later"},
 	{"bots/new", "name", "deploy", "kind", "http", "url", "http://127.0.0.1:1/deploy"},
-	{"bots/implementer/edit", "kind", "http", "url", "http://127.0.0.1:1/other", "etag", "*"},
+	{"bots/implementer/edit", "kind", "http", "url", "http://127.0.0.1:1/other"},
 	{"bots/implementer/test"},
 	{"bots/implementer/pause"},
 	{"bots/implementer/secret"},
@@ -118,13 +118,13 @@ var plainForms = [][]string{
 	{"pause"},
 	{"settings", "name", "script", "role", "editor"},
 	{"settings/invite", "person", "ada", "access", "editor"},
-	{"settings/limits", "member_limits.triggers", "3", "etag", "*"},
+	{"settings/limits", "member_limits.triggers", "3"},
 	{"start"},
 	{"/start"},
 	{"/w/other/upcoming"},
 	{"/workspaces", "id", "third"},
 	{"triggers/new", "event", "created", "bot", servertest.BotID},
-	{"triggers/greet", "event", "commented", "bot", servertest.BotID, "etag", "*"},
+	{"triggers/greet", "event", "commented", "bot", servertest.BotID},
 	{"triggers/greet/pause"},
 	{"triggers/greet/delete"},
 }
@@ -134,7 +134,7 @@ var preparedForms = []func(s *formScene) sentForm{
 	func(s *formScene) sentForm { return s.at(s.card+"/blockers", "add", s.newCard(s.t, "ready", "Key").ID) },
 	func(s *formScene) sentForm { return s.confirmed("boards/work/delete", "shown") },
 	func(s *formScene) sentForm {
-		return s.confirmed("connect/hook-1/options", "etag", "columns.open", "todo", "columns.closed", "done")
+		return s.at("connect/hook-1/options", "columns.open", "todo", "columns.closed", "done")
 	},
 	func(s *formScene) sentForm { return s.nameless("name") },
 	func(s *formScene) sentForm { return s.nameless("/sign-in/name") },

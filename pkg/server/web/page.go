@@ -55,6 +55,8 @@ type view struct {
 	Here string
 	Said said
 	Form form
+	// Unsaved is set on the error page of a form.
+	Unsaved *unsavedForm
 	// Attention is how many things wait for a person.
 	Attention badge
 
@@ -81,6 +83,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	v.Application = p.applicationFor(c)
 	v.TenantName = c.tenantName()
 	v.call = c
+	v.Unsaved = c.unsavedPage(pg)
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}

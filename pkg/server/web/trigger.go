@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -31,8 +30,8 @@ type triggerPage struct {
 	// Name is empty for a new trigger. Then Suggested is made of the sentence.
 	Name, Suggested string
 	Stored          *api.Subscription
-	// ETag is the version that the visitor edits, and Base the draft.
-	ETag, Base string
+	// Base is the draft.
+	Base string
 	// Edited says that the page has changes that are not saved.
 	Edited bool
 	// Heading is what the visitor calls the stored trigger.
@@ -173,16 +172,17 @@ func (c *call) wholeVocabulary() (words *editor.Vocabulary, err error) {
 func (d *triggerPage) open(c *call) (form url.Values, err error) {
 	if d.Name != "" {
 		d.Stored = &api.Subscription{}
-		if d.ETag, err = c.api.Get(c.Context(), c.path("subscriptions", d.Name), nil, d.Stored); err != nil {
+		etag, err := c.api.Get(c.Context(), c.path("subscriptions", d.Name), nil, d.Stored)
+		if err != nil {
 			return nil, err
 		}
+		begin(c, etag, d.Stored.SubscriptionSpec)
 	}
 	query, board := c.URL.Query(), c.currentBoard(d.Boards)
 	d.Template = gallery.Named(c.FormValue("template"))
 	d.Draft = editor.DraftFrom(trigger.SubscriptionSpec{})
 	switch {
 	case c.Method == http.MethodPost && (d.Template == nil || c.PostForm.Has("base")): // a template's form has no draft
-		d.ETag = c.PostForm.Get("etag")
 		d.Draft, err = editor.BaseOf(c.PostForm)
 		return c.PostForm, err
 	case d.Name != "" && query.Has("version"):
@@ -292,23 +292,16 @@ func (p *Pages) triggerWrite(c *call, b *editor.Builder) (string, error) {
 	if err := c.askBeforeSaving(&b.Spec); err != nil {
 		return "", err
 	}
-	body := api.Subscription{SubscriptionSpec: b.Spec}
-	if body.Name = c.PathValue("name"); body.Name == "" {
-		return p.triggerCreate(c, &body, c.ownName(b.NameFrom(gallery.Named(c.PostForm.Get("template")))))
+	if c.PathValue("name") == "" {
+		return p.triggerCreate(c, &api.Subscription{SubscriptionSpec: b.Spec}, c.ownName(b.NameFrom(gallery.Named(c.PostForm.Get("template")))))
 	}
-	match := c.PostForm.Get("etag")
-	if c.PostForm.Get("anyway") != "" {
-		match = "*"
-	}
-	var saved api.Subscription
-	_, err := c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path("subscriptions", body.Name), Body: body, IfMatch: match}, &saved)
-	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusPreconditionFailed {
-		refused.Fields = []client.Field{{Field: "etag", Message: wording.Sentence(refused.Detail)}}
-	}
+	saved, kept, err := c.triggerUpdate(b)
 	if err != nil {
 		return "", err
 	}
-	return c.triggerSaved(&saved, "Saved "+c.savedName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved)), nil
+	next := c.triggerSaved(&saved, "Saved "+c.savedName(&saved)+"."+asSentences(saved.Notes)+revertedNote(&saved))
+	c.said.Text += kept
+	return next, nil
 }
 
 // savedName returns what a confirmation calls a trigger. A member's may be a sentence, which needs quotation marks.

@@ -98,14 +98,14 @@ func TestTwoPeopleEditATrigger(t *testing.T) {
 	const at = "/w/acme/triggers/greet"
 	read := first.get(t, at)
 	save := func(v *visitor, more ...string) seen {
-		return v.post(t, at, append([]string{"base", read.hidden(t, "base"), "etag", read.hidden(t, "etag"), "event", "created", "bot", servertest.BotID}, more...)...)
+		return v.post(t, at, append([]string{"base", read.hidden(t, "base"), "etag", read.hidden(t, "etag"), beganField, read.hidden(t, beganField), "event", "created", "bot", servertest.BotID}, more...)...)
 	}
 	require.Equal(t, "/w/acme/triggers", save(first, "if.labels_all", "a").Path)
 	got := save(second, "if.labels_all", "b")
 	require.Equal(t, at, got.Path)
 	require.Contains(t, got.Body, "Mona has changed it since you read it")
 	require.Contains(t, got.Body, `value="b"`)
-	require.Equal(t, "/w/acme/triggers", save(second, "if.labels_all", "b", "anyway", "1").Path)
+	require.Equal(t, "/w/acme/triggers", save(second, "if.labels_all", "b", seenField, got.hidden(t, seenField)).Path)
 	sub, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "greet")
 	require.NoError(t, err)
 	require.Equal(t, []string{"b"}, sub.If.LabelsAll)

@@ -22,7 +22,7 @@ import (
 func (p *Pages) triggerRoutes() {
 	p.get("/w/{tenant}/triggers", p.triggers)
 	p.form("/w/{tenant}/triggers/new", p.trigger, p.triggerSave)
-	p.form("/w/{tenant}/triggers/{name}", p.trigger, p.triggerSave)
+	p.form("/w/{tenant}/triggers/{name}", p.triggerOrDraft, p.triggerSave)
 	p.preview("/w/{tenant}/triggers/new/preview", p.trigger)
 	p.preview("/w/{tenant}/triggers/{name}/preview", p.trigger)
 	p.form("/w/{tenant}/triggers/{name}/run-all", p.runAllAsk, p.runAll)

@@ -69,8 +69,8 @@ func TestColumnsKeepDifferentNames(t *testing.T) {
 	v.post(t, "/w/acme/new-board", "name", "work", "columns", " , ").shows(t, "Columns must have at least one name")
 	v.post(t, "/w/acme/new-board", "name", "work", "columns", "Open, Done")
 	const page = "/w/acme/boards/work/columns"
-	v.post(t, page, "was:open", "Open", "name:open", "DONE").shows(t, "two are called DONE")
-	v.post(t, page, "was:open", "Open", "name:open", "Done", "was:done", "Done", "name:done", "Open").shows(t, "Saved the columns.")
+	v.post(t, page, "name:open", "DONE").shows(t, "two are called DONE")
+	v.post(t, page, "name:open", "Done", "name:done", "Open").shows(t, "Saved the columns.")
 }
 
 func TestACardsFormsAgreeOnCommas(t *testing.T) {

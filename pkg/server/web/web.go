@@ -138,5 +138,5 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.handler.ServeHTTP(w, r)
 }
 
-// bodyMax is the largest form: a card's text, encoded.
-const bodyMax = 1 << 20
+// bodyMax is the largest form: a card's text and the version that it began with, encoded.
+const bodyMax = 2 << 20

@@ -44,14 +44,6 @@ setInterval(() => times(), 10_000)
 // typing reports whether leaving the page would lose a text.
 const typing = () => [...document.querySelectorAll('textarea, .quick [name=title]')].some(e => e.value !== e.defaultValue)
 
-// inUse reports whether replacing an element would end a drag, a request, an open menu, or a click that has begun.
-function inUse(e) {
-  const isDragging = document.querySelector('.dragging')
-  const hasMenu = e?.matches('[data-menu]') || e?.querySelector(':popover-open')
-  const isPressed = e?.querySelector('button:active, a:active:hover') // a link can stay active after a drag
-  return Boolean(isDragging || e?.matches('[aria-busy]') || hasMenu || isPressed)
-}
-
 // Says what the reader did, in the toast.
 function say(text, { bad = false, link, label, target = '' } = {}) {
   const box = document.getElementById('say')
@@ -149,8 +141,13 @@ document.addEventListener('paste', e => {
 
 // Escape leaves the panel for the page under it, unless the reader has typed something.
 addEventListener('keydown', e => {
-  const typed = 'defaultValue' in e.target && e.target.value !== e.target.defaultValue
-  if (e.key === 'Escape' && !typed && !document.querySelector(':popover-open')) document.querySelector('.panel > header > [aria-label=Close]')?.click()
+  if (e.key !== 'Escape' || document.querySelector(':popover-open')) return
+  const changed = field => 'defaultValue' in field && field.value !== field.defaultValue
+  const fields = [e.target, ...document.querySelectorAll('.panel :is(textarea, [type=text]):not([popover] *)')]
+  const rejected = document.querySelector('.panel :is(.edit, .comment) :is([role=alert], [aria-invalid])')
+  const close = document.querySelector('.panel > header > [aria-label=Close]')
+  if (!fields.some(changed) && !rejected) close?.click()
+  else if (close) say('What you entered is not saved yet, so this panel stays open.')
 })
 
 // Ctrl+Enter sends an answer or a comment, and arrows go through "Move to…". Outside of fields: /, c and ?.

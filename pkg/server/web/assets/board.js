@@ -45,14 +45,7 @@ async function move(card, col, before, values) {
 // Shows a card as it is now: what it started, and without the labels that this spent.
 async function refresh(id) {
   const answer = await fetch(`${board.dataset.at}/cards/${id}`)
-  const next = document.createElement('template')
-  next.innerHTML = await answer.text()
-  const card = document.getElementById('card-' + id)
-  if (!answer.ok || !card || inUse(card)) return
-  const focused = card.contains(document.activeElement)
-  card.replaceWith(next.content)
-  times(board)
-  if (focused) document.querySelector(`#card-${CSS.escape(id)} .title`).focus()
+  if (answer.ok && !answer.redirected) document.dispatchEvent(new CustomEvent('moved', { detail: { id: 'card-' + id, html: await answer.text() } }))
 }
 
 function dragging() {

@@ -105,11 +105,12 @@ document.addEventListener('visibilitychange', () => {
 // A decision about a launch doesn't load the page again, which would scroll it and move other buttons.
 async function decide(button) {
   const action = actionOf(button), request = requestOf(button)
-  const out = await send(action, new FormData(button.form, button))
+  const values = new FormData(button.form, button), out = await send(action, values)
   if (out.next) return location.assign(out.next)
   const form = decidingButtons().find(b => requestOf(b) === request)?.form // an update may have replaced the button's
   if (!out.bad) {
     for (const answered of document.querySelectorAll(`form[action="${CSS.escape(action)}"]`)) answered.reset()
+    for (const text of document.querySelectorAll('.rescued textarea')) if (values.has(text.name)) text.parentNode.remove() // an update was faster
     if (form?.hasAttribute('action')) Object.assign(settle(form), { textContent: 'Sent' }).focus({ preventScroll: true })
   }
   document.dispatchEvent(new Event('decided'))

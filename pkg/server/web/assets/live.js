@@ -7,6 +7,16 @@
   const column = id => document.querySelector(`.col[data-column="${CSS.escape(id)}"]`)
   let source, stream = body.dataset.stream, updated = new Date(), lost, resting, onDuty, missed
 
+  // inUse reports whether replacing an element would end a drag, a request, an open menu, a click that has begun, or an
+  // edit. An edit keeps the version that it began with, and saving it shows what has changed since.
+  function inUse(e) {
+    const isDragging = document.querySelector('.dragging')
+    const hasMenu = e?.matches('[data-menu]') || e?.querySelector(':popover-open')
+    const isPressed = e?.querySelector('button:active, a:active:hover') // a link can stay active after a drag
+    const isEdited = e?.querySelector('[name=began], .comment :is([role=alert], [aria-invalid])')
+    return Boolean(isDragging || e?.matches('[aria-busy]') || hasMenu || isPressed || isEdited)
+  }
+
   // While the reader is busy with an element, its latest change waits.
   const waiting = new Map()
   function put(key, element, change) {
@@ -33,6 +43,7 @@
       const is = [...fresh.querySelectorAll('input, textarea, select')].find(e => e.name === was.name && (!box || e.value === was.value))
       if (is && box) is.checked = was.checked
       else if (is && was.value !== (was.defaultValue ?? is.value)) is.value = was.value
+      else if (!is && was.matches('textarea') && was.value !== was.defaultValue) fresh.append(rescued(was))
     }
     const focus = same('a, button, input, textarea, select, summary, [tabindex]').find(([was]) => was === document.activeElement)
     if (focus) focus[1] = counterpart(...focus, fresh)
@@ -44,6 +55,13 @@
       if (selection[0] != null) focus[1].setSelectionRange(...selection)
     }
     return fresh
+  }
+
+  // rescued returns a text whose field is gone, such as the answer to a question that someone else has answered.
+  function rescued({ name, value }) {
+    const label = Object.assign(document.createElement('label'), { className: 'field rescued' })
+    label.append('Your text was not sent, and its form is gone', Object.assign(document.createElement('textarea'), { name, value, readOnly: true }))
+    return label
   }
 
   // keepKeys gives fresh forms the key of the old ones, so that an update between two clicks can't make a form act twice.
@@ -127,6 +145,10 @@
   setInterval(showColumns, 1000)
 
   const place = c => put(c.id, () => byID(c.id), old => card(old, c))
+  // board.js reads a card that it has moved, because the stream may be off. A change that waits is at least as new.
+  document.addEventListener('moved', ({ detail: { id, html } }) => {
+    if (!waiting.has(id)) put(id, () => byID(id), old => { if (old) swap(old, parse(html)) })
+  })
   const head = c => put('column ' + c.id, () => column(c.id)?.querySelector('header'), old => { if (old) swap(old, parse(c.html)) })
 
   // often calls f now or soon, at most once in ms, and once more after the latest call. If the server

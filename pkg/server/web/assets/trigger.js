@@ -48,10 +48,10 @@ addEventListener('DOMContentLoaded', () => {
     old.checked = checked
   }
 
-  // button is the one that the reader has pressed, if any.
-  async function ask(button) {
+  // button is the one that the reader has pressed, if any. A draft that drafts.js has kept replaces the form's values.
+  async function ask(button, draft) {
     const mine = running = new AbortController()
-    const values = new URLSearchParams(new FormData(form))
+    const values = new URLSearchParams(draft ?? new FormData(form))
     values.set('live', '1')
     values.set('here', here)
     for (const list of lists()) values.append('has', list.dataset.of)
@@ -122,6 +122,11 @@ addEventListener('DOMContentLoaded', () => {
     button.closest('[popover]')?.hidePopover()
     behind = true
     later(0, { name: button.name, value: button.value })
+  })
+  form.addEventListener('restored', e => {
+    cancel()
+    behind = true
+    ask(null, e.detail)
   })
   // The menu of variables serves the field whose button opened it.
   const variables = document.getElementById('variables')

@@ -59,7 +59,7 @@ func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 		return "This never happens, because " + b.Called.BotMention(s.BotID) + " does not report its runs. Empty these fields, or choose another action.", false
 	case name == "for" && badDuration == nil:
 		return "A duration needs a state that lasts, such as a column or a label. It can’t depend on where the card came from, or on who changed it.", false
-	case name == "name" || name == "etag": // the page says what they are about
+	case name == "name": // the page says what it is about
 		return FormWords(name, f.Message), false
 	}
 	return FieldSentence(f.Field, f.Message), false
@@ -103,7 +103,7 @@ func (b *Builder) Error(name string) string {
 
 // SentenceErrors returns the errors that stand below the sentence: all that have no other place.
 func (b *Builder) SentenceErrors() (out []string) {
-	placed := []string{"name", "title", "etag", "overdue", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
+	placed := []string{"name", "title", "overdue", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
 	if b.Shows("args") {
 		placed = append(placed, "args")
 	}
