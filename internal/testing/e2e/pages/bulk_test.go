@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -162,4 +163,10 @@ func TestPausingAllTenants(t *testing.T) {
 	p.Go(s.URL + "/w/acme/triggers/ship/run-all")
 	p.See(".notice", "The run will wait, because fixer is paused")
 	p.CheckAccessibleInEachLook()
+
+	long := `{"id":"long","name":"` + strings.Repeat("Northwind", 12) + `"}`
+	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tenants"), json.RawMessage(long), nil))
+	p.Go(s.URL + "/w/long/overview")
+	p.See("button", "Pause the launches of Northwind")
+	p.CheckWidth()
 }
