@@ -82,6 +82,9 @@ func (a *admin) page(path string) string {
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
+// tenantsHeadEnd is the last text of the head of the page Tenants, which the causes follow.
+const tenantsHeadEnd = "until an admin resumes them. Reason Pause "
+
 const outageTenants = 30
 
 // outageCase is a host that all tenants share, and that responds to each launch with an error.
@@ -174,7 +177,7 @@ func (c *outageCase) run(t *testing.T) {
 		assert.NotEmpty(t, report.Troubles, "the JSON keeps its entries, and the command its exit code")
 		assert.Nil(t, report.Failures)
 		first := fmt.Sprintf("%d waiting launches in 30 tenants, with 1 cause app.invalid %s (bot app)", total, c.what)
-		assert.Contains(t, a.page("/workspaces"), "bots and triggers. "+first)
+		assert.Contains(t, a.page("/workspaces"), tenantsHeadEnd+first)
 	}
 	if !c.err.Busy { // between two rests, the pause has ended
 		own, _ := a.status("t07")

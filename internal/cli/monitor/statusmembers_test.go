@@ -76,7 +76,7 @@ func TestW30_CustomersBrokenWebhooksAreOneLineOfTheFleetsStatus(t *testing.T) {
 		status, report := a.status("")
 		assert.False(t, fleet.hasProblems(report), status)
 		assert.Regexp(t, `^No problems of the operator.*\nMembers have at least \d+ problems in 75 tenants: .*\n$`, status)
-		assert.Regexp(t, `bots and triggers. Members have \d+ waiting launches in 37 tenants, and 38 failed launches in 19 tenants`, a.page("/workspaces"))
+		assert.Regexp(t, tenantsHeadEnd+`Members have \d+ waiting launches in 37 tenants, and 38 failed launches in 19 tenants`, a.page("/workspaces"))
 		assert.Contains(t, a.page("/workspaces?members=1"), "hooks.invalid returned 404 (bot missing) of members")
 		_, own := a.status("c0")
 		assert.True(t, (&StatusCmd{Tenant: "c0"}).hasProblems(own))
@@ -98,6 +98,6 @@ func TestW30_CustomersBrokenWebhooksAreOneLineOfTheFleetsStatus(t *testing.T) {
 		assert.Contains(t, status, "z-feed: ")
 		assert.Contains(t, status, "z-offered: 1 launch of missing failed")
 		assert.NotRegexp(t, `\bc\d+: `, status)
-		assert.Contains(t, a.page("/workspaces"), "bots and triggers. "+totals)
+		assert.Contains(t, a.page("/workspaces"), tenantsHeadEnd+totals)
 	})
 }
