@@ -236,6 +236,8 @@ func selects(q *trigger.EffectQuery, row *trigger.Effect) bool {
 		len(q.IDs) > 0 && !slices.Contains(q.IDs, row.ID),
 		len(q.CardIDs) > 0 && !slices.Contains(q.CardIDs, row.CardID),
 		q.EventID != "" && q.EventID != trigger.EffectEventID(row.ID),
+		q.HashedKey != "" && q.HashedKey != row.Key,
+		q.Live && !row.State.Live(),
 		!strings.HasPrefix(row.Lane, q.LanePrefix),
 		!q.Accepts(row):
 		return false

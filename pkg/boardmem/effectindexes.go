@@ -13,6 +13,8 @@ type effectDocs struct {
 	byCard, bySubscription, bySlot, byAnnounceAt *index[trigger.Effect]
 	// unfinishedByCard leaves out done and discarded rows.
 	unfinishedByCard *index[trigger.Effect]
+	// byHashedKey has the rows whose key is a trigger.IsHashedKey.
+	byHashedKey *index[trigger.Effect]
 	// inLine has the rows that later ones wait for, by order key.
 	inLine *index[trigger.Effect]
 	// byState has rows under their state, and under their state with each value of a filter.
@@ -42,7 +44,7 @@ type effectDocs struct {
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
-	"repository", "follow_up", "bulk", "feed", "created_at", "outcome", "done_at", "run.started_at", "run.usage", "members", "member_poison",
+	"repository", "follow_up", "bulk", "feed", "created_at", "outcome", "done_at", "run.started_at", "run.usage", "members", "member_poison", "key",
 }
 
 func newEffectDocs(s *store) effectDocs {
@@ -60,6 +62,7 @@ func newEffectDocs(s *store) effectDocs {
 		unfinishedByCard: d.index(func(e *row) []string { return termIf(e.ListedWithCard() && !e.State.Over(), e.CardID) }),
 		bySubscription:   d.index(func(e *row) []string { return termIf(e.SubscriptionID != "", e.SubscriptionID) }),
 		bySlot:           d.index(func(e *row) []string { return termIf(e.Slot != "", e.Slot) }),
+		byHashedKey:      d.index(func(e *row) []string { return termIf(trigger.IsHashedKey(e.Key), e.Key) }),
 		inLine:           d.index(func(e *row) []string { return termIf(e.InLine(), e.OrderKey) }),
 		feedByCard: d.index(func(e *row) []string {
 			return termIf(!e.ListedWithCard(), e.CardID, strconv.FormatBool(e.State.Over()))

@@ -103,7 +103,9 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 		found = slices.DeleteFunc(found, func(k key) bool { return k.tenant != q.TenantID })
 	case q.EventID != "":
 		return d.byKey.keys(beginning(q.EventID+"|", q.TenantID), q.Newest)
-	case q.LanePrefix != "":
+	case q.HashedKey != "":
+		return scan(d.byHashedKey, q.HashedKey)
+	case q.LanePrefix != "" || q.Live:
 		found = d.inLanes(q)
 	case q.HeldForPause:
 		return scan(d.held, q.SubscriptionID)
@@ -123,7 +125,7 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 	return slices.Values(slices.Compact(found))
 }
 
-// inLanes returns the live rows for a query by LanePrefix. It skips the queues of another state.
+// inLanes returns the live rows for a query by LanePrefix or Live. It skips the queues of another state.
 func (d *effectDocs) inLanes(q *trigger.EffectQuery) (found []key) {
 	rest := beginning(q.LanePrefix, q.TenantID)
 	for row := d.live.first(rest); row != nil; row = d.live.first(rest) {

@@ -88,6 +88,9 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 		}
 		return append(filter, bson.E{Key: "lane", Value: withPrefix(q.LanePrefix)}), opts.SetHint(indexLive)
 	}
+	if q.Live {
+		return append(filter, bson.E{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})}), opts.SetHint(indexLive)
+	}
 	if q.SlotsOf != "" {
 		prefix := trigger.SlotPrefix(q.TenantID, q.SlotsOf)
 		slots := bson.D{{Key: "$exists", Value: true}, {Key: "$gte", Value: prefix}, {Key: "$lt", Value: prefixEnd(prefix)}}
@@ -107,6 +110,8 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	switch {
 	case q.IDs != nil:
 		return append(filter, bson.E{Key: "_id", Value: in(q.IDs)}), opts
+	case q.HashedKey != "":
+		return slices.Concat(filter, bson.D{{Key: "key", Value: q.HashedKey}}, withHashedKey), opts.SetHint(indexHashedKey)
 	case q.EventID != "":
 		return append(filter, bson.E{Key: "_id", Value: withPrefix(q.EventID + "|")}), opts.SetHint(indexID)
 	case q.CardIDs != nil:
@@ -137,6 +142,12 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 
 // listedWithCard is trigger.Effect.ListedWithCard.
 var listedWithCard = bson.E{Key: "$nor", Value: bson.A{bson.D{isFeed, {Key: "state", Value: bson.D{{Key: "$ne", Value: trigger.StateFailed}}}}}}
+
+// withHashedKey matches the rows of all events but the changes of cards, whose ids begin with "board:".
+var withHashedKey = bson.D{{Key: "$or", Value: bson.A{
+	bson.D{{Key: "event.eid", Value: bson.D{{Key: "$lt", Value: "board:"}}}},
+	bson.D{{Key: "event.eid", Value: bson.D{{Key: "$gte", Value: "board;"}}}},
+}}}
 
 // forLists is true of every row. As a part of an index's filter, it keeps claims from using that index.
 var forLists = bson.E{Key: "created_at", Value: exists}

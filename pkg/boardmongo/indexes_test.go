@@ -131,6 +131,14 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.EqualValues(t, 599, found[0].EventSeq)
 			return err
 		}},
+		{"EffectList, by a hashed key", "trigger_effects", []string{"hashed_key"}, func() error {
+			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, HashedKey: tenant + "/00000000-0000-8000-8000-000000000000|s01"})
+			return err
+		}},
+		{"EffectList, of live rows", "trigger_effects", []string{"live_tenant_lane"}, func() error {
+			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Live: true, Limit: 50})
+			return err
+		}},
 		{"EventRefs", "board_events", []string{"_id_"}, func() error {
 			found, err := store.EventRefs(ctx, tenant, 100, 700, 500)
 			require.Len(t, found, 500)

@@ -64,6 +64,7 @@ const (
 	indexCard         = "card_id"
 	indexCardWaiting  = "waiting_card"
 	indexSubscription = "subscription_id"
+	indexHashedKey    = "hashed_key"
 	indexParked       = "open_tenant_state"
 	indexOver         = "over_tenant"
 	indexDirty        = "dirty_drain_after"
@@ -146,6 +147,8 @@ func indexes() []index {
 			coll: collEffects, name: indexLive, keys: asc("tenant_id", "lane", "state", "not_before"),
 			partial: bson.D{{Key: "state", Value: bson.D{{Key: "$in", Value: bson.A{trigger.StatePending, trigger.StateClaimed}}}}},
 		},
+		// Without it, each change whose cause is a sweep or a timer reads all rows of that trigger.
+		{coll: collEffects, name: indexHashedKey, keys: asc("key", "tenant_id"), partial: withHashedKey},
 		// Rows that have ended, for the janitor and for lists.
 		{coll: collEffects, name: indexOver, keys: asc("tenant_id", "_id"), partial: bson.D{{Key: "state", Value: in(overStates)}}},
 		// Rows that run or wait for an operator, and discarded ones. Done rows are left out: there are

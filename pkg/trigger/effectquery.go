@@ -45,9 +45,11 @@ func (f *EffectFilter) Accepts(row *Effect) bool {
 //	CardIDs
 //	IDs                           without a Limit
 //	EventID                       without a Limit
+//	HashedKey                     without a Limit
 //	SlotsOf                       without a Limit, in any order
 //	SubscriptionID, HeldForPause  in any order
 //	LanePrefix, and perhaps State in any order
+//	Live                          in any order
 //
 // Rows come by id, and so oldest event first, or the other way round if Newest is set.
 type EffectQuery struct {
@@ -62,6 +64,8 @@ type EffectQuery struct {
 	States []State
 	// WithFeed, with CardIDs, also selects the feed's rows that are not ListedWithCard.
 	WithFeed bool
+	// HashedKey selects the row with this Key, if its event is no change of a card (IsHashedKey).
+	HashedKey string
 	// SlotsOf selects the rows that have a slot of a bot.
 	SlotsOf string
 	// HeldForPause selects rows of known kinds that wait for the end of a pause
@@ -69,6 +73,8 @@ type EffectQuery struct {
 	HeldForPause bool
 	// LanePrefix selects the live rows of the lanes whose names begin with it. A store may return others too.
 	LanePrefix string
+	// Live selects the pending and claimed rows.
+	Live bool
 	// Newest reverses the order: newest event first.
 	Newest bool
 	// AfterID selects the rows that follow an id in this order. It may be a row's or an
@@ -102,8 +108,8 @@ func (q EffectQuery) Projection() []string {
 // whether it needs a limit.
 var indexed = map[string]bool{
 	"": true, "State": true, "SubscriptionID": true, "CardIDs": true, "SubscriptionID HeldForPause": true,
-	"LanePrefix": true, "State LanePrefix": true,
-	"IDs": false, "EventID": false, "SlotsOf": false,
+	"LanePrefix": true, "State LanePrefix": true, "Live": true,
+	"IDs": false, "EventID": false, "HashedKey": false, "SlotsOf": false,
 }
 
 // conditions are the fields of a query that select rows.

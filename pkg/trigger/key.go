@@ -84,6 +84,9 @@ func ResolveEffectID(ctx context.Context, store KeyResolver, tenantID, idOrKey s
 	if parts == nil || parts[1] != tenantID {
 		return key, nil
 	}
+	if IsHashedKey(key) {
+		return findHashedKey(ctx, store, tenantID, key)
+	}
 	rest := parts[3]
 	subscriptionID, _, _ := strings.Cut(rest[1:], ">")
 	q := EffectQuery{TenantID: tenantID, Limit: keyScanPage, Fields: []string{"key", "event_seq"}}
@@ -92,8 +95,7 @@ func ResolveEffectID(ctx context.Context, store KeyResolver, tenantID, idOrKey s
 	}
 	eid := boardEIDPrefix + parts[2]
 	if !boardEIDForm.MatchString(eid) {
-		q.Newest = true
-		return scanForKey(ctx, store, q, key, seqMax)
+		return "", fmt.Errorf("effect %s: %w", key, tracker.ErrNotFound)
 	}
 	seqs, err := store.EventSeqsByEID(ctx, tenantID, []string{eid})
 	if err != nil {
@@ -113,11 +115,30 @@ func ResolveEffectID(ctx context.Context, store KeyResolver, tenantID, idOrKey s
 	return scanForKey(ctx, store, q, key, first[0].Seq)
 }
 
+// IsHashedKey reports whether a key has a hash of its event, which is then no change of a card. The log can't find such
+// an event, so the stores index these keys.
+func IsHashedKey(key string) bool {
+	const versionAt = 14 // in a UUID
+	_, uuid, _ := strings.Cut(key, "/")
+	return len(uuid) > versionAt && uuid[versionAt] == '8'
+}
+
+func findHashedKey(ctx context.Context, store KeyResolver, tenantID, key string) (string, error) {
+	rows, err := store.EffectList(ctx, EffectQuery{TenantID: tenantID, HashedKey: key, Fields: []string{"key"}})
+	if err != nil {
+		return "", err
+	}
+	if len(rows) == 0 {
+		return "", fmt.Errorf("effect %s: %w", key, tracker.ErrNotFound)
+	}
+	return rows[len(rows)-1].ID, nil
+}
+
 // seqMax is the highest seq that an event's id has room for.
 const seqMax = 999_999_999_999
 
 // scanForKey reads the pages of a query until it finds the key, or a page reaches the seq. An index
-// of keys would slow down every launch (ADR 11).
+// of all keys would slow down every launch (ADR 11).
 func scanForKey(ctx context.Context, store KeyResolver, q EffectQuery, key string, until int64) (string, error) {
 	for {
 		rows, err := store.EffectList(ctx, q)

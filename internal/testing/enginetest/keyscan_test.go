@@ -2,6 +2,7 @@ package enginetest
 
 import (
 	"context"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,12 +15,14 @@ import (
 // pageCounter counts the reads of rows.
 type pageCounter struct {
 	trigger.Store
-	pages int
+	pages, rows int
 }
 
 func (s *pageCounter) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
 	s.pages++
-	return s.Store.EffectList(ctx, q)
+	rows, err := s.Store.EffectList(ctx, q)
+	s.rows += len(rows)
+	return rows, err
 }
 
 // Only a row that is older than the log can have a key whose event is not in it.
@@ -39,4 +42,22 @@ func TestTheSearchForAKeyEndsAtTheLogsFirstEvent(t *testing.T) {
 	_, err = trigger.ResolveEffectID(t.Context(), store, Tenant, other.NewKey())
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 	require.Equal(t, 1, store.pages)
+}
+
+func TestTheKeyOfASweepIsFoundByReadingOneRow(t *testing.T) {
+	t.Parallel()
+	store := &pageCounter{Store: boardmem.New()}
+	var rows []trigger.Effect
+	for seq := range 50 {
+		row := Effect(seq+1, "bot:bot1", store.Now())
+		row.Event = trigger.Event{TenantID: Tenant, Seq: int64(seq + 1), BoardEvent: tracker.BoardEvent{EID: "custom:sweep", CardID: strconv.Itoa(seq)}}
+		row.Key = row.NewKey()
+		rows = append(rows, row)
+	}
+	_, err := store.EffectMaterialize(t.Context(), Tenant, rows)
+	require.NoError(t, err)
+	id, err := trigger.ResolveEffectID(t.Context(), store, Tenant, rows[20].Key)
+	require.NoError(t, err)
+	require.Equal(t, rows[20].ID, id)
+	require.Equal(t, 1, store.rows)
 }
