@@ -9,7 +9,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/editplan"
-	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -66,7 +65,7 @@ func (t *tenant) eachCard(ctx context.Context, visit func(*seed) (more bool, _ e
 
 func (t *tenant) listCards(ctx context.Context, after *tracker.CardKey) (page tracker.CardPage, _ error) {
 	if t.CardID == "" {
-		return t.Store.CardList(ctx, tracker.CardListParams{TenantID: t.TenantID, BoardID: t.BoardID, After: after, Limit: cardsPerRead})
+		return t.Store.CardList(ctx, tracker.CardListParams{TenantID: t.TenantID, BoardID: t.BoardID, ColumnID: t.columnID, After: after, Limit: cardsPerRead})
 	}
 	cards, err := board.ReadCards(ctx, t.Store, t.TenantID, []string{t.CardID})
 	if len(cards) > 0 && cmp.Or(t.BoardID, cards[0].BoardID) == cards[0].BoardID {
@@ -158,17 +157,15 @@ func (t *tenant) readUnmatched(ctx context.Context, seeds map[string]*seed) erro
 
 // readRows reads the rows of enabled and leaving triggers that have yet to act.
 func (t *tenant) readRows(ctx context.Context, seeds map[string]*seed) error {
-	q := trigger.EffectQuery{
-		TenantID: t.TenantID, CardIDs: slices.Sorted(maps.Keys(seeds)), Limit: rowsPerRead,
-		States: []trigger.State{trigger.StatePending, trigger.StateClaimed, trigger.StateWaiting, trigger.StateHeld},
-	}.Select(trigger.ViewWhole)
-	for row, err := range rowscan.Each(ctx, t.Store, q, nil) {
-		if err != nil {
-			return err
-		}
+	rows, err := t.unfinished.read(ctx, t.Store, t.TenantID, slices.Sorted(maps.Keys(seeds)))
+	if err != nil {
+		return err
+	}
+	for i := range rows {
+		row := &rows[i]
 		isPlayed := row.Job() == trigger.JobDo || row.Job().ForBot()
 		hasTrigger := t.hasTrigger(row) || t.baseline.hasTrigger(row)
-		if isPlayed && hasTrigger && slices.Contains(q.States, row.State) {
+		if isPlayed && hasTrigger {
 			seeds[row.CardID].rows = append(seeds[row.CardID].rows, *row)
 		}
 		if row.Job() == trigger.JobWriteBack && row.State.Live() && row.Event.Moved() {

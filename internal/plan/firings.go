@@ -154,6 +154,9 @@ func Timers(ctx context.Context, store trigger.Store, s *trigger.Subscription, c
 	if err != nil {
 		return err
 	}
+	if s.On.BoardID != "" {
+		t.columnID = s.On.To // a card that has left the column has no timer
+	}
 	_, err = t.eachCard(ctx, func(s *seed) (bool, error) {
 		if s.card == nil {
 			return true, nil

@@ -4,7 +4,7 @@
 // with its own clock. An engine.Stepper then runs the real tail, announcer and evaluator on that store, while the
 // clock jumps from one due time to the next.
 //
-//   - tenant.go reads the configuration, and cards.go the cards.
+//   - tenant.go reads the configuration, cards.go the cards, and unfinished.go their rows.
 //   - sandbox.go is the store, play.go its clock, and sweeps.go its scheduler.
 //   - handover.go passes on the work of the triggers that a file drops.
 //   - record.go turns the engine's results into steps, and stands in for write-back.

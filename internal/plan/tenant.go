@@ -36,6 +36,9 @@ type tenant struct {
 	handover *handover.Handover
 	// baseline has the saved configuration, if the plan is compared with that.
 	baseline *tenant
+	// columnID, if set, narrows the cards of BoardID.
+	columnID   string
+	unfinished unfinishedRows
 	// tailFarBehind is set if the log has more unmatched events than the plan reads.
 	tailFarBehind bool
 }
