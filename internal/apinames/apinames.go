@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/display"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // batchMax is how many ids of each kind fit into one call. Long ids must not exceed a proxy's limit for the URL.
@@ -33,6 +34,8 @@ type Source struct {
 	cards map[string]*api.ShownCard
 	// groups has the group of each label in names.
 	groups map[entry]string
+	// likely has the ids that are read along with the first missing name of their list. Its keys have no id.
+	likely map[entry][]string
 }
 
 // entry is a person or a label of a board. Its kind is the API's parameter.
@@ -49,6 +52,7 @@ func New(ctx context.Context, c *client.Client, tenant string) *Source {
 		ctx: ctx, api: c, tenant: tenant,
 		boards: make(map[string]*tracker.Board), names: make(map[entry]*string), cards: make(map[string]*api.ShownCard),
 		groups: make(map[entry]string),
+		likely: make(map[entry][]string),
 	}
 }
 
@@ -123,14 +127,39 @@ func (s *Source) Expect(board string, people, labels []string) {
 	s.expect(label, board, labels)
 }
 
+// Foresee is ForeseeIDs for the people and labels of a trigger.
+func (s *Source) Foresee(spec *trigger.SubscriptionSpec) {
+	people := slices.Concat(spec.On.Actors, spec.If.Assignees)
+	labels := slices.Concat(spec.If.LabelsAll, spec.If.LabelsAny, spec.If.LabelsNone)
+	for _, action := range spec.Actions() {
+		people = slices.Concat(people, action.Assign, action.Unassign)
+		labels = slices.Concat(labels, action.AddLabels, action.RemoveLabels)
+	}
+	s.ForeseeIDs(tracker.NameOf(spec.On.BoardID), slices.DeleteFunc(people, isExpression), slices.DeleteFunc(labels, isExpression))
+}
+
+// ForeseeIDs is Expect for names that may not be needed. It makes no call: the first missing name of a list brings them along.
+func (s *Source) ForeseeIDs(board string, people, labels []string) {
+	for kind, ids := range map[string][]string{person: people, label: labels} {
+		list := entry{kind: kind, board: board}
+		s.likely[list] = append(s.likely[list], ids...)
+	}
+}
+
+func isExpression(text string) bool { return strings.Contains(text, "${") }
+
 func (s *Source) expect(kind, board string, ids []string) {
-	ids = missing(ids, func(id string) bool {
+	isAsked := func(id string) bool {
 		_, asked := s.names[entry{kind, board, id}]
 		return asked
-	})
+	}
+	ids = missing(ids, isAsked)
 	if len(ids) == 0 || s.undeclared || (board != "" && !s.Board(board).IsDeclared()) {
 		return
 	}
+	list := entry{kind: kind, board: board}
+	ids = missing(append(ids, s.likely[list]...), isAsked)
+	delete(s.likely, list)
 	for batch := range slices.Chunk(ids, batchMax) {
 		query := url.Values{kind: batch}
 		if board != "" {

@@ -20,6 +20,13 @@ func (c *call) names() *apinames.Source {
 	return c.shown
 }
 
+// foreseeNames lets the names of the triggers' people and labels be read together, once the page needs one.
+func (c *call) foreseeNames(triggers []api.Subscription) {
+	for i := range triggers {
+		c.names().Foresee(&triggers[i].SubscriptionSpec)
+	}
+}
+
 // who is the function who, with the name that an application has declared for that person.
 func (c *call) who(by string) string { return wording.WhoOn(who(by), c.names().On("")) }
 

@@ -16,6 +16,7 @@ import (
 func (c *call) triggers() ([]api.Subscription, error) {
 	list, err := all[api.Subscription](c, "subscriptions")
 	c.known.addTriggers(list...)
+	c.foreseeNames(list)
 	return slices.DeleteFunc(list, func(s api.Subscription) bool { return c.hides(&s) }), err
 }
 

@@ -162,6 +162,7 @@ func (l *triggerList) find(c *call) (found []foundTrigger, _ error) {
 		if _, err := c.api.Get(c.Context(), c.path("subscriptions"), triggerPageAt(cursor), &subs); err != nil {
 			return nil, err
 		}
+		c.foreseeNames(subs.Items)
 		for i := range subs.Items {
 			s := &subs.Items[i]
 			if c.hides(s) {

@@ -37,29 +37,54 @@ const titleAsNameMax = 30
 // tenant. On a declared board, it does the same for the board, people, labels and cards. Only the default table gets
 // names. The ids stay if the boards can't be read, as with a bot's token.
 func (f OutputFlag) NameColumns(ctx context.Context, a *APIClient, path string) func(json.RawMessage) json.RawMessage {
-	tenant, _, _ := strings.Cut(strings.TrimPrefix(path, client.Path("tenants")+"/"), "/")
-	source := apinames.New(ctx, a.Client, tenant)
 	return func(text json.RawMessage) json.RawMessage {
-		i, err := output.DecodeItem(text)
-		if err != nil || f.Output != "table" || !strings.HasPrefix(path, client.Path("tenants")+"/") {
-			return text
-		}
-		useNames(i, source)
-		text, _ = json.Marshal(i) // it was decoded
-		return text
+		page := client.Page{Items: []json.RawMessage{text}}
+		f.NamePage(ctx, a, path, &page)
+		return page.Items[0]
 	}
 }
 
-// NamePage applies NameColumns to each item of a page.
+// NamePage applies NameColumns to each item of a page. It reads the names of all items in few calls.
 func (f OutputFlag) NamePage(ctx context.Context, a *APIClient, path string, page *client.Page) {
-	named := f.NameColumns(ctx, a, path)
-	for i, text := range page.Items {
-		page.Items[i] = named(text)
+	below, ofTenant := strings.CutPrefix(path, client.Path("tenants")+"/")
+	if f.Output != "table" || !ofTenant {
+		return
 	}
+	tenant, _, _ := strings.Cut(below, "/")
+	source := apinames.New(ctx, a.Client, tenant)
+	items := make([]output.Item, len(page.Items))
+	var cards []string
+	for n, text := range page.Items {
+		if i, err := output.DecodeItem(text); err == nil {
+			items[n] = i
+			cards = append(cards, i.Str("card"))
+			source.ForeseeIDs(boardOf(i), personFields.ids(i), labelFields.ids(i))
+		}
+	}
+	source.ExpectCards(cards...)
+	for n, i := range items {
+		if i != nil {
+			useNames(i, source)
+			page.Items[n], _ = json.Marshal(i) // it was decoded
+		}
+	}
+}
+
+func boardOf(i output.Item) string {
+	return tracker.NameOf(cmp.Or(i.Str("board"), i.Str("board_id"), i.Str("event.board_id"), i.Str("on.board")))
+}
+
+// ids returns the ids in the fields of an item.
+func (fields idFields) ids(i output.Item) (found []string) {
+	fields.replace(i, func(id string) string {
+		found = append(found, id)
+		return id
+	})
+	return found
 }
 
 func useNames(i output.Item, source *apinames.Source) {
-	board := tracker.NameOf(cmp.Or(i.Str("board"), i.Str("board_id"), i.Str("event.board_id"), i.Str("on.board")))
+	board := boardOf(i)
 	names := source.On(board)
 	if board == "" && i.Str("from") != "" { // a projection maps the columns of one board to those of another
 		named := make(map[string]any)
