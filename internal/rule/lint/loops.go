@@ -8,6 +8,9 @@ import (
 // warnOfLoops warns of actions whose change may fire their own subscription, directly or through the
 // actions of others.
 func (r *Tenant) warnOfLoops(w *warnings, s *trigger.Subscription) {
+	if r.SkipsLoops {
+		return
+	}
 	cut := "That is cut as a loop, so the trigger does not act or launch a second time"
 	if s.ByMember {
 		cut = "That would be a loop, so the trigger does not run a second time"

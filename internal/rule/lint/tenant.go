@@ -25,6 +25,8 @@ type Tenant struct {
 	HookState func(id string) (*trigger.HookState, error)
 	// Chains is shared by all triggers of a request.
 	Chains *chain.Finder
+	// SkipsLoops leaves out the warnings about loops.
+	SkipsLoops bool
 	// Planner is optional. By default it is built from Boards, Hooks and HookState.
 	Planner *editplan.Planner
 	// Lists has the people and labels of declared boards. It is optional.

@@ -258,7 +258,11 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)
 			}
-			if len(t.errs) == 0 {
+			switch {
+			case len(t.errs) > 0:
+			case c.Action == Unchanged:
+				c.Warnings = append(c.Warnings, t.refs.WarningsOfUnchanged(v)...)
+			default:
 				c.Warnings = append(c.Warnings, t.refs.Warnings(v)...)
 			}
 			t.planRepair(ctx, c, any(was).(*trigger.Subscription), v)

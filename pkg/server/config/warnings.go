@@ -18,6 +18,13 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	return r.tenant().Warnings(new(*s)) // the search for loops remembers the address, and the caller may change s
 }
 
+// WarningsOfUnchanged is Warnings without the search for loops, which pairs all triggers. The trigger that closes a loop gets that warning.
+func (r *References) WarningsOfUnchanged(s *trigger.Subscription) []match.Warning {
+	tenant := r.tenant()
+	tenant.SkipsLoops = true
+	return tenant.Warnings(new(*s))
+}
+
 // tenant returns the configuration as it will be after the planned changes.
 func (r *References) tenant() *lint.Tenant {
 	return &lint.Tenant{
