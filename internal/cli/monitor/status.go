@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -164,8 +166,15 @@ func (c *StatusCmd) noteBacklogs(a *call.APIClient, report *ops.HealthReport) {
 	}
 }
 
-// sayUsage prints the tenant's usage, if its bots report any.
+// sayUsage prints the tenant's usage, if its bots report any. Only a bot with runs can, and the overview reads many rows.
 func (c *StatusCmd) sayUsage(ctx context.Context, a *call.APIClient) error {
+	var bots api.Page[api.Bot]
+	if _, err := a.Get(ctx, call.TenantPath(c.Tenant, "bots"), url.Values{"limit": {"100"}}, &bots); err != nil {
+		return err
+	}
+	if bots.Next == "" && !slices.ContainsFunc(bots.Items, func(b api.Bot) bool { return b.KnowsRuns() }) {
+		return nil
+	}
 	var overview ops.Overview
 	if _, err := a.Get(ctx, call.TenantPath(c.Tenant, "overview"), nil, &overview); err != nil || overview.Usage == nil {
 		return err
