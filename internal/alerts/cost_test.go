@@ -189,3 +189,55 @@ func TestT6_TheCheckForTheMetricsReadsOnlyWhatHasChanged(t *testing.T) {
 		})
 	}
 }
+
+func (c *customers) checkMetrics() (totals trigger.FleetHealth, commands int) {
+	sent := c.during(func() {
+		var err error
+		totals, err = c.metrics.Totals(c.t.Context())
+		require.NoError(c.t, err)
+	})
+	return totals, total(sent)
+}
+
+// settleMetrics checks until each tenant has had its check. A slow check leaves tenants to the next one.
+func (c *customers) settleMetrics(tenants int) (idleCommands int) {
+	for totals, _ := c.checkMetrics(); totals.MemberProblems["failed"]["warning"] < int64(tenants+4)/5; {
+		totals, _ = c.checkMetrics()
+	}
+	_, idleCommands = c.checkMetrics()
+	return idleCommands
+}
+
+func TestT6_TheCheckForTheMetricsSkipsWorkThatCannotBeLateYet(t *testing.T) {
+	t.Parallel()
+	const tenants = 51
+	c := newCustomers(t, tenants)
+	idle := c.settleMetrics(tenants)
+	for i := 2; i < tenants; i += 5 {
+		id := fmt.Sprint("t", i)
+		_, err := c.store.EffectMaterialize(t.Context(), id, []trigger.Effect{{
+			ID: trigger.EffectID(trigger.EventID(id, 2), "problems"), TenantID: id, Kind: trigger.KindLaunch, Lane: trigger.LaneBot("app"),
+			State: trigger.StatePending, SubscriptionID: "problems", BotID: "app", CreatedAt: c.store.now, NotBefore: c.store.now,
+		}})
+		require.NoError(t, err)
+		require.NoError(t, c.store.LaneMarkMany(t.Context(), []trigger.LaneMark{{TenantID: id, Lane: trigger.LaneBot("app"), Due: c.store.now}}))
+	}
+	totals, busy := c.checkMetrics()
+	require.LessOrEqual(t, busy, idle+5)
+	require.False(t, totals.Partial)
+
+	c.store.now = c.store.now.Add(61 * time.Second)
+	c.metrics.Served = true
+	totals, _ = c.checkMetrics()
+	require.EqualValues(t, 10, totals.Problems["waiting"]["critical"])
+}
+
+func TestT6_TheCheckForTheMetricsSkipsTheUnchangedTenantsOfAMediumFleet(t *testing.T) {
+	t.Parallel()
+	const tenants = 20
+	c := newCustomers(t, tenants)
+	require.Less(t, c.settleMetrics(tenants), 2*tenants)
+	c.store.now = c.store.now.Add(5 * time.Minute)
+	_, commands := c.checkMetrics()
+	require.Greater(t, commands, 10*tenants, "it reads each tenant again")
+}

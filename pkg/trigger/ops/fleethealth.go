@@ -25,6 +25,13 @@ const (
 	healthHorizon = time.Hour
 	// healthRecent is how long a rejected webhook or a vanished label makes its tenant a candidate.
 	healthRecent = 15 * time.Minute
+	// healthBusyFor is how long a tenant of a large fleet is busy before the check for the metrics reads it. Work that
+	// is younger than healthPatience is no problem.
+	healthBusyFor = healthPatience / 2
+	// healthAlwaysWhole is the size of a fleet up to which that check reads every tenant every time. Up to healthTenants,
+	// it reads an unchanged tenant again after healthRestsFor.
+	healthAlwaysWhole = 10
+	healthRestsFor    = 5 * time.Minute
 	// healthAtOnce is how many tenants it checks concurrently for a caller who waits.
 	healthAtOnce = 8
 	// healthMembersFor is how long after its start the check for the metrics still begins a tenant for its members'
@@ -66,7 +73,7 @@ func (h *health) worstTenants(ctx context.Context) error {
 			defer func() { <-slots }()
 			part := *h
 			part.out = &HealthReport{}
-			part.changesAt = time.Time{}
+			part.changesAt = h.mayChangeBy
 			err := task.Run(nil, func() error { return part.tenant(ctx, id) })
 			parts[i] = part.finishTenant(id, err)
 		})
@@ -189,12 +196,13 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 	if err != nil {
 		return c, err
 	}
+	late := lateTenants(lanes, heads, h.now.Add(-healthBusyFor))
 	lanes, busyMembers, err := h.withoutMemberLanes(ctx, slices.DeleteFunc(lanes, h.isLeftover))
 	if err != nil {
 		return c, err
 	}
 	h.troubledMembers = membersIn(&survey, operator)
-	var alwaysBusy, due, postponed, behind, few []string
+	var alwaysBusy, due, postponed, behind, few, recent []string
 	if h.outages != nil {
 		alwaysBusy = otherTenants(h.outages.alwaysBusy)
 	}
@@ -213,15 +221,38 @@ func (h *health) readCandidates(ctx context.Context) (c fleetCandidates, err err
 			few = append(few, tenants[i].ID)
 		}
 	}
+	working := slices.Concat(behind, due, postponed)
+	if h.forMetrics && len(tenants) > healthTenants {
+		recent = h.kept.recentlyBusy(h.now, slices.Concat(working, busyMembers), late)
+	}
 	c.failing = otherTenants(interleave(operator.Unconfirmed, mostFailed(operator), operator.Triggers, survey.Connections))
-	c.busy = otherTenants(interleave(alwaysBusy, behind, otherTenants(due), otherTenants(postponed), survey.Unclear), c.failing)
-	c.members = otherTenants(interleave(h.troubledMembers, busyMembers), c.failing, c.busy)
+	c.busy = otherTenants(interleave(alwaysBusy, otherTenants(behind, recent), otherTenants(due, recent), otherTenants(postponed, recent), survey.Unclear), c.failing)
+	c.members = otherTenants(interleave(h.troubledMembers, otherTenants(busyMembers, recent)), c.failing, c.busy)
 	c.quiet = otherTenants(slices.Concat(survey.Held, few), c.failing, c.busy, c.members)
-	if len(tenants) > healthTenants {
-		h.resting = otherTenants(slices.Concat(c.failing, c.members), behind, due, postponed)
+	switch {
+	case len(tenants) > healthTenants:
+		h.resting = otherTenants(slices.Concat(c.failing, c.members), working)
+	case len(tenants) > healthAlwaysWhole:
+		h.resting = otherTenants(few, working, busyMembers, survey.Held, survey.Unclear)
+		h.mayChangeBy = h.now.Add(healthRestsFor)
 	}
 	c.partial = survey.Partial || lanesCut || len(heads) == healthLanes
 	return c, nil
+}
+
+// lateTenants returns the tenants with a lane or a log that has been due since before a time.
+func lateTenants(lanes []trigger.Lane, heads []trigger.Head, before time.Time) (ids []string) {
+	for _, lane := range lanes {
+		if lane.DueAt.Before(before) {
+			ids = append(ids, lane.TenantID)
+		}
+	}
+	for i := range heads {
+		if at := heads[i].DrainAfter; !at.IsZero() && at.Before(before) {
+			ids = append(ids, heads[i].TenantID)
+		}
+	}
+	return ids
 }
 
 // mostFailed returns the tenants with failed rows, those with the most first.

@@ -254,6 +254,8 @@ type health struct {
 	found *suspects.Found
 	// resting has the tenants for which Totals may use its earlier result.
 	resting []string
+	// mayChangeBy, if set, is the latest time until which it may.
+	mayChangeBy time.Time
 	// changesAt is the earliest time that mayChangeAt has recorded.
 	changesAt time.Time
 }

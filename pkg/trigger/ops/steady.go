@@ -49,6 +49,8 @@ type keptChecks struct {
 	// checking is held for a whole check.
 	checking sync.Mutex
 	search   suspects.Search
+	// busySince has the time since which each check has found a tenant busy. It is nil before the first check.
+	busySince map[string]time.Time
 
 	mu       sync.Mutex
 	byTenant map[string]keptCheck
@@ -102,6 +104,24 @@ func (k *keptChecks) forgetChanged(found *suspects.Found, tenants []string) {
 		}
 	}
 	k.byTenant = unchanged
+}
+
+// recentlyBusy records the busy tenants. It returns those that are not late, and that a check within the last
+// healthBusyFor has found idle.
+func (k *keptChecks) recentlyBusy(now time.Time, busy, late []string) (recent []string) {
+	since := make(map[string]time.Time)
+	for _, id := range busy {
+		at, wasBusy := k.busySince[id]
+		if !wasBusy && k.busySince != nil {
+			at = now
+		}
+		since[id] = at
+		if now.Sub(at) < healthBusyFor {
+			recent = append(recent, id)
+		}
+	}
+	k.busySince = since
+	return otherTenants(recent, late)
 }
 
 // isLeftover reports whether a lane only awaits the end of a lease whose attempt is over. Each launch leaves such a
