@@ -52,7 +52,11 @@ type fix struct {
 
 // readWhys asks why each trigger of the card's board did or did not start.
 func (d *cardPage) readWhys(c *call) error {
-	explained, err := allAt[ops.Explanation](c, c.cardPath("explain"), url.Values{})
+	query := url.Values{}
+	if len(d.triggers) == 1 {
+		query.Set("subscription", d.triggers[0].Name)
+	}
+	explained, err := allAt[ops.Explanation](c, c.cardPath("explain"), query)
 	if err != nil {
 		return err
 	}

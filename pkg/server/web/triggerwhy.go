@@ -16,13 +16,19 @@ type triggerWhy struct {
 	Text  string
 	Cards []api.ListedCard
 	More  bool
+	// Cut is set if the search has ended before the last card, although it had room for more.
+	Cut bool
 	// Card is the chosen one, if any. Why is nil if the trigger does not concern that card.
 	Card *api.CardDetail
 	Why  *why
 }
 
-// whyCardsMax is how many cards the picker offers.
-const whyCardsMax = 50
+const (
+	// whyCardsMax is how many cards the picker offers.
+	whyCardsMax = 50
+	// whyPagesMax bounds a search. Each page examines tracker.CardScanMax cards.
+	whyPagesMax = 100
+)
 
 // triggerWhy returns nil for a trigger that has no cards.
 func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
@@ -36,7 +42,7 @@ func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
 		return nil, err
 	}
 	chosen := query.Get("why")
-	if w.Text != "" && len(w.Cards) == 1 {
+	if w.Text != "" && len(w.Cards) == 1 && !w.Cut {
 		chosen = w.Cards[0].ID
 	}
 	if chosen == "" {
@@ -52,7 +58,7 @@ func (c *call) triggerWhy(s *api.Subscription) (*triggerWhy, error) {
 
 // search finds the card that Text names, or else the cards that contain Text. board is empty for all boards.
 func (w *triggerWhy) search(c *call, board string) error {
-	if mayBeName := strings.Trim(w.Text, "./") != ""; mayBeName { // a list reads only the first cards of a large board
+	if mayBeName := strings.Trim(w.Text, "./") != ""; mayBeName {
 		var card api.ListedCard
 		_, err := c.api.Get(c.Context(), c.path("cards", w.Text), nil, &card)
 		if err != nil && !isRejection(err) {
@@ -63,13 +69,21 @@ func (w *triggerWhy) search(c *call, board string) error {
 			return nil
 		}
 	}
-	var found api.Page[api.ListedCard]
-	query := url.Values{"board": {board}, "text": {w.Text}, "limit": {strconv.Itoa(whyCardsMax)}}
-	if _, err := c.api.Get(c.Context(), c.path("cards"), query, &found); err != nil && !isRejection(err) {
-		return err
+	query := url.Values{"board": {board}, "text": {w.Text}}
+	for range whyPagesMax {
+		var found api.Page[api.ListedCard]
+		query.Set("limit", strconv.Itoa(whyCardsMax-len(w.Cards)))
+		if _, err := c.api.Get(c.Context(), c.path("cards"), query, &found); err != nil && !isRejection(err) {
+			return err
+		}
+		w.Cards = append(w.Cards, found.Items...)
+		w.More = found.Next != ""
+		if !w.More || len(w.Cards) >= whyCardsMax {
+			return nil
+		}
+		query.Set("after", found.Next)
 	}
-	w.Cards = found.Items
-	w.More = found.Next != ""
+	w.Cut = true
 	return nil
 }
 
