@@ -73,7 +73,7 @@ func (a *API) addForecasts(ctx context.Context, policy string, result *apply.Res
 			store.Handover, err = readHandover(ctx, store, c.change.Tenant, policy, result.Changes)
 		}
 		if err == nil {
-			dry, err = forecastOf(ctx, explainer, c.trigger, limit/time.Duration(len(overCards)+1))
+			dry, err = forecastOf(ctx, explainer, c.trigger, limit/time.Duration(len(overCards)+1), !result.DryRun)
 		}
 		if err != nil && ctx.Err() == nil {
 			a.Logger.Warn().Err(err).Str("tenant", c.change.Tenant).Str("subscription", c.trigger.Name()).Msg("API: a forecast failed")
@@ -126,9 +126,9 @@ func planChange(store *planned.Store, c *apply.Change) *trigger.Subscription {
 	return nil
 }
 
-func forecastOf(ctx context.Context, explainer *ops.Explainer, s *trigger.Subscription, countTime time.Duration) (*ops.DryRun, error) {
+func forecastOf(ctx context.Context, explainer *ops.Explainer, s *trigger.Subscription, countTime time.Duration, quick bool) (*ops.DryRun, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{Since: forecastPeriod, Last: 1, CountTime: countTime})
+	return explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{Since: forecastPeriod, Last: 1, CountTime: countTime, Quick: quick})
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -27,17 +29,26 @@ type DryRunInput struct {
 
 	IfDeleted bool `query:"if_deleted" doc:"for a draft: also say what deleting the stored trigger of its name does to unfinished launches"`
 	Compare   bool `query:"compare" doc:"for a draft: also say what saving it changes in the plan"`
-	Quick     bool `query:"quick" doc:"cut the forecast's counts and the comparison after about a second each. Both say if they were cut"`
+	CheckOnly bool `query:"check_only" doc:"for a draft: only report its errors and warnings. That reads no event, and waits for no other forecast"`
+	Quick     bool `query:"quick" doc:"check at most 1,000 events, and cut the forecast's counts and the comparison early. Each says if it was cut"`
+
+	Zone string `query:"zone" maxLength:"64" doc:"the time zone of the forecast's times, such as Europe/Berlin. The default is UTC"`
 }
+
+// quickCountTime is how long a quick dry run counts the changes of cards.
+const quickCountTime = 150 * time.Millisecond
 
 func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
 	since, err := positiveDuration("query.since", in.Since)
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	params := ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since, All: in.All}
+	params := ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since, All: in.All, Quick: in.Quick}
+	if params.Zone, err = cron.Zone(cmp.Or(in.Zone, "UTC")); err != nil {
+		return nil, a.fail(tracker.Fieldf("query.zone", "%v", err))
+	}
 	if in.Quick {
-		params.CountTime = time.Second
+		params.CountTime = quickCountTime
 	}
 	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, params)
 	if err != nil {
@@ -96,6 +107,9 @@ func (a *API) registerExplain(api *routeTable) {
 		}
 		if len(found) > 0 {
 			return nil, a.refuse(faults(found))
+		}
+		if in.CheckOnly {
+			return &one[ops.DryRun]{ops.DryRun{Verdicts: []ops.DryRunVerdict{}, Notes: []string{}, Warnings: refs.Warnings(draft)}}, nil
 		}
 		dry, err := a.dryRun(ctx, refs, draft, &in.DryRunInput)
 		if err != nil {

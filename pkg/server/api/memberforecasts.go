@@ -58,6 +58,9 @@ func (a *API) restrictsMembers(ctx context.Context, tenantID string) bool {
 
 // callLimitOf returns the limit of a call, or nil.
 func (a *API) callLimitOf(ctx huma.Context) *callLimit {
+	if ctx.Operation().OperationID == "dry-run-draft" && ctx.Query("check_only") == "true" { // it costs less than a save
+		return nil
+	}
 	if memberOperations[ctx.Operation().OperationID].forecasts && isMember(ctx.Context()) {
 		return a.memberForecasts
 	}

@@ -125,7 +125,7 @@ func TestEditor_ShowsResultsForARealCard(t *testing.T) {
 	require.Regexp(t, `For issues-1: <span class="failed">.*7`, e.set("do.assign", "${card.labels[7]}").page.Body)
 
 	v.post(t, card+"/comments", "body", "/fix the typo")
-	v.until(t, "/w/acme/triggers/new?event=command&bot=-comment&do.comment=$%7Bevent.command.line%7D", "<bdi>the typo</bdi>")
+	v.until(t, withForecast("/w/acme/triggers/new?event=command&bot=-comment&do.comment=$%7Bevent.command.line%7D"), "<bdi>the typo</bdi>")
 }
 
 func TestEditor_OffersToRunForExistingCards(t *testing.T) {
@@ -135,7 +135,7 @@ func TestEditor_OffersToRunForExistingCards(t *testing.T) {
 	v, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
 	s.cardIn(t, token, "Other", "todo")
 	s.cardIn(t, token, "Invoice", "todo", "billing")
-	v.until(t, "/w/acme/triggers/new?event=created", "<b>2 cards</b>")
+	v.until(t, withForecast("/w/acme/triggers/new?event=created"), "<b>2 cards</b>")
 	e := v.edit(t, "new").set("name", "bill", "event", eventLabeled, "if.labels_all", "billing", "bot", noBot+"assign", "do.assign", "maria")
 	e.send("").shows(t, "1 card already meets its conditions. Run it for that card…")
 	v.edit(t, "new").set("event", "created", "bot", "implementer").send("").shows(t, "2 cards already meet", "2 triggers")

@@ -71,8 +71,16 @@ type editorPage struct {
 func (v *visitor) edit(t *testing.T, path string) *editorPage {
 	t.Helper()
 	e := &editorPage{t: t, v: v, did: []string{path}}
-	e.load(v.get(t, "/w/acme/triggers/"+path))
+	e.load(v.get(t, withForecast("/w/acme/triggers/"+path)))
 	return e
+}
+
+// withForecast returns the address of an editor that has its forecast, as it does once the script has fetched that.
+func withForecast(path string) string {
+	if strings.Contains(path, "?") {
+		return path + "&forecast=1"
+	}
+	return path + "?forecast=1"
 }
 
 func (e *editorPage) load(page seen) {
@@ -185,7 +193,7 @@ func (e *editorPage) send(suffix string, more ...string) seen {
 
 func (e *editorPage) preview(more ...string) {
 	e.did = append(e.did, "preview "+strings.Join(more, "="))
-	e.load(e.send("/preview", append(more, "live", "1")...))
+	e.load(e.send("/preview", append(more, "live", "1", "forecast", "1")...))
 }
 
 // set enters pairs of names and values, and waits for the preview after each.

@@ -157,7 +157,7 @@ func TestAMissedPhraseIsSaidInItsWords(t *testing.T) {
 	require.True(t, v.openTemplate(t, "crashes").save())
 	v.post(t, "/w/acme/boards/plan/new-card", "title", "Invoice", "column", "ready")
 	v.until(t, "/w/acme/cards/plan-1", "it fires when the card is created, provided that its title contains “crash”")
-	v.until(t, "/w/acme/triggers/crashes", "The trigger fires only if its title contains “crash”")
+	v.until(t, withForecast("/w/acme/triggers/crashes"), "The trigger fires only if its title contains “crash”")
 }
 
 func TestEditor_SaysHowTurnsAreChosen(t *testing.T) {

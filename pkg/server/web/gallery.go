@@ -50,6 +50,8 @@ type templatePage struct {
 
 	words *editor.Vocabulary
 	form  url.Values
+	// PlanPending is set if the script has yet to ask for the plan.
+	PlanPending bool
 	// overdue is how many timers adding the triggers makes due.
 	overdue int
 	// typing has the questions whose answers end in the part of a name.
@@ -339,11 +341,15 @@ func (d *templatePage) unfinished() string {
 	return ""
 }
 
-// check sets Errors, Warnings, StartedBy and overdue.
-func (d *templatePage) check(c *call) error {
+// check sets Errors, Warnings and StartedBy. Before a save, it also sets overdue, which reads the timers' cards.
+func (d *templatePage) check(c *call, saves bool) error {
 	var starters []string
 	for i := range d.Triggers {
-		dry, err := c.dryRun(d.Triggers[i].Name, d.NotPlanned.checkable(d.Triggers[i].SubscriptionSpec), url.Values{"last": {"1"}})
+		query := checkOnly()
+		if saves && d.Triggers[i].Timed() {
+			query = url.Values{"last": {"1"}, "quick": {"true"}}
+		}
+		dry, err := c.dryRun(d.Triggers[i].Name, d.NotPlanned.checkable(d.Triggers[i].SubscriptionSpec), query)
 		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnprocessableEntity {
 			d.Errors = slices.Compact(append(d.Errors, refusal(refused)))
 			continue
@@ -387,7 +393,7 @@ func (p *Pages) template(c *call) (*page, error) {
 		return nil, err
 	}
 	if d.unfinished() == "" && d.Lacking == nil {
-		err = d.check(c)
+		err = d.check(c, false)
 		if !c.isMember() { // the plan takes a file
 			err = cmp.Or(err, d.readPlan(c))
 		}
@@ -416,7 +422,7 @@ func (p *Pages) templateAdd(c *call) (string, error) {
 }
 
 func (d *templatePage) add(c *call) (string, error) {
-	if err := d.check(c); err != nil {
+	if err := d.check(c, true); err != nil {
 		return "", err
 	}
 	if len(d.Errors) > 0 {

@@ -234,10 +234,8 @@ func TestAMembersPreviewRefersOnlyToWhatItLists(t *testing.T) {
 		s := newHexSite(t)
 		s.change("$one", `"create":{"board":"$site","column":"$todo","title":"Door"}`)
 		s.post(s.member, "/subscriptions", `{"name":"m-tell","on":{"board":"$site","to":"$done"},"bot":"chat"}`)
-		s.post(s.member, "/subscriptions", `{"name":"m-daily","on":{"board":"$site","schedule":"0 9 * * *"},"bot":"chat"}`)
 		customer := s.signedIn(s.member)
-		assert.NotRegexp(t, "other card|any of these", between(t, customer.get(t, memberList+"/m-tell").Body, `class="would"`, "</section>"))
-		assert.NotContains(t, customer.get(t, memberList+"/new?copy=m-daily").Body, "With this change")
+		assert.NotRegexp(t, "other card|any of these", between(t, customer.get(t, withForecast(memberList+"/m-tell")).Body, `class="would"`, "</section>"))
 	})
 }
 

@@ -32,7 +32,7 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	require.Equal(t, trigger.ReasonOutsider, held.Reason)
 	require.Contains(t, editorPage.get(t, "/w/acme/boards/issues").Body, "an outsider fired the trigger")
 	require.Contains(t, editorPage.get(t, "/w/acme/attention").Body, "implementer is held: an outsider fired the trigger")
-	require.Contains(t, editorPage.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this or wrote the card: hold the launch")
+	require.Contains(t, editorPage.post(t, withForecast("/w/acme/triggers/new/preview"), sentence...).Body, "An outsider did this or wrote the card: hold the launch")
 	page := editorPage.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "an outsider fired the trigger")
 	require.Equal(t, 1, strings.Count(page.Body, `name="card_rev" value="1"`), "only beside the text that it approves")

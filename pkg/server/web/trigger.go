@@ -139,7 +139,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if d.Tested, err = c.testAddress(words, d.NewBot()); err != nil {
 		return nil, err
 	}
-	if form.Get("live") == "" && d.Name != "" { // the script has them already
+	if c.FormValue("live") == "" && d.Name != "" { // the script has them already
 		if d.Log, err = c.triggerLog(d.Stored); err == nil {
 			d.Why, err = c.triggerWhy(d.Stored)
 		}

@@ -45,7 +45,7 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 	require.Contains(t, got.Body, "Choose a column or a label")
 
 	sentence := []string{"event", "is", "base", got.hidden(t, "base"), "if.columns", "todo", "if.labels_all", "ship-it", "bot", servertest.BotID, "spend", "*"}
-	got = editorPage.post(t, "/w/acme/triggers/new/preview", sentence...)
+	got = editorPage.post(t, withForecast("/w/acme/triggers/new/preview"), sentence...)
 	require.Equal(t, http.StatusOK, got.Status)
 	require.Contains(t, got.Body, "would have fired for <b>1 card</b>")
 	require.Contains(t, got.Body, "It has no ship-it")
@@ -158,7 +158,7 @@ func TestScheduleInTheBuilder(t *testing.T) {
 	s := setup(t)
 	editorPage := s.as(t, trigger.RoleEditor)
 	form := []string{"event", "schedule", "days", "1-5", "time", "07:00", "on.zone", "Europe/Berlin", "bot", servertest.BotID, "name", "digest"}
-	got := editorPage.post(t, "/w/acme/triggers/new/preview", form...)
+	got := editorPage.post(t, withForecast("/w/acme/triggers/new/preview"), form...)
 	require.Contains(t, got.Body, "Next times")
 	require.Contains(t, got.Body, ">07:00</span>")
 	got = editorPage.post(t, "/w/acme/triggers/new/preview", "event", "schedule", "on.zone", "Mars", "bot", servertest.BotID)

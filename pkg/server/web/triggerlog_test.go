@@ -18,7 +18,7 @@ func TestTrigger_ForecastAndLog(t *testing.T) {
 	v, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
 	s.cardIn(t, token, "Other", "todo")
 	s.cardIn(t, token, "<i>Invoice", "todo", "billing")
-	v.until(t, "/w/acme/triggers/new?event=created", "<b>2 cards</b>")
+	v.until(t, withForecast("/w/acme/triggers/new?event=created"), "<b>2 cards</b>")
 	edits := v.edit(t, "new").set("name", "edits", "event", "edited", "bot", noBot+"assign", "do.assign", "bo")
 	require.NotContains(t, edits.send("").Body, "already meet", "no card shows that it was edited")
 	v.edit(t, "new").set("name", "bill", "event", eventLabeled, "if.labels_all", "billing", "bot", noBot+"assign", "do.assign", "maria").send("")
@@ -47,10 +47,10 @@ func TestTrigger_PagesOfAPolicy(t *testing.T) {
 		s.do(t, token, http.MethodPost, "/subscriptions", body, nil)
 	}
 	s.cardIn(t, token, "Invoice", "todo")
-	v.until(t, at+"sweep", "adds old to 1")
+	v.until(t, withForecast(at+"sweep"), "adds old to 1")
 	v.post(t, at+"sweep/run-all")
-	sweep := v.until(t, at+"sweep", "and commented</bdi>")
-	mark := v.get(t, at+"mark")
+	sweep := v.until(t, withForecast(at+"sweep"), "and commented</bdi>")
+	mark := v.get(t, withForecast(at+"mark"))
 	undo := v.until(t, at+"sweep/undo", "reacted with 1 launch")
 
 	assert.Equal(t, 1, strings.Count(mark.Body, "would have fired"))

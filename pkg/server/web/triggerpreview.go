@@ -5,12 +5,12 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/service/client"
@@ -28,8 +28,10 @@ import (
 // would says for which cards a trigger would have fired, or when its schedule is due.
 type would struct {
 	// Hint is set if there is no answer yet.
-	Hint  string
-	Fired int
+	Hint string
+	// Pending is set if the page has no forecast yet. The script then asks for it, so that the form doesn't wait.
+	Pending bool
+	Fired   int
 	// Timed is set if the cards would only have started the time of `for`.
 	Timed bool
 	// RunLimit warns that the trigger needs more runs than the month allows.
@@ -41,12 +43,12 @@ type would struct {
 	Forecast  []string
 	// IfSaved and IfDeleted say what becomes of the unfinished launches.
 	IfSaved, IfDeleted string
-	// Difference says what saving changes in the plan.
-	Difference string
 	// CanFire is set if the heading says most of the forecast. Forecast then has only what is missing.
 	CanFire []string
 	// Since is set if the answer is not about the whole seven days.
-	Since       time.Time
+	Since time.Time
+	// Cut is set if the log has older events of those days.
+	Cut         bool
 	Fires, Near []wouldCard
 	// MoreFires and MoreNear are the numbers of cards that are not listed, and Far that of
 	// other cards that changed.
@@ -83,6 +85,27 @@ const wouldList = 8
 // wantsAll reports whether the visitor has followed "And 27 more cards".
 func (c *call) wantsAll() bool { return c.URL.Query().Has("all") || c.PostForm.Has("all") }
 
+// wantsForecast reports whether the visitor or the script has asked for the forecast.
+func (c *call) wantsForecast() bool { return c.wantsAll() || c.FormValue("forecast") != "" }
+
+// checkOnly is the query of a dry run that reports only errors and warnings.
+func checkOnly() url.Values { return url.Values{"check_only": {"true"}} }
+
+// forecastQuery returns the query of the dry run for the editor's forecast.
+func (c *call) forecastQuery(d *triggerPage) url.Values {
+	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}}
+	query.Set("all", strconv.FormatBool(c.wantsAll()))
+	query.Set("quick", strconv.FormatBool(!c.wantsAll()))
+	query.Set("if_deleted", strconv.FormatBool(d.Stored != nil && !c.isMember()))
+	if zone, err := cron.Zone(c.FormValue("here")); err == nil { // the script shows all other times in that zone
+		query.Set("zone", zone.String())
+	}
+	if d.ByClock() {
+		query.Set("since", "1m") // past events don't matter
+	}
+	return query
+}
+
 // listed returns how many of some cards are listed.
 func (w *would) listed(cards int) int {
 	if w.All {
@@ -91,7 +114,7 @@ func (w *would) listed(cards int) int {
 	return min(cards, wouldList)
 }
 
-// would tries the trigger on the last seven days, and adds what is wrong with it to the form.
+// would adds what is wrong with the trigger to the form. On request, it also tries the trigger on the last seven days.
 func (c *call) would(d *triggerPage) (w would, err error) {
 	s := d.Spec
 	w.Timed = s.Type() == ruletype.Timer
@@ -111,13 +134,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	if c.canEdit() {
 		w.Preview = d.At + "/preview"
 	}
-	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}, "all": {strconv.FormatBool(w.All)}}
-	query.Set("if_deleted", strconv.FormatBool(d.Stored != nil && c.Method == http.MethodGet))
-	isEdited := d.Stored == nil || c.Method != http.MethodGet || !reflect.DeepEqual(d.Stored.SubscriptionSpec, s)
-	query.Set("compare", strconv.FormatBool(isEdited))
-	query.Set("quick", strconv.FormatBool(!w.All))
-	if d.ByClock() {
-		query.Set("since", "1m") // past events don't matter
+	query := checkOnly()
+	if c.wantsForecast() {
+		query = c.forecastQuery(d)
 	}
 	dry, err := c.dryRun(cmp.Or(d.Name, "draft"), &s, query)
 	if isStatus(err, http.StatusUnprocessableEntity) {
@@ -129,13 +148,13 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		return w, err
 	}
 	w.Warnings = d.Advise(dry.Warnings)
+	if w.Pending = !c.wantsForecast(); w.Pending {
+		return w, nil
+	}
 	w.StartedBy = startedByWords(d.Mentions(d.StartedBy(d.Name, &s)))
 	w.Sample = dry.Sample
 	if w.Sample != nil {
 		w.Sample.Card = c.cardName(w.Sample.Card)
-	}
-	if d.Stored != nil || !c.isMember() { // for a new trigger, a member has the month's runs
-		w.Difference = dry.Difference
 	}
 	if d.Stored != nil && s.BotID == d.Spec.BotID {
 		w.IfSaved = asSentences(dry.IfSaved)
@@ -166,6 +185,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Fired, w.Far = dry.Fired, dry.Cards-dry.Fired-dry.Near
 	if from := duration.Later(dry.From, dry.LogFrom); from.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
 		w.Since = from
+		w.Cut = dry.From.After(dry.LogFrom)
 	}
 	expectCards(c, dry.Verdicts, func(v *ops.DryRunVerdict) string { return v.Card })
 	for i := range dry.Verdicts {

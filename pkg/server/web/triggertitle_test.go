@@ -93,7 +93,7 @@ func TestTextsGetTheColumnsName(t *testing.T) {
 	v.post(t, "/w/acme/boards/plan/new-card", "title", "Late", "column", "ready")
 	require.Contains(t, wait.Receive(t, "a launch", s.Launched).Body, `"text":"ready: Next up"`)
 	v.until(t, "/w/acme/cards/plan-1", "Now in Next up")
-	editor := v.get(t, "/w/acme/triggers/note")
+	editor := v.get(t, withForecast("/w/acme/triggers/note"))
 	editor.shows(t, "For plan-1: Now in Next up")
 	require.Contains(t, editor.Body, `value="card.column_name" data-placeholder="‹column name›" data-scopes="text"`)
 

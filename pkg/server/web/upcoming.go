@@ -288,6 +288,9 @@ func (d *templatePage) readPlan(c *call) error {
 	if !slices.ContainsFunc(d.Triggers, func(s apply.Subscription) bool { return actsByTime(&s.SubscriptionSpec) }) {
 		return nil
 	}
+	if d.PlanPending = !c.wantsForecast(); d.PlanPending {
+		return nil
+	}
 	parts := []string{"triggers:"}
 	for _, s := range d.Triggers {
 		s.SubscriptionSpec = *d.NotPlanned.checkable(s.SubscriptionSpec)

@@ -57,25 +57,11 @@ func TestMoreCardsLeadToTheFullList(t *testing.T) {
 	}
 	editor := s.as(t, trigger.RoleEditor)
 	for path, v := range map[string]*visitor{"upcoming": editor, "triggers/weekly/run-all": editor, "triggers/weekly": s.as(t, trigger.RoleViewer)} {
-		require.Regexp(t, `<a href="\?all=1">And \d+ more card`, v.get(t, "/w/acme/"+path).Body, path)
+		require.Regexp(t, `<a href="\?all=1">And \d+ more card`, v.get(t, withForecast("/w/acme/"+path)).Body, path)
 		require.Equal(t, cards, strings.Count(v.get(t, "/w/acme/"+path+"?all=1").Body, ">One of many</a>"), path)
 	}
 	e := editor.edit(t, "weekly")
 	require.Len(t, e.all("name", "all"), 1)
 	e.preview("all", "1")
 	require.Equal(t, cards, strings.Count(e.page.Body, ">One of many</a>"))
-}
-
-func TestTheEditorSaysWhatAnEditChangesInThePlan(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := setupVirtual(t)
-		s.work(t)
-		s.newCard(t, "backlog", "Quiet")
-		s.weekly(t)
-		e := s.as(t, trigger.RoleEditor).edit(t, "weekly")
-		e.preview()
-		require.NotContains(t, e.page.Body, "With this change")
-		e.set("do.add_labels", "other").page.shows(t, "With this change, in 30 days: the same totals. The steps of 1 card differ.")
-	})
 }

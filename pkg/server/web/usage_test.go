@@ -53,7 +53,9 @@ func TestT14_ATriggersPageShowsItsRunsAndSkippedTimes(t *testing.T) {
 	t.Parallel()
 	s := customerSite(t)
 	customer := s.as(t, trigger.RoleMember)
-	shown := func(name string) string { return html.UnescapeString(customer.get(t, "/w/acme/triggers/"+name).Body) }
+	shown := func(name string) string {
+		return html.UnescapeString(customer.get(t, withForecast("/w/acme/triggers/"+name)).Body)
+	}
 	for _, rule := range []string{
 		`{"name":"nightly","on":{"board":"work","schedule":"0 0 * * *"},"do":{"comment":"Any news?"}}`,
 		`{"name":"report","on":{"schedule":"0 0 * * *"},"do":{"create":{"board":"work","title":"Report"}}}`,

@@ -22,6 +22,8 @@ const (
 	// dryRunGapMax is how many seqs without an event one dry run skips.
 	dryRunGapMax = 1000
 	dryRunPage   = 100
+	// quickEvents is how many events a quick dry run checks.
+	quickEvents = 1000
 )
 
 // DryRunParams select the past events of a dry run.
@@ -39,6 +41,10 @@ type DryRunParams struct {
 	All bool
 	// CountTime is how long the forecast counts the changes of matching cards: five seconds if 0. It says if it was cut.
 	CountTime time.Duration
+	// Quick, with Since, checks only the latest quickEvents, and none for a trigger with idle, whose forecast is about its cards.
+	Quick bool
+	// Zone is that of the forecast's times, apart from a schedule's. The default is UTC.
+	Zone *time.Location
 }
 
 // DryRun is what a subscription would make of past events.
@@ -161,6 +167,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	count.until = time.Now().Add(cmp.Or(p.CountTime, countTime))
+	count.zone = cmp.Or(p.Zone, time.UTC)
 	count.runs = newRunCount(&draft, x.store.Now())
 	if p.All {
 		count.listMax = allCardsMax
@@ -213,11 +220,13 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if p.Since > 0 {
 		simulate = x.simulateCards
 	}
-	if err := simulate(ctx, tenantID, sim, p, until, out); err != nil {
-		return nil, wrap(err)
+	if needsEvents := !p.Quick || p.Since == 0 || !draft.IdleTimed(); needsEvents {
+		if err := simulate(ctx, tenantID, sim, p, until, out); err != nil {
+			return nil, wrap(err)
+		}
 	}
 	if p.Since > 0 && !draft.Timed() && !draft.Type().Scheduled() {
-		leadWith(pastLines(out, p.Since, x.store.Now(), count.hooks))
+		leadWith(pastLines(out, p.Since, x.store.Now(), count))
 	}
 	if err := x.addMonthlyRuns(ctx, count.runs, p, out); err != nil {
 		return nil, wrap(err)
@@ -247,7 +256,7 @@ func (x *Explainer) matchCards(ctx context.Context, t *changeCount, cardID strin
 		if t.called.ForMembers() {
 			lead = "next check"
 		}
-		line, err = x.sweepLine(ctx, lead+" ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", found, t)
+		line, err = x.sweepLine(ctx, lead+" ("+t.sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", found, t)
 	case s.Timed():
 		if found, err = timerCards(ctx, x.store, t, cardID); err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -41,6 +42,7 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 		out.Notes = append(out.Notes, "Older events have expired.")
 	}
 	cards := make(map[string]*nearest)
+	checked := 0
 	for before := p.BeforeSeq; len(oldest) > 0 && before > oldest[0].Seq; {
 		events, next, err := x.dryRunEvents(ctx, tenantID, p.CardID, before)
 		if err != nil {
@@ -59,11 +61,16 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if next > oldest[0].Seq && time.Now().After(until) {
+		checked += len(events)
+		isEnough := time.Now().After(until) || (p.Quick && checked >= quickEvents)
+		if next > oldest[0].Seq && isEnough {
 			if len(events) > 0 {
 				out.From = events[len(events)-1].LoggedAt
 			}
 			out.Notes = append(out.Notes, "There are too many events to check them all.")
+			if err := x.extendFirings(ctx, tenantID, out, oldest[0].Seq, next, p.BeforeSeq); err != nil {
+				return err
+			}
 			break
 		}
 		before = next
@@ -85,6 +92,30 @@ func (x *Explainer) simulateCards(ctx context.Context, tenantID string, sim simu
 	for _, c := range all[:min(len(all), p.Last)] {
 		out.Verdicts = append(out.Verdicts, c.DryRunVerdict)
 	}
+	return nil
+}
+
+// extendFirings scales the firings of the seqs in [from, before) to all events of the last day. The estimate for a month
+// takes a shorter time for a whole day. oldest is the log's first seq.
+func (x *Explainer) extendFirings(ctx context.Context, tenantID string, dry *DryRun, oldest, from, before int64) error {
+	dayAgo := x.store.Now().Add(-duration.Day)
+	if dry.firings == 0 || !dry.From.After(dayAgo) {
+		return nil
+	}
+	low, high := oldest, from // the day's first seq is between them
+	for high-low > dryRunPage {
+		middle := (low + high) / 2
+		refs, err := x.store.EventRefs(ctx, tenantID, middle-1, high, 1)
+		if err != nil {
+			return err
+		}
+		if len(refs) > 0 && refs[0].LoggedAt.Before(dayAgo) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	dry.firings = int(int64(dry.firings) * (before - low) / (before - from))
 	return nil
 }
 

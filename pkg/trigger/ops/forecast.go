@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/plan"
 	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/pace"
@@ -43,9 +42,9 @@ func timerLine(found *Matching, t *changeCount) string {
 	case found.Total == 1 && later == 0:
 		lead = "1 card waits, and is due now"
 	case found.Total == 1:
-		lead = "1 card waits, and is due " + forecastTime(found.Cards[0].DueAt)
+		lead = "1 card waits, and is due " + t.timeOf(found.Cards[0].DueAt)
 	case found.DueNow == 0:
-		lead = fmt.Sprintf("%d cards wait, the first are due %s", found.Total, forecastTime(found.Cards[0].DueAt))
+		lead = fmt.Sprintf("%d cards wait, the first are due %s", found.Total, t.timeOf(found.Cards[0].DueAt))
 	default:
 		lead = fmt.Sprintf("%d cards wait, %d due now and %d later", found.Total, found.DueNow, later)
 	}
@@ -69,10 +68,10 @@ func (x *Explainer) runAllLine(ctx context.Context, m *match.Matcher, found *Mat
 
 // pastLines say for how many cards the past events of a period would have fired the trigger, and what the log lacks.
 // They add the latter to dry.Caveats.
-func pastLines(dry *DryRun, period time.Duration, now time.Time, hooks plan.Connections) []string {
+func pastLines(dry *DryRun, period time.Duration, now time.Time, t *changeCount) []string {
 	line := "last " + wording.Span(period)
 	if dry.From.After(now.Add(-period)) {
-		line = "since " + forecastTime(dry.From)
+		line = "since " + t.timeOf(dry.From)
 	}
 	clauses := []string{line + ": would have fired for " + wording.Plural(dry.Fired, "card")}
 	from := dry.From
@@ -80,26 +79,33 @@ func pastLines(dry *DryRun, period time.Duration, now time.Time, hooks plan.Conn
 		clauses = append(clauses, "the log has no events yet")
 	} else if dry.LogFrom.After(from) {
 		from = dry.LogFrom
-		clauses = append(clauses, "the log exists only since "+forecastTime(from))
+		clauses = append(clauses, "the log exists only since "+t.timeOf(from))
 	}
 	lines := []string{strings.Join(clauses, "; ")}
-	for i := range hooks {
-		if began := hooks[i].Follow.Import.BeganAt; began.After(from) {
-			lines = append(lines, "connection "+hooks[i].Name()+" imported issues on "+forecastTime(began)+", and the log lacks their earlier events")
+	for i := range t.hooks {
+		if began := t.hooks[i].Follow.Import.BeganAt; began.After(from) {
+			lines = append(lines, "connection "+t.hooks[i].Name()+" imported issues on "+t.timeOf(began)+", and the log lacks their earlier events")
 		}
 	}
 	dry.Caveats = slices.Concat(dry.Caveats, clauses[1:], lines[1:])
 	return lines
 }
 
-func forecastTime(at time.Time) string { return at.UTC().Format("Mon 2006-01-02 15:04 MST") }
+// timeOf words a time in the reader's zone.
+func (t *changeCount) timeOf(at time.Time) string {
+	return at.In(t.zone).Format("Mon 2006-01-02 15:04 MST")
+}
 
-// sweepTime words the time of a sweep, in the trigger's zone.
-func sweepTime(at, now time.Time) string {
+// sweepTime words the time of a sweep, in the trigger's zone. It names that zone if the reader's clock shows another time.
+func (t *changeCount) sweepTime(at, now time.Time) string {
+	layout := "Mon 2006-01-02 15:04"
 	if at.Sub(now) < week-24*time.Hour {
-		return at.Format("Mon 15:04")
+		layout = "Mon 15:04"
 	}
-	return at.Format("Mon 2006-01-02 15:04")
+	if at.Format(layout) != at.In(t.zone).Format(layout) {
+		layout += " MST"
+	}
+	return at.Format(layout)
 }
 
 func withChanges(lead string, t *changeCount) string {

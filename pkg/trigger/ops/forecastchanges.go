@@ -78,6 +78,8 @@ type changeCount struct {
 	names tracker.NameSource
 	// called has the names of triggers, and says whether a member reads the forecast.
 	called naming.Names
+	// zone is the reader's time zone.
+	zone *time.Location
 	// listMax is how many of the cards Matching lists.
 	listMax int
 	// err is the first error of add.
@@ -97,7 +99,7 @@ func newChangeCount(ctx context.Context, store trigger.Store, m *match.Matcher, 
 	hooks, err := plan.ReadConnections(ctx, store, planner.Hooks, s.On.BoardID)
 	names := declared.NamesOf(ctx, store, s.TenantID, boards)
 	return &changeCount{
-		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, until: time.Now().Add(countTime), listMax: matchingMax,
+		m: m, bot: bot, boards: boards, planner: planner, hooks: hooks, until: time.Now().Add(countTime), listMax: matchingMax, zone: time.UTC,
 		names: names, called: naming.New(naming.InStore(ctx, store, s.TenantID), names, isMemberView(store)),
 		counts: make(map[cardChange]int), issues: make(map[string]int), states: make(map[stateChange]int),
 	}, err

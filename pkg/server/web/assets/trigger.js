@@ -1,10 +1,11 @@
 // While the sentence changes, the page shows for which cards it would have fired. The server
-// renders the page as the form has it, and what is different there is put into this one.
+// renders the page as the form has it, and what is different there is put into this one. The forecast
+// takes longer than the form, so a second request gets it.
 'use strict'
 
 addEventListener('DOMContentLoaded', () => {
   const form = document.getElementById('trigger')
-  if (!form?.dataset.preview) return
+  if (!form) return
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone // schedules begin with it
   const yaml = () => document.getElementById('yaml')?.textContent
   const saved = 'edited' in form.dataset ? null : yaml()
@@ -28,6 +29,12 @@ addEventListener('DOMContentLoaded', () => {
     rest.forEach(o => o.remove())
   }
 
+  // A page without a forecast leaves the previous one in place.
+  function swap(old, next) {
+    old.toggleAttribute('data-pending', next.hasAttribute('data-pending'))
+    if (!next.hasAttribute('data-pending')) patch(old, next)
+  }
+
   function update(old, next) {
     if (!old.tagName) {
       if (old.nodeValue !== next.nodeValue) old.nodeValue = next.nodeValue
@@ -39,7 +46,7 @@ addEventListener('DOMContentLoaded', () => {
       if (!next.hasAttribute(name)) old.removeAttribute(name)
       else if (old.getAttribute(name) !== next.getAttribute(name)) old.setAttribute(name, next.getAttribute(name))
     }
-    if (old.nodeName !== 'TEXTAREA') patch(old, next)
+    if (old.nodeName !== 'TEXTAREA') swap(old, next)
     if (!old.matches('input, select, textarea') || old.form !== form) return
     const typing = old === document.activeElement && old.matches('textarea, input:not([type=radio], [type=checkbox])')
     const onlyTrimmed = old.matches('.expression > *') && typed.trim() === value // a variable may follow the space
@@ -48,13 +55,41 @@ addEventListener('DOMContentLoaded', () => {
     old.checked = checked
   }
 
-  // button is the one that the reader has pressed, if any. A draft that drafts.js has kept replaces the form's values.
-  async function ask(button, draft) {
-    const mine = running = new AbortController()
-    const values = new URLSearchParams(draft ?? new FormData(form))
+  function liveValues(draft) {
+    const values = new URLSearchParams(draft ?? (form.dataset.preview ? new FormData(form) : location.search))
     values.set('live', '1')
     values.set('here', here)
     for (const list of lists()) values.append('has', list.dataset.of)
+    return values
+  }
+
+  // Fills in the parts that await the forecast, and leaves the controls alone.
+  async function forecast() {
+    if (!form.querySelector('[data-pending]')) return
+    const { signal } = running = new AbortController()
+    const values = liveValues()
+    values.set('forecast', '1')
+    let page
+    try {
+      const answer = await (form.dataset.preview ? fetch(form.dataset.preview, { method: 'POST', body: values, signal }) : fetch('?' + values, { signal }))
+      page = new DOMParser().parseFromString(await answer.text(), 'text/html')
+    } catch {
+      // The panel says so below.
+    }
+    if (running?.signal !== signal) return
+    for (const old of form.querySelectorAll('[data-forecast]')) {
+      const next = page?.querySelector(`[data-forecast="${old.dataset.forecast}"]`)
+      swap(old, next ?? document.createElement('span'))
+    }
+    const hasFailed = !page?.getElementById('says')
+    if (hasFailed) form.querySelector('[data-forecast=says]').textContent = 'The forecast is not available at the moment.'
+    times(form)
+  }
+
+  // button is the one that the reader has pressed, if any. A draft that drafts.js has kept replaces the form's values.
+  async function ask(button, draft) {
+    const mine = running = new AbortController()
+    const values = liveValues(draft)
     if (button) values.set(button.name, button.value)
     let page
     try {
@@ -76,7 +111,7 @@ addEventListener('DOMContentLoaded', () => {
 
   function show(page) {
     // The hidden draft and the controls change together, so the form always means what it shows.
-    for (const old of form.querySelectorAll('[data-swap]')) patch(old, page.getElementById(old.id))
+    for (const old of form.querySelectorAll('[data-swap]')) swap(old, page.getElementById(old.id))
     for (const list of page.querySelectorAll('#suggestions > :not([data-kept])')) {
       document.getElementById(list.id)?.remove()
       document.getElementById('suggestions').append(list)
@@ -87,6 +122,7 @@ addEventListener('DOMContentLoaded', () => {
     behind = false
     times(form)
     if (target) offerVariables()
+    forecast()
   }
 
   // The control that gets the focus after a button, which may be gone by now.
@@ -109,6 +145,10 @@ addEventListener('DOMContentLoaded', () => {
     running?.abort()
     running = null
   }
+
+  const lists = () => document.getElementById('suggestions').children
+  forecast()
+  if (!form.dataset.preview) return // the reader may only look
 
   form.addEventListener('input', e => {
     if (e.target.name === 'as' || e.target.form !== form) return
@@ -152,7 +192,6 @@ addEventListener('DOMContentLoaded', () => {
     }
   })
   // A board can have thousands of people, so a list holds only the first that match what is being typed.
-  const lists = () => document.getElementById('suggestions').children
   const suggestionsMax = 100
   function suggest({ target: input }) {
     const list = input?.list
