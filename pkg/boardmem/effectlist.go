@@ -103,6 +103,17 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 		found = slices.DeleteFunc(found, func(k key) bool { return k.tenant != q.TenantID })
 	case q.EventID != "":
 		return d.byKey.keys(beginning(q.EventID+"|", q.TenantID), q.Newest)
+	case q.SubscriptionIDs != nil:
+		ids := slices.Compact(slices.Sorted(slices.Values(q.SubscriptionIDs)))
+		if q.Newest {
+			slices.Reverse(ids)
+		}
+		for _, id := range ids {
+			if len(found) < q.Limit {
+				found = append(found, take(scan(d.bySubscription, id), q.Limit-len(found))...)
+			}
+		}
+		return slices.Values(found)
 	case q.HashedKey != "":
 		return scan(d.byHashedKey, q.HashedKey)
 	case q.LanePrefix != "" || q.Live:

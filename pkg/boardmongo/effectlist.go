@@ -110,6 +110,9 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	switch {
 	case q.IDs != nil:
 		return append(filter, bson.E{Key: "_id", Value: in(q.IDs)}), opts
+	case q.SubscriptionIDs != nil:
+		filter = append(filter, bson.E{Key: "subscription_id", Value: in(q.SubscriptionIDs)})
+		opts.SetHint(indexSubscription).SetSort(bson.D{{Key: "subscription_id", Value: order}, {Key: "_id", Value: order}})
 	case q.HashedKey != "":
 		return slices.Concat(filter, bson.D{{Key: "key", Value: q.HashedKey}}, withHashedKey), opts.SetHint(indexHashedKey)
 	case q.EventID != "":

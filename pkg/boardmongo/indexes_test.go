@@ -135,6 +135,10 @@ func TestIndexesAreUsed(t *testing.T) {
 			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, HashedKey: tenant + "/00000000-0000-8000-8000-000000000000|s01"})
 			return err
 		}},
+		{"EffectList, of several subscriptions", "trigger_effects", []string{"subscription_id"}, func() error {
+			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, SubscriptionIDs: []string{"s01", "s02"}, Newest: true, Limit: 50})
+			return err
+		}},
 		{"EffectList, of live rows", "trigger_effects", []string{"live_tenant_lane"}, func() error {
 			_, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Live: true, Limit: 50})
 			return err

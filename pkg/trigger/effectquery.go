@@ -42,6 +42,7 @@ func (f *EffectFilter) Accepts(row *Effect) bool {
 //	                              all rows
 //	State, EffectFilter
 //	SubscriptionID
+//	SubscriptionIDs               by subscription first, and without AfterID
 //	CardIDs
 //	IDs                           without a Limit
 //	EventID                       without a Limit
@@ -58,6 +59,8 @@ type EffectQuery struct {
 	IDs []string
 	// EventID selects the launches that the event fired, not its projections.
 	EventID string
+	// SubscriptionIDs selects the rows of several subscriptions. Newest also reverses the order of the subscriptions.
+	SubscriptionIDs []string
 	// CardIDs selects the cards' rows that are ListedWithCard.
 	CardIDs []string
 	// States, with CardIDs, says that the caller needs only rows in these states. A store may return others too.
@@ -108,7 +111,7 @@ func (q EffectQuery) Projection() []string {
 // whether it needs a limit.
 var indexed = map[string]bool{
 	"": true, "State": true, "SubscriptionID": true, "CardIDs": true, "SubscriptionID HeldForPause": true,
-	"LanePrefix": true, "State LanePrefix": true, "Live": true,
+	"LanePrefix": true, "State LanePrefix": true, "Live": true, "SubscriptionIDs": true,
 	"IDs": false, "EventID": false, "HashedKey": false, "SlotsOf": false,
 }
 

@@ -45,3 +45,18 @@ func (b *suite) TestLiveRowsAreListed(t *testing.T) {
 	require.Len(t, found, 2)
 	require.ElementsMatch(t, []string{rows[0].ID, rows[1].ID}, []string{found[0].ID, found[1].ID})
 }
+
+// TestRowsOfSeveralSubscriptionsAreGrouped covers EffectQuery.SubscriptionIDs.
+func (b *suite) TestRowsOfSeveralSubscriptionsAreGrouped(t *testing.T) {
+	var rows []trigger.Effect
+	for i, id := range []string{"b", "a", "c", "b", "a"} {
+		row := effect(i+1, "bot:bot1", b.store.Now())
+		row.SubscriptionID = id
+		rows = append(rows, row)
+	}
+	b.materialize(t, rows...)
+	found, err := b.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenant, SubscriptionIDs: []string{"a", "b"}, Newest: true, Limit: 3})
+	require.NoError(t, err)
+	require.Len(t, found, 3)
+	require.Equal(t, []string{rows[3].ID, rows[0].ID, rows[4].ID}, []string{found[0].ID, found[1].ID, found[2].ID})
+}

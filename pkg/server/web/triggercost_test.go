@@ -141,7 +141,7 @@ func TestTheSearchForACardToExplainReadsTheWholeBoard(t *testing.T) {
 	})
 }
 
-func TestAMembersPagesReadTheNamesOfTriggersTogether(t *testing.T) {
+func TestAMembersPagesReadTheNamesAndRowsOfTriggersTogether(t *testing.T) {
 	t.Parallel()
 	reads := func(triggers int) (n int) {
 		synctest.Test(t, func(t *testing.T) {
@@ -158,7 +158,7 @@ func TestAMembersPagesReadTheNamesOfTriggersTogether(t *testing.T) {
 			n = s.callsOf(func() {
 				customer.get(t, memberList).shows(t, "Topic 1", "Person 1")
 				require.Equal(t, http.StatusOK, customer.get(t, "/w/acme/runs").Status)
-			}, "TenantGet")
+			}, "TenantGet", "EffectList")
 		})
 		return n
 	}

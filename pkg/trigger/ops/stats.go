@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -53,12 +55,23 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 	out := make([]SubscriptionStats, len(subs))
 	byID := make(map[string]*SubscriptionStats, len(subs))
 	now := x.store.Now()
+	subByID := make(map[string]*trigger.Subscription, len(subs))
 	for i := range subs {
 		out[i] = SubscriptionStats{Name: subs[i].Name(), Days: make([]int, statsDays), DaysFailed: make([]int, statsDays)}
 		byID[subs[i].ID] = &out[i]
-		if err := x.countDays(ctx, &subs[i], now, &out[i]); err != nil {
-			return nil, fmt.Errorf("stats of trigger %s/%s: %w", tenantID, subs[i].ID, err)
+		subByID[subs[i].ID] = &subs[i]
+	}
+	for ids := slices.Sorted(maps.Keys(byID)); len(ids) > 0; {
+		newest, rest, err := x.newestOfEach(ctx, tenantID, ids)
+		if err != nil {
+			return nil, fmt.Errorf("stats of triggers of %s: %w", tenantID, err)
 		}
+		for id, rows := range newest {
+			if err := x.countDays(ctx, subByID[id], rows, now, byID[id]); err != nil {
+				return nil, fmt.Errorf("stats of trigger %s/%s: %w", tenantID, id, err)
+			}
+		}
+		ids = rest
 	}
 	for state, count := range map[trigger.State]func(*SubscriptionStats) *int{
 		trigger.StateFailed:    func(s *SubscriptionStats) *int { return &s.Failed },
@@ -83,6 +96,32 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 	return out, nil
 }
 
+// newestOfEach returns the newest statsRowsMax rows of each of the last subscriptions of a sorted list, as far as one
+// page reaches. rest has the subscriptions that it has not reached.
+func (x *Explainer) newestOfEach(ctx context.Context, tenantID string, ids []string) (newest map[string][]*trigger.Effect, rest []string, _ error) {
+	q := trigger.EffectQuery{TenantID: tenantID, SubscriptionIDs: ids, Newest: true, Limit: statsRowsMax}.Select(trigger.ViewStatus)
+	newest = make(map[string][]*trigger.Effect)
+	read := func() ([]trigger.Effect, error) {
+		rows, err := x.store.EffectList(ctx, q)
+		for i := range rows {
+			newest[rows[i].SubscriptionID] = append(newest[rows[i].SubscriptionID], &rows[i])
+		}
+		return rows, err
+	}
+	rows, err := read()
+	if err != nil || len(rows) < q.Limit {
+		return newest, nil, err
+	}
+	last := &rows[len(rows)-1]
+	q.SubscriptionIDs = nil
+	q.SubscriptionID = last.SubscriptionID
+	q.AfterID = last.ID
+	if q.Limit -= len(newest[last.SubscriptionID]); q.Limit > 0 {
+		_, err = read()
+	}
+	return newest, ids[:slices.Index(ids, last.SubscriptionID)], err
+}
+
 // endedUnsent reports whether a row is over, and has neither started its bot nor applied its action.
 func endedUnsent(row *trigger.Effect) bool {
 	if row.Job() == trigger.JobDo {
@@ -96,9 +135,8 @@ func endedUnsent(row *trigger.Effect) bool {
 func endedUnclaimed(row *trigger.Effect) bool { return endedUnsent(row) && row.ClaimedAt.IsZero() }
 
 // countDays counts the subscription's newest rows. A timer counts when it fires, and not when it starts.
-func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
-	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage}.Select(trigger.ViewStatus)
-	complete, err := visitNewest(ctx, x.store, q, statsRowsMax/statsPage, func(row *trigger.Effect) bool {
+func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, newest []*trigger.Effect, now time.Time, out *SubscriptionStats) error {
+	count := func(row *trigger.Effect) (more bool) {
 		if row.Job() == trigger.JobThen {
 			return true
 		}
@@ -135,10 +173,15 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 			out.MovesSkipped++
 		}
 		return true
-	})
-	out.AtLeast = !complete
-	if err != nil || complete || !s.Timed() {
-		return err
+	}
+	for _, row := range newest {
+		if !count(row) {
+			return nil
+		}
+	}
+	out.AtLeast = len(newest) == statsRowsMax
+	if !out.AtLeast || !s.Timed() {
+		return nil
 	}
 	// The timer that fired last can be behind any number of waiting ones.
 	rows, err := x.store.ChangesList(ctx, s.TenantID, s.ID, now.Add(-week), 1)
