@@ -18723,13 +18723,28 @@ paths:
           schema:
             description: "for a draft: also say what saving it changes in the plan"
             type: boolean
-        - description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+        - description: "for a draft: only report its errors and warnings. That reads no event, and waits for no other forecast"
+          explode: false
+          in: query
+          name: check_only
+          schema:
+            description: "for a draft: only report its errors and warnings. That reads no event, and waits for no other forecast"
+            type: boolean
+        - description: check at most 1,000 events, and cut the forecast's counts and the comparison early. Each says if it was cut
           explode: false
           in: query
           name: quick
           schema:
-            description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+            description: check at most 1,000 events, and cut the forecast's counts and the comparison early. Each says if it was cut
             type: boolean
+        - description: the time zone of the forecast's times, such as Europe/Berlin. The default is UTC
+          explode: false
+          in: query
+          name: zone
+          schema:
+            description: the time zone of the forecast's times, such as Europe/Berlin. The default is UTC
+            maxLength: 64
+            type: string
       requestBody:
         content:
           application/json:
@@ -19084,13 +19099,28 @@ paths:
           schema:
             description: "for a draft: also say what saving it changes in the plan"
             type: boolean
-        - description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+        - description: "for a draft: only report its errors and warnings. That reads no event, and waits for no other forecast"
+          explode: false
+          in: query
+          name: check_only
+          schema:
+            description: "for a draft: only report its errors and warnings. That reads no event, and waits for no other forecast"
+            type: boolean
+        - description: check at most 1,000 events, and cut the forecast's counts and the comparison early. Each says if it was cut
           explode: false
           in: query
           name: quick
           schema:
-            description: cut the forecast's counts and the comparison after about a second each. Both say if they were cut
+            description: check at most 1,000 events, and cut the forecast's counts and the comparison early. Each says if it was cut
             type: boolean
+        - description: the time zone of the forecast's times, such as Europe/Berlin. The default is UTC
+          explode: false
+          in: query
+          name: zone
+          schema:
+            description: the time zone of the forecast's times, such as Europe/Berlin. The default is UTC
+            maxLength: 64
+            type: string
       requestBody:
         content:
           application/json:
