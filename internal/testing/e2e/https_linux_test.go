@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/service/client"
+	apiclient "github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -36,18 +36,18 @@ func TestAWebhookOverHTTPS(t *testing.T) {
 	flags := []string{"--data", filepath.Join(dir, "triggerd.db"), "--member-networks", "127.0.0.0/8"}
 	distrusting := chaos.Serve(t, nil, "first", flags...)
 	token := distrusting.Printed(t, `(trg_\S+)`)
-	connect := func(r *chaos.Replica, token string) *client.Client {
-		c, err := client.New(client.Params{Server: "http://" + r.Addr, Token: token})
+	connect := func(r *chaos.Replica, token string) *apiclient.Client {
+		c, err := apiclient.New(apiclient.Params{URL: "http://" + r.Addr, Token: token})
 		require.NoError(t, err)
 		return c
 	}
-	create := func(c *client.Client, list, body string) {
-		require.NoError(t, c.Create(t.Context(), client.Path("tenants", "acme", list), json.RawMessage(body), nil))
+	create := func(c *apiclient.Client, list, body string) {
+		require.NoError(t, c.Create(t.Context(), apiclient.Path("tenants", "acme", list), json.RawMessage(body), nil))
 	}
 	admin := connect(distrusting, token)
-	require.NoError(t, admin.Create(t.Context(), client.Path("tenants"), api.NewTenantBody{ID: "acme", Name: "Acme"}, nil))
+	require.NoError(t, admin.Create(t.Context(), apiclient.Path("tenants"), api.NewTenantBody{ID: "acme", Name: "Acme"}, nil))
 	var made api.MadeToken
-	require.NoError(t, admin.Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "mona", Role: "member", Tenant: "acme"}, &made))
+	require.NoError(t, admin.Create(t.Context(), apiclient.Path("tokens"), api.NewTokenBody{Name: "mona", Role: "member", Tenant: "acme"}, &made))
 	member := connect(distrusting, made.Text)
 	create(admin, "boards", `{"name": "work", "columns": [{"id": "todo"}]}`)
 	create(member, "bots", `{"name": "m-crm", "url": "`+webhook.URL+`/cards"}`)
@@ -56,7 +56,7 @@ func TestAWebhookOverHTTPS(t *testing.T) {
 
 	var launches api.Page[api.Effect]
 	wait.Until(t, "a failed attempt", func() bool {
-		_, err := admin.Get(t.Context(), client.Path("tenants", "acme", "effects"), nil, &launches)
+		_, err := admin.Get(t.Context(), apiclient.Path("tenants", "acme", "effects"), nil, &launches)
 		return err == nil && len(launches.Items) == 1 && len(launches.Items[0].Errors) > 0
 	})
 	require.Contains(t, launches.Items[0].Errors[0].Text(), "certificate")
@@ -70,7 +70,7 @@ func TestAWebhookOverHTTPS(t *testing.T) {
 	require.Contains(t, got.body, "Renew the certificate")
 	require.NotEmpty(t, got.signature)
 	wait.Until(t, "the launch's end", func() bool {
-		_, err := connect(trusting, token).Get(t.Context(), client.Path("tenants", "acme", "effects"), nil, &launches)
+		_, err := connect(trusting, token).Get(t.Context(), apiclient.Path("tenants", "acme", "effects"), nil, &launches)
 		return err == nil && launches.Items[0].Outcome.Launched()
 	})
 	require.Empty(t, received, "it is sent once")

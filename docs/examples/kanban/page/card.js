@@ -3,7 +3,7 @@ import { element } from "./dom.js";
 import { editCard, priorities } from "./edit-card.js";
 import { commentsOf, state, team, withId, withIds } from "./team.js";
 
-const days = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone: team.timeZone });
+const days = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone: team?.timeZone });
 const hues = [12, 265, 160, 210, 325, 45];
 
 // colored gives an entry of a list the color of its place there.

@@ -122,7 +122,7 @@ func (e *example) checkRoles(p *browser.Page) {
 	p.Count(0, ".card")
 	p.Go(e.appURL + "/?team=northwind")
 	p.See(".card", "Write the pricing page")
-	p.See("#user option:checked", "Ravi")
+	p.Gone("a", "Automations") // the user is still Ravi
 	p.Fill("You are", "Mona")
 	status, response := e.send(http.MethodGet, "/teams/northwind/automations", "", http.Header{"X-User": {"u2"}})
 	require.Equal(e.t, http.StatusForbidden, status)

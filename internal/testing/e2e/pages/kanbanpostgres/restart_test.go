@@ -72,7 +72,7 @@ func (s *supervised) restart(signal syscall.Signal, meanwhile func()) {
 // member imports the team, and returns a function that creates a resource as one of its members.
 func (e *example) member() (create func(list, body string)) {
 	t := e.t
-	admin, err := client.New(client.Params{Server: e.triggerdURL, Token: e.token})
+	admin, err := client.New(client.Params{URL: e.triggerdURL, Token: e.token})
 	require.NoError(t, err)
 	e.db.Do("select triggerd.import('northwind')")
 	wait.Until(t, "the team's cards and actions", func() bool {
@@ -83,7 +83,7 @@ func (e *example) member() (create func(list, body string)) {
 	})
 	var made api.MadeToken
 	require.NoError(t, admin.Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "u1", Role: "member", Tenant: "northwind"}, &made))
-	member, err := client.New(client.Params{Server: e.triggerdURL, Token: made.Text})
+	member, err := client.New(client.Params{URL: e.triggerdURL, Token: made.Text})
 	require.NoError(t, err)
 	return func(list, body string) {
 		require.NoError(t, member.Create(t.Context(), client.Path("tenants", "northwind", list), json.RawMessage(body), nil))
@@ -140,7 +140,7 @@ func TestACommentBeforeTheImportIsActivity(t *testing.T) {
 	create := e.member()
 	create("subscriptions", `{"name": "m-quiet", "on": {"board": "website", "schedule": "0 9 1 6 *"}, "idle": "30d", "do": {"add_labels": ["design"]}}`)
 
-	admin, err := client.New(client.Params{Server: e.triggerdURL, Token: e.token})
+	admin, err := client.New(client.Params{URL: e.triggerdURL, Token: e.token})
 	require.NoError(t, err)
 	var idle struct{ Cards []struct{ Title string } }
 	_, err = admin.Get(t.Context(), client.Path("tenants", "northwind", "subscriptions", "m-quiet", "cards"), nil, &idle)
