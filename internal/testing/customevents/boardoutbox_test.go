@@ -221,7 +221,7 @@ func TestE10_ABadBoardChangeNamesItsFieldAndBlocksNothing(t *testing.T) {
 	changesOf(t, store).await(0, bson.M{})
 
 	want := map[string]string{
-		"used": "version: another change", "half": "labels[1].id: ", "typo": `"people[0].nick": unknown field`, "many": "labels: at most 1000",
+		"used": "version: another change", "half": "labels[1].id: ", "typo": `"people[0].nick": unknown field`, "many": "labels: must have at most 1000 entries",
 		"text": "version: must be an integer", "long": "card_url: is too long", "huge": "at most 8388608 bytes", "issues": "board: has the connection",
 	}
 	stuck := r.stuckBoards()

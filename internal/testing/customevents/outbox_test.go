@@ -148,7 +148,7 @@ func TestOutboxKeepsBadDocumentsAndSaysWhy(t *testing.T) {
 	require.Equal(t, 10, countOutbox(t, store, bson.M{}))
 
 	own := map[string]string{
-		"largest": "data: at most 131072 bytes", "field": `"$paylod": unknown field`, "type": "card: must be a string", "reserved": "kind: the prefix card. is reserved",
+		"largest": "data: must have at most 131072 bytes", "field": `"$paylod": unknown field`, "type": "card: must be a string", "reserved": "kind: the prefix card. is reserved",
 		"card": "card: no card has", "nan": "data: has NaN", "mark": "_rejected: must be a string",
 	}
 	viewer := r.token(api.TokenParams{Role: trigger.RoleViewer, TenantID: tenant})

@@ -82,7 +82,7 @@ func TestParseErrors(t *testing.T) {
 		{"column taken", "id: done, name: Done", "id: open", []fault{{8, "tenants[0].boards[0].columns[1].id", "is used by another column"}}},
 		{
 			"no columns", "columns:\n          - {id: open, name: Open}\n          - {id: done, name: Done, terminal: true}", "columns: []",
-			[]fault{{6, "tenants[0].boards[0].columns", "1 to 100 columns"}},
+			[]fault{{6, "tenants[0].boards[0].columns", "must have 1 to 100 entries"}},
 		},
 		{"workflow", "url: http://127.0.0.1:9000/launch", "github: {repository: octo/hello, workflow: ship}", []fault{{11, bot + ".github.workflow", "must be the name of a file"}}},
 		{"repository", "url: http://127.0.0.1:9000/launch", "kind: github\n        github: {repository: octo, event: ship}", []fault{{12, bot + ".github.repository", "must be OWNER/NAME"}}},

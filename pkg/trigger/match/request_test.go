@@ -106,7 +106,7 @@ func TestBodiesAreCheckedWhenSaved(t *testing.T) {
 		`"{\"text\": ${card.title}}"`:           "body: must be a string or valid JSON",
 		`""`:                                    "body: must be a string or valid JSON",
 		strings.Repeat("[", 30) + strings.Repeat("]", 30):                              "must not have more than 20 nested levels",
-		`{"a": "` + strings.Repeat("x", 33<<10) + `"}`:                                 "body: at most 32768 bytes",
+		`{"a": "` + strings.Repeat("x", 33<<10) + `"}`:                                 "body: must have at most 32768 bytes",
 		`["` + strings.Repeat(`${1}`, 60) + `", "` + strings.Repeat(`${1}`, 60) + `"]`: "body[1]: at most 100 expressions",
 	} {
 		found := match.BotFaults(&trigger.Bot{BotSpec: trigger.BotSpec{Body: templateOf(t, text)}})
