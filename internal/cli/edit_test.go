@@ -106,3 +106,15 @@ func TestTenantsEdit_SaysWhetherAnythingChanged(t *testing.T) {
 		assert.Equal(t, "tenant acme unchanged\n", o.ok(t, "tenants", "edit", "acme", flag), flag)
 	}
 }
+
+func TestBoardsEdit_ChangesTheTitleAlone(t *testing.T) {
+	t.Parallel()
+	o := atWorkBoard(t)
+	shown := func() output.Item { return parsed[output.Item](t, o.ok(t, "boards", "show", "sales", "-o", "json")) }
+	o.ok(t, "boards", "create", "sales", "--column", "a,b", "--title", "販売")
+	o.ok(t, "boards", "edit", "sales", "--column", "c")
+	require.Equal(t, "販売", shown().Str("title"))
+	o.ok(t, "boards", "edit", "sales", "--title", "Sales EU")
+	require.Equal(t, "Sales EU", shown().Str("title"))
+	require.Equal(t, "a, b, c", view.ColumnIDs(shown()))
+}

@@ -14,13 +14,14 @@ type BoardsCmd struct {
 	Ls      resource.LsCmd[resource.BoardKind]                              `cmd:"" help:"List a tenant's boards."`
 	Show    resource.ShowCmd[resource.BoardKind]                            `cmd:"" help:"Show one board."`
 	Create  resource.CreateCmd[resource.BoardKind, boardFlags, *boardFlags] `cmd:"" help:"Create a board."`
-	Edit    resource.EditCmd[resource.BoardKind, boardFlags, *boardFlags]   `cmd:"" help:"Change a board's columns."`
+	Edit    resource.EditCmd[resource.BoardKind, boardFlags, *boardFlags]   `cmd:"" help:"Change a board's columns or title."`
 	Replace resource.ReplaceCmd[resource.BoardKind]                         `cmd:"" help:"Replace a board with the contents of a file."`
 	Delete  resource.DeleteCmd[resource.BoardKind]                          `cmd:"" help:"Delete a board that has no cards."`
 }
 
 type boardFlags struct {
 	Column input.Names `env:"-" help:"A column, left to right: Name, ID or ID:Name, then :terminal if its cards are finished. An edit adds it or renames it; replace removes columns." placeholder:"NAME"`
+	Title  *string     `field:"title" env:"-" help:"What pages and messages call it instead of its name. Empty for none." placeholder:"TEXT"`
 }
 
 func (f *boardFlags) Set(body output.Item) error {
