@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // auditLog is a page of an audit log.
@@ -81,6 +82,9 @@ func changeOf(e *api.AuditEntry) changeRow {
 		name := c.Name
 		if c.Kind == "pause" && c.ID == "fleet" && e.TenantID == "" { // the operation has that word
 			name = ""
+		}
+		if c.Kind == "effect" && name == c.ID { // the launch has no card
+			name = trigger.ShortID(c.ID)
 		}
 		if text := strings.TrimSpace(name + detailsOf(&c)); text != "" {
 			row.Of = append(row.Of, text)

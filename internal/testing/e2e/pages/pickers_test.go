@@ -123,7 +123,7 @@ func TestACustomerPicksNamesAndPastesAnAddress(t *testing.T) {
 	p.Fill("Message", "Done")
 	p.Click("button.main", "Save") // the address is still there
 	p.At("/w/acme/triggers")
-	p.See("main", "team news")
+	p.See("main", "#team-news")
 
 	p.Go(s.URL + "/w/acme/templates/deploy")
 	p.Fill("Webhook address", receiver.URL+"/catch")
