@@ -41,5 +41,6 @@ func (f *boardFlags) Set(body output.Item) error {
 		cols = append(cols, col)
 	}
 	output.Given(body, "columns", cols, len(cols) > 0)
+	resource.SetFields(body, f)
 	return nil
 }
