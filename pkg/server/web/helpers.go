@@ -197,7 +197,7 @@ type input struct {
 	Name, Label, Value, Error string
 	// These may be set by their names in field.
 	Type, Placeholder, Hint, List string
-	Required                      bool
+	Required, Focused             bool
 }
 
 // field describes an input of a form. The name is that of the API's field. options are pairs:
@@ -218,6 +218,8 @@ func field(form form, name, label string, options ...string) input {
 			f.List = text
 		case "required":
 			f.Required = true
+		case "focused": // a rejected form focuses its first error instead
+			f.Focused = len(form.Errors) == 0
 		}
 	}
 	if form.Values.Has(name) && f.Type != "password" {

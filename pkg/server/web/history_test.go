@@ -3,6 +3,7 @@ package web
 import (
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -92,4 +93,13 @@ func TestUpcomingsHeadlineFollowsTheFilter(t *testing.T) {
 		v.get(t, "/w/acme/upcoming?trigger=late").shows(t, "days: 1 card changes")
 		v.get(t, "/w/acme/upcoming?when=this-week").shows(t, "This week: 1 card changes")
 	})
+}
+
+func TestACardsEditFormTakesTheFocus(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	id := s.cardIn(t, s.token(t, trigger.RoleEditor), "One", "todo")
+	page := s.as(t, trigger.RoleEditor).get(t, "/w/acme/cards/"+id+"/edit")
+	page.hasMarkup(t, `name="title" value="One" required autofocus>`)
+	assert.Equal(t, 1, strings.Count(page.Body, " autofocus>"))
 }

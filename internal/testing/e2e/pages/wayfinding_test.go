@@ -34,6 +34,11 @@ func TestALongTenantsNameFitsEachPage(t *testing.T) {
 	p.Press("Enter")
 	p.See("#say", "Saved the columns.")
 
+	p.Go(s.URL + "/w/" + id + "/cards/board-1")
+	p.Click("[popovertarget=card-more]", "")
+	p.Click("a", "Edit title and description")
+	p.Focused("form.edit input[name=title]", "")
+
 	for _, page := range []string{"boards/board", "cards/board-1", "runs?trigger=weekly", "triggers/mark/run-all", "upcoming", "settings", "../../workspaces"} {
 		p.Go(s.URL + "/w/" + id + "/" + page)
 		p.CheckWidth()
