@@ -210,3 +210,15 @@ func TestForms_ADraftSurvivesALostNetwork(t *testing.T) {
 	p.See("#wrong", "Complete or remove the condition “it does not have a label”.")
 	s.check(p, "unfilled")
 }
+
+func TestForms_AnAnswerOutlivesItsQuestion(t *testing.T) {
+	t.Parallel()
+	s := liveSite(t)
+	s.requesting(t, 1, "make test", 5)
+	p := s.watch(t, "cards/card-1")
+	p.Fill("Your answer", "Run only the fast tests")
+	s.as(t, trigger.RoleEditor).post(t, "/w/acme/runs/1,greet/answer", "choice", "yes")
+	p.See(".rescued", "Your text was not sent")
+	has(p, ".rescued textarea", "Run only the fast tests")
+	p.CheckAccessible()
+}
