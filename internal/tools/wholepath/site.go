@@ -164,6 +164,10 @@ func (s *site) provision(ctx context.Context) error {
 	if err := fill(ctx); err != nil {
 		return err
 	}
+	// Otherwise each copy would have to start the timer for its existing cards, during the first turn.
+	if err := s.awaitNone(ctx, "trigger_subscriptions", m{"_id": tenantID(0) + "/waiting", "schedule.due_at": m{"$exists": true}}); err != nil {
+		return err
+	}
 	s.stop()
 	if err := s.cloneTenant(ctx); err != nil || s.appDB == nil {
 		return err
