@@ -22,6 +22,8 @@ const (
 	// separately. On a slow database it is stallFactor times the usual duration of a command.
 	StallAfter  = 500 * time.Millisecond
 	stallFactor = 20
+	// stallPerCall is added for each call, because a wide command takes longer than the usual one without any fault.
+	stallPerCall = 3 * time.Millisecond
 	// IsolateFor is how long a tenant shares no command with others after it has stalled one.
 	IsolateFor = time.Minute
 	// failingMax bounds Group.failing.
@@ -241,7 +243,7 @@ func (g *Group[In, Out]) sendWaiting(calls []*Call[In, Out], limit time.Duration
 			c.Out, c.Err = g.sendAlone(c, send)
 			return nil
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), limit)
+		ctx, cancel := context.WithTimeout(context.Background(), limit+time.Duration(len(calls))*stallPerCall)
 		defer cancel()
 		ctx, end := represent(ctx, calls)
 		defer end()

@@ -68,6 +68,9 @@ func (d *database) commands() []string {
 	return slices.Clone(d.sent)
 }
 
+// stallOfTwoCalls is what two calls add to the time limit of their command.
+const stallOfTwoCalls = 6 * ms
+
 type result struct {
 	out  string
 	err  error
@@ -169,7 +172,7 @@ func TestT6_TenantThatStallsACommandIsIsolated(t *testing.T) {
 			require.NoError(t, (<-hang).err) // a tenant whose call fails stays apart until it succeeds
 			return <-a
 		}
-		stalled := result{out: "A again", took: batch.StallAfter + 2*ms}
+		stalled := result{out: "A again", took: batch.StallAfter + stallOfTwoCalls + 2*ms}
 		require.Equal(t, stalled, besideHang())
 		require.Equal(t, result{out: "A", took: 2 * ms}, besideHang())
 		time.Sleep(batch.IsolateFor)
@@ -182,7 +185,7 @@ func TestAGroupCanWaitLongerForAStalledCommand(t *testing.T) {
 		d.group.MinStall = func() time.Duration { return 2 * time.Second }
 		d.start(t.Context(), "first")
 		d.start(t.Context(), "hang")
-		require.Equal(t, result{out: "A again", took: 2*time.Second + 2*ms}, <-d.start(t.Context(), "a"))
+		require.Equal(t, result{out: "A again", took: 2*time.Second + stallOfTwoCalls + 2*ms}, <-d.start(t.Context(), "a"))
 	})
 }
 
@@ -221,7 +224,7 @@ func TestT6_OneSlowCommandDoesNotRaiseTheStallLimit(t *testing.T) {
 		<-d.start(t.Context(), "hang")
 		d.start(t.Context(), "first")
 		d.start(t.Context(), "hang")
-		require.Equal(t, batch.StallAfter+2*ms, (<-d.start(t.Context(), "a")).took)
+		require.Equal(t, batch.StallAfter+stallOfTwoCalls+2*ms, (<-d.start(t.Context(), "a")).took)
 	})
 }
 

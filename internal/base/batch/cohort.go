@@ -15,6 +15,8 @@ const (
 	// missedMax is how many times in a row a cohort waits in vain for a member. It then continues without it, until
 	// the member makes its next call.
 	missedMax = 2
+	// arrivalGap is the time without a further call after which a step that has reached its limit ends.
+	arrivalGap = GatherMax / 4
 )
 
 // gatherLimit grows with the time that the quickest member has needed for its step. With a fixed limit, a cohort would
@@ -33,6 +35,8 @@ type Cohort struct {
 	timer *time.Timer
 	// releasedAt is when the latest step began; zero before the first.
 	releasedAt time.Time
+	// heldAt is when the latest call was held.
+	heldAt time.Time
 }
 
 // member is a task of a cohort. The cohort's mutex guards its fields.
@@ -117,11 +121,27 @@ func Await(ctx context.Context, closed <-chan struct{}) {
 		return
 	default:
 	}
-	if m := memberOf(ctx); m != nil {
-		m.addIdle(1)
-		defer m.addIdle(-1)
-	}
+	defer Idle(ctx)()
 	<-closed
+}
+
+// Idle lets the task's cohort continue without it, until the task calls resume. Call it before a wait that may be for a
+// member.
+func Idle(ctx context.Context) (resume func()) {
+	m := memberOf(ctx)
+	if m == nil {
+		return func() {}
+	}
+	m.addIdle(1)
+	return func() { m.addIdle(-1) }
+}
+
+// Lock locks a mutex whose holder may be a member that waits for its call.
+func Lock(ctx context.Context, mu *sync.Mutex) {
+	if !mu.TryLock() {
+		defer Idle(ctx)()
+		mu.Lock()
+	}
 }
 
 // memberOf returns the member of a context, or nil if there is none or it has left.
@@ -149,6 +169,7 @@ func (m *member) hold(enqueue func() (start func())) {
 		m.idle++
 		m.missed = 0
 		c.held = append(c.held, heldCall{m, enqueue})
+		c.heldAt = time.Now()
 	})
 }
 
@@ -163,16 +184,27 @@ func (m *member) update(change func()) {
 	case c.awaited == 0:
 		c.release()
 	case c.timer == nil:
-		var timer *time.Timer
-		timer = time.AfterFunc(c.waitLimit(), task.Guard(nil, func() {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			if c.timer == timer {
-				c.timeOut()
-			}
-		}))
-		c.timer = timer
+		c.startTimer()
 	}
+}
+
+// startTimer limits the wait of a step. While calls keep arriving, the wait continues up to StallAfter, because the members
+// of a large cohort take turns on the processor. The caller holds the mutex.
+func (c *Cohort) startTimer() {
+	latest := time.Now().Add(StallAfter)
+	var timer *time.Timer
+	timer = time.AfterFunc(c.waitLimit(), task.Guard(nil, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		switch {
+		case c.timer != timer:
+		case time.Since(c.heldAt) < arrivalGap && time.Until(latest) >= arrivalGap:
+			timer.Reset(arrivalGap)
+		default:
+			c.timeOut()
+		}
+	}))
+	c.timer = timer
 }
 
 // waitLimit returns how long the first call of a step is held. The caller holds the mutex.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,4 +128,57 @@ func TestT6_ACohortContinuesWithoutAMemberThatHangs(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCohort_WaitsWhileCallsKeepArriving(t *testing.T) {
+	for members, want := range map[int][]int{20: {20}, 40: {24, 16}} {
+		synctest.Test(t, func(t *testing.T) {
+			const apart = 21 * time.Millisecond
+			var log stepLog
+			var begun atomic.Int64
+			Fork(t.Context(), members, func(ctx context.Context) {
+				time.Sleep(time.Duration(begun.Add(1)) * apart)
+				log.step(ctx, "read", "a")
+			})
+			require.Equal(t, want, log.sizes["read"], "a step ends after StallAfter at the latest")
+		})
+	}
+}
+
+func TestCohort_AWideCommandHasMoreTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var group Group[struct{}, struct{}]
+		var commands atomic.Int64
+		Fork(t.Context(), 300, func(ctx context.Context) {
+			_, err := group.Do(ctx, "", "a", struct{}{}, func(ctx context.Context, _ []*Call[struct{}, struct{}]) error {
+				commands.Add(1)
+				time.Sleep(2 * StallAfter)
+				return ctx.Err()
+			})
+			assert.NoError(t, err)
+		})
+		require.EqualValues(t, 1, commands.Load())
+	})
+}
+
+func TestCohort_DoesNotWaitForAMemberThatWaitsForALock(t *testing.T) {
+	var mu sync.Mutex
+	var cohort Cohort
+	ctx, leave := cohort.Join(t.Context())
+	defer leave()
+	mu.Lock()
+	locked := make(chan struct{})
+	go func() {
+		defer close(locked)
+		Lock(ctx, &mu)
+	}()
+	awaited := func() int {
+		cohort.mu.Lock()
+		defer cohort.mu.Unlock()
+		return cohort.awaited
+	}
+	require.Eventually(t, func() bool { return awaited() == 0 }, time.Minute, time.Millisecond)
+	mu.Unlock()
+	<-locked
+	require.Equal(t, 1, awaited())
 }
