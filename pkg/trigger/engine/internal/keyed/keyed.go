@@ -59,7 +59,12 @@ type Arrival struct {
 	Returns bool
 	// Base, if set, makes an import an empty change if the card follows from it. The card then keeps its results.
 	Base *Base
+	// BodyMax, if set, is the length of a card's body for which the caller has memory. A longer one causes ErrLargeCard.
+	BodyMax int
 }
+
+// ErrLargeCard says that a card exceeds Arrival.BodyMax. The caller applies the change again, with a higher limit.
+var ErrLargeCard = errors.New("the card's body is too long for this attempt")
 
 // Base is the sender's copy of a card before an import.
 type Base struct {
@@ -145,6 +150,9 @@ func ApplyOne(ctx context.Context, store trigger.Store, b *board.Board, tenantID
 // next is the tracker.Changer of the change.
 func (x *application) next(ctx context.Context, card *tracker.Card, now time.Time) (_ *tracker.Card, event *tracker.BoardEvent, err error) {
 	c := &x.change
+	if card != nil && x.arrival.BodyMax > 0 && len(card.Body) > x.arrival.BodyMax {
+		return nil, nil, ErrLargeCard
+	}
 	if applies, err := x.checkVersion(ctx, card); !applies {
 		return nil, nil, err
 	}

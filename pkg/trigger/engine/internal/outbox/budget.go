@@ -22,7 +22,7 @@ var (
 	// the board changes that precede card changes.
 	changeReadLimit  = limit{total: 8 * mib, tenant: 1 * mib}
 	largeChangeLimit = limit{total: 16 * mib, tenant: changejson.MaxBytes + cardoutbox.MarksMax}
-	// cardLimit is for the cards that are being changed. Each counts with the longest possible body.
+	// cardLimit is for the cards that are being changed. Each counts as smallCardBytes, or with the longest possible body.
 	cardLimit = limit{total: 32 * mib, tenant: 8 * mib}
 )
 

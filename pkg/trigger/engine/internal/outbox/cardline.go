@@ -19,6 +19,9 @@ const (
 	// chunkBytes is the most that such a command returns.
 	chunkBytes = lineChunk*cardoutbox.UnitBytes + cardoutbox.InlineMax
 
+	// smallCardBytes is the most that the body of a usual card has, and the document of a usual change.
+	smallCardBytes = 16 << 10
+
 	// A waiting change is tried again after as long as it has waited, within these limits. A missing version that
 	// arrives in the outbox needs no retry, and neither do the changes behind a card's first one.
 	retryMin       = time.Second
@@ -214,8 +217,7 @@ func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
 	if isOfBacklog(e) {
 		arrival.At, arrival.Bulk = dateInBacklog(e.CreatedAt, e.Wait.RetryAt)
 	}
-	defer l.page.cards.Await(ctx, l.page.tenantID, tracker.BodyMaxBytes).Release()
-	if _, err := l.applier.Apply(ctx, e.Change, arrival); err != nil {
+	if err := l.applyWithinBudget(ctx, e, arrival); err != nil {
 		return err
 	}
 	if !supersedes(*e) || !l.hasOthers {
@@ -224,6 +226,24 @@ func (l *cardLine) apply(ctx context.Context, e *cardoutbox.Entry) error {
 	// The document itself is deleted afterwards, so a repeat finishes this after a crash.
 	l.done = slices.DeleteFunc(l.done, func(o cardoutbox.Entry) bool { return o.Change.Version < e.Change.Version })
 	return l.page.changes.CardOutboxDeleteBelow(ctx, l.page.tenantID, l.key, e.Change.Version)
+}
+
+// applyWithinBudget first assumes that the card is small, so that a whole cohort fits into the budget.
+func (l *cardLine) applyWithinBudget(ctx context.Context, e *cardoutbox.Entry, arrival keyed.Arrival) error {
+	apply := func(bytes int) error {
+		defer l.page.cards.Await(ctx, l.page.tenantID, bytes).Release()
+		_, err := l.applier.Apply(ctx, e.Change, arrival)
+		return err
+	}
+	if len(e.Stored) <= smallCardBytes && !l.page.countsLarge.Load() {
+		arrival.BodyMax = smallCardBytes
+		if err := apply(smallCardBytes); !errors.Is(err, keyed.ErrLargeCard) {
+			return err
+		}
+		l.page.countsLarge.Store(true)
+		arrival.BodyMax = 0
+	}
+	return apply(tracker.BodyMaxBytes)
 }
 
 // record notes the result of applying a document.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
@@ -63,6 +64,9 @@ type changePage struct {
 	// backlog is as it was when the page began.
 	backlog backlog
 	began   time.Time
+	// countsLarge is set once a card's body has exceeded smallCardBytes. It is also set for a long page, which fills its
+	// commands anyway, so that few cards of such pages are changed at once.
+	countsLarge atomic.Bool
 
 	mu sync.Mutex
 	// unsaved has the results that are stored together at the end.
@@ -108,6 +112,7 @@ func (p *changePage) send(ctx context.Context, page []cardoutbox.Entry) (err err
 	if p.applier, err = p.applierFor(ctx, page); err != nil {
 		return err
 	}
+	p.countsLarge.Store(len(page) > shortPageMax)
 	p.applyAll(ctx, byKey)
 	p.save(ctx, p.unsaved)
 	return nil

@@ -26,9 +26,10 @@ const (
 	pollEvery = 1350 * time.Millisecond
 	// slowPage is the duration of a page from which two replicas' polls would mostly overlap.
 	slowPage = pollEvery / 3
-	// slots is how many tenants' pages a queue sends at once. A queue of card changes has room for two full reads.
+	// slots is how many tenants' pages a queue sends at once. A queue of card changes has room for the largest cohort,
+	// and for slow tenants beside it.
 	slots       = 32
-	changeSlots = 2 * cardoutbox.PageUnits
+	changeSlots = cohortTenantsMax + 2*cardoutbox.PageUnits
 	// indexCheckEvery is how often a replica looks for a dropped index that no read has missed yet.
 	indexCheckEvery = 30 * time.Second
 

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cardoutbox"
 	"github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/service/storeports"
 )
 
 // source says how one sort of documents is read and sent.
@@ -48,6 +49,11 @@ type tenantPage[E any] struct {
 	entries  []E
 	// inBacklog is set if the pass has had a full read, and cut if that may have ended within the tenant's documents.
 	inBacklog, cut bool
+	readAt         time.Time
+	// bytes is the size of the documents.
+	bytes int
+	// weight is what the page adds to the width of its cohort.
+	weight int
 }
 
 // queue sends the pages of a source, one of each tenant at a time.
@@ -65,6 +71,7 @@ type queue[E any] struct {
 	// Only poll uses these.
 	polledAt time.Time           // when the latest complete pass ended
 	backlogs map[string]*backlog // by tenant
+	pace     cohortPace
 }
 
 func newQueue[E any](r *Reader, from source[E]) *queue[E] {
@@ -113,6 +120,8 @@ func (q *queue[E]) poll(ctx context.Context, due bool) (err error) {
 // keeps no position among a tenant's documents, because transactions commit in any order. paged is set if the first
 // read was full.
 func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []string) (paged bool, err error) {
+	var gathered gathering[E]
+	defer q.beginAll(ctx, &gathered)
 	for after := (*string)(nil); ; {
 		q.mu.Lock()
 		busy := slices.AppendSeq(slices.Clone(except), maps.Keys(q.busy))
@@ -130,20 +139,38 @@ func (q *queue[E]) pass(ctx context.Context, active map[string]bool, except []st
 			tenantID := q.tenantOf(&entries[i])
 			byTenant[tenantID] = append(byTenant[tenantID], entries[i])
 		}
-		var pages []tenantPage[E]
 		for _, tenantID := range slices.Sorted(maps.Keys(byTenant)) {
-			if !slices.Contains(busy, tenantID) { // a query can't leave out the documents without a tenant
-				active[tenantID] = true
-				cut := full && tenantID == q.tenantOf(&entries[len(entries)-1])
-				pages = append(pages, tenantPage[E]{tenantID: tenantID, entries: byTenant[tenantID], inBacklog: paged, cut: cut})
+			// A query can't leave out the documents without a tenant. A tenant's id may come again as an ObjectId.
+			if slices.Contains(busy, tenantID) || gathered.has(tenantID) {
+				continue
 			}
+			active[tenantID] = true
+			page := q.newPage(tenantID, byTenant[tenantID])
+			page.inBacklog = paged
+			page.cut = full && tenantID == q.tenantOf(&entries[len(entries)-1])
+			gathered.add(page)
 		}
-		q.beginAll(ctx, pages)
 		if !full || (after != nil && last <= *after) {
 			return paged, nil
 		}
+		if !q.together || gathered.reaches(q.pace.width()) {
+			q.pace.await(ctx, q.beginAll(ctx, &gathered), storeports.Timed(q.reader.events.Store))
+		}
 		after = &last
 	}
+}
+
+// newPage returns the page for a tenant's documents. A long page has no weight, so that no other tenant waits for its end
+// (T6). Neither has the page of another replica's tenant, which is rarely sent.
+func (q *queue[E]) newPage(tenantID string, entries []E) tenantPage[E] {
+	page := tenantPage[E]{tenantID: tenantID, entries: entries, readAt: q.reader.events.Store.Now()}
+	for i := range entries {
+		page.bytes += len(q.storedOf(&entries[i]))
+	}
+	if q.together && len(entries) <= shortPageMax && q.reader.prefers(tenantID) {
+		page.weight = len(entries)
+	}
+	return page
 }
 
 // isFull reports whether a read may have left documents behind.
@@ -166,29 +193,27 @@ func (q *queue[E]) positionOf(e *E) string {
 	return q.reader.changes.OutboxPosition(q.storedOf(e))
 }
 
-// beginAll begins the pages of one read. As a cohort, they send one command for each step, and each continues alone if
-// that command fails or stalls (T6).
-func (q *queue[E]) beginAll(ctx context.Context, pages []tenantPage[E]) {
+// beginAll begins the gathered pages, and empties the gathering. As a cohort, they send one command for each step, and
+// each continues alone if that command fails or stalls (T6).
+func (q *queue[E]) beginAll(ctx context.Context, gathered *gathering[E]) *progress {
 	var cohort batch.Cohort
 	_, begun := cohort.Join(ctx) // the first page waits for the last
 	defer begun()
-	for _, page := range pages {
-		q.begin(ctx, &cohort, page)
+	ofCohort := newProgress(gathered.weight)
+	for _, page := range gathered.pages {
+		q.begin(ctx, &cohort, page, ofCohort)
 	}
+	*gathered = gathering[E]{}
+	return ofCohort
 }
 
 // begin waits for a slot and for the page's bytes, and sends the page in the background.
-func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantPage[E]) {
+func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantPage[E], ofCohort *progress) {
 	tenantID := page.tenantID
-	readAt := q.reader.events.Store.Now()
 	waited := cmp.Or(q.backlogs[tenantID], &backlog{servedAt: q.polledAt})
 	q.backlogs[tenantID] = waited
-	size := 0
-	for i := range page.entries {
-		size += len(q.storedOf(&page.entries[i]))
-	}
 	q.slots <- struct{}{}
-	held := q.pages.Await(ctx, tenantID, size)
+	held := q.pages.Await(ctx, tenantID, page.bytes)
 	q.mu.Lock()
 	q.busy[tenantID] = true
 	q.mu.Unlock()
@@ -206,8 +231,9 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 				clear(page.entries) // the pause below must not keep the documents
 				held.Release()
 				<-q.slots
+				ofCohort.add(page.weight)
 			}()
-			result, err = q.serve(ctx, page, waited, readAt)
+			result, err = q.serve(ctx, page, waited)
 			return err
 		})
 		if err != nil && ctx.Err() == nil {
@@ -222,7 +248,8 @@ func (q *queue[E]) begin(ctx context.Context, cohort *batch.Cohort, page tenantP
 
 // serve sends a page, unless the replicas divide the tenants and it is another one's. The result is shared only if this
 // replica should give way.
-func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlog, readAt time.Time) (result outcome, err error) {
+func (q *queue[E]) serve(ctx context.Context, page tenantPage[E], waited *backlog) (result outcome, err error) {
+	readAt := page.readAt
 	if err := waited.measure(ctx, q.count, page.tenantID, readAt); err != nil {
 		return result, err
 	}
