@@ -44,19 +44,19 @@ const (
 func BenchmarkMemory(b *testing.B) {
 	moves, err := strconv.Atoi(cmp.Or(os.Getenv("MOVES"), "500"))
 	require.NoError(b, err, "MOVES")
-	scene := func(name string, triggers int, play func(*memoryScene)) {
+	scene := func(name string, triggers []string, play func(*memoryScene)) {
 		b.Run(name, func(b *testing.B) {
 			s := newMemoryScene(b, triggers)
 			defer s.report(name)
 			play(s)
 		})
 	}
-	scene("rows", 1000, func(s *memoryScene) {
+	scene("rows", commentRules(1000, 100), func(s *memoryScene) {
 		first := s.seedMoves(moves)
 		s.begin()
 		s.watch(s.cursorReaches(first + moves - 1))
 	})
-	scene("restart", 1000, func(s *memoryScene) {
+	scene("restart", commentRules(1000, 100), func(s *memoryScene) {
 		first := s.seedMoves(moves)
 		s.begin()
 		s.watch(s.cursorReaches(first + moves/5))
@@ -64,12 +64,22 @@ func BenchmarkMemory(b *testing.B) {
 		s.start()
 		s.watch(s.cursorReaches(first + moves - 1))
 	})
-	scene("outbox-one", 0, func(s *memoryScene) { s.playOutbox(1, 25, 5e6) })
-	scene("outbox-many", 0, func(s *memoryScene) { s.playOutbox(14, 24, 1e6) })
-	scene("api-wrong", 0, func(s *memoryScene) {
+	const timer = "{name: timer, on: {board: work, to: ready}, for: 3d, do: {add_labels: [late]}}"
+	scene("review", append(commentRules(300, 1), timer), func(s *memoryScene) {
+		last := s.seedMoves(moves) + moves - 1
+		s.begin()
+		s.watch(s.cursorPasses(last))
+		s.stop()
+		last = s.seedChanges(moves, moveTo("todo"))
+		s.start()
+		s.watch(s.cursorPasses(last))
+	})
+	scene("outbox-one", nil, func(s *memoryScene) { s.playOutbox(1, 25, 5e6) })
+	scene("outbox-many", nil, func(s *memoryScene) { s.playOutbox(14, 24, 1e6) })
+	scene("api-wrong", nil, func(s *memoryScene) {
 		s.playRequests(2, "["+strings.Repeat(`{"a":1},`, 1e6)+"1]", `"body.create.body"`)
 	})
-	scene("api-valid", 0, func(s *memoryScene) { s.playRequests(6, strconv.Quote(strings.Repeat("x", 8e6)), "") })
+	scene("api-valid", nil, func(s *memoryScene) { s.playRequests(6, strconv.Quote(strings.Repeat("x", 8e6)), "") })
 }
 
 // memoryScene is a replica whose tenant acme has the load, and whose tenant quiet only launches.
@@ -79,13 +89,18 @@ type memoryScene struct {
 	worstDelay time.Duration
 }
 
-// newMemoryScene returns a scene whose replica is stopped. Each of acme's triggers comments on a move.
-func newMemoryScene(b *testing.B, triggers int) *memoryScene {
-	b.Helper()
+// commentRules returns triggers that comment on a move.
+func commentRules(triggers, perMinute int) []string {
 	rules := make([]string, triggers)
 	for i := range rules {
-		rules[i] = fmt.Sprintf("{name: rule-%d, on: {board: work, to: ready}, max_per_minute: 100, do: {comment: Please review}}", i)
+		rules[i] = fmt.Sprintf("{name: rule-%d, on: {board: work, to: ready}, max_per_minute: %d, do: {comment: Please review}}", i, perMinute)
 	}
+	return rules
+}
+
+// newMemoryScene returns a scene whose replica is stopped, and whose tenant acme has the rules.
+func newMemoryScene(b *testing.B, rules []string) *memoryScene {
+	b.Helper()
 	s := startProfiledWith(b, chaos.Binary, func(botURL string) [][]byte {
 		return [][]byte{fmt.Appendf(nil, memoryConfig, botURL, strings.Join(rules, ", "))}
 	})
@@ -104,46 +119,61 @@ func (s *memoryScene) kill() {
 	_ = s.cmd.Wait()
 }
 
+type cardEdit = func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error)
+
+func moveTo(column string) cardEdit {
+	return func(card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+		event, err := tracker.Edit{Column: column}.Apply(card)
+		return card, event, err
+	}
+}
+
 // seedMoves logs some moves of different cards, and returns the seq of the first.
 func (s *memoryScene) seedMoves(moves int) (first int) {
-	ctx := s.b.Context()
-	board := engine.New(engine.Params{Store: s.store, Logger: zerolog.Nop()}).Board
-	work, err := s.store.Boards().Get(ctx, "acme", "work")
+	work, err := s.store.Boards().Get(s.b.Context(), "acme", "work")
 	require.NoError(s.b, err)
-	ids := make([]string, moves)
-	changeAll := func(change func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error)) {
-		for i := range ids {
-			ids[i] = fmt.Sprint("c", i)
-			_, err := board.Change(ctx, "acme", ids[i], func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-				next, event, err := change(card)
-				if err == nil {
-					event.Actor = tracker.Actor{Kind: tracker.ActorHuman, ID: "u1"}
-				}
-				return next, event, err
-			})
-			require.NoError(s.b, err)
-		}
-		_, err := board.Relay.CardMany(ctx, "acme", ids)
-		require.NoError(s.b, err)
-	}
-	changeAll(func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
+	s.seedChanges(moves, func(*tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{BoardID: work.ID, ColumnID: "todo", Title: "A card"}, &tracker.BoardEvent{Kind: tracker.KindCreated, ToColumn: "todo"}, nil
 	})
-	changeAll(func(card *tracker.Card) (*tracker.Card, *tracker.BoardEvent, error) {
-		event, err := tracker.Edit{Column: "ready"}.Apply(card)
-		return card, event, err
-	})
+	return s.seedChanges(moves, moveTo("ready")) - moves + 1
+}
+
+// seedChanges logs a change of each of the first cards, and returns the seq of the last.
+func (s *memoryScene) seedChanges(cards int, change cardEdit) (last int) {
+	ctx := s.b.Context()
+	board := engine.New(engine.Params{Store: s.store, Logger: zerolog.Nop()}).Board
+	ids := make([]string, cards)
+	for i := range ids {
+		ids[i] = fmt.Sprint("c", i)
+		_, err := board.Change(ctx, "acme", ids[i], func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			next, event, err := change(card)
+			if err == nil {
+				event.Actor = tracker.Actor{Kind: tracker.ActorHuman, ID: "u1"}
+			}
+			return next, event, err
+		})
+		require.NoError(s.b, err)
+	}
+	_, err := board.Relay.CardMany(ctx, "acme", ids)
+	require.NoError(s.b, err)
 	head, err := s.store.HeadGet(ctx, "acme")
 	require.NoError(s.b, err)
-	return int(head.Seq) - moves + 1
+	return int(head.Seq)
+}
+
+// cursorPasses returns the test that the tail has passed an event.
+func (s *memoryScene) cursorPasses(seq int) func() bool {
+	return func() bool {
+		head, err := s.store.HeadGet(s.b.Context(), "acme")
+		require.NoError(s.b, err)
+		return head.Cursor >= int64(seq)
+	}
 }
 
 // cursorReaches returns the test that the tail has passed an event, and has written its rows.
 func (s *memoryScene) cursorReaches(seq int) func() bool {
 	return func() bool {
-		head, err := s.store.HeadGet(s.b.Context(), "acme")
-		require.NoError(s.b, err)
-		if head.Cursor < int64(seq) {
+		if !s.cursorPasses(seq)() {
 			return false
 		}
 		rows, err := s.store.Database().Collection("trigger_effects").CountDocuments(s.b.Context(),

@@ -2,12 +2,15 @@ package rows
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
 	"math"
+	"reflect"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/service/rowscan"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -25,6 +28,14 @@ const (
 	RecentMax = 1000
 	// LaterSeq stands for the unknown seq of an event that is later than a row's.
 	LaterSeq = math.MaxInt64
+	// heldBytesMax bounds the rows that UpdateEach holds at once. It divides cards with more into splitParts parts.
+	heldBytesMax = 2 * bytelimit.Page
+	splitParts   = 8
+)
+
+var (
+	emptyRowBytes  = int(reflect.TypeFor[trigger.Effect]().Size())
+	errTooManyRows = errors.New("the rows of the cards exceed the limit of a read")
 )
 
 // Unfinished are the states of rows that an event can change. Most of a card's rows are in the others.
@@ -74,11 +85,35 @@ func NotWritten(what string) error {
 
 // UpdateEach applies to each row of the query the step that stepFor returns, if any. Rows whose steps
 // share the pointer are written together. It starts again until no row has changed between the read and
-// the write.
-func UpdateEach(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, stepFor func(row *trigger.Effect, ofCard []trigger.Effect) *trigger.Step) error {
-	written := make(map[string]bool)
+// the write. If the rows of the query's cards exceed heldBytesMax, it takes fewer cards at a time.
+func UpdateEach(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, stepFor StepFor) error {
+	return updateInParts(ctx, outbox, q, stepFor, make(map[string]bool))
+}
+
+// StepFor returns the step for a row, or nil. ofCard has the query's rows of the same card, oldest first.
+type StepFor func(row *trigger.Effect, ofCard []trigger.Effect) *trigger.Step
+
+// updateInParts implements UpdateEach. written has the ids of the rows that need no further write.
+func updateInParts(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, stepFor StepFor, written map[string]bool) error {
+	if err := updateAtOnce(ctx, outbox, q, stepFor, written); !errors.Is(err, errTooManyRows) {
+		return err
+	}
+	part := q
+	for part.CardIDs = range slices.Chunk(q.CardIDs, (len(q.CardIDs)+splitParts-1)/splitParts) {
+		if err := updateInParts(ctx, outbox, part, stepFor, written); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func updateAtOnce(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, stepFor StepFor, written map[string]bool) error {
+	maxBytes := math.MaxInt // the rows of one card can't be divided
+	if len(q.CardIDs) > 1 {
+		maxBytes = heldBytesMax
+	}
 	for range retry.Attempts(ctx) {
-		byCard, err := ByCard(ctx, outbox, q)
+		byCard, err := byCardWithin(ctx, outbox, q, maxBytes)
 		if err != nil {
 			return err
 		}
@@ -119,10 +154,19 @@ func Each(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuer
 
 // ByCard reads all rows of a query, oldest first.
 func ByCard(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery) (map[string][]trigger.Effect, error) {
+	return byCardWithin(ctx, outbox, q, math.MaxInt)
+}
+
+// byCardWithin is ByCard, but returns errTooManyRows if the rows take more memory than maxBytes.
+func byCardWithin(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, maxBytes int) (map[string][]trigger.Effect, error) {
 	byCard := make(map[string][]trigger.Effect)
+	bytes := 0
 	for row, err := range Each(ctx, outbox, q) {
 		if err != nil {
 			return nil, err
+		}
+		if bytes += emptyRowBytes + bytelimit.Size(&row.Event); bytes > maxBytes {
+			return nil, errTooManyRows
 		}
 		byCard[row.CardID] = append(byCard[row.CardID], *row)
 	}
