@@ -321,6 +321,9 @@ func fenceFilter(f trigger.Fence, step trigger.Step) bson.D {
 // EffectUpdate implements trigger.EffectOutbox (W2).
 func (s *Store) EffectUpdate(ctx context.Context, f trigger.Fence, step trigger.Step) error {
 	held, err := f.Complete(), error(nil)
+	if held && s.addFirstPlan(ctx, f, step) {
+		return nil
+	}
 	if held {
 		held, err = s.updateOne(ctx, collEffects, fenceFilter(f, step), update(step))
 	}
