@@ -45,7 +45,13 @@ func (l *commandLog) take() []string {
 // populated returns a world whose tenants have one card each, with a replica that has imported those.
 func populated(t *testing.T, tenants int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
 	t.Helper()
-	w := newWorld(t, tenants, 1)
+	return populatedWith(t, tenants, 1, log, more...)
+}
+
+// populatedWith is populated with some cards for each tenant.
+func populatedWith(t *testing.T, tenants, cardsEach int, log *commandLog, more ...trigger.SubscriptionSpec) (*world, replica, []*card) {
+	t.Helper()
+	w := newWorld(t, tenants, cardsEach)
 	if storeports.Chains(w.store) == nil {
 		t.Skip("writes share commands from MongoDB 8.0")
 	}
@@ -133,6 +139,43 @@ func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 				}
 				require.EqualValues(t, c.fired, w.launches.Load()-launches, "the feed sends each rule's result")
 				return len(fewest) <= c.limit
+			})
+		})
+	}
+}
+
+// Like TestCommandsOfABatchOfManyTenants, each case repeats its batch until it needs no more than the limit.
+func TestCommandsOfAWideBatch(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name                  string
+		tenants, cards, fired int
+		limit                 int
+	}{
+		{name: "more tenants than the tail has slots", tenants: 130, cards: 1, limit: 11},
+		{name: "several actions of each tenant", tenants: 8, cards: 3, fired: 24, limit: 28},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			log := &commandLog{}
+			w, r, cards := populatedWith(t, c.tenants, c.cards, log)
+			wait.Until(t, "a batch within the limit", func() bool {
+				if c.fired > 0 {
+					w.apply(r, cards, func(card *card) tracker.CardChange { return card.moved("todo") })
+					w.awaitQuiet()
+				}
+				launches := w.launches.Load()
+				log.take()
+				w.apply(r, cards, func(card *card) tracker.CardChange {
+					if slices.Contains(cards[:c.fired], card) {
+						return card.moved("review")
+					}
+					return card.moved("")
+				})
+				w.awaitQuiet()
+				sent := log.take()
+				t.Log(len(sent), sent)
+				require.EqualValues(t, c.fired, w.launches.Load()-launches, "the feed sends each rule's result")
+				return len(sent) <= c.limit
 			})
 		})
 	}

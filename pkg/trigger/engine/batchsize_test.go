@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
@@ -205,6 +206,66 @@ func TestT6_FewBatchesAreLargeAndSmallOnesDoNotWait(t *testing.T) {
 		close(resume)
 		drains.Wait()
 		require.EqualValues(t, large*300+10*30, r.Tail.Rows())
+	})
+}
+
+func TestT6_MostBatchesOfACohortAreTiny(t *testing.T) {
+	withSizedReplica(t, func(t *testing.T, r sizedReplica) {
+		const tenants, triggers = 70, 20
+		for i := range tenants {
+			r.backlog(t, fmt.Sprint("small", i), triggers, 1, 0)
+		}
+		r.backlog(t, "tiny", 2, 3, 0)
+		var inserting atomic.Int64
+		resume := make(chan struct{})
+		r.store.onInsert = func(tenantID string, _ int) {
+			if tenantID != "tiny" {
+				inserting.Add(1)
+				<-resume
+			}
+		}
+		var drains sync.WaitGroup
+		for i := range tenants {
+			drains.Go(func() {
+				_, err := r.Tail.Drain(t.Context(), fmt.Sprint("small", i))
+				assert.NoError(t, err)
+			})
+		}
+		synctest.Wait()
+		assert.EqualValues(t, 64, inserting.Load())
+		assert.Equal(t, []int64{2, 1}, r.batches(t, "tiny"))
+
+		close(resume)
+		drains.Wait()
+		require.EqualValues(t, tenants*triggers+2*3, r.Tail.Rows())
+	})
+}
+
+// The review reads all unfinished rows of its cards, also those of triggers that it doesn't concern.
+func TestT6_AReviewHoldsAFewMegabytesOfRows(t *testing.T) {
+	withSizedReplica(t, func(t *testing.T, r sizedReplica) {
+		const triggers, cards = 100, 80
+		r.backlog(t, "acme", triggers, cards, 0)
+		r.batches(t, "acme")
+		q := trigger.EffectQuery{TenantID: "acme", States: rows.Unfinished}
+		for i := range cards {
+			q.CardIDs = append(q.CardIDs, fmt.Sprint("c", i))
+		}
+		unreviewed, peak := 0, 0
+		r.store.onRows = func(n int) {
+			unreviewed += n
+			peak = max(peak, unreviewed)
+		}
+		end := new(trigger.EndDueTimerStep(r.Store.Now()))
+		require.NoError(t, rows.UpdateEach(t.Context(), r.store, q, func(_ *trigger.Effect, ofCard []trigger.Effect) *trigger.Step {
+			unreviewed = 0
+			require.Len(t, ofCard, triggers)
+			return end
+		}))
+		assert.Less(t, peak, triggers*cards*2/3)
+		left, err := rows.ByCard(t.Context(), r.Store, q)
+		require.NoError(t, err)
+		assert.Empty(t, left)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -204,14 +205,14 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	if len(rows) == 0 {
 		return
 	}
-	// Only a single action joins the cohort of its drain. A launch waits for its bot, and a claim's rows for each other.
 	var cohort *batch.Cohort
 	gathered := k != nil && k.cohort != nil
-	if gathered && len(rows) == 1 && first == 1 && rows[0].Job().IsAction() {
+	if gathered && mayJoinCohort(rows) {
 		cohort = k.cohort
 	}
-	ctx, leave := cohort.Join(run.attempts)
+	dispatch, dispatched := cohort.Join(run.loop) // the cohort waits until the rows have joined
 	w.background(func() {
+		defer dispatched()
 		shared := w.prepare(rows, k, reserved.Probe, w.Wake)
 		// The leases of waiting rows run already. Leave each attempt at least half of its time
 		// (W3, deadline before lease).
@@ -219,6 +220,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 		until := time.Now().Add(min(shared.queueWait, half-time.Since(claimedAt)))
 		execute := func(row trigger.Effect, noSlot bool) {
 			a := attempt{lane: lane, row: row, evaluator: shared.evaluator, unprepared: shared.err, claimedAt: claimedAt, noSlot: noSlot}
+			ctx, leave := cohort.Join(run.attempts)
 			a.ctx = ctx
 			a.gathered = gathered
 			w.background(func() {
@@ -230,7 +232,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 			execute(row, false)
 		}
 		for i, row := range waiting {
-			noSlot := !w.pool.Await(run.loop, lane, claimedAt, until)
+			noSlot := !w.pool.Await(dispatch, lane, claimedAt, until)
 			if time.Now().After(shared.staleAt) {
 				// The configuration may have changed since it was read (W6, conditions).
 				shared = w.prepare(waiting[i:], nil, false, w.Wake)
@@ -238,4 +240,24 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 			execute(row, noSlot)
 		}
 	})
+}
+
+// cohortRowsMax is the most rows of a claim that join a cohort. More rows fill their own commands.
+const cohortRowsMax = 8
+
+// mayJoinCohort reports whether the rows of a claim take the same steps, and wait for nobody. A launch waits for its bot.
+// The actions of one card or one line wait for each other.
+func mayJoinCohort(claimed []trigger.Effect) bool {
+	if len(claimed) > cohortRowsMax {
+		return false
+	}
+	for i := range claimed {
+		row := &claimed[i]
+		hasSameCard := func(other trigger.Effect) bool { return other.CardID == row.CardID }
+		isInLine := len(claimed) > 1 && row.OrderKey != ""
+		if !row.Job().IsAction() || isInLine || slices.ContainsFunc(claimed[:i], hasSameCard) {
+			return false
+		}
+	}
+	return true
 }

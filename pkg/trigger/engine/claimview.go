@@ -25,7 +25,8 @@ type claimView struct {
 	bots  *cachedTable[trigger.Bot]
 
 	cardIDs   []string // of the claim's rows
-	cardsOnce sync.Once
+	cardsMu   sync.Mutex
+	cardsRead bool
 	cards     map[string]*tracker.Card // by id; nil if reading them failed
 	cardsCut  bool                     // the cards that it lacks may exist
 
@@ -103,7 +104,8 @@ func (v *Evaluator) adopt(k *known, claimed []trigger.Effect, maxAge time.Durati
 	if !current {
 		return k.at
 	}
-	c.cardsOnce.Do(func() { c.cards = k.cards })
+	c.cards = k.cards
+	c.cardsRead = true
 	return k.cardsAt
 }
 
@@ -129,21 +131,30 @@ func newClaimView(config EvaluatorConfig, board *Board, rows []trigger.Effect) *
 // claimCardsBytes bounds the cards that a claim keeps while its rows wait for slots.
 const claimCardsBytes = 2 << 20
 
-// cardGet returns a card of the claim's rows. The first call reads their cards, up to claimCardsBytes.
-func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.Card, error) {
-	c.cardsOnce.Do(func() {
-		found, cut, err := bytelimit.Read(ctx, claimCardsBytes, func(ctx context.Context) ([]*tracker.Card, error) {
-			return c.board.Cards.CardsGet(ctx, tenantID, c.cardIDs)
-		})
-		if err != nil {
-			return
-		}
-		c.cardsCut = cut
-		c.cards = make(map[string]*tracker.Card, len(found))
-		for _, card := range found {
-			c.cards[card.ID] = card
-		}
+// readCards reads the cards of the claim's rows once, up to claimCardsBytes.
+func (c *claimView) readCards(ctx context.Context, tenantID string) {
+	batch.Lock(ctx, &c.cardsMu)
+	defer c.cardsMu.Unlock()
+	if c.cardsRead {
+		return
+	}
+	c.cardsRead = true
+	found, cut, err := bytelimit.Read(ctx, claimCardsBytes, func(ctx context.Context) ([]*tracker.Card, error) {
+		return c.board.Cards.CardsGet(ctx, tenantID, c.cardIDs)
 	})
+	if err != nil {
+		return
+	}
+	c.cardsCut = cut
+	c.cards = make(map[string]*tracker.Card, len(found))
+	for _, card := range found {
+		c.cards[card.ID] = card
+	}
+}
+
+// cardGet returns a card of the claim's rows.
+func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.Card, error) {
+	c.readCards(ctx, tenantID)
 	if c.cards == nil { // a damaged card makes the others unreadable too: read this one alone
 		return c.board.CardGet(ctx, tenantID, id)
 	}
@@ -188,7 +199,7 @@ func (r *cachedTable[T]) entry(id string) *cached[T] {
 // the value.
 func (r *cachedTable[T]) Get(ctx context.Context, tenantID, id string) (*T, error) {
 	one := r.entry(id)
-	one.mu.Lock()
+	batch.Lock(ctx, &one.mu)
 	defer one.mu.Unlock()
 	if one.value != nil {
 		return one.value, nil

@@ -35,6 +35,10 @@ import (
 // Limits of the tail.
 const (
 	tailParallelDefault = 64
+	// cohortTenantsMax is the most tenants that are drained as one cohort. Their batches begin tiny, so they have slots of
+	// their own, of which they leave some to slow tenants (T6).
+	cohortTenantsMax = 192
+	cohortSlotsMax   = 256
 	// stepInMax is how many tenants of other replicas are drained concurrently. Their own replica may be
 	// only slow, and drain most of them meanwhile.
 	stepInMax       = 8
@@ -146,11 +150,16 @@ func (t *Tail) run(ctx context.Context) {
 	var drains sync.WaitGroup
 	defer drains.Wait()
 	slots := make(chan struct{}, cmp.Or(t.Parallel, tailParallelDefault))
+	cohortSlots := make(chan struct{}, cohortSlotsMax)
 	// drain begins to drain a tenant, unless it is being drained already. It calls done afterwards. cohort may be nil.
 	drain := func(tenant string, why drainCause, cohort *batch.Cohort, done func()) {
 		if !t.wakeups.Begin(tenant) {
 			done()
 			return
+		}
+		slots := slots
+		if cohort != nil {
+			slots = cohortSlots
 		}
 		select {
 		case slots <- struct{}{}:
@@ -202,7 +211,7 @@ func (t *Tail) run(ctx context.Context) {
 		return idle
 	}
 	for ctx.Err() == nil {
-		urgent, together := t.wakeups.Take(max(1, cap(slots)*3/4)) // a cohort leaves slots to slow tenants (T6)
+		urgent, together := t.wakeups.Take(cohortTenantsMax)
 		for _, tenant := range urgent {
 			pace.Worked()
 			drain(tenant, causeWoken, nil, func() {})

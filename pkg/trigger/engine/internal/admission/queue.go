@@ -200,6 +200,7 @@ func (p *Pool) retry(ctx context.Context, until time.Time, try func(last bool) (
 	if try(last) || last {
 		return
 	}
+	defer batch.Idle(ctx)() // the other members of a cohort may hold the slots
 	end := func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -1,6 +1,6 @@
 // Package batchsize decides where a batch of the tail ends.
 //
-// Any drain may build a small batch, and only a few at a time may build a large one. So memory doesn't grow with the
+// Any drain may build a tiny batch, some at a time a small one, and only a few a large one. So memory doesn't grow with the
 // number of tenants that have a backlog, and ordinary events wait for none of them (T6, fair between tenants).
 package batchsize
 
@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/bytelimit"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -25,15 +26,25 @@ func (s batchSize) reaches(limit batchSize) bool {
 	return s.rows >= limit.rows || s.bytes >= limit.bytes
 }
 
-var (
-	smallBatch = batchSize{rows: 128, bytes: 256 << 10}
-	// smallBatchMax is how far a small batch may grow to complete its last event. Beyond that, it waits to become large.
-	smallBatchMax = batchSize{rows: 2 * smallBatch.rows, bytes: 2 * smallBatch.bytes}
-	largeBatch    = batchSize{rows: 2000, bytes: bytelimit.Page}
-)
+func (s batchSize) times(n int) batchSize { return batchSize{rows: n * s.rows, bytes: n * s.bytes} }
+
+// tier is a size of batches, with the number of batches that may have it at a time.
+type tier struct {
+	batchSize
+	places int
+}
+
+// tiers has the tiny, the small and the large batches. Only the number of drains limits the tiny ones.
+var tiers = [...]tier{
+	{batchSize: batchSize{rows: 8, bytes: 32 << 10}},
+	{batchSize: batchSize{rows: 128, bytes: 256 << 10}, places: 64},
+	{batchSize: batchSize{rows: 2000, bytes: bytelimit.Page}, places: 4},
+}
 
 const (
-	largeBatchesMax = 4
+	// overshoot is the multiple of its tier's size up to which a batch grows to complete its last event. Beyond that, it
+	// waits for a place in the next tier.
+	overshoot = 2
 	// tenantsMax bounds the tenants whose events' size is remembered.
 	tenantsMax = 10_000
 	// MatchingMax is the time after which a batch takes no further event.
@@ -41,7 +52,7 @@ const (
 	// rowBytes is about what a row takes without its event. reviewBytes stands for a row that the review may read.
 	rowBytes    = 512
 	reviewBytes = 1024
-	// unknownEventBytes is the size that a small batch expects of a tenant's events at first.
+	// unknownEventBytes is the size that a batch expects of a tenant's events at first.
 	unknownEventBytes = 32 << 10
 	// rowsPerInsert and bytesPerInsert bound what is encoded at once.
 	rowsPerInsert  = 1000
@@ -50,8 +61,9 @@ const (
 
 // Limits is what the batches of a tail share. The zero value is ready.
 type Limits struct {
-	once  sync.Once
-	large chan struct{} // has an element for each large batch
+	once sync.Once
+	// taken has, for each tier but the first, an element for each batch of at least that tier.
+	taken [len(tiers)]chan struct{}
 	// eventBytes has, by tenant, the bytes that an average event has added to the latest batch.
 	eventBytes cache.Map[string, int]
 }
@@ -61,7 +73,9 @@ type Meter struct {
 	limits   *Limits
 	tenantID string
 	canceled <-chan struct{}
-	large    bool
+	// idle lets the drain's cohort continue without the drain.
+	idle func() (resume func())
+	tier int
 
 	size       batchSize
 	events     int
@@ -70,30 +84,55 @@ type Meter struct {
 
 // Begin returns the meter of a new batch. The caller must call its End.
 func (l *Limits) Begin(ctx context.Context, tenantID string) *Meter {
-	l.once.Do(func() { l.large = make(chan struct{}, largeBatchesMax) })
-	return &Meter{limits: l, tenantID: tenantID, canceled: ctx.Done()}
+	l.once.Do(func() {
+		for i := range tiers {
+			l.taken[i] = make(chan struct{}, tiers[i].places)
+		}
+	})
+	return &Meter{limits: l, tenantID: tenantID, canceled: ctx.Done(), idle: func() func() { return batch.Idle(ctx) }}
 }
 
-// End frees the place of a large batch, and remembers the size of the tenant's events.
+// End frees the batch's places, and remembers the size of the tenant's events.
 func (m *Meter) End() {
-	if m.large {
-		<-m.limits.large
+	for ; m.tier > 0; m.tier-- {
+		<-m.limits.taken[m.tier]
 	}
 	if m.events > 0 {
 		m.limits.eventBytes.Put(m.tenantID, max(1, m.size.bytes/m.events), tenantsMax)
 	}
 }
 
-// tryLarge makes the batch a large one, unless it would have to wait for that.
-func (m *Meter) tryLarge() bool {
-	if !m.large {
-		select {
-		case m.limits.large <- struct{}{}:
-			m.large = true
-		default:
-		}
+func (m *Meter) isLarge() bool { return m.tier == len(tiers)-1 }
+
+func (m *Meter) limit() batchSize { return tiers[m.tier].batchSize }
+
+// tryGrow moves the batch to the next tier, unless there is none or it would have to wait for a place.
+func (m *Meter) tryGrow() bool {
+	if m.isLarge() {
+		return false
 	}
-	return m.large
+	select {
+	case m.limits.taken[m.tier+1] <- struct{}{}:
+		m.tier++
+		return true
+	default:
+		return false
+	}
+}
+
+// grow moves the batch to the next tier. It returns false if the drain is canceled first.
+func (m *Meter) grow() bool {
+	if m.tryGrow() {
+		return true
+	}
+	defer m.idle()()
+	select {
+	case m.limits.taken[m.tier+1] <- struct{}{}:
+		m.tier++
+		return true
+	case <-m.canceled:
+		return false
+	}
 }
 
 // ReadLimit returns how many of n events to read, and after how many bytes the store should end the read. The number
@@ -103,18 +142,26 @@ func (m *Meter) ReadLimit(n int64) (events int64, bytes int) {
 	if !known {
 		expected = unknownEventBytes
 	}
-	if fit := int64(smallBatch.bytes/expected + 1); n <= fit || !m.tryLarge() {
-		return min(n, fit), smallBatch.bytes
+	fit := func() int64 { return int64(m.limit().bytes/expected + 1) }
+	for n > fit() {
+		if !m.tryGrow() {
+			break
+		}
 	}
-	if known {
-		n = min(n, int64(largeBatch.bytes/expected+1))
+	if known || !m.isLarge() {
+		n = min(n, fit())
 	}
-	return n, largeBatch.bytes
+	return n, m.limit().bytes
 }
 
 // Full reports whether the batch takes no further event.
 func (m *Meter) Full() bool {
-	return m.size.reaches(largeBatch) || (m.size.reaches(smallBatch) && !m.tryLarge())
+	for m.size.reaches(m.limit()) {
+		if !m.tryGrow() {
+			return true
+		}
+	}
+	return false
 }
 
 // AddEvent counts an event, with what the later steps of the batch may build for it: a row for each of the idle
@@ -136,13 +183,10 @@ func (m *Meter) AddRows(n int) {
 	}
 	m.size.rows += n
 	m.size.bytes += n * (rowBytes + m.eventBytes)
-	if m.large || !m.size.reaches(smallBatchMax) {
-		return
-	}
-	select {
-	case m.limits.large <- struct{}{}:
-		m.large = true
-	case <-m.canceled:
+	for !m.isLarge() && m.size.reaches(m.limit().times(overshoot)) {
+		if !m.grow() {
+			return
+		}
 	}
 }
 

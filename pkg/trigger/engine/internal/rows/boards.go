@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/service/declared"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -72,7 +73,7 @@ type BoardCache struct {
 
 // Read is declared.ReadBoards, but reads each board once. The caller must not change the boards.
 func (c *BoardCache) Read(ctx context.Context, table trigger.Table[tracker.Board], tenantID string, ids []string) (map[string]*tracker.Board, error) {
-	c.mu.Lock()
+	batch.Lock(ctx, &c.mu)
 	defer c.mu.Unlock()
 	if c.byID == nil {
 		c.byID = make(map[string]*tracker.Board)
