@@ -23,7 +23,7 @@ var shardTargets = []struct {
 	required, goal float64
 }{
 	{"backlog", twoShards, 0.9, 0.6},
-	{"backlog", fourShards, 0.65, 0.35},
+	{"backlog", fourShards, 0.8, 0.35},
 	{"trickle", twoShards, 1.2, 0.8},
 }
 
