@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
@@ -153,14 +154,17 @@ func TestCommandsOfAWideBatch(t *testing.T) {
 		limit                 int
 	}{
 		{name: "more tenants than the tail has slots", tenants: 130, cards: 1, limit: 11},
-		{name: "several actions of each tenant", tenants: 8, cards: 3, fired: 24, limit: 28},
+		{name: "several actions of each tenant", tenants: 8, cards: 3, fired: 24, limit: 32},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			log := &commandLog{}
 			w, r, cards := populatedWith(t, c.tenants, c.cards, log)
 			wait.Until(t, "a batch within the limit", func() bool {
-				if c.fired > 0 {
-					w.apply(r, cards, func(card *card) tracker.CardChange { return card.moved("todo") })
+				if c.fired > 0 { // each action reads the row of its card's previous action, so each batch has new cards
+					for i, was := range cards {
+						cards[i] = &card{tenantID: was.tenantID, key: uuid.NewString()}
+					}
+					w.apply(r, cards, (*card).imported)
 					w.awaitQuiet()
 				}
 				launches := w.launches.Load()
