@@ -906,7 +906,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for a /command in a comment
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for one in a comment or copies its text
           enum:
             - hold
             - allow
@@ -9966,7 +9966,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for a /command in a comment
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for one in a comment or copies its text
           enum:
             - hold
             - allow
@@ -10170,7 +10170,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for a /command in a comment
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for one in a comment or copies its text
           enum:
             - hold
             - allow
@@ -10317,7 +10317,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for a /command in a comment
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for one in a comment or copies its text
           enum:
             - hold
             - allow

@@ -22,10 +22,22 @@ func (s *SubscriptionSpec) OutsidersPolicy(bot BotKind) Outsiders {
 		return OutsidersHold
 	case s.Type() == ruletype.Command:
 		return OutsidersIgnore
-	case s.Do != nil && s.awaitsCommand():
+	case s.Do != nil && (s.awaitsCommand() || s.copiesComment()):
 		return OutsidersIgnore
 	}
 	return OutsidersAllow
+}
+
+// copiesComment reports whether an action takes a value from a comment, so that the commenter would choose that value.
+func (s *SubscriptionSpec) copiesComment() bool {
+	for _, source := range s.Expressions() {
+		tokens := exprtext.Scan(source)
+		readsComment := tokens.Reads().Any("event.command") || tokens.Selects("comment", "text", "body")
+		if readsComment && source != s.When {
+			return true
+		}
+	}
+	return false
 }
 
 // slashCommand matches the start of a text or a pattern that stands for a command.

@@ -116,7 +116,7 @@ type SubscriptionSpec struct {
 	// OnLeave has no fixed default: see LeavePolicy.
 	OnLeave OnLeave `json:"on_leave,omitempty" enum:"keep,cancel,stop" doc:"what happens if the card is taken back. keep: nothing; cancel: an unsent launch ends; stop: a run is stopped, too. By default stop with then, and otherwise keep"`
 	// Outsiders has no fixed default: see OutsidersPolicy.
-	Outsiders Outsiders `json:"outsiders,omitempty" enum:"hold,allow,ignore" doc:"what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for a /command in a comment"`
+	Outsiders Outsiders `json:"outsiders,omitempty" enum:"hold,allow,ignore" doc:"what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default hold for a bot, which ignores their comments; allow for an action or Slack; and ignore for a command, or an action that looks for one in a comment or copies its text"`
 	// Args are sent to the bot. Expressions in ${…} are evaluated first.
 	Args map[string]string `json:"args,omitempty" maxProperties:"50" private:"true" doc:"string arguments that are sent to the bot"`
 	// Vars are evaluated like Args, and sent in the launch's field vars.
