@@ -155,7 +155,7 @@ func TestOutboxReadsAreLimitedInBytes(t *testing.T) {
 	wire.take()
 	page := waitingIn(t, store)
 	requireReceived(1 << 20)
-	require.ErrorContains(t, page[0].Invalid, "data: at most")
+	require.ErrorContains(t, page[0].Invalid, "data: must have at most")
 	require.NoError(t, page[1].Invalid)
 
 	require.NoError(t, errorOf(store.CardOutboxPage(ctx, false, nil, nil)))
