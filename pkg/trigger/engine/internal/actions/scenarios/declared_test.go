@@ -253,7 +253,7 @@ func TestA3_ALabelGroupIsOneValue(t *testing.T) {
 			w.declare()
 			w.rules(onTodo + "do: {add_labels: [high]}")
 			w.create("T-1", "low")
-			assert.Equal(t, "add the label high and remove the label low", w.foreseen("T-1").Does)
+			assert.Equal(t, "add the label Priority: high and remove the label Priority: low", w.foreseen("T-1").Does)
 		},
 	}.playOnBothStores(t)
 }
