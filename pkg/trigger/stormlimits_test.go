@@ -11,7 +11,7 @@ import (
 func TestDefaultLimitsFollowTheBot(t *testing.T) {
 	t.Parallel()
 	work := trigger.StormLimits{PerMinute: 100}
-	hourly := trigger.StormLimits{PerHour: 10_000}
+	hourly := trigger.StormLimits{PerHour: 10_000, NewCardsPerDay: 10_000}
 	ofMembers := trigger.BotSpec{Replay: trigger.ReplayUnsafe}
 	ofMembers.SetOfMembers(true)
 	for name, c := range map[string]struct {
@@ -33,7 +33,7 @@ func TestDefaultLimitsFollowTheBot(t *testing.T) {
 		"no limits":                {spec: trigger.SubscriptionSpec{MaxPerMinute: new(0), MaxPerCard: new(0)}},
 		"an action": {
 			spec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Move: "done"}}, perCard: 100,
-			storm: trigger.StormLimits{PerMinute: 100, TrackerOnly: true, PerHour: 10_000},
+			storm: trigger.StormLimits{PerMinute: 100, TrackerOnly: true, PerHour: 10_000, NewCardsPerDay: 10_000},
 		},
 	} {
 		bot := &trigger.Bot{BotSpec: c.bot}
