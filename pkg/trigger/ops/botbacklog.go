@@ -71,6 +71,8 @@ type laneQueue struct {
 	pending, ordered int
 	// front is the pending row that is due first, in trigger.ViewClaim. Without one, it is the oldest ordered row.
 	front *trigger.Effect
+	// lastDue is when the last pending row is due. A paced retry spreads its rows over the future.
+	lastDue time.Time
 }
 
 // backlogReader describes the backlogs of one tenant.
@@ -92,6 +94,9 @@ func readQueues(ctx context.Context, store trigger.Store, tenantID string) (*bac
 		q.pending++
 		if q.front == nil || row.NotBefore.Before(q.front.NotBefore) {
 			q.front = row
+		}
+		if row.NotBefore.After(q.lastDue) {
+			q.lastDue = row.NotBefore
 		}
 		r.lanes[row.Lane] = q
 	}
@@ -186,7 +191,7 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 	case q.ordered > 0 && !c.bot.KnowsRuns(): // each line sends one launch at a time
 		pace.AtOnce = min(pace.AtOnce, max(1, q.pending+seen.active))
 	}
-	b.estimate(pace, seen, c.now)
+	b.estimate(pace, seen, q.lastDue, c.now)
 	if b.Stopped != "" && cause.Stored {
 		b.Stopped = wait.Text
 	}
@@ -194,7 +199,7 @@ func (r *backlogReader) backlog(ctx context.Context, botID string, least int) (*
 }
 
 // estimate sets the backlog's limits, and its expected end if launches proceed.
-func (b *Backlog) estimate(pace limits.Pace, seen observedPace, now time.Time) {
+func (b *Backlog) estimate(pace limits.Pace, seen observedPace, lastDue, now time.Time) {
 	b.Rate = pace.Rate
 	spacing := pace.Spacing
 	onlyPaced := spacing > 0 && seen.each-permitWaitMax <= spacing*time.Duration(pace.AtOnce)
@@ -211,7 +216,8 @@ func (b *Backlog) estimate(pace limits.Pace, seen observedPace, now time.Time) {
 	case pace.LeftToday < b.Queued.N:
 		b.Stopped = "the daily launch limit allows " + wording.Grouped(pace.LeftToday) + " more today"
 	default:
-		b.SecondsLeft = int(math.Ceil(spacing.Seconds() * float64(b.Queued.N)))
+		atPace := spacing.Seconds() * float64(b.Queued.N)
+		b.SecondsLeft = int(math.Ceil(max(atPace, lastDue.Sub(now).Seconds())))
 	}
 }
 

@@ -3,6 +3,7 @@ package ops
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -44,4 +45,29 @@ func TestALongQueueHidesNoBacklog(t *testing.T) {
 		require.NotNil(t, health[0].Backlog, long)
 		require.Equal(t, want, health[0].Backlog.Queued, long)
 	}
+}
+
+func TestABacklogLastsUntilItsLastRowIsDue(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	bot := trigger.Bot{TenantID: "acme", ID: "crm", Revision: 1}
+	bot.Rate = "10/s"
+	require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "acme", Revision: 1}))
+	require.NoError(t, store.Bots().Save(t.Context(), &bot))
+	require.NoError(t, store.Replicas().Save(t.Context(), &trigger.Replica{Name: "one", Revision: 1, At: store.Now(), Slots: 16}))
+	rows := make([]trigger.Effect, 31)
+	for i := range rows {
+		seq := int64(i + 1)
+		rows[i] = trigger.Effect{
+			ID: trigger.EffectID(trigger.EventID("acme", seq), "rule"), TenantID: "acme", EventSeq: seq, SubscriptionID: "rule", BotID: bot.ID,
+			Kind: trigger.KindLaunch, State: trigger.StatePending, Lane: trigger.LaneBot(bot.ID),
+			NotBefore: store.Now().Add(time.Duration(len(rows)-1-i) * 12 * time.Second), // five a minute
+		}
+	}
+	_, err := store.EffectMaterialize(t.Context(), "acme", rows)
+	require.NoError(t, err)
+	health, err := ReadBotHealth(t.Context(), store, "acme", []trigger.Bot{bot})
+	require.NoError(t, err)
+	require.NotNil(t, health[0].Backlog)
+	require.Contains(t, health[0].Backlog.String(), "about 6 minutes left")
 }
