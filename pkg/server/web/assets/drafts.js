@@ -25,6 +25,7 @@
   function restore({ name, values }) {
     const form = formNamed(name), draft = new URLSearchParams(values)
     if (!form) return false
+    if (form.elements.began) markUnsaved(form, name, values)
     const byName = Map.groupBy(values, ([field]) => field)
     for (const e of [...form.elements].filter(isKept)) {
       const isTyped = e.type !== 'hidden' || ['began', 'etag'].includes(e.name) // a text belongs to the version that it began with
@@ -37,14 +38,37 @@
     return true
   }
 
+  // An edit form with a draft looks like the stored object, so it says that it is not.
+  function markUnsaved(form, name, values) {
+    form.reset() // the browser may have filled it in already
+    const isSetting = ([field]) => field !== 'as' && form.elements.namedItem(field)?.type !== 'hidden'
+    const settings = list => JSON.stringify(list.filter(isSetting))
+    if (settings(values) === settings(draftOf(name).values) || form.querySelector('#not-saved, #conflict')) return
+    const notice = Object.assign(document.createElement('p'), { id: 'not-saved', className: 'notice', role: 'status' })
+    notice.append(Object.assign(document.createElement('b'), { textContent: 'Your changes are not saved yet.' }))
+    const head = form.querySelector(':scope > .head')
+    if (head) head.after(notice)
+    else form.prepend(notice)
+  }
+
   function draftOf(name) {
     const fields = [...formNamed(name).elements].filter(e => isKept(e) && (!isChoice(e) || e.checked))
     return { name, values: fields.map(e => [e.name, e.value]), unanswered: name === sent }
   }
 
   document.addEventListener('input', e => { if (e.target.form) touched.add(nameOf(e.target.form)) })
-  addEventListener('submit', e => { if (!e.defaultPrevented) sent = nameOf(e.target) })
-  addEventListener('pageshow', e => { if (e.persisted) sent = undefined })
+  addEventListener('submit', e => {
+    if (e.defaultPrevented) return
+    sent = nameOf(e.target)
+    // After Back, the browser would fill in a comment that has been posted since.
+    if (formNamed(sent)) document.querySelector('form.comment textarea')?.setAttribute('autocomplete', 'off')
+  })
+  addEventListener('pageshow', e => {
+    if (!e.persisted) return
+    const isAnswered = !storage.read().left[here]?.some(draft => draft.name === sent)
+    if (isAnswered && formNamed(sent)?.matches('.comment')) formNamed(sent).reset()
+    sent = undefined
+  })
 
   addEventListener('pagehide', () => {
     if (sent?.endsWith(root + 'sign-out')) return sessionStorage.removeItem('drafts')
@@ -64,7 +88,9 @@
     const wentBack = performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
     // This page is the response to the form, and has its text if the server has rejected it.
     const responds = sentFrom && !wentBack && document.referrer
-    if (responds && left[sentFrom]) left[sentFrom] = left[sentFrom].filter(draft => !draft.unanswered)
+    const answered = responds && left[sentFrom]?.find(draft => draft.unanswered)
+    // A draft that was carried from page to page is also in the earlier ones.
+    if (answered) for (const page in left) left[page] = left[page].filter(draft => draft.name !== answered.name)
     left[here]?.filter(draft => wentBack || draft.unanswered).forEach(restore)
     storage.write({ left, carried: responds ? carried.filter(draft => !restore(draft)) : [] })
   })

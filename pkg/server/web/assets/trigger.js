@@ -239,9 +239,20 @@ addEventListener('DOMContentLoaded', () => {
       say('The server did not respond.', { bad: true })
     }
   }
+  // These buttons start the stored trigger, so they need the page to show it. Those that stop it always work.
+  const isUnsaved = () => behind || yaml() !== saved
+  function saveFirst(e, address) {
+    const at = form.getAttribute('action')
+    const starts = ['resume', 'enable', 'run', 'run-all'].some(act => address?.split('?')[0] === at + '/' + act)
+    if (!starts || !(isUnsaved() || document.getElementById('earlier'))) return
+    e.preventDefault()
+    say('Save your changes first. Otherwise the saved version would run.', { bad: true, link: at, label: 'Show the saved version' })
+  }
+  addEventListener('submit', e => saveFirst(e, e.submitter?.getAttribute('formaction') ?? e.target.getAttribute('action')), true)
+  addEventListener('click', e => saveFirst(e, e.target.closest('a')?.getAttribute('href')), true)
   addEventListener('pageshow', () => { leaving = false })
   addEventListener('beforeunload', e => {
-    if (!leaving && !('template' in form.dataset) && (behind || yaml() !== saved)) e.preventDefault()
+    if (!leaving && !('template' in form.dataset) && isUnsaved()) e.preventDefault()
   })
 
   // The reader may have been faster than this script.
