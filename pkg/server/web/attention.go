@@ -95,6 +95,17 @@ type otherProblem struct {
 	Heading string
 }
 
+// AfterSince returns the punctuation after the time at which the trouble began. The cause of a pause continues the phrase.
+func (p otherProblem) AfterSince() string {
+	switch {
+	case p.Cause == "":
+		return "."
+	case strings.HasPrefix(p.Cause, "by "):
+		return ","
+	}
+	return ":"
+}
+
 // lateLaunches are effects that should have been launched by now.
 type lateLaunches struct {
 	ops.Trouble

@@ -184,6 +184,7 @@ func (c *call) columnsUpdate() (kept string, err error) {
 		return "", err
 	}
 	var board api.Board
+	var theirs []columnChange
 	change := edit[columnInputs]{mine: columnInputs{}, labels: make(map[string]string)}
 	label := func(inputs columnInputs) {
 		for id, input := range inputs {
@@ -197,8 +198,10 @@ func (c *call) columnsUpdate() (kept string, err error) {
 		stored := inputsOf(board.Columns)
 		label(stored)
 		label(*cmp.Or(before, &stored))
+		theirs = columnChanges(*cmp.Or(before, &stored), change.mine, stored)
 		return stored, etag, err
 	}
+	change.describe = func(conflict *editConflict, _ columnInputs) { describeColumns(conflict, theirs) }
 	change.write = func(inputs columnInputs, etag string) (err error) {
 		if board.Columns, err = editColumns(board.Columns, inputs, c.PostForm); err == nil {
 			_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: board, IfMatch: etag}, nil)
@@ -209,7 +212,10 @@ func (c *call) columnsUpdate() (kept string, err error) {
 		maps.Copy(change.mine, *before)
 	}
 	maps.Copy(change.mine, typedColumns(c.PostForm))
-	return change.save(c)
+	if kept, err = change.save(c); kept != "" {
+		kept = keptColumnWords(theirs)
+	}
+	return kept, err
 }
 
 func (p *Pages) columnsSave(c *call) (next string, err error) {

@@ -68,7 +68,9 @@ func TestEditColumnsKeepsConcurrentChanges(t *testing.T) {
 	columns := planBoard(t, s, v)
 	stale := v.get(t, planColumns)
 	v.submit(t, stale, "add", "add", "QA", "name:ready", "Next", "do", "remove:backlog", "terminal", "")
-	v.submit(t, stale, "add", "name:review", "Check", "do", "up:review")
+	v.submit(t, stale, "add", "name:review", "Check", "do", "up:review").shows(t,
+		"Someone else’s changes were kept (the column “Backlog” was removed, the column “Done” is no longer terminal, "+
+			"the column “QA” was added, the column “Ready” was renamed to “Next”).")
 	require.Equal(t, "Next, Check, In progress, Done, QA", columns())
 
 	got := v.submit(t, stale, "add", "name:ready", "Mine")

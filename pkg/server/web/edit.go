@@ -90,7 +90,9 @@ func (e *edit[T]) save(c *call) (kept string, err error) {
 		if before == nil || !isStatus(err, http.StatusPreconditionFailed) {
 			return "", err
 		}
-		who, _, _ = strings.CutLast(refused.Detail, ": ") // without the advice for programs
+		if namesNobody := strings.HasPrefix(refused.Detail, "it has changed"); !namesNobody {
+			who, _, _ = strings.CutLast(refused.Detail, ": ") // without the advice for programs
+		}
 	}
 	for range retry.Attempts(c.Context()) {
 		if kept, err = e.merge(c, before, who); !isStatus(err, http.StatusPreconditionFailed) {
@@ -162,6 +164,10 @@ type editConflict struct {
 	// Lead says who that was. Now may say what the object is now.
 	Lead, Now string
 	Changes   []theirChange
+	// Notes say what the two values of a field can't show.
+	Notes []string
+	// Moot is set if the next save replaces none of their changes.
+	Moot bool
 	// Seen is the value of seenField.
 	Seen string
 }

@@ -100,6 +100,7 @@ func TestForms_TwoRulesAreNeverMixed(t *testing.T) {
 	require.True(t, v.edit(t, "tag").set("if.labels_all", "idea", "max_per_card", "7").save())
 	require.False(t, mine.save())
 	mine.page.shows(t, "Has the label Theirs idea Yours bug", "Times per card per day (their change stays) Theirs 7")
+	mine.page.shows(t, "Its event, conditions and actions count as one field")
 	require.True(t, mine.save())
 	stored := s.storedTrigger(t, "tag")
 	require.Equal(t, []string{"bug"}, stored.If.LabelsAll)
@@ -138,7 +139,9 @@ func TestForms_ARemovedColumnKeepsItsTypedName(t *testing.T) {
 	stale := v.get(t, planColumns)
 	v.submit(t, stale, "add", "do", "remove:review")
 	page := v.submit(t, stale, "add", "name:review", "Second look", "name:ready", "Next")
-	page.shows(t, "Column Review Theirs (none) Yours Second look")
+	page.shows(t, "The column “Review” was removed, so it can’t be renamed to “Second look”.", "Save my other changes")
+	require.NotContains(t, page.Body, "Theirs")
+	require.NotContains(t, page.Body, "replaces it with yours")
 	v.submit(t, page, "add")
 	require.Equal(t, "Backlog, Next, In progress, Done*", columns())
 }

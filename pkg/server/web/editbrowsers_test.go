@@ -114,6 +114,7 @@ func TestForms_TwoBrowsersLoseNoEdit(t *testing.T) {
 		for _, text := range []string{c.anas, c.bos, c.othersValue} {
 			bo.See("#conflict", text)
 		}
+		require.NotContains(t, bo.Text("#conflict"), "It has changed", c.name)
 		require.Contains(t, s.stored(c.object), c.anas, c.name)
 		s.check(bo, "conflict-"+c.name)
 		bo.Click("button", "Save mine anyway")

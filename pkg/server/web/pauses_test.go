@@ -28,7 +28,7 @@ func TestAnAdminPausesAndResumesAllTenants(t *testing.T) {
 	require.NotContains(t, got.Body, "<td>active</td>")
 	require.Empty(t, pauses()[0].TenantID)
 
-	editor.get(t, "/w/acme/overview").shows(t, "Pause the launches of Acme Corp…", "All tenants paused since")
+	editor.get(t, "/w/acme/overview").shows(t, "Pause the launches of Acme Corp…", "All tenants have been paused since")
 	editor.post(t, "/w/acme/pause").shows(t, "The launches of Acme Corp are paused.")
 	const stillWait = "Launches still wait, because all tenants are paused."
 	editor.post(t, "/w/acme/resume").shows(t, "The pause of Acme Corp has ended. "+stillWait)
@@ -39,6 +39,15 @@ func TestAnAdminPausesAndResumesAllTenants(t *testing.T) {
 	admin.post(t, "/workspaces", "fleet", "resume")
 	require.Empty(t, pauses())
 	require.NotContains(t, editor.post(t, "/w/acme/resume").Body, "still wait")
+}
+
+func TestAPauseIsDescribedInASentence(t *testing.T) {
+	t.Parallel()
+	v := setup(t).as(t, trigger.RoleEditor)
+	v.post(t, "/w/acme/bots/implementer/pause")
+	v.post(t, "/w/acme/pause", "note", "maintenance")
+	v.get(t, "/w/acme/overview").shows(t, "The launches of acme have been paused since", "implementer has been paused since")
+	require.Regexp(t, `Since <time[^>]*>[^<]*</time>, by [^<]+: maintenance`, v.get(t, "/w/acme/attention").Body)
 }
 
 func TestARunSaysThatItWaitsForAPause(t *testing.T) {

@@ -14,6 +14,9 @@ import (
 // separateFields are the fields of a trigger that mean the same with any rule.
 var separateFields = []string{"title", "disabled", "max_per_card", "max_per_minute", "rank", "approve"}
 
+const wholeRuleNote = "You have both changed the rule. Its event, conditions and actions count as one field, " +
+	"because a mix of the two versions could do what neither of you wants."
+
 // triggerPart keeps the rule in one piece: one person's condition with another's action is a rule that nobody wrote.
 func triggerPart(field string, _ trigger.SubscriptionSpec) string {
 	if slices.Contains(separateFields, field) {
@@ -42,6 +45,12 @@ func (c *call) triggerUpdate(b *editor.Builder) (saved api.Subscription, kept st
 		},
 		describe: func(conflict *editConflict, stored trigger.SubscriptionSpec) {
 			conflict.Now = b.Rule(&stored).Sentence().String()
+			isInRule := func(change theirChange) bool {
+				return change.Mine != "" && !slices.Contains(separateFields, change.Field)
+			}
+			if slices.ContainsFunc(conflict.Changes, isInRule) {
+				conflict.Notes = []string{wholeRuleNote}
+			}
 			if c.isMember() { // the sentence has names where those fields have ids
 				conflict.Changes = slices.DeleteFunc(conflict.Changes, func(change theirChange) bool { return hasIDs(change.Field) })
 			}
