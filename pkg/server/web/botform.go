@@ -96,6 +96,11 @@ func (p *Pages) typed(c *call, data *botForm) {
 	data.BodyText = c.form.Values.Get("body")
 }
 
+// takesSecret reports whether the form shows the input of the secret for a kind of bot.
+func takesSecret(kind trigger.BotKind) bool {
+	return kind != trigger.BotPull && kind != trigger.BotEcho
+}
+
 // readBot sets what the form has of a bot. Other fields stay, unless the kind changes.
 func readBot(form url.Values, b *api.Bot) error {
 	if b.Handler { // the application's SQL decides the other fields
@@ -109,7 +114,7 @@ func readBot(form url.Values, b *api.Bot) error {
 	}
 	b.Kind = kind
 	b.Secret = form.Get("secret")
-	if kind == trigger.BotPull || kind == trigger.BotEcho { // the page hides what was typed for another kind
+	if !takesSecret(kind) { // the page hides what was typed for another kind
 		b.Secret = ""
 	}
 	b.ForMembers = form.Has("for_members")
@@ -209,6 +214,11 @@ func (p *Pages) botSave(c *call) (string, error) {
 		return "", err
 	}
 	name = b.Name
+	if takesSecret(trigger.BotKind(c.PostForm.Get("kind"))) {
+		if err := c.checkRetyped("secret"); err != nil {
+			return "", err
+		}
+	}
 	if err := readBot(c.PostForm, &b); err != nil {
 		first, _ := errors.AsType[*client.Error](err)
 		return "", first
@@ -259,7 +269,8 @@ func comparableBot(spec trigger.BotSpec) trigger.BotSpec {
 func (c *call) botUpdate(b api.Bot) (kept string, err error) {
 	kind := b.KindOf()
 	change := edit[trigger.BotSpec]{
-		mine: comparableBot(b.BotSpec),
+		mine:   comparableBot(b.BotSpec),
+		labels: map[string]string{"title": c.inWords("Title", "Name")},
 		part: func(field string, stored trigger.BotSpec) string {
 			if stored.KindOf() != kind { // the fields of two kinds don't go together
 				return "bot"

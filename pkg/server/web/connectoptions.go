@@ -219,6 +219,9 @@ func (o *hookOption) reject(form form) {
 }
 
 func (p *Pages) connectOptionsSave(c *call) (string, error) {
+	if err := c.checkRetyped("token"); err != nil {
+		return "", err
+	}
 	path := c.path("hooks", c.PathValue("hook"))
 	var hook api.Hook
 	change := edit[map[string]string]{

@@ -44,6 +44,9 @@ func (p *Pages) connectTracker(c *call) (*page, error) {
 }
 
 func (p *Pages) connectTrackerSave(c *call) (string, error) {
+	if err := c.checkRetyped("token"); err != nil {
+		return "", err
+	}
 	f := c.PostForm
 	body := api.TrackerBody{
 		Provider: c.PathValue("provider"), Follow: list(f.Get("follow")), Server: strings.TrimSpace(f.Get("server")), Token: f.Get("token"),

@@ -21,7 +21,7 @@
 //
 // A form that is served by form or act acts once (once.go). Its template and its handler need do nothing for that.
 // A form that edits an object calls begin when it is shown, has the templates "began" and "problem", and saves
-// through an edit (edit.go).
+// through an edit (edit.go). The input of a secret is followed by the template "retype" (retype.go).
 //
 // A button does what its page shows. A page that says what its button will do implements preview, and its form
 // is rejected if that has changed. Work that can take longer than a request is a task (tasks.go), which needs no page.
