@@ -9,7 +9,7 @@ addEventListener('DOMContentLoaded', () => {
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone // schedules begin with it
   const yaml = () => document.getElementById('yaml')?.textContent
   const saved = 'edited' in form.dataset ? null : yaml()
-  let timer, running, behind = false, leaving = false
+  let timer, running, behind = false, leaving = false, saving = false
 
   // Identifies a node among its siblings. A line of the sentence, or a part of one, goes by its first control.
   const key = n => n.id || n.nodeName + (n.name ?? (['P', 'SPAN'].includes(n.nodeName) && n.querySelector('[name]')?.name || ''))
@@ -226,18 +226,21 @@ addEventListener('DOMContentLoaded', () => {
   })
   // The page of a rejected form lacks the address that was pasted, so the script stays on this one.
   async function saveInPlace(button) {
+    if (saving) return // a second visit of the next page would lose its message
+    saving = true
     try {
       const answer = await post(form.getAttribute('action'), new FormData(form, button))
       const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
       leaving = answer.redirected || answer.status === 401
       if (answer.redirected) return location.assign(answer.url)
       if (leaving) return form.submit() // the next page keeps the form during the sign-in
-      if (page.getElementById('says')) show(page)
+      if (page.getElementById('says')) showRejected(page)
       const why = page.querySelector('main [role=alert], main .error:not(:empty)')
       say(why?.textContent.trim() || 'The trigger was not saved.', { bad: true })
     } catch {
       say('The server did not respond.', { bad: true })
     }
+    saving = false
   }
   // These buttons start the stored trigger, so they need the page to show it. Those that stop it always work.
   const isUnsaved = () => behind || yaml() !== saved
@@ -250,7 +253,14 @@ addEventListener('DOMContentLoaded', () => {
   }
   addEventListener('submit', e => saveFirst(e, e.submitter?.getAttribute('formaction') ?? e.target.getAttribute('action')), true)
   addEventListener('click', e => saveFirst(e, e.target.closest('a')?.getAttribute('href')), true)
-  addEventListener('pageshow', () => { leaving = false })
+  // Unlike a preview, a rejection decides what the next save does: it may replace a colleague's version, or create a
+  // deleted trigger again.
+  function showRejected(page) {
+    for (const name of ['action', 'data-preview']) form.setAttribute(name, page.getElementById('trigger').getAttribute(name))
+    for (const old of form.querySelectorAll('[data-rejected]')) patch(old, page.getElementById(old.id) ?? document.createElement('span'))
+    show(page)
+  }
+  addEventListener('pageshow', () => { leaving = saving = false })
   addEventListener('beforeunload', e => {
     if (!leaving && !('template' in form.dataset) && isUnsaved()) e.preventDefault()
   })
