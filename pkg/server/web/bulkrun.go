@@ -33,7 +33,7 @@ func (p *Pages) runBulk(c *call, b *api.Bulk, back string) (string, error) {
 		}
 		describeBulk(t, &progress)
 		if progress.Finished || progress.Stopped {
-			t.Result = bulkResult(&progress)
+			t.Result = bulkResult(&progress) + c.bulkWaits(&progress)
 		}
 		return nil
 	})

@@ -82,5 +82,5 @@ func keptColumnWords(theirs []columnChange) string {
 	if len(texts) > namedMax {
 		texts = append(texts[:namedMax], "and more")
 	}
-	return " Someone else’s changes were kept (" + strings.Join(texts, ", ") + ")."
+	return " Changes made in the meantime were kept (" + strings.Join(texts, ", ") + ")."
 }

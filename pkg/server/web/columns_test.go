@@ -69,7 +69,7 @@ func TestEditColumnsKeepsConcurrentChanges(t *testing.T) {
 	stale := v.get(t, planColumns)
 	v.submit(t, stale, "add", "add", "QA", "name:ready", "Next", "do", "remove:backlog", "terminal", "")
 	v.submit(t, stale, "add", "name:review", "Check", "do", "up:review").shows(t,
-		"Someone else’s changes were kept (the column “Backlog” was removed, the column “Done” is no longer terminal, "+
+		"Changes made in the meantime were kept (the column “Backlog” was removed, the column “Done” is no longer terminal, "+
 			"the column “QA” was added, the column “Ready” was renamed to “Next”).")
 	require.Equal(t, "Next, Check, In progress, Done, QA", columns())
 

@@ -52,7 +52,7 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	require.Equal(t, *was.TokenField(), *now.TokenField())
 
 	page = v.submit(t, stale, "etag")
-	page.shows(t, "Saved the options. Someone else’s changes were kept")
+	page.shows(t, "Saved the options. Changes made in the meantime were kept")
 	require.Equal(t, want, s.storedHook(t, "git").HookSpec)
 	page = v.submit(t, stale, "etag", "repositories", "octo/b")
 	page.shows(t, "What becomes cards Theirs octo/a Yours octo/b")

@@ -73,11 +73,13 @@ type edit[T any] struct {
 	part func(field string, stored T) string
 	// labels has what the form calls its fields, if editor.FieldLabel does not know.
 	labels map[string]string
+	// states has the words for a tick that was kept, by its label and value, such as "Disabled: yes".
+	states map[string]string
 	// describe, if set, adapts a conflict to the object.
 	describe func(conflict *editConflict, stored T)
 }
 
-// save writes the edit. It returns a sentence, after a space, if it has kept someone else's changes.
+// save writes the edit. It returns a sentence, after a space, if it has kept changes that were made in the meantime.
 func (e *edit[T]) save(c *call) (kept string, err error) {
 	before, err := beganWith[T](c)
 	if err != nil {
@@ -137,7 +139,7 @@ func (e *edit[T]) label(field string) string {
 	return editor.FieldLabel(root) + " (" + entry + ")"
 }
 
-// keptWords names what someone else has changed, and the save has kept.
+// keptWords names the changes that the save has kept. The visitor may have made them, as with a switch beside the form.
 func (e *edit[T]) keptWords(m *merge) string {
 	const namedMax = 5
 	var names []string
@@ -145,7 +147,10 @@ func (e *edit[T]) keptWords(m *merge) string {
 		name := e.label(field.String())
 		if value := m.theirs.text(field); value == "yes" || value == "no" {
 			name += ": " + value
+		} else if m.mine.text(field) == "yes" { // JSON omits false
+			name += ": no"
 		}
+		name = cmp.Or(e.states[name], name)
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -156,7 +161,7 @@ func (e *edit[T]) keptWords(m *merge) string {
 	if len(names) > namedMax {
 		names = append(names[:namedMax], "and more")
 	}
-	return " Someone else’s changes were kept (" + strings.Join(names, ", ") + ")."
+	return " Changes made in the meantime were kept (" + strings.Join(names, ", ") + ")."
 }
 
 // editConflict says that a form was not saved, because someone else has changed the same part.

@@ -77,14 +77,14 @@ func TestForms_ATriggersStateIsNoConflict(t *testing.T) {
 	skipped := s.storedTrigger(t, "greet") // the scheduler writes such a revision for a skipped time
 	skipped.Revision++
 	require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), skipped))
-	require.NotContains(t, e.send("").Body, "Someone else")
+	require.NotContains(t, e.send("").Body, "in the meantime")
 	stored := s.storedTrigger(t, "greet")
 	require.Equal(t, []tracker.Kind{tracker.KindCommented}, stored.On.Kinds)
 	require.NotEmpty(t, stored.PausedBy)
 
 	e = v.edit(t, "greet").set("event", "created")
 	v.post(t, "/w/acme/triggers/greet/disable")
-	e.send("").shows(t, "Someone else’s changes were kept (Disabled: yes).")
+	e.send("").shows(t, "Changes made in the meantime were kept (Disabled: yes).")
 	stored = s.storedTrigger(t, "greet")
 	require.Equal(t, []tracker.Kind{tracker.KindCreated}, stored.On.Kinds)
 	require.True(t, stored.Disabled)
@@ -115,7 +115,7 @@ func TestForms_ABotKeepsBothEdits(t *testing.T) {
 	const path = "/w/acme/bots/implementer/edit"
 	stale := v.get(t, path)
 	v.submit(t, stale, "kind", "headers", "X-Team: blue", "rate", "5/s", "safe", "")
-	v.submit(t, stale, "kind", "retry_for", "2d").shows(t, "implementer was saved. Someone else’s changes were kept")
+	v.submit(t, stale, "kind", "retry_for", "2d").shows(t, "implementer was saved. Changes made in the meantime were kept")
 	bot, err := s.Mem.Bots().Get(t.Context(), "acme", servertest.BotID)
 	require.NoError(t, err)
 	require.Equal(t, []string{"blue", "5/s", "2d"}, []string{bot.Headers["X-Team"], bot.Rate, bot.RetryFor})

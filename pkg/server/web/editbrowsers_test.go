@@ -118,7 +118,7 @@ func TestForms_TwoBrowsersLoseNoEdit(t *testing.T) {
 		require.Contains(t, s.stored(c.object), c.anas, c.name)
 		s.check(bo, "conflict-"+c.name)
 		bo.Click("button", "Save mine anyway")
-		bo.See("#say", "Someone else’s changes were kept")
+		bo.See("#say", "Changes made in the meantime were kept")
 		require.Contains(t, s.stored(c.object), c.bos, c.name)
 		require.Contains(t, s.stored(c.object), c.othersValue, c.name)
 	}

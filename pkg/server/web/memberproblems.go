@@ -302,7 +302,11 @@ func (r *problemReader) addStalled(announced []api.MemberProblem) error {
 		}
 		problem := memberProblem{Class: "held", Title: wording.Capital(r.called().BotMention(row.Name)) + " has yet to receive " + wording.Plural(row.Health.Waiting.N, "request"), Detail: detail}
 		r.addOwner(&problem, "", row.Name)
-		if row.Health.State == ops.BotPaused {
+		switch {
+		case row.Health.State != ops.BotPaused:
+		case r.pauseOver("") != "":
+			problem.Detail = "The requests wait, because " + byAdministrator + "."
+		default:
 			query := url.Values{"bot": {row.Name}, "discard": {queuedLaunches}}
 			problem.Buttons = append(problem.Buttons, problemButton{"Discard…", r.to("attention") + "?" + query.Encode()})
 		}

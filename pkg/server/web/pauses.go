@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -15,6 +16,9 @@ const (
 	scopeFleet  = "fleet"
 	scopeTenant = "tenant"
 )
+
+// byAdministrator is what members learn of a pause that they can't end.
+const byAdministrator = "an administrator has paused this service"
 
 // pause pauses the launches of the tenant.
 func (p *Pages) pause(c *call) (string, error) {
@@ -55,7 +59,6 @@ func (c *call) pauseOver(bot string) string {
 	has := func(scope string) bool {
 		return slices.ContainsFunc(pauses.Items, func(pause api.Pause) bool { return pause.Scope == scope })
 	}
-	const byAdministrator = "an administrator has paused this service"
 	switch {
 	case has(scopeFleet):
 		return c.inWords("all tenants are paused", byAdministrator)
@@ -77,6 +80,57 @@ func (c *call) whyRunWaits(s *api.Subscription, forAll bool) string {
 		return c.pauseOver(s.BotID)
 	}
 	return ""
+}
+
+// whyResultWaits says which pause keeps the result of an action from the application; "" if none does, or after an error.
+func (c *call) whyResultWaits() string {
+	triggers, _ := all[api.Subscription](c, "subscriptions")
+	i := slices.IndexFunc(triggers, func(s api.Subscription) bool { return s.Feed && !s.Disabled })
+	if i < 0 {
+		return ""
+	}
+	if why := c.pauseOver(triggers[i].BotID); why != "" {
+		return c.inWords(why, byAdministrator)
+	}
+	return ""
+}
+
+// whyQueued says which pause keeps a queued launch waiting; "" if none does.
+func (c *call) whyQueued(e *api.Effect) string {
+	if e.Bot == "" || e.State != trigger.StatePending {
+		return ""
+	}
+	return c.pauseOver(e.Bot)
+}
+
+// bulkWaits returns a sentence, after a space, if a pause keeps what a bulk decision has queued waiting. It judges
+// by the decision's sample.
+func (c *call) bulkWaits(b *api.Bulk) string {
+	if b.Action == trigger.ActionDiscard || b.Applied == b.Held {
+		return ""
+	}
+	var reasons []string
+	for _, id := range b.Sample {
+		var e api.Effect
+		if _, err := c.api.Get(c.Context(), c.path("effects", id), nil, &e); err != nil {
+			return "" // the decision is made in any case
+		}
+		if b.Action == trigger.ActionRerun { // its launch is another row
+			e.State = trigger.StatePending
+		}
+		reasons = append(reasons, c.whyQueued(&e))
+	}
+	slices.Sort(reasons)
+	reasons = slices.Compact(reasons)
+	switch {
+	case len(reasons) > 1:
+		return " Some wait, because " + reasons[len(reasons)-1] + "."
+	case len(reasons) == 0 || reasons[0] == "":
+		return ""
+	case b.Applied-b.Held == 1:
+		return " It waits, because " + reasons[0] + "."
+	}
+	return " They wait, because " + reasons[0] + "."
 }
 
 // fleetPause returns the pause of all tenants, or nil. Each tenant that is not being deleted lists it.

@@ -330,5 +330,8 @@ func (p *Pages) runAct(c *call) (string, error) {
 		}
 	}
 	c.say(resultOf(trigger.Actions()[known], &decided))
+	if why := c.whyQueued(&decided); why != "" {
+		c.said.Text += " It waits, because " + why + "."
+	}
 	return "", nil
 }

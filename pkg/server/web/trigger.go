@@ -382,7 +382,9 @@ func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (s
 			return "", err
 		}
 		message := "Created " + c.savedName(&saved) + "."
-		if !coversExistingCards(&s.SubscriptionSpec) {
+		if saved.Disabled {
+			message += c.inWords(" It is disabled, so it does not fire.", " It is off, so it does not fire.")
+		} else if !coversExistingCards(&s.SubscriptionSpec) {
 			message += " It fires for changes from now on."
 		}
 		return c.triggerSaved(&saved, message), nil

@@ -56,6 +56,9 @@ func (c *call) triggerUpdate(b *editor.Builder) (saved api.Subscription, kept st
 			}
 		},
 	}
+	if c.isMember() {
+		change.states = map[string]string{"Disabled: yes": "switched off", "Disabled: no": "switched on"}
+	}
 	kept, err = change.save(c)
 	return saved, kept, err
 }

@@ -332,6 +332,10 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		c.say(c.inWords("Launching now.", "It runs now."))
 		if why := c.whyRunWaits(&s, started.Cards != nil); why != "" {
 			c.say("The run waits, because " + why + ".")
+		} else if s.Do != nil {
+			if why := c.whyResultWaits(); why != "" {
+				c.say("The run has started, but its result waits, because " + why + ".")
+			}
 		}
 		if started.Effect != "" {
 			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"

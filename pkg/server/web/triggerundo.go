@@ -7,17 +7,24 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/cardname"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // undoShown is how many cards each list of the page has.
 const undoShown = 100
+
+// previewedAtField has undoPage.PreviewedAt, unless the page says that the undo covers later changes.
+const previewedAtField = "previewed_at"
 
 // undoPage is the data of the page that previews an undo, shows its progress, and then its result. Each request of a
 // preview makes one step, and the page's form carries the sum so far to the next. The undo itself is a task.
@@ -25,6 +32,11 @@ type undoPage struct {
 	undo.Summary
 	// Cut is set if a list is incomplete.
 	Cut bool `json:"cut"`
+	// PreviewedAt is when the preview began.
+	PreviewedAt time.Time `json:"previewed_at,omitzero"`
+	// Overtaken is set if the trigger has changed cards since the previous preview. A busy trigger would do that after
+	// each preview, so this one says that the undo covers such changes.
+	Overtaken bool `json:"overtaken,omitempty"`
 
 	Name      string       `json:"-"`
 	Tenant    string       `json:"-"`
@@ -70,6 +82,19 @@ func (d *undoPage) Rows(values []undo.CardValue) (rows []undoRow) {
 func (d *undoPage) HasWork() bool {
 	return d.Paused || d.Cards+d.Comments > 0 || d.Ended != undo.Ended{}
 }
+
+// Sentences describes the preview or the result. The template says when the log begins, in the reader's zone.
+func (d *undoPage) Sentences(title string) []string {
+	summary := d.Summary
+	summary.LogBegins = time.Time{}
+	if d.Confirmed {
+		return summary.Result(title)
+	}
+	return summary.Plan(title)
+}
+
+// Ago says how long ago a time was.
+func (*undoPage) Ago(t time.Time) string { return wording.Ago(t) }
 
 // Carried returns the sum so far, for the form.
 func (d *undoPage) Carried() (string, error) {
@@ -189,11 +214,52 @@ func (p *Pages) undo(c *call) (*page, error) {
 			return d.page(c, nil)
 		}
 	}
+	d.PreviewedAt = p.Store.Now()
 	if intact := json.Unmarshal([]byte(cmp.Or(c.PostFormValue("carried"), "{}")), d) == nil; !intact {
 		return errorPage(http.StatusBadRequest, "the form is damaged: start the undo again"), nil
 	}
 	d.Outdated = c.PostFormValue("confirmed") != "" || c.PostFormValue("outdated") != ""
-	return d.page(c, d.step(c))
+	err := d.step(c)
+	if err == nil {
+		err = d.checkLabel(c)
+	}
+	return d.page(c, err)
+}
+
+// checkLabel rejects a label that no board has. A label that was removed still selects the cards that have had it.
+func (d *undoPage) checkLabel(c *call) error {
+	if d.OnlyLabel == "" || d.Next != "" || d.Cards+d.CardsLeft+d.Comments+d.Created > 0 {
+		return nil
+	}
+	boards, err := c.boards()
+	if err != nil {
+		return err
+	}
+	labels, err := c.directory(boards, editor.LabelList)
+	if err != nil {
+		return err
+	}
+	typed := tracker.Fold(d.OnlyLabel)
+	isNamed := func(o editor.Option) bool { // a group may precede the name, and a board may follow it
+		return strings.Contains(": "+tracker.Fold(o.Text)+" (", ": "+typed+" (")
+	}
+	if _, known := labels.ID(d.OnlyLabel); known || !labels.Complete || slices.ContainsFunc(labels.Options(), isNamed) {
+		return nil
+	}
+	return &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "there is no label “" + d.OnlyLabel + "”"}
+}
+
+// isOvertaken reports whether the trigger has changed selected cards since the form's preview. It previews only that time.
+func (c *call) isOvertaken() (bool, error) {
+	later := c.undoForm()
+	if later.Typed = c.PostForm.Get(previewedAtField); later.Typed == "" {
+		return false, nil
+	}
+	err := later.step(c)
+	if isStatus(err, http.StatusNotFound) { // a deleted trigger that has changed nothing since
+		return false, nil
+	}
+	return later.Cards+later.Corrections > 0 || later.Next != "", err
 }
 
 func (d *undoPage) showTask(c *call, t *task) {
@@ -222,8 +288,15 @@ func (p *Pages) undoPost(c *call) (_ string, err error) {
 		c.answer, err = p.undo(c)
 		return "", err
 	}
-	d.Confirmed = true
 	d.Typed = cmp.Or(c.PostForm.Get("previewed"), d.Typed) // an age would have grown since
+	if d.Overtaken, err = c.isOvertaken(); err != nil {
+		return "", err
+	}
+	if d.Overtaken {
+		c.answer, err = d.page(c, d.step(c))
+		return "", err
+	}
+	d.Confirmed = true
 	t := &task{ID: "undo-" + textKey(fmt.Sprint(d.Name, d.ForMember, d.Selection())), Doing: "Undoing " + c.mentionOf(d.Name), Total: 100, Undo: d}
 	t.Progress = "0 cards"
 	at := c.to("triggers", d.Name, "undo") + "?"

@@ -20,8 +20,11 @@ var secretFields = []string{"secret", "token", "code", editor.AddressField}
 var controlFields = []string{
 	beganField, etagField, seenField, "after", "answered_on", "as", "at", "back", "base", "before", "card_rev", "carried", "choice",
 	"column", "confirmed", "digest", "do", "first", "here", "live", "next", "outdated", "overdue", "previewed", "quick", "remove",
-	"selection", "shown", "started", "template",
+	"selection", "shown", "started", "template", previewedAtField, retypeField,
 }
+
+// choiceFields are the menus of a bot's form. Like a tick's, their values are not the words that the form shows.
+var choiceFields = []string{"kind", "http_method", "route", "may-http", "may-pull"}
 
 // typedLabels has the labels that editor.FieldLabel does not know. A name is cut at its colon.
 var typedLabels = map[string]string{"body": "Text", "text": "Your answer", "why": "Reason"}
@@ -49,6 +52,7 @@ func (c *call) unsavedPage(pg *page) *unsavedForm {
 		case strings.Trim(value, ", \r\n") == "", slices.Contains(controlFields, name):
 		case slices.Contains(secretFields, name):
 			hasSecret = true
+		case slices.Contains(choiceFields, name), strings.TrimPrefix(value, ", ") == "on": // a hidden input may precede a tick
 		default:
 			unsaved.Typed = append(unsaved.Typed, option{Value: value, Text: cmp.Or(typedLabels[kind], editor.FieldLabel(kind))})
 		}
