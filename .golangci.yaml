@@ -126,6 +126,7 @@ linters:
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/cron
             - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/google/uuid
           deny:
             - {pkg: net, desc: the engine knows no network}
             - {pkg: database/sql, desc: the engine knows no database}

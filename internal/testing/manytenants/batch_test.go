@@ -146,7 +146,7 @@ func TestCommandsOfABatchOfManyTenants(t *testing.T) {
 }
 
 // Like TestCommandsOfABatchOfManyTenants, each case repeats its batch until it needs no more than the limit.
-func TestCommandsOfAWideBatch(t *testing.T) {
+func TestCommandsOfAWideBatch(t *testing.T) { //nolint:tparallel // a busy sibling would split the batches
 	t.Parallel()
 	for _, c := range []struct {
 		name                  string

@@ -227,7 +227,7 @@ func (s *formScene) sendTwice(f sentForm) (pattern string) {
 
 var alerts = regexp.MustCompile(`(role="alert"|class="error"|<h1>).*`)
 
-func TestForms_EveryFormActsOnce(t *testing.T) {
+func TestForms_EveryFormActsOnce(t *testing.T) { //nolint:tparallel // the last check needs the routes of all subtests
 	t.Parallel()
 	forms := slices.Clone(preparedForms)
 	for _, row := range plainForms {

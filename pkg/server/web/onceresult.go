@@ -38,7 +38,7 @@ func (r *formResult) send(w http.ResponseWriter) {
 		w.Header()[name] = values
 	}
 	w.WriteHeader(cmp.Or(r.Status, http.StatusOK))
-	_, _ = w.Write(r.Body)
+	_, _ = w.Write(r.Body) //nolint:gosec // a handler has written this body, and its template has escaped it
 }
 
 // cookie returns the value that the response gives a cookie; "" if it sets none.

@@ -70,7 +70,7 @@ func TestTheEditorsFormWaitsForNoForecast(t *testing.T) {
 			return nil
 		})
 		forecast := make(chan seen)
-		go func() { forecast <- customer.post(t, withForecast(memberList+"/m-tell/preview"), fields...) }()
+		go func() { forecast <- customer.post(t, withForecast(memberList+"/m-tell/preview"), fields...) }() //nolint:testifylint // after a failure, synctest reports the deadlock
 		synctest.Wait()
 		began := time.Now()
 		form := customer.post(t, memberList+"/m-tell/preview", fields...)

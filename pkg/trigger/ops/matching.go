@@ -35,7 +35,7 @@ type Matching struct {
 }
 
 // Changing returns for how many of the cards a run would do something.
-func (m *Matching) Changing() int { return m.Total - m.Unchanged }
+func (out *Matching) Changing() int { return out.Total - out.Unchanged }
 
 // MatchingCard is a card that meets a subscription's conditions.
 type MatchingCard struct {
