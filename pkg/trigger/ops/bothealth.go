@@ -86,8 +86,8 @@ func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bo
 		if bots[i].Kind == trigger.BotPull {
 			out[i].fetched(bots[i].ID, instances, a.now)
 		}
-		for j := range pauses {
-			out[i].paused(&bots[i], &pauses[j], a.now)
+		for _, pause := range pauses {
+			out[i].paused(&bots[i], &pause, a.now)
 		}
 	}
 	return out, nil
