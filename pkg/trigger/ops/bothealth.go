@@ -74,21 +74,22 @@ func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bo
 	if err != nil {
 		return nil, err
 	}
-	out := make([]BotHealth, len(bots))
-	for i := range bots {
-		out[i] = a.bot(&bots[i])
-		if out[i].Backlog, err = queues.backlog(ctx, bots[i].ID, 1); err != nil {
+	out := []BotHealth{}
+	for _, bot := range bots {
+		health := a.bot(&bot)
+		if health.Backlog, err = queues.backlog(ctx, bot.ID, 1); err != nil {
 			return nil, err
 		}
-		if out[i].Days, err = a.periods(ctx, botDays, 24*time.Hour, bots[i].ID); err != nil {
+		if health.Days, err = a.periods(ctx, botDays, 24*time.Hour, bot.ID); err != nil {
 			return nil, err
 		}
-		if bots[i].Kind == trigger.BotPull {
-			out[i].fetched(bots[i].ID, instances, a.now)
+		if bot.Kind == trigger.BotPull {
+			health.fetched(bot.ID, instances, a.now)
 		}
 		for _, pause := range pauses {
-			out[i].paused(&bots[i], &pause, a.now)
+			health.paused(&bot, &pause, a.now)
 		}
+		out = append(out, health)
 	}
 	return out, nil
 }
