@@ -219,7 +219,7 @@ func TestAgent_ThatDeliversNothingPublishesNothing(t *testing.T) {
 		text   string
 	}{
 		"changes nothing": {agentDoes(acptest.Step{Say: "Which login?"}), trigger.RunNeedsInput, "Which login?"},
-		"exits midway":    {agentDoes(write, acptest.Step{Shell: "echo crashed >&2"}, acptest.Step{Exit: 3}), trigger.RunFailed, "(exit status 3): crashed"},
+		"exits midway":    {agentDoes(write, acptest.Step{Shell: "echo crashed >&2"}, acptest.Step{Exit: 3}), trigger.RunFailed, "(exit status 3); its output is in the run's log"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

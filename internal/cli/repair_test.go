@@ -21,7 +21,7 @@ func TestAnEditSaysHowManyLaunchesEnd(t *testing.T) {
 		require.NoError(t, err)
 		s.row.Event.After = card[0].Snapshot()
 		s.start()
-		assert.Contains(t, s.page("triggers/ship"), "This change ends 1 queued launch.")
+		assert.Contains(t, s.page("triggers/ship?forecast=1"), "This change ends 1 queued launch.")
 		assert.Contains(t, s.cli.run(t, "triggers", verb, "ship").err, "ends 1 queued launch")
 		row, err := s.Mem.EffectGet(t.Context(), "acme", s.row.ID)
 		require.NoError(t, err)
