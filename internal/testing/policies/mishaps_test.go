@@ -86,7 +86,7 @@ var knownDrills = map[string]drill{
 	"a card returns after a long 404": {
 		tracker: gitea, feed: webhooks, rules: twoTimers,
 		plots:     []plot{{}},
-		incidents: []incident{{kind: issueNotFound, at: 100 * time.Second, lasts: 5 * time.Minute}},
+		incidents: []incident{{kind: issueNotFound, at: 100 * time.Second, lasts: 7 * time.Minute}},
 	},
 	"an issue that is opened during its 404 gets a card": {
 		tracker: github, feed: polls, rules: twoSweeps,
