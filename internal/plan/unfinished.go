@@ -56,8 +56,7 @@ func (u *unfinishedRows) read(ctx context.Context, store trigger.Store, tenantID
 func (u *unfinishedRows) addActive(ctx context.Context, store trigger.Store, queries ...trigger.EffectQuery) error {
 	for _, q := range queries {
 		q.Limit = activeMax
-		q.Fields = []string{"card_id"}
-		rows, err := store.EffectList(ctx, q)
+		rows, err := store.EffectList(ctx, q.Select(trigger.ViewStatus))
 		if err != nil {
 			return err
 		}

@@ -15,7 +15,8 @@ var (
 	// outsideReplica has the code that no replica runs in the background. schema_apply.go runs before its start.
 	outsideReplica = regexp.MustCompile(`^(internal/(bench|runner|cli)/|pkg/(botkit|trigger/storetest)/|pkg/boardmongo/schema_apply\.go)`)
 	serveCommand   = regexp.MustCompile(`^internal/cli/serve/`)
-	confinesPanics = regexp.MustCompile(`^(task\.(Run|Guard|Restart)|w\.safely)$`)
+	// The web UI imports the package task as background.
+	confinesPanics = regexp.MustCompile(`^((task|background)\.(Run|Guard|Restart)|w\.safely)$`)
 	// onlySignals matches the callbacks that cancel a context or wake a goroutine.
 	onlySignals = regexp.MustCompile(`^(cancel|\w+\.Wake)$`)
 )

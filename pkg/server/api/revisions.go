@@ -64,7 +64,7 @@ func (m *MatchInput) check(etag string, required bool) error {
 			return nil
 		}
 	}
-	return huma.NewError(http.StatusPreconditionFailed, "it has changed since you read it: read it again and retry")
+	return huma.NewError(http.StatusPreconditionFailed, "someone else has changed it in the meantime: read it again and retry")
 }
 
 // whoChanged adds to a refusal (412) who changed the resource last, if the newest entries of the

@@ -100,7 +100,7 @@ func (p otherProblem) AfterSince() string {
 	switch {
 	case p.Cause == "":
 		return "."
-	case strings.HasPrefix(p.Cause, "by "):
+	case p.Kind == ops.TroublePaused, p.Kind == ops.TroubleSubscriptionPaused:
 		return ","
 	}
 	return ":"

@@ -92,9 +92,7 @@ func (e *edit[T]) save(c *call) (kept string, err error) {
 		if before == nil || !isStatus(err, http.StatusPreconditionFailed) {
 			return "", err
 		}
-		if namesNobody := strings.HasPrefix(refused.Detail, "it has changed"); !namesNobody {
-			who, _, _ = strings.CutLast(refused.Detail, ": ") // without the advice for programs
-		}
+		who, _, _ = strings.CutLast(refused.Detail, ": ") // without the advice for programs
 	}
 	for range retry.Attempts(c.Context()) {
 		if kept, err = e.merge(c, before, who); !isStatus(err, http.StatusPreconditionFailed) {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	background "github.com/triggerd/triggerd/internal/base/task"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -66,10 +67,10 @@ func (p *Pages) stream(c *call) {
 			p.fail(c, err)
 			return
 		}
-		go func() {
+		go background.Guard(&p.Logger, func() {
 			defer end() // when its stream has ended, a page reads itself again
 			p.awaitOtherColumns(ctx, c, board, cmp.Or(c.URL.Query().Get("columns"), columns))
-		}()
+		})()
 	}
 	query := url.Values{}
 	if after := c.URL.Query().Get("after"); after != "" {

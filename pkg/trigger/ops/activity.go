@@ -42,12 +42,6 @@ type recentRow struct {
 	usage                            *trigger.RunUsage
 }
 
-// recentFields are those that a recentRow is computed from.
-var recentFields = []string{
-	"kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind", "bot_id", "state", "outcome", "made_good_by", "bulk",
-	"created_at", "claimed_at", "done_at", "run.started_at", "run.usage",
-}
-
 // readActivity reads a tenant's rows: those that have not ended, and the latest ones that are not
 // older than span, at least of the given bots.
 func readActivity(ctx context.Context, store trigger.Store, tenantID string, span time.Duration, bots []trigger.Bot) (*activity, error) {
@@ -77,7 +71,7 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		}
 		return recent
 	}
-	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows, Fields: recentFields}
+	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows}.Select(trigger.ViewStatus)
 	a.counter = storeports.Of(store).Launches
 	a.complete = a.counter != nil
 	if a.counter == nil {
