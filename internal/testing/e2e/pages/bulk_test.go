@@ -109,7 +109,7 @@ func TestABulkRetryOutlivesItsPageAndShowsThatItsReplicaDied(t *testing.T) {
 	p.CheckAccessibleInEachLook()
 	p.Click(".task button", "Continue")
 	p.Gone(".task", "Unfinished")
-	p.Go(again.URL + "/manual")
+	p.Go(again.URL + "/w/acme/settings")
 	wait.Until(t, "the bot has all launches", func() bool {
 		launches, _ := bot.counts()
 		return launches == count
