@@ -42,7 +42,7 @@ func New(files fs.FS, version string) *Manual {
 }
 
 // Address returns the address of a target, which is a path from the repository's root with an optional anchor,
-// such as docs/concepts.md#glossary.
+// such as docs/triggers.md#loops.
 func Address(target string) string {
 	file, anchor, _ := strings.Cut(target, "#")
 	return address(strings.TrimPrefix(file, directory+"/"), anchor)

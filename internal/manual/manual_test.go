@@ -114,7 +114,7 @@ func TestAMergedPageKeepsItsAddressAndAnchors(t *testing.T) {
 func TestNothingOutsideTheManualIsFound(t *testing.T) {
 	t.Parallel()
 	m := New(docs, "dev")
-	for _, requested := range []string{"missing", "../CHANGELOG.md", "../go.mod", "/../go.mod", "concepts.md/x", "\x00"} {
+	for _, requested := range []string{"missing", "../CHANGELOG.md", "../go.mod", "/../go.mod", "triggers.md/x", "\x00"} {
 		_, err := m.Page(requested)
 		require.ErrorIs(t, err, fs.ErrNotExist, requested)
 		_, isFile := m.File(requested)
@@ -191,6 +191,6 @@ func TestFilesAreReadOnlyWhenNeeded(t *testing.T) {
 	files := &countingFS{FS: docs}
 	m := New(files, "dev")
 	require.Zero(t, files.opened)
-	bodyOf(t, m, "concepts")
+	bodyOf(t, m, "triggers")
 	require.Equal(t, 1, files.opened)
 }

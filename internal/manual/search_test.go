@@ -24,21 +24,21 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 	t.Parallel()
 	m := New(docs, "dev")
 	for query, answer := range map[string]string{
-		"How do I undo what a trigger changed?":                  "docs/many-cards.md",
-		"How can I see what a rule will do before I turn it on?": "docs/many-cards.md",
+		"How do I undo what a trigger changed?":                  "docs/plan.md",
+		"How can I see what a rule will do before I turn it on?": "docs/plan.md",
 		"check policy in CI":                                     "docs/rules-in-git.md",
 		"which issues will be closed":                            "docs/plan.md",
 		"How do I close stale issues?":                           "docs/automations.md",
 		"How do I connect a GitHub repository?":                  "docs/github.md",
 		"Why didn't my trigger fire?":                            "docs/troubleshooting.md",
-		"How do I stop a trigger that is changing many cards?":   "docs/many-cards.md",
+		"How do I stop a trigger that is changing many cards?":   "docs/plan.md",
 		"How do I run a trigger every Monday morning?":           "docs/time.md",
 		"How do I send a message to Slack?":                      "docs/recipes.md",
 		"How does my bot verify the signature of a launch?":      "docs/http-bots.md",
 		"How do I back up the database?":                         "docs/ops/backup.md",
 
 		"timezone":          "docs/time.md",
-		"What is a tenant?": "docs/concepts.md",
+		"What is a tenant?": "docs/reference/glossary.md",
 		"labels_all":        "docs/triggers.md",
 		"--dry-run":         "docs/triggers.md",
 		"triggers.yaml:7: must not have more than 200 nested levels": "docs/reference/input.md",
@@ -105,8 +105,8 @@ func TestTheAnsweringSectionIsFirst(t *testing.T) {
 	t.Parallel()
 	m := New(docs, "dev")
 	for query, answer := range map[string]string{
-		"lost token":        "docs/boards.md#replace-a-lost-token",
-		"I forgot my token": "docs/boards.md#replace-a-lost-token",
+		"lost token":        "docs/reference/boards.md#replace-a-lost-token",
+		"I forgot my token": "docs/reference/boards.md#replace-a-lost-token",
 		"email":             "docs/recipes.md#send-email",
 		"backup":            "docs/ops/backup.md",
 		"order of rules":    "docs/triggers.md#order-of-triggers",

@@ -24,7 +24,7 @@ type Projection struct {
 	UpdatedAt     time.Time `json:"updated_at"`
 }
 
-// ProjectionSpec is what people set of a projection (docs/boards.md).
+// ProjectionSpec is what people set of a projection (docs/reference/boards.md).
 type ProjectionSpec struct {
 	Disabled    bool   `json:"disabled" required:"false" doc:"a projection copies only changes that are made while it is enabled"`
 	FromBoardID string `json:"from" ref:"board" doc:"the source board"`

@@ -236,7 +236,7 @@ var table = []Cause{
 		Code: Bulk, State: Pending, EndedBy: ByClock,
 		Text:   "it is one of many cards",
 		More:   "Bulk work comes after other work, at the pace that the tracker or bot allows.",
-		Manual: "The launch is [bulk work](../many-cards.md), which is paced",
+		Manual: "The launch is [bulk work](bulk-work.md#what-is-bulk-work), which is paced",
 	},
 	{
 		Code: Rejected, State: Pending, EndedBy: ByTracker,

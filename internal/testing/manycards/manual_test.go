@@ -17,7 +17,7 @@ import (
 )
 
 func TestForecast_TheManualsExample(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/many-cards.md")
+	manual, err := os.ReadFile("../../../docs/plan.md")
 	require.NoError(t, err)
 	virtual(t, func(t *testing.T) {
 		w := newWorld(t, boardmem.New(), gitHub(t, 112))

@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Projection is a projection (docs/boards.md).
+// Projection is a projection (docs/reference/boards.md).
 type Projection struct {
 	config.Named
 	trigger.ProjectionSpec

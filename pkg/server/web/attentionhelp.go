@@ -31,7 +31,7 @@ var stateTroubles = map[trigger.State]ops.TroubleKind{
 
 // itemSections has the kinds of the inbox's items that their launch's state does not explain.
 var itemSections = map[ops.InboxKind]string{
-	ops.InboxReview:   "docs/boards.md#needs-attention",
+	ops.InboxReview:   "docs/reference/boards.md#needs-attention",
 	ops.InboxStranded: "docs/troubleshooting.md#stranded-work",
 	ops.InboxAbsent:   "docs/agents.md#restart-or-lose-a-runner",
 	ops.InboxDeferred: "docs/agents.md#usage-limits-and-outages",

@@ -118,13 +118,13 @@ func TestManual_IsTheSameForEveryone(t *testing.T) {
 	t.Parallel()
 	params := Params{Manual: docs}
 	cookies := []*http.Cookie{{Name: "triggerd", Value: "trg_token"}, {Name: saidCookie, Value: url.QueryEscape(`{"text":"Saved acme."}`)}}
-	for _, target := range []string{"/manual", "/manual/concepts", "/manual/search"} {
+	for _, target := range []string{"/manual", "/manual/triggers", "/manual/search"} {
 		got := getPage(t, params, target, cookies...)
 		require.Equal(t, http.StatusOK, got.Code)
 		require.Equal(t, getPage(t, params, target).Body.String(), got.Body.String())
 		require.Empty(t, got.Header().Values("Set-Cookie"))
 	}
-	require.Equal(t, getPage(t, params, "/manual/concepts").Body.String(), getPage(t, params, "/manual/concepts.md").Body.String())
+	require.Equal(t, getPage(t, params, "/manual/triggers").Body.String(), getPage(t, params, "/manual/triggers.md").Body.String())
 }
 
 func TestManual_ASearchStaysText(t *testing.T) {
@@ -145,14 +145,14 @@ func TestManual_AnUnknownPageOffersTheSearch(t *testing.T) {
 	got := getPage(t, Params{Manual: docs}, "/manual/old/glossary.md")
 	require.Equal(t, http.StatusNotFound, got.Code)
 	require.Contains(t, got.Body.String(), `name="q" value="old glossary"`)
-	require.Contains(t, got.Body.String(), `href="`+manual.Address("docs/concepts.md#glossary")+`"`)
+	require.Contains(t, got.Body.String(), `href="`+manual.Address("docs/reference/glossary.md")+`"`)
 }
 
 func TestManual_WithoutFilesRedirectsToTheRepository(t *testing.T) {
 	t.Parallel()
 	for target, file := range map[string]string{
 		"/manual": "README.md", "/manual/search?q=undo": "README.md", "/manual/ops/backup": "ops/backup.md",
-		"/manual/concepts.md": "concepts.md", "/manual/openapi.yaml": "openapi.yaml", "/manual/%2E%2E/%2E%2E/x": "x.md",
+		"/manual/triggers.md": "triggers.md", "/manual/openapi.yaml": "openapi.yaml", "/manual/%2E%2E/%2E%2E/x": "x.md",
 	} {
 		got := getPage(t, Params{Version: "v0.7.0"}, target)
 		require.Equal(t, http.StatusFound, got.Code)
@@ -217,7 +217,7 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 	}
 	require.Equal(t, []string{manual.Address("docs/triggers.md#actors")}, manualLinks(t, between("Warning about", "</p>")))
 	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
-	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/many-cards.md#forecast"))
+	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/plan.md#forecast"))
 	require.Contains(t, manualLinks(t, between("Require approval each time", "</details>")), manual.Address("docs/launch-control.md#limits"))
 	require.Equal(t, []string{manual.Address("docs/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
 	parts := strings.Split(between(`id="actions"`, `class="yaml"`), `<details id="row-`)[1:]

@@ -49,7 +49,7 @@ func TestManualIsAccessible(t *testing.T) {
 	s := start(t)
 	p := browser.Open(t, s.URL+"/manual")
 	p.CheckAccessible()
-	for _, page := range []string{"concepts", "troubleshooting", "search?q=undo"} {
+	for _, page := range []string{"triggers", "troubleshooting", "search?q=undo"} {
 		p.Go(s.URL + "/manual/" + page)
 		p.CheckAccessible()
 	}

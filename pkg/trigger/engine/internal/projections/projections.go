@@ -29,7 +29,7 @@ type Executor struct {
 }
 
 // Project moves the mirror of the event's card into the column that the projection maps
-// to, or creates the mirror (docs/boards.md). It changes nothing if a later event has
+// to, or creates the mirror (docs/reference/boards.md). It changes nothing if a later event has
 // moved the mirror already. So the rows of a card may be executed in any order, and more
 // than once.
 func (x *Executor) Project(ctx context.Context, row *trigger.Effect) (trigger.Outcome, error) {
