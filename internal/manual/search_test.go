@@ -71,10 +71,10 @@ func TestAnApplicationsQuestionsAreAnsweredAmongTheFirstThree(t *testing.T) {
 	m := New(docs, "dev")
 	for query, answer := range map[string]string{
 		"show names instead of ids":   "docs/reference/board-changes.md#display-names-show-names-instead-of-ids",
-		"change the logo":             "docs/members.md#show-your-products-name-and-link-back-to-it",
-		"link back to my application": "docs/members.md#show-your-products-name-and-link-back-to-it",
-		"send to zapier":              "docs/members.md#members-bots-send-to-slack-zapier-or-a-webhook",
-		"delete a customer":           "docs/your-application-postgres.md#delete-a-customer",
+		"change the logo":             "docs/customers.md#show-your-products-name-and-link-back-to-it",
+		"link back to my application": "docs/customers.md#show-your-products-name-and-link-back-to-it",
+		"send to zapier":              "docs/reference/members.md#members-bots-send-to-slack-zapier-or-a-webhook",
+		"delete a customer":           "docs/customers.md#suspend-or-delete-a-customer",
 	} {
 		found := addresses(t, m, query)
 		assert.Contains(t, found[:min(len(found), 3)], Address(answer), query)

@@ -114,7 +114,7 @@ groups:
           summary: 'The changes in the application''s PostgreSQL are not read, or are late: {{ $labels.kind }}.'
           action: >-
             No change is lost, but no trigger reacts, and the timers of the affected cards wait. `triggerd status` names the cause and
-            the next step. See docs/ops/postgres.md.
+            the next step. See docs/reference/postgres-operations.md.
 
       - alert: TriggerdWebhooksFail
         expr: sum(rate(triggerd_webhooks_total{code=~"5.."}[5m])) / sum(rate(triggerd_webhooks_total{code=~"2..|5.."}[5m])) > 0.25

@@ -18,7 +18,7 @@ var Table = []Kind{
 		Title: "a shard of the database doesn't respond, so the tenants on that shard wait",
 	},
 	{
-		Code: "no_replica", Severities: critical, Section: "docs/ops/deploy.md#health-checks-and-shutdown", NoAlert: true,
+		Code: "no_replica", Severities: critical, Section: "docs/ops/deploy.md#health-checks-probes-and-graceful-shutdown", NoAlert: true,
 		Title: "no server is running, so nothing is launched", Commands: []string{"serve"},
 	},
 	{
@@ -38,15 +38,15 @@ var Table = []Kind{
 		Title: "{count} of timers, schedules or runs overdue", Counts: "check",
 	},
 	{
-		Code: "postgres_unavailable", Severities: critical, Section: "docs/ops/postgres.md#problems",
+		Code: "postgres_unavailable", Severities: critical, Section: "docs/reference/postgres-operations.md#problems",
 		Title: "the application's PostgreSQL can't be read, so its timers wait",
 	},
 	{
-		Code: "postgres_unset", Severities: critical, Section: "docs/ops/postgres.md#problems",
+		Code: "postgres_unset", Severities: critical, Section: "docs/reference/postgres-operations.md#problems",
 		Title: "{count} without the URL of the application's PostgreSQL, so timers wait", Counts: "replica",
 	},
 	{
-		Code: "postgres_late", Severities: critical, Section: "docs/ops/postgres.md#problems",
+		Code: "postgres_late", Severities: critical, Section: "docs/reference/postgres-operations.md#problems",
 		Title: "changes have waited in the application's PostgreSQL for over a minute",
 	},
 	{
@@ -84,20 +84,20 @@ var Table = []Kind{
 	{Code: "board_changes_stuck", Severities: warning, Section: "docs/reference/board-changes.md#rejected-snapshots", AlertPerCause: true},
 	{Code: "card_changes_stuck", Severities: warning, Section: "docs/reference/card-changes.md#stuck-changes", AlertPerCause: true},
 	{
-		Code: "postgres_broken", Severities: warning, Section: "docs/ops/postgres.md#problems", AlertPerCause: true,
+		Code: "postgres_broken", Severities: warning, Section: "docs/reference/postgres-operations.md#problems", AlertPerCause: true,
 		Title: "a query or a watch in the application's PostgreSQL is broken",
 	},
 	{
-		Code: "postgres_not_imported", Severities: warning, Section: "docs/ops/postgres.md#problems",
+		Code: "postgres_not_imported", Severities: warning, Section: "docs/reference/postgres-operations.md#problems",
 		Title: "the application's PostgreSQL no longer copies {count}, whose timers wait", Counts: "tenant",
 	},
 	{
-		Code: "postgres_tenant_unknown", Severities: warning, Section: "docs/ops/postgres.md#problems",
+		Code: "postgres_tenant_unknown", Severities: warning, Section: "docs/reference/postgres-operations.md#problems",
 		Title: "triggerd lacks {count} whose changes wait in the application's PostgreSQL", Counts: "tenant",
 	},
-	{Code: "postgres_stuck", Severities: warning, Section: "docs/ops/postgres.md#stuck-cards-and-boards", AlertPerCause: true},
+	{Code: "postgres_stuck", Severities: warning, Section: "docs/reference/postgres-operations.md#stuck-cards-and-boards", AlertPerCause: true},
 	{
-		Code: "postgres_left_out", Severities: warning, Section: "docs/ops/postgres.md#values-that-are-left-out",
+		Code: "postgres_left_out", Severities: warning, Section: "docs/reference/postgres-operations.md#values-that-are-left-out",
 		Title: "{count} from the application's PostgreSQL arrived without an invalid value", Counts: "record",
 	},
 	{
@@ -125,7 +125,7 @@ var Table = []Kind{
 		Title: "trigger {trigger} is paused", Member: "{rule} was paused automatically, and does nothing until you resume it",
 	},
 	{
-		Code: "run_limit", Severities: warning, Section: "docs/members.md#usage",
+		Code: "run_limit", Severities: warning, Section: "docs/customers.md#usage",
 		Title: "members' triggers don't fire", Member: "your triggers do nothing, because {cause}", Commands: []string{"tenants usage {tenant}"},
 	},
 	{

@@ -214,7 +214,7 @@ var table = []Cause{
 	{
 		Code: MemberPace, State: Pending, EndedBy: ByClock, Stored: true,
 		Text:   "many actions have fired at once, and they apply one after the other",
-		Manual: "Members' actions are [paced](../members.md#set-limits)",
+		Manual: "Members' actions are [paced](members.md#restrictions)",
 	},
 	{
 		Code: Reactions, State: Pending, EndedBy: ByClock, Stored: true,
